@@ -42,6 +42,10 @@ pub(super) fn done_by_reader(action: &Action) -> Option<String> {
         Action::Partition { .. } | Action::Cut { .. } => "cut the network".into(),
         Action::Heal {} | Action::Mend { .. } => "healed the network".into(),
         Action::TakeSnapshot { node } => format!("took a snapshot on {node}"),
+        Action::HangDisk { node } => format!("made {node}'s disk hang"),
+        Action::Drop { .. } => "dropped a message".into(),
+        Action::Delay { .. } => "delayed a message".into(),
+        Action::Duplicate { .. } => "duplicated a message".into(),
         Action::AddServer { .. } => "added a server".into(),
         Action::OrderMembers { .. } | Action::ChangeMembership { .. } => {
             "changed the members".into()

@@ -103,7 +103,7 @@ pub(super) fn compare(world: &World, members: &[&Replica], size: usize) -> Vec<F
     if facts.is_empty() && members.len() > 1 {
         facts.push(Fact::SameData {
             servers: members.iter().map(|member| member.id()).collect(),
-            are_all_members: members.len() == size,
+            are_all: members.len() == world.nodes().len(),
         });
     }
     facts

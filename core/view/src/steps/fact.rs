@@ -92,6 +92,11 @@ pub enum Fact {
         candidate: NodeId,
         term: Term,
     },
+    /// A server has chosen a candidate, but its disk hangs, so its vote can't leave.
+    CannotStoreVote {
+        voter: NodeId,
+        candidate: NodeId,
+    },
     Wins {
         server: NodeId,
         term: Term,
@@ -282,6 +287,8 @@ pub enum Fact {
     /// A read has reached a leader, which sends a round of heartbeats for it.
     ConfirmsRead {
         leader: NodeId,
+        /// The follower that has the read, unless the leader has.
+        asked_by: Option<NodeId>,
     },
     ReadsCache {
         server: NodeId,
@@ -325,7 +332,8 @@ pub enum Fact {
         keys: Vec<KeyName>,
         count: usize,
         why: RemovalReason,
-        capacity: u64,
+        /// The setting that bounds the cache, and its value in bytes.
+        limit: (&'static str, u64),
     },
     WillExpire {
         server: NodeId,
@@ -357,7 +365,8 @@ pub enum Fact {
     /// The caches of these servers, which are all members that run, hold the same data.
     SameData {
         servers: Vec<NodeId>,
-        are_all_members: bool,
+        /// Whether the run has no other server.
+        are_all: bool,
     },
     /// These caches hold other data than that of `ahead`, which has applied more entries.
     CachesLag {

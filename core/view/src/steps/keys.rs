@@ -11,6 +11,7 @@ use super::requests::Request;
 use crate::key::Key;
 use crate::model::KeyName;
 use crate::stage::caches::newest;
+use crate::summary::nearest_limit;
 use bytes::Bytes;
 use flotilla_cache::Cache;
 use flotilla_cache::internal::{RemovalReason, Removed};
@@ -90,7 +91,7 @@ impl WatchedKeys {
             keys: named.map(|one| KeyName::new(0, &one.key)).collect(),
             count: removed.len(),
             why,
-            capacity: cache.capacity(),
+            limit: nearest_limit(cache),
         });
         let note = note.ranked(rank).alone();
 

@@ -71,15 +71,16 @@ impl StepList {
         self.steps.clear();
     }
 
-    /// Adds the notes of one moment. Of those that stand alone, an action's stages come before the
-    /// step that joins the others, and the rest after it.
+    /// Adds the notes of one moment. Of those that stand alone, an action's stages and a
+    /// message's arrival come before the step that joins the others, and the rest after it.
     pub fn add(&mut self, moment: &Moment, notes: Vec<Note>) {
         let (alone, others): (Vec<_>, Vec<_>) =
             notes.into_iter().partition(|note| note.stands_alone);
-        let (stages, later): (Vec<_>, Vec<_>) = alone
-            .into_iter()
-            .partition(|note| note.rank == Rank::Action);
-        for note in stages.into_iter().chain(joined(others)).chain(later) {
+        let is_cause = |note: &Note| {
+            note.rank == Rank::Action || matches!(note.headline, Fact::Receives { .. })
+        };
+        let (causes, later): (Vec<_>, Vec<_>) = alone.into_iter().partition(is_cause);
+        for note in causes.into_iter().chain(joined(others)).chain(later) {
             self.add_step(moment, note);
         }
     }

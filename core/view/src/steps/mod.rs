@@ -38,6 +38,7 @@ use crate::causes::RunObserver;
 use crate::model::StoryStepView;
 use fact::Interest;
 use flotilla_check::Checker;
+use flotilla_check::internal::Violation;
 use flotilla_sim::World;
 use flotilla_sim::internal::{Action, Observer, Replay};
 use flotilla_types::{Duration, Instant};
@@ -276,8 +277,7 @@ fn replace_start(notes: &mut Vec<Note>, mut stages: Vec<Note>) {
 
 fn failed_checks(checker: &mut Checker, moment: &Moment) -> Vec<Note> {
     checker.observe(moment.world, moment.step);
-    let failed = checker.failed().iter();
-    let new = failed.filter(|violation| violation.step == moment.step.number);
+    let new = first_failures(checker).filter(|violation| violation.step == moment.step.number);
     new.map(|violation| {
         let fact = Fact::CheckFails {
             check: violation.check,
@@ -287,4 +287,14 @@ fn failed_checks(checker: &mut Checker, moment: &Moment) -> Vec<Note> {
         Note::new(fact).ranked(Rank::FailedCheck)
     })
     .collect()
+}
+
+/// Returns the first failure of each check. One cause can make a check fail for every later entry.
+fn first_failures(checker: &Checker) -> impl Iterator<Item = &Violation> {
+    let mut seen = Vec::new();
+    checker.failed().iter().filter(move |violation| {
+        let is_first = !seen.contains(&violation.check);
+        seen.extend(is_first.then_some(violation.check));
+        is_first
+    })
 }

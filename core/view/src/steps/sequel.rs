@@ -8,7 +8,7 @@ use super::list::{Chosen, StepId};
 use super::moment::running;
 use super::note::{Note, Rank};
 use super::requests::Request;
-use super::{Chooser, Followed, actions, reaction_time};
+use super::{Chooser, Followed, actions, first_failures, reaction_time};
 use crate::explain::actions::label;
 use crate::explain::sentence;
 use crate::model::SequelView;
@@ -222,7 +222,7 @@ impl Sequel {
             .iter()
             .filter_map(|request| request.openness(world));
         let messages = threads.messages.in_flight(world).map(Message::of);
-        let failed = self.chooser.checker.failed().iter();
+        let failed = first_failures(&self.chooser.checker);
         let failed_checks = failed.map(|violation| Fact::CheckHasFailed {
             check: violation.check,
             at: violation.time,

@@ -58,7 +58,7 @@ impl StepSubject {
             | Fact::Compacts { server, .. }
             | Fact::ReadsCache { server, .. }
             | Fact::GivesUp { leader: server, .. }
-            | Fact::ConfirmsRead { leader: server }
+            | Fact::ConfirmsRead { leader: server, .. }
             | Fact::Leads { leader: server, .. } => self.server(*server),
             Fact::StartsElection { server, why, .. } => match why {
                 ElectionCause::AskedBy(leader) => self.server(*server).server(*leader),
@@ -72,7 +72,8 @@ impl StepSubject {
             Fact::Follows { server, leader, .. } => self.server(*server).server(*leader),
             Fact::Votes {
                 voter, candidate, ..
-            } => self.server(*voter).server(*candidate),
+            }
+            | Fact::CannotStoreVote { voter, candidate } => self.server(*voter).server(*candidate),
             Fact::CannotReach { from, to } => self.server(*from).servers(to),
             Fact::CheckFails { servers, .. }
             | Fact::AreAbsent { servers, .. }

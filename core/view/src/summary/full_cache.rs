@@ -89,6 +89,11 @@ pub(super) struct FullCaches {
     has_expired: bool,
 }
 
+/// Returns the name and the size of the limit that a cache is closer to.
+pub(crate) fn nearest_limit(cache: &Cache) -> (&'static str, u64) {
+    Limits::of(cache).nearest(cache).0
+}
+
 impl Limits {
     fn of(cache: &Cache) -> Limits {
         Limits {

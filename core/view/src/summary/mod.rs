@@ -41,6 +41,7 @@ use flotilla_sim::World;
 use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_types::{Duration, Instant};
 use full_cache::FullCaches;
+pub(crate) use full_cache::nearest_limit;
 use incidents::Incident;
 pub(crate) use incidents::has_failed;
 pub(crate) use words::rounded_size;

@@ -1,5 +1,6 @@
 //! Makes the notes for an election, and for other changes of a server's role.
 
+use crate::reach::working;
 use crate::steps::Moment;
 use crate::steps::fact::{ElectionCause, Fact, StepDownCause};
 use crate::steps::moment::running;
@@ -27,6 +28,12 @@ pub(super) fn election(
         } if is(candidate, RoleKind::Candidate) => {
             // A server that stops because it can't store its vote never sends it.
             moment.replica(server)?;
+            if working(moment.node(server)?).is_none() {
+                return Some(Note::new(Fact::CannotStoreVote {
+                    voter: server,
+                    candidate: *candidate,
+                }));
+            }
             // The same message may also make a leader step down, which must not hide its vote.
             let fact = Fact::Votes {
                 voter: server,

@@ -104,7 +104,7 @@ impl Request {
                 let note = note.and_all(moment.state_fact(server));
                 match moment.state(server) {
                     Some(ServerState::Follows(leader)) => note
-                        .and(Fact::Rule("A follower has to ask its leader"))
+                        .and(Fact::Rule("A follower needs its leader for this"))
                         .and_all(obstacle(moment, server, leader)),
                     _ => note,
                 }
@@ -303,7 +303,7 @@ impl Request {
                 leader: to,
                 obstacle,
             });
-        } else if let Some(server) = via.filter(|server| *server != to) {
+        } else if let Some(server) = via.filter(|server| *server != to && !reaches_leader) {
             note = note.and_all(moment.state_fact(server));
         }
 

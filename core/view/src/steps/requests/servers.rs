@@ -356,17 +356,23 @@ impl Request {
         match event.kind {
             SimEventKind::Delivered { kind, from, .. } => {
                 let client = self.asked.client;
-                let is_own = match (kind, from) {
-                    (MessageKind::Request, Address::Client(sender)) => sender == client,
-                    (MessageKind::ReadIndex, Address::Node(follower)) => {
-                        moment.observer.open_causes.asked(client) == Some(follower)
+                let asked = moment.observer.open_causes.asked(client);
+                let asked_by = match (kind, from) {
+                    (MessageKind::Request, Address::Client(sender)) if sender == client => None,
+                    (MessageKind::ReadIndex, Address::Node(follower))
+                        if asked == Some(follower) =>
+                    {
+                        asked
                     }
-                    _ => false,
+                    _ => return None,
                 };
-                if !is_own || !begins_round(moment, server) {
+                if !begins_round(moment, server) {
                     return None;
                 }
-                let note = Note::new(Fact::ConfirmsRead { leader: server });
+                let note = Note::new(Fact::ConfirmsRead {
+                    leader: server,
+                    asked_by,
+                });
                 Some(note.about(format!("{server} confirms the read of {}", self.sent)))
             }
             SimEventKind::Replica(Event::ReadServed {

@@ -169,6 +169,8 @@ cases! {
     // Given logs.
     a_leader_that_steps_down_also_votes(run = with_logs("1 / 1 / 1")) =>
         run.act("'time_out', node = 1").finish().act("'time_out', node = 2");
+    a_hanging_disk_holds_a_vote_back(run = with_logs("1 / 1 / 1")) =>
+        run.act("'hang_disk', node = 2").act("'time_out', node = 1");
     figure_8_loses_an_entry(run = with_logs("1 2 4 / 1 2 / 1 2 / 1 / 1 3")) =>
         run.act("'time_out', node = 5");
     held_timers_wait_for_the_visitor(run = with_logs("1 / 1 / 1")) =>
@@ -205,6 +207,10 @@ cases! {
     a_large_value_displaces_other_keys(run = idle()) => {
         run.act("'send', client = 2, lines = ['CONFIG SET cache.capacity_bytes 1024']").finish();
         run.act(&format!("'send', client = 2, lines = ['SET big {}']", "x".repeat(1_010)))
+    };
+    an_eviction_names_the_tighter_limit(run = idle_with("cache.maxmemory = 1500")) => {
+        run.act(&format!("'send', client = 2, lines = ['SET big {}']", "x".repeat(700))).finish();
+        run.act(&format!("'send', client = 2, lines = ['SET large {}']", "x".repeat(700)))
     };
     other_keys_expire_in_a_scenario_about_expiry(run = Visitor::at(EXPIRY, 3_400)) =>
         run.act("'take_snapshot', node = 2");

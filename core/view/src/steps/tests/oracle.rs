@@ -201,6 +201,10 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             raft.vote() == Some(*candidate)
                 && raft.term() == *term
                 && scene.sender()? == Address::Node(*candidate)
+                && !world.node(*voter).device().hangs()
+        }
+        Fact::CannotStoreVote { voter, candidate } => {
+            scene.raft(*voter)?.vote() == Some(*candidate) && world.node(*voter).device().hangs()
         }
         Fact::Wins {
             server,
@@ -552,13 +556,16 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                 && claims >= index
                 && !scene.past.has_applied(*server, *index)
         }
-        Fact::ConfirmsRead { leader } => {
+        Fact::ConfirmsRead { leader, asked_by } => {
             let is_read = match &scene.handled()?.payload {
                 Payload::Request(request) => matches!(request.body, RequestBody::Read { .. }),
                 other => other.kind() == MessageKind::ReadIndex,
             };
             let mut appends = scene.sent().filter_map(|sent| scene::append(&sent.payload));
-            is_read && scene.leads(*leader) && appends.any(|append| append.entries.is_empty())
+            is_read
+                && scene::server(scene.sender()?) == *asked_by
+                && scene.leads(*leader)
+                && appends.any(|append| append.entries.is_empty())
         }
         Fact::ReadsCache {
             server,
@@ -644,7 +651,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             keys,
             count,
             why,
-            capacity,
+            limit,
         } => {
             let replica = scene.replica(*server)?;
             let removed = scene
@@ -662,8 +669,12 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                 removed.iter().any(|one| one.key == key.name.as_bytes())
                     && value(replica, key).is_none_or(|held| held.version >= index.0)
             };
-            let is_full = !matches!(why, RemovalReason::Evicted(_))
-                || replica.cache().capacity() == *capacity;
+            // The runs of these tests set `maxmemory` only below the capacity.
+            let tighter = match replica.cache().settings().config.maxmemory {
+                0 => ("capacity_bytes", replica.cache().capacity()),
+                bytes => ("maxmemory", bytes),
+            };
+            let is_full = !matches!(why, RemovalReason::Evicted(_)) || tighter == *limit;
             keys.iter().all(is_gone) && removed.len() == *count && is_full
         }
         Fact::WillExpire { server, key, left } => {
@@ -725,14 +736,11 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             })
         }
         Fact::TimersAreHeld => world.are_timers_held(),
-        Fact::SameData {
-            servers,
-            are_all_members,
-        } => {
+        Fact::SameData { servers, are_all } => {
             let first = contents(scene.replica(*servers.first()?)?);
             let is_complete = |members: &Vec<NodeId>| {
                 let running = members.iter().filter(|id| scene.replica(**id).is_some());
-                running.eq(servers) && (members == servers) == *are_all_members
+                running.eq(servers) && (servers.len() == world.nodes().len()) == *are_all
             };
             servers
                 .iter()

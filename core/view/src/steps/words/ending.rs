@@ -13,7 +13,7 @@ pub(super) fn removal(
     keys: &[KeyName],
     count: usize,
     why: RemovalReason,
-    capacity: u64,
+    (setting, limit): (&str, u64),
 ) -> Words {
     let mut names = Vec::from_iter(keys.iter().map(|key| quoted(&key.name)));
     if count > keys.len() {
@@ -30,16 +30,17 @@ pub(super) fn removal(
                 agree(count, "expires", "expire")
             ),
             format!(
-                "Entry {index} carries a time past the expiry, so {server} removes {them}. Keys \
-                 expire by the log's time, and never by one server's clock."
+                "Keys expire by the time that the leader writes into the log, and never by one \
+                 server's clock. Entry {index} has a time past the expiry, so {server} removes \
+                 {them}."
             ),
         ),
         RemovalReason::Evicted(policy) => Words::new(
             format!("{server} evicts {names}"),
             format!(
-                "The cache holds at most {}, so entry {index} needs room. The policy {policy} picks \
-                 {them}.",
-                size(capacity)
+                "The setting {setting} limits the cache to {}, so entry {index} needs room. The \
+                 policy {policy} picks {them}.",
+                size(limit)
             ),
         ),
         RemovalReason::EvictedByModel => Words::new(

@@ -2,13 +2,13 @@
 //! such an event means for Raft.
 
 use super::{Plural, Words};
-use crate::explain::{count, explain, list};
+use crate::explain::{count, explain, list, span};
 use flotilla_raft::internal::Event as RaftEvent;
-use flotilla_raft::{Membership, StickinessReason, VoteRefusal};
+use flotilla_raft::{ClockJump, Membership, StickinessReason, VoteRefusal};
 use flotilla_replica::internal::Event;
 use flotilla_sim::Place;
 use flotilla_sim::internal::{SimEvent, SimEventKind};
-use flotilla_types::Index;
+use flotilla_types::{Duration, Index};
 
 const CUT: &str = "Messages on a cut link are lost. No server is told: it only notices silence.";
 const HEALED: &str = "Messages arrive again. Those that were lost stay lost.";
@@ -23,6 +23,29 @@ pub(super) fn words(event: &SimEvent) -> Words {
         SimEventKind::NetworkHealed { cuts: 1.. } => {
             Words::new(explanation.caption.trim_end_matches('.'), HEALED)
         }
+        SimEventKind::DiskResized {
+            capacity: Some(capacity),
+            used,
+        } if used >= capacity => Words::new(
+            format!("{}'s disk is full", event.place),
+            meaning(&event.kind),
+        ),
+        SimEventKind::DiskHangs
+        | SimEventKind::DiskResumed { .. }
+        | SimEventKind::Resumed { .. } => Words::new(
+            explanation.caption.trim_end_matches('.'),
+            meaning(&event.kind),
+        ),
+        SimEventKind::TimeoutOrdered {
+            waits: Some(Duration(1..)),
+            leader: Some(leader),
+        } => Words::new(
+            format!("{} can't time out yet", event.place),
+            format!(
+                "With each message from {leader}, it promises to elect no other leader for a \
+                 while. Cut {leader} off, or turn on \"As in the paper\"."
+            ),
+        ),
         SimEventKind::Replica(Event::SnapshotTaken { covers, .. }) => Words::new(
             format!("{} takes a snapshot", event.place),
             format!(
@@ -64,6 +87,22 @@ fn of_raft(server: Place, event: &RaftEvent) -> Option<Words> {
                 address.node
             ),
         ),
+        RaftEvent::ClockJumped {
+            jump: ClockJump::Forward { late },
+            ..
+        } => Words::new(
+            format!("{server} wakes {} later than it has planned", span(*late)),
+            "It can't tell whether its clock has jumped or it was paused. So it no longer trusts \
+             what it has timed.",
+        ),
+        RaftEvent::TransferStarted { to, .. } => Words::new(
+            format!("{server} starts to hand over leadership to {to}"),
+            format!("It takes no more requests, and makes sure that {to} has every entry."),
+        ),
+        RaftEvent::SuccessorAsked { to, .. } => Words::new(
+            format!("{server} tells {to} to start an election now"),
+            "Their logs end at the same entry, and no timeout has to pass.",
+        ),
         RaftEvent::MembershipCommitted {
             index, membership, ..
         } => members(*index, membership),
@@ -74,8 +113,9 @@ fn of_raft(server: Place, event: &RaftEvent) -> Option<Words> {
 fn members(index: Index, members: &Membership) -> Words {
     let committed = format!("Entry {index}, a new list of the members, is committed.");
     if members.is_joint() {
-        Words::new("Old and new voters decide together", committed)
-            .and("A decision now needs a majority of each group, so they can't elect two leaders.")
+        Words::new("The old and the new voters have agreed", committed).and(
+            "It names both groups, and has needed a majority of each. So they can't elect two leaders during the change.",
+        )
     } else if members.wanted.is_some() && !members.learners.is_empty() {
         Words::new(
             format!("The cluster takes in {}", list(&members.learners)),
@@ -145,9 +185,12 @@ fn meaning(kind: &SimEventKind) -> &'static str {
         SimEventKind::ClockDrifts { .. } | SimEventKind::ClockSet { .. } => {
             "Timers and leases use this clock, but the order of the log doesn't."
         }
+        SimEventKind::DiskHangs => {
+            "No write to it finishes. A server confirms an entry or a vote only when its disk has \
+             stored it."
+        }
         SimEventKind::DiskSlowed { .. }
         | SimEventKind::DiskLimited { .. }
-        | SimEventKind::DiskHangs
         | SimEventKind::DiskResumed { .. } => {
             "A server confirms an entry or a vote only when its disk has stored it."
         }
@@ -155,8 +198,9 @@ fn meaning(kind: &SimEventKind) -> &'static str {
         | SimEventKind::FileTorn { .. }
         | SimEventKind::FileRemoved { .. }
         | SimEventKind::DiskWiped { .. } => "The server notices only when it reads its disk.",
-        SimEventKind::DiskResized { .. } | SimEventKind::SyncsWillFail { .. } => {
-            "A server stops when a write to its disk fails."
+        SimEventKind::DiskResized { .. } => "A server stops when a write to its disk fails.",
+        SimEventKind::SyncsWillFail { .. } => {
+            "An fsync makes a write permanent, and a server stops when one fails."
         }
         SimEventKind::MessageLost { .. } | SimEventKind::MessageDelayed { .. } => {
             "Raft expects that any message may be lost or late."

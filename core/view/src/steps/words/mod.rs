@@ -138,9 +138,10 @@ impl Fact {
             Fact::IsScripted => Words::title(
                 "The scenario has planned this, so it doesn't follow from what you did",
             ),
-            Fact::CheckFails { check, seen, .. } => {
-                Words::new(format!("A check fails: {}", check.name()), sentence(seen))
-            }
+            Fact::CheckFails { check, seen, .. } => Words::new(
+                format!("The check “{}” fails", check.name()),
+                sentence(seen),
+            ),
 
             Fact::Is { server, state } => servers::state(*server, *state),
             Fact::CannotReach { from, to } => {
@@ -193,6 +194,10 @@ impl Fact {
                 format!("{voter} votes for {candidate}"),
                 format!("This is its vote in term {term}. {}", servers::VOTING),
             ),
+            Fact::CannotStoreVote { voter, candidate } => Words::new(
+                format!("{voter} can't send its vote for {candidate}"),
+                "A vote leaves only once it is stored, and its disk hangs.",
+            ),
             Fact::Wins {
                 server,
                 term,
@@ -209,7 +214,7 @@ impl Fact {
                 work,
                 waited,
             } => Words::new(
-                format!("{leader} gives up leading"),
+                format!("{leader} decides to hand over its leadership"),
                 format!(
                     "It has waited {} for {work}. It believes that another server could do better.",
                     span(*waited)
@@ -310,12 +315,15 @@ impl Fact {
             Fact::Compacts { server, first } => Words::new(
                 format!("{server} drops old entries"),
                 format!(
-                    "Its snapshot is stored, and takes their place. The log goes on at {first}."
+                    "Its snapshot is stored, and takes their place. A log may keep some that the \
+                     snapshot covers, for slow followers. This one now begins at {first}."
                 ),
             ),
             Fact::HasCaughtUp { server, applied } => Words::new(
                 format!("{server} has caught up"),
-                format!("It has applied the log up to entry {applied}."),
+                format!(
+                    "It has applied what it had missed, up to entry {applied}. Newer entries reach it as usual."
+                ),
             ),
 
             Fact::Sends(request) => {
@@ -423,11 +431,7 @@ impl Fact {
                 "{server} has skipped entry {index}: it believes that its cache is at entry {claims} \
                  already"
             )),
-            Fact::ConfirmsRead { leader } => Words::new(
-                format!("{leader} checks that it still leads"),
-                "A newer leader could have newer values. So it asks a majority before the read is \
-                 answered. A read needs no entry.",
-            ),
+            Fact::ConfirmsRead { leader, asked_by } => requests::confirmation(*leader, *asked_by),
             Fact::ReadsCache {
                 server,
                 applied,
@@ -464,8 +468,8 @@ impl Fact {
                 keys,
                 count,
                 why,
-                capacity,
-            } => ending::removal(*server, *index, keys, *count, *why, *capacity),
+                limit,
+            } => ending::removal(*server, *index, keys, *count, *why, *limit),
             Fact::WillExpire { server, key, left } => ending::expiry(*server, key, *left),
 
             Fact::Leads {
@@ -492,11 +496,10 @@ impl Fact {
                 "Heal the network.",
             ),
             Fact::TimersAreHeld => Words::new("Timers are held", "Choose who times out."),
-            Fact::SameData {
-                are_all_members: true,
-                ..
-            } => Words::title("The caches agree"),
-            Fact::SameData { .. } => Words::title("The running servers' caches agree"),
+            Fact::SameData { are_all: true, .. } => Words::title("The caches agree"),
+            Fact::SameData { servers, .. } => {
+                Words::title(format!("The caches of {} agree", list(servers)))
+            }
             Fact::CachesLag { servers, ahead } => Words::title(format!(
                 "{} {} yet to apply writes that {ahead} has",
                 list(servers),
@@ -510,11 +513,11 @@ impl Fact {
                 is_outvoted,
             } => ending::wrong_data(*server, *applied, *other, key, *is_outvoted),
             Fact::CheckHasFailed { check, at } => Words::new(
-                format!("A check has failed: {}", check.name()),
-                format!("That was at {}.", clock_time(*at)),
+                format!("The check “{}” has failed", check.name()),
+                format!("It first failed at {}.", clock_time(*at)),
             ),
             Fact::Lasts(duration) => Words::title(format!(
-                "That doesn't change in the next {}",
+                "Without your help, it is still so {} later",
                 span(*duration)
             )),
             Fact::LookAheadEnds(time) => Words::title(format!(

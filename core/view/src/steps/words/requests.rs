@@ -22,7 +22,7 @@ pub(in crate::steps) fn quoted(text: &str) -> String {
 
 pub(super) fn session(client: ClientId, via: Option<NodeId>) -> Words {
     let title = match via {
-        Some(server) => format!("{server} first gets a session for {client}"),
+        Some(_) => format!("{client}'s connection first gets a session"),
         None => format!("{client} first gets a session"),
     };
     Words::new(
@@ -48,9 +48,10 @@ pub(super) fn retry(
         None if is_redirect => format!("{client} is redirected to {to}"),
         None if is_for_session => format!("{client} asks {to} for a session"),
         None => format!("{client} sends {command} again, to {to}"),
-        Some(server) if is_for_session => format!("{server} asks {to} for a session"),
-        Some(server) if Address::Node(server) == to => format!("{server} tries {command} again"),
-        Some(server) => format!("{server} forwards {command} to {to}"),
+        // The drawing shows these attempts as the client's, although its server makes them.
+        Some(_) if is_for_session => format!("{client}'s request for a session goes to {to}"),
+        Some(_) if is_redirect => format!("{client}'s {command} goes on to {to}"),
+        Some(_) => format!("{client}'s {command} is tried again, at {to}"),
     }
 }
 
@@ -60,8 +61,8 @@ pub(super) fn retry_reason(why: RetryReason) -> &'static str {
         // Other facts say who has named the leader.
         RetryReason::Redirected => "",
         RetryReason::NoLeader => "An earlier attempt found no leader.",
-        RetryReason::Unknown => "The server that had it can't say whether it will succeed.",
-        RetryReason::Disconnected => "The connection to the server that had it has ended.",
+        RetryReason::Unknown => "A server has answered that the outcome is unknown.",
+        RetryReason::Disconnected => "The last attempt has ended without an answer.",
         RetryReason::Busy => "An earlier attempt was told to wait.",
         RetryReason::Unacknowledged => "Its session held too many answers.",
     }
@@ -131,8 +132,8 @@ pub(super) fn append(leader: NodeId, request: &Asked, index: Index, is_repeated:
     }
     Words::new(
         format!("{leader} adds {command} as entry {index}"),
-        "A leader stores an entry while it sends it to the followers. No cache may change until a \
-         majority has stored it.",
+        "A leader stores an entry while it sends it to the followers. By Raft's rules, no cache may \
+         change until a majority has stored it.",
     )
 }
 
@@ -192,6 +193,16 @@ pub(super) fn executions(entries: &[Index]) -> Words {
             list(several)
         ),
     })
+}
+
+pub(super) fn confirmation(leader: NodeId, asked_by: Option<NodeId>) -> Words {
+    let question =
+        asked_by.map(|follower| format!("{follower} asks it how far the log is committed."));
+    let title = format!("{leader} checks that it still leads");
+    Words::new(title, question.unwrap_or_default()).and(
+        "A newer leader could have newer values. So it asks a majority before the read is \
+         answered. A read needs no entry.",
+    )
 }
 
 pub(super) fn read(server: NodeId, applied: Index, basis: Option<ReadBasis>) -> Words {
