@@ -14,6 +14,8 @@ import { setPage } from '../state/context';
 import { redirectReplacedLesson } from '../state/lessons/released';
 import { hasOwnDraft } from '../state/scenario-draft';
 import { tickWhile } from '../state/session/frames.svelte';
+import { isReloaded } from '../state/share/autosave.svelte';
+import { FIRST_SCREEN } from '../state/share/basis';
 import { liveToken } from '../state/share/recordings';
 import { flat, phone } from '../ui/phone';
 import Caption from '../views/stage/Caption.svelte';
@@ -40,7 +42,7 @@ redirectReplacedLesson();
 const page = setPage(new Page());
 const { session, scenarios, panel, views, lessons, tool, recovery, presenting, story } = page;
 const { playback, feedback } = session;
-recovery.follow(() => page.isAboutRecovery && !page.sequel.isOpen);
+recovery.follow(() => page.isAboutRecovery);
 // The commands are published for the test that takes random actions.
 Object.assign(globalThis, {
   flotillaCommands: new Map(
@@ -87,7 +89,7 @@ $effect(() => {
 $effect(() => {
   if (!tool.fault || !sheets.current) return;
   // The steps of an action stay, so that they continue after the fault.
-  untrack(() => (page.sequel.isOpen ? panel.clear() : panel.close()));
+  untrack(() => (page.telling.sequel ? panel.clear() : panel.close()));
 });
 /** Whether the lesson is shown in brief, because another panel has taken its place. */
 const brief = $derived(inLesson && open);
@@ -119,7 +121,6 @@ const hasCaption = $derived(isAboutMoment || asks || feedback.notice !== '' || p
 const isSmall = $derived(phone.current || flat.current);
 const isAboutLogs = $derived(
   panel.shown === 'story' ||
-    panel.shown === 'recovery' ||
     (lessons.step?.logs === true && panel.shown !== 'logs' && !(flat.current && brief)),
 );
 const showsTable = $derived(Boolean(session.shown.stage?.table) && !open && !flat.current);
@@ -127,7 +128,7 @@ const showsTable = $derived(Boolean(session.shown.stage?.table) && !open && !fla
 const showsLogs = $derived(isAboutLogs || (!isComparing && (!isSmall || showsTable)));
 /** Whether the logs are drawn with their cluster, above or beside the text, as small screens need. */
 const logsOnStage = $derived(
-  isAboutLogs && (flat.current || (phone.current && panel.shown !== 'recovery')),
+  isAboutLogs && (flat.current || (phone.current && recovery.view === undefined)),
 );
 /** A story has its own Back and Next, so on a low screen its picture gets the room of the time bar. */
 const hidesTime = $derived(
@@ -178,12 +179,9 @@ const narrow = $derived(phone.current || covered.bottom > 0);
 
 let hasBegun = $state(false);
 tickWhile(() => hasBegun && playback.playing, {
-  resume(now) {
-    recovery.resume(now);
-    playback.resume(now);
-  },
+  resume: (now) => playback.resume(now),
   tick(now) {
-    if (!recovery.holdsTime(now) && !page.prompt.holdsTime) playback.tick(now);
+    if (!page.prompt.holdsTime) playback.tick(now);
   },
 });
 
@@ -191,7 +189,8 @@ tickWhile(() => hasBegun && playback.playing, {
 async function start(): Promise<void> {
   const openFirst = isFirstVisit ? lessons.prepareFirst() : undefined;
   const found = await scenarios.find();
-  if (found?.changed) awaitsOffer = false;
+  const isReloadedElsewhere = found && isReloaded() && found.basis !== FIRST_SCREEN;
+  if (found?.changed || isReloadedElsewhere) awaitsOffer = false;
   const savedRun = awaitsOffer ? undefined : found;
 
   // The first screen needs no list of scenarios, so the core makes that while the page draws.
@@ -205,7 +204,6 @@ async function start(): Promise<void> {
   }
 
   if (!(await first)) await scenarios.begin(savedRun);
-  if (scenarios.continued) views.restore(savedRun?.view);
   const lesson = lessons.startPage(savedRun !== undefined);
   awaitsOffer = false;
   hasBegun = true;
@@ -221,8 +219,7 @@ async function loadTheRest(): Promise<void> {
 }
 
 const address = new Address(page, start);
-if (hasOwnDraft())
-  void address.arrived.then(() => story.isMissing()).then(() => panel.open('edit'));
+if (hasOwnDraft()) void address.arrived.then(() => panel.open('edit'));
 
 /** The text of the button that was clicked last. */
 let clicked = '';

@@ -10,8 +10,8 @@ import {
 } from '../drawing/words';
 import { getPage } from '../state/context';
 
-const { session, lessons } = getPage();
-const { shown, playback } = session;
+const page = getPage();
+const { shown, playback } = page.session;
 
 /** While time runs, screen readers read a key event this often, in milliseconds. */
 const SPEAK_EVERY = 2_500;
@@ -28,7 +28,7 @@ const events = $derived(
   shown.history.past.slice(-RECENT).filter((event) => event.weight === 'story'),
 );
 const event = $derived(
-  !playback.playing && playback.target === undefined ? lessons.present : events.at(-1),
+  !playback.playing && playback.target === undefined ? page.event : events.at(-1),
 );
 $effect(() => {
   const text = event?.caption ?? '';

@@ -5,29 +5,19 @@
  * the browser's history, however it was opened. All other runs have the plain address. Back and Forward open an
  * entry's run as it was left, and after a reload what its address names.
  */
-import { tick, untrack } from 'svelte';
+import { tick } from 'svelte';
 import { on } from 'svelte/events';
-import type { RunSource } from '../engine/protocol';
 import type { Page } from '../state/context';
 import { isExercise } from '../state/exercises/catalogue';
-import type { LessonPlace } from '../state/lessons/place';
 import { RUN_PARAMETERS } from '../state/parameters';
 import { RUN_CLOSED } from '../state/session/session.svelte';
+import type { Location } from '../state/share/location';
 
 /** The parameters of an address that say what is open. */
 const NAMES = ['home', ...RUN_PARAMETERS] as const;
 const HOME = 'home';
 /** The most runs that are kept for Back and Forward. Browsers keep no more entries for a tab. */
 const MAX_LEFT_RUNS = 50;
-
-interface LeftRun {
-  source: RunSource;
-  time: number;
-  step: number;
-  changed: boolean;
-  origin: string | undefined;
-  lesson: LessonPlace | undefined;
-}
 
 /** Returns the number of the current history entry's run. Entries of one run, as before and after Home, share it. */
 const runOfEntry = (): number | undefined =>
@@ -44,7 +34,7 @@ function addressOf(name: string, fragment: string): string {
 export class Address {
   readonly #page: Page;
   /** The runs as they were left, by the numbers in their history entries. */
-  readonly #left = new Map<number, LeftRun>();
+  readonly #left = new Map<number, Location>();
   /** What the page showed when the address was written last. */
   #written = { run: 0, name: '', opened: 0, isHome: false };
   /** `session.shown.opened` of the first screen's run. */
@@ -147,23 +137,21 @@ export class Address {
 
   /** Saves the current run and its moment for Back and Forward. */
   #remember(): void {
-    const { session, lessons } = this.#page;
-    const { shown, origin, isEdited: changed } = session;
-    const { time, step } = shown;
-    // While a command is in progress, the parts below may be of two runs.
+    const { session, lessons, locator } = this.#page;
+    const { shown } = session;
+    // While a command is in progress, the parts of the location may be of two runs.
     if (this.#isHome || session.queue.busy > 0) return;
-    const lesson = lessons.progress && untrack(() => lessons.place);
-    if (lessons.lesson && lesson === undefined) return;
+    void lessons.progress;
+    if (locator.isBetweenRuns) return;
+    const { here } = locator;
     const { run } = this.#written;
     // A live view has an address, and a simulation after a recording leads back to the recording.
     if (shown.recording && (shown.recording.isLive || !shown.isReplay)) return;
     this.#left.delete(run);
-    if (shown.opened === this.#firstOpened && !changed && lesson === undefined) return;
+    if (shown.opened === this.#firstOpened && !here.changed && here.lesson === undefined) return;
     // A recording or a trace can have many megabytes, so only the last one is kept.
-    for (const [other, { source }] of session.recordingOrTrace ? this.#left : [])
-      if (typeof source !== 'string') this.#left.delete(other);
-    const source = session.recordingOrTrace ?? session.toml();
-    this.#left.set(run, { source, time, step, changed, origin, lesson });
+    for (const [other, { file }] of here.file ? this.#left : []) if (file) this.#left.delete(other);
+    this.#left.set(run, here);
     const [oldest = run] = this.#left.keys();
     if (this.#left.size > MAX_LEFT_RUNS) this.#left.delete(oldest);
   }
@@ -177,10 +165,7 @@ export class Address {
     const isReloaded =
       runOfEntry() !== undefined && scenarios.continued && session.origin === named;
     if (!isReloaded && location.hash === '') await this.#openNamed(query);
-    if (!query.has(HOME)) return;
-    // Wait until any story has loaded, because it then opens its panel, which would replace Home.
-    await this.#page.story.isMissing();
-    panel.open('home');
+    if (query.has(HOME)) panel.open('home');
   }
 
   /** Opens the scenario, exercise or table of logs that `query` names, and returns whether it names one. */
@@ -189,14 +174,17 @@ export class Address {
     const logs = query.get('logs');
     if (exercise !== null) await this.#page.scenarios.openExercise(exercise);
     else if (scenario !== null)
-      await this.#page.story.showNamed(query, this.#page.openScenario(scenario));
+      await this.#page.story.showNamed(
+        query,
+        this.#page.openScenario(scenario, { keepsView: true }),
+      );
     else if (logs !== null) await this.#page.givenLogs.openWith(logs.replaceAll('/', '\n'));
     return (exercise ?? scenario ?? logs) !== null;
   }
 
   /** Opens the current history entry: after Back or Forward, and after a link that differs only in its fragment. */
   async #openEntry(): Promise<void> {
-    const { session, scenarios, lessons, panel, views } = this.#page;
+    const { session, scenarios, lessons, locator, panel, views } = this.#page;
     // A later entry is waiting.
     if (this.#arriving > 1 || session.shown.scenario === undefined) return;
     const [query, run] = [new URLSearchParams(location.search), runOfEntry()];
@@ -207,9 +195,7 @@ export class Address {
     views.followAddress();
     if (isShown) return;
     const [left, lesson] = [this.#left.get(run ?? 0), query.get('lesson')];
-    if (left?.lesson && typeof left.source === 'string')
-      await lessons.resume(left.lesson, left.source, left);
-    else if (left) await session.open(left.source, left, left.origin);
+    if (left) await locator.open(left);
     else if (location.hash !== '') await scenarios.openLink();
     else if (lesson !== null) await lessons.begin(lesson);
     else if (!(await this.#openNamed(query)) && run !== undefined) await this.#openFirstScreen();

@@ -19,18 +19,22 @@ import { OwnRules } from '../state/rules.svelte';
 import { ScenarioText } from '../state/scenario-text.svelte';
 import { Search } from '../state/search.svelte';
 import { Focus } from '../state/session/focus.svelte';
-import { RecoverySteps } from '../state/session/recovery.svelte';
 import { SequenceDiagram } from '../state/session/sequence.svelte';
 import { Session } from '../state/session/session.svelte';
 import { ThemeChoice } from '../state/session/theme.svelte';
 import { Zoom } from '../state/session/zoom.svelte';
+import { Locator } from '../state/share/location';
 import { Scenarios } from '../state/share/scenarios.svelte';
 import { RuleSource } from '../state/source/source.svelte';
-import { Steps } from '../state/steps';
 import { readSetting, writeSetting } from '../state/stored-setting';
 import { Figure } from '../state/stories/figure.svelte';
-import { Sequel } from '../state/stories/sequel.svelte';
 import { Story } from '../state/stories/story.svelte';
+import { currentEvent } from '../state/telling/current-event';
+import { OwnWrites } from '../state/telling/own-writes.svelte';
+import { WalkthroughPlace } from '../state/telling/place';
+import { Recovery } from '../state/telling/recovery.svelte';
+import { Steps } from '../state/telling/steps';
+import { Telling } from '../state/telling/telling.svelte';
 import { Views } from '../state/views.svelte';
 import { commandTable } from './commands/commands';
 
@@ -52,30 +56,44 @@ export class Page {
   readonly session = new Session();
   readonly commands = commandTable(this.session);
   readonly lessons = new Lessons(this.session);
-  readonly scenarios = new Scenarios(this.session, this.lessons);
   readonly panel = new Panel(this.session);
-  readonly exercises = new Exercises(this);
+  readonly views = new Views(this.session.shown);
+  readonly story = new Story(this.session, this.panel);
+  readonly telling = new Telling(this.session, this.panel, this.views, this.story, this.lessons);
+  readonly recovery = new Recovery(this.session, this.story, this.telling);
+  readonly steps = new Steps(this.session, this.panel, this.story, this.telling, this.lessons);
+  readonly #walkthrough = new WalkthroughPlace(
+    this.session,
+    this.story,
+    this.telling,
+    this.recovery,
+  );
+  readonly locator = new Locator(this.session, this.lessons, this.#walkthrough, this.views);
+  readonly scenarios = new Scenarios(this.session, this.locator);
+  readonly ownWrites = new OwnWrites(this.session, this.scenarios, this.telling);
+  readonly rules = new OwnRules(this.session, this.panel);
+  readonly exercises = new Exercises(this.session, this.panel, this.views, this.rules);
   readonly draft = new Draft();
   readonly editor = new ScenarioText(this.session);
   /** The failure search. There is one search at a time, and it goes on while its panel is closed. */
   readonly search = new Search();
-  readonly recovery = new RecoverySteps(this.session, this.panel);
-  readonly story = new Story(this.session, this.panel);
-  readonly sequel: Sequel = new Sequel(this);
-  readonly steps: Steps = new Steps(this);
-  readonly givenLogs: GivenLogs = new GivenLogs(this);
+  readonly givenLogs = new GivenLogs(this.session, this.panel, this.views, this.scenarios);
   readonly keys = new Keys(this.session, this.panel, this.lessons, this.story);
-  readonly rules = new OwnRules(this.session, this.panel);
-  readonly views = new Views(this.session.shown);
-  readonly incidents: Incidents = new Incidents(this);
-  readonly compare: Compare = new Compare(this);
-  readonly tool = new FaultTool(this.session, this.recovery);
+  readonly incidents = new Incidents(this.session, this.views, this.story, this.telling);
+  readonly compare = new Compare(
+    this.session,
+    this.panel,
+    this.views,
+    this.scenarios,
+    this.incidents,
+  );
+  readonly tool = new FaultTool(this.session);
   readonly zoom = new Zoom(this.session);
   readonly focus = new Focus(this.session);
   readonly figure = new Figure(this.session, this.panel, this.focus, this.story);
   readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);
-  readonly prompt: Prompt = new Prompt(this.session, () => this.sequel.isOpen);
+  readonly prompt = new Prompt(this.session, () => this.telling.sequel !== undefined);
   readonly presenting = new Presenting(this.panel);
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
@@ -83,8 +101,6 @@ export class Page {
   /** The contents of each client's request form, so that it opens as it was left. */
   readonly requestForms = new Map<string, { name: string; values: FormValues }>();
 
-  /** Whether the run is paused only while a message is open. */
-  playsOnLater = false;
   menu: OpenMenu | undefined = $state.raw();
   /** What the view says instead of the current event. */
   notice: ViewNotice | undefined = $state.raw();
@@ -106,14 +122,14 @@ export class Page {
     this.lessons.title ?? this.#recordingTitle() ?? this.session.shown.scenario?.name ?? '',
   );
 
-  /** Whether the scenario or lesson is about recovery. Scenarios are matched by name, so that a link to one counts. */
+  /** The event that the caption, Why?, the editor and screen readers tell. */
+  readonly event = $derived(currentEvent(this.session.shown, this.focus, this.story, this.lessons));
+
   readonly isAboutRecovery = $derived.by(() => {
     if (this.lessons.lesson?.id === RECOVERY_LESSON) return true;
-    const { builtIn } = this.scenarios;
-    const story = builtIn.find(({ id }) => id === RECOVERY_SCENARIO);
-    return builtIn.some(
-      ({ group, name }) => group === story?.group && name === this.session.shown.scenario?.name,
-    );
+    const { builtIn, basis } = this.scenarios;
+    const groupOf = (wanted?: string) => builtIn.find(({ id }) => id === wanted)?.group;
+    return basis !== undefined && groupOf(basis) === groupOf(RECOVERY_SCENARIO);
   });
 
   /** Whether an embedded frame would show the story's steps. A changed run is shared for its changes instead. */
@@ -204,10 +220,11 @@ export class Page {
     this.panel.open(id);
   }
 
-  /** Opens a built-in scenario with its story, or else its description. */
-  async openScenario(id: string): Promise<void> {
-    if ((await this.scenarios.openBuiltIn(id)) && (await this.story.isMissing()))
-      this.panel.open('about');
+  /** Opens a built-in scenario with its story, which is about the cluster, or else with its description. */
+  async openScenario(id: string, { keepsView = false } = {}): Promise<void> {
+    if (!(await this.scenarios.openBuiltIn(id))) return;
+    if (!this.session.shown.hasStory) this.panel.open('about');
+    else if (!keepsView) this.views.show('cluster');
   }
 
   setLetterKeys(on: boolean): void {
@@ -222,20 +239,21 @@ export class Page {
 
   /** Opens a message's card, and pauses the run until it closes. */
   openMessage(id: number): void {
-    this.playsOnLater ||= this.session.playback.playing;
+    this.telling.playsOnLater ||= this.session.playback.playing;
     if (this.session.playback.playing) this.session.playback.togglePlay();
     this.session.select({ message: id });
   }
 
   #resume(): void {
     const { playback } = this.session;
-    if (this.playsOnLater && !playback.playing && !this.sequel.isOpen) playback.togglePlay();
-    this.playsOnLater = false;
+    if (this.telling.playsOnLater && !playback.playing && !this.telling.sequel)
+      playback.togglePlay();
+    this.telling.playsOnLater = false;
   }
 
   /** Opens what led to an event: to the current one, if none is given. */
   why(event?: number): void {
-    this.focus.why(event ?? this.focus.event ?? this.story.event?.id ?? this.lessons.present?.id);
+    this.focus.why(event ?? this.event?.id);
     if (this.focus.askedEvent !== undefined) this.panel.open('why');
   }
 

@@ -15,7 +15,6 @@ import FindFailure from '../features/panels/FindFailure.svelte';
 import KnownBugs from '../features/panels/KnownBugs.svelte';
 import Logs from '../features/panels/Logs.svelte';
 import Messages from '../features/panels/Messages.svelte';
-import RecoverySteps from '../features/panels/RecoverySteps.svelte';
 import Settings from '../features/panels/Settings.svelte';
 import Share from '../features/panels/Share.svelte';
 import Why from '../features/panels/Why.svelte';
@@ -33,7 +32,6 @@ export const PANELS: Record<PanelId, Component> = {
   'make-exercise': MakeExercise,
   why: Why,
   source: SourcePanel,
-  recovery: RecoverySteps,
   events: Events,
   checks: AnyChecks,
   messages: Messages,

@@ -113,6 +113,7 @@ export interface RawUpdate<T = unknown> {
   scenarioFile?: {
     toml: string;
     scenario: ScenarioView;
+    hasStory: boolean;
     actionFacts: ActionFacts[];
     settings: SettingsTable[];
     recording?: RecordingView | undefined;

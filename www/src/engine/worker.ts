@@ -158,13 +158,21 @@ function updateWithFile(on: OpenRun, result: unknown, options: UpdateOptions): R
   sentChanges = changes;
   if (on instanceof TracePlayground) {
     const [scenario, trace] = [on.scenario(), on.trace()];
-    return { ...next, scenarioFile: { toml: '', scenario, actionFacts: [], settings: [], trace } };
+    const hasStory = trace.failure != null;
+    return {
+      ...next,
+      scenarioFile: { toml: '', scenario, actionFacts: [], settings: [], trace, hasStory },
+    };
   }
   const toml = on.toml();
   const recording = on.recording() ?? undefined;
   const [scenario, settings, exercise] = [on.scenario(), on.settings(), on.exercise() ?? undefined];
   const actionFacts = on.actionFacts();
-  return { ...next, scenarioFile: { toml, scenario, actionFacts, settings, exercise, recording } };
+  const hasStory = on.hasStory();
+  return {
+    ...next,
+    scenarioFile: { toml, scenario, actionFacts, settings, exercise, recording, hasStory },
+  };
 }
 
 let onModule: (module: WebAssembly.Module) => void;

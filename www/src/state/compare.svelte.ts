@@ -15,10 +15,14 @@ import type {
 import { errorText } from '../engine/error-text';
 import type { Report } from '../engine/search/protocol';
 import { Workers, workerCount } from '../engine/search/workers';
-import type { Page } from './context';
+import type { Incidents } from './incidents.svelte';
+import type { Panel } from './panel-state.svelte';
 import { withoutProxies } from './session/command-queue.svelte';
 import { REPLACED } from './session/replaced';
+import type { Session } from './session/session.svelte';
 import { removeChangesFromAddress } from './share/link';
+import type { Scenarios } from './share/scenarios.svelte';
+import type { Views } from './views.svelte';
 
 /** The prefix of a setting's path that changes A, and B too unless that has a value of its own. */
 export const BOTH = 'both.';
@@ -63,13 +67,18 @@ export class Compare {
   readonly runs: number = $derived((this.setup?.seeds ?? 0) * (this.setup?.hasChange ? 2 : 1));
   readonly done: number = $derived(this.#outcomes.length);
   readonly branches = $derived.by(() =>
-    this.page.session.branches.list
+    this.session.branches.list
       .filter(({ id, name }) => id !== this.branch && !NAME_OF_RUN.test(name))
       .slice(-MAX_BRANCHES),
   );
 
-  constructor(private readonly page: Page) {
-    const { session, scenarios, views } = page;
+  constructor(
+    private readonly session: Session,
+    private readonly panel: Panel,
+    private readonly views: Views,
+    scenarios: Scenarios,
+    private readonly incidents: Incidents,
+  ) {
     $effect(() => {
       void session.shown.opened;
       untrack(() => {
@@ -104,8 +113,8 @@ export class Compare {
 
   /** Shows the comparison of the current run. The reader's changes stay until another scenario is opened. */
   open(): void {
-    this.page.panel.close();
-    this.page.views.show('compare');
+    this.panel.close();
+    this.views.show('compare');
   }
 
   openIncident(at: number): void {
@@ -128,7 +137,7 @@ export class Compare {
 
   /** Compares two branches, by default with the current one. The faults have their meaning on the older one, so that becomes A. */
   async openBranch(id: number, other = this.#shownBranch() ?? id): Promise<void> {
-    const { branches, queue, feedback } = this.page.session;
+    const { branches, queue, feedback } = this.session;
     const older = Math.min(id, other);
     if (older !== this.#shownBranch()) await branches.show(older);
     const changes = await queue.ask('changesToBranch', Math.max(id, other));
@@ -138,7 +147,7 @@ export class Compare {
   }
 
   #shownBranch(): number | undefined {
-    return this.page.session.branches.list.find(({ shown }) => shown)?.id;
+    return this.session.branches.list.find(({ shown }) => shown)?.id;
   }
 
   #openAnew(changes: readonly SettingChange[], paths: string[] = []): void {
@@ -170,7 +179,7 @@ export class Compare {
   }
 
   async #read(): Promise<void> {
-    const { session, incidents } = this.page;
+    const { session, incidents } = this;
     this.#forget();
     const asked = this.#asked;
     this.#files = [session.toml()];
@@ -274,7 +283,7 @@ export class Compare {
   async #readReport(): Promise<void> {
     const { setup } = this;
     if (setup === undefined) return;
-    const asked = this.page.session.queue.library('compareReport', setup, this.#outcomes);
+    const asked = this.session.queue.library('compareReport', setup, this.#outcomes);
     // A failure is ignored here, because the page already reports a core that has stopped.
     const report = await asked.catch(() => undefined);
     if (setup === this.setup) this.report = report;
@@ -282,7 +291,7 @@ export class Compare {
 
   /** Opens a dot's run on a branch, at the moment at which its measurement begins. */
   watch(side: number, { seed, moment }: RunDot): void {
-    const { session, views } = this.page;
+    const { session, views } = this;
     const [name, subject] = [`${'AB'[side]}, seed ${seed}`, this.subject?.encoded ?? ''];
     const show = async (report: Report): Promise<void> => {
       this.#opener?.stop();

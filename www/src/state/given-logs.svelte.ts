@@ -1,9 +1,12 @@
 /** The table of logs that a visitor types, the core's answers about it, and the run from it. */
 import { untrack } from 'svelte';
 import type { Action, LogAnswers } from '../engine/core';
-import type { Page } from './context';
 import { EXAMPLES } from './example-logs';
+import type { Panel } from './panel-state.svelte';
+import type { Session } from './session/session.svelte';
 import { HEADER } from './share/newest-level';
+import type { Scenarios } from './share/scenarios.svelte';
+import type { Views } from './views.svelte';
 
 /** Makes a scenario for a table. With fixed delays, servers that do the same share a step. */
 const scenarioOf = (table: string): string => `${HEADER}
@@ -27,50 +30,55 @@ export class GivenLogs {
 
   /** Whether the open run started from the typed table. An exercise gets no answers. */
   readonly isOfRun: boolean = $derived.by(() => {
-    const { stage, exercise } = this.page.session.shown;
+    const { stage, exercise } = this.session.shown;
     return !exercise && this.answers !== undefined && stage?.table?.text === this.answers.text;
   });
   /** The answers, for as long as they hold for the moment shown. */
   readonly atRest: LogAnswers | undefined = $derived.by(() => {
-    const { session, story } = this.page;
-    const holds = this.isOfRun && session.shown.stage?.table?.isAtRest && !story.written;
+    const { stage, hasStory } = this.session.shown;
+    const holds = this.isOfRun && stage?.table?.isAtRest && !hasStory;
     return holds ? this.answers : undefined;
   });
   /** The table of the open run, unless that is an exercise. */
   readonly #ofRun: string | undefined = $derived.by(() => {
-    const { stage, exercise } = this.page.session.shown;
+    const { stage, exercise } = this.session.shown;
     return exercise ? undefined : stage?.table?.text;
   });
 
-  constructor(private readonly page: Page) {
+  constructor(
+    private readonly session: Session,
+    private readonly panel: Panel,
+    private readonly views: Views,
+    private readonly scenarios: Scenarios,
+  ) {
     // A link, a file or a story can bring a table too.
     $effect(() => {
       const table = this.#ofRun;
       untrack(() => {
-        if (table === undefined) page.panel.drop('table');
+        if (table === undefined) panel.drop('table');
         else if (!this.isOfRun) void this.#adopt(table);
       });
     });
   }
 
   async #adopt(table: string): Promise<void> {
-    const { panel, story } = this.page;
+    const { panel } = this;
     this.text = table.trim();
     await this.#answer();
-    if ((await story.isMissing()) && this.atRest && !panel.shown) panel.open('table');
+    if (this.atRest && !panel.shown) panel.open('table');
   }
 
   async #answer(): Promise<LogAnswers> {
-    this.answers = await this.page.session.queue.library('logAnswers', this.text);
+    this.answers = await this.session.queue.library('logAnswers', this.text);
     return this.answers;
   }
 
   /** Opens the panel, with the run from its table. */
   async open(): Promise<void> {
-    const { panel, story, views } = this.page;
+    const { session, panel, views } = this;
     const isPlayable = this.answers?.possible === true;
     await this.type(isPlayable ? this.text : (this.#ofRun ?? EXAMPLES[0].text));
-    if (story.written) await this.startOver();
+    if (session.shown.hasStory) await this.startOver();
     panel.close();
     panel.open('table');
     views.show('cluster');
@@ -91,13 +99,13 @@ export class GivenLogs {
       if (possible && !this.isOfRun) await this.startOver();
     };
     const earlier = this.#turns;
-    this.#turns = this.page.session.queue.whileBusy(() => earlier.then(update).catch(reportError));
+    this.#turns = this.session.queue.whileBusy(() => earlier.then(update).catch(reportError));
     return this.#turns;
   }
 
   /** Opens a new run from the table. */
   async startOver(): Promise<void> {
-    if (this.answers?.possible) await this.page.scenarios.openText(scenarioOf(this.answers.text));
+    if (this.answers?.possible) await this.scenarios.openText(scenarioOf(this.answers.text));
   }
 
   /** Elects a server that lacks an entry. All servers run for that, so that every copy is lost. */
@@ -110,6 +118,6 @@ export class GivenLogs {
     await this.startOver();
     const down = rows.filter(({ isDown }) => isDown);
     const restarts = down.map(({ id }): Action => ({ do: 'restart', node: id }));
-    await this.page.sequel.actAndOpen(...restarts, { do: 'time_out', node: loss.winner });
+    await this.session.actions.actAndExplain(...restarts, { do: 'time_out', node: loss.winner });
   }
 }

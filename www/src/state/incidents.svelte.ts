@@ -2,8 +2,11 @@
 import { untrack } from 'svelte';
 import { shorten } from '../drawing/words';
 import type { Affected, FailureSpan, IncidentView, SentQuery, SummaryView } from '../engine/core';
-import type { Page } from './context';
 import { REPLACED } from './session/replaced';
+import type { Session } from './session/session.svelte';
+import type { Story } from './stories/story.svelte';
+import type { Telling } from './telling/telling.svelte';
+import type { Views } from './views.svelte';
 
 /** How many steps one call summarizes. The core answers other queries between calls. */
 const STEPS_PER_CALL = 10_000;
@@ -27,13 +30,17 @@ export class Incidents {
   filter: { query: SentQuery; name?: string | undefined } | undefined = $state.raw();
   /** Whether a recording is still being replayed to its end, which must happen before it is summarized. */
   readonly isLoading: boolean = $derived.by(() => {
-    const { recording, headTime } = this.page.session.shown;
-    const { target } = this.page.session.playback;
+    const { recording, headTime } = this.session.shown;
+    const { target } = this.session.playback;
     return recording?.isLive === false && target !== undefined && target > headTime;
   });
 
-  constructor(private readonly page: Page) {
-    const { session, views } = page;
+  constructor(
+    private readonly session: Session,
+    private readonly views: Views,
+    private readonly story: Story,
+    private readonly telling: Telling,
+  ) {
     let wasFile = false;
     const isFile = $derived(session.shown.recording?.isLive === false);
     $effect(() => {
@@ -55,7 +62,7 @@ export class Incidents {
 
   /** Calls `read` whenever more of the run is known, as long as the calling component lives. */
   follow(read: () => Promise<unknown>): void {
-    const { session } = this.page;
+    const { session } = this;
     let readAt = Number.NEGATIVE_INFINITY;
     const known = $derived(
       `${session.shown.run} ${session.shown.headTime} ${session.playback.playing}`,
@@ -70,7 +77,7 @@ export class Incidents {
   }
 
   readSummary = async (): Promise<void> => {
-    const { session } = this.page;
+    const { session } = this;
     while ((await session.queue.ask('summarize', STEPS_PER_CALL)) === false);
     const summary = await session.queue.ask('summary');
     if (summary === REPLACED) return;
@@ -79,21 +86,20 @@ export class Incidents {
   };
 
   async showSteps({ title, steps }: IncidentView): Promise<void> {
-    this.page.views.show('cluster');
-    await this.page.story.tell(
-      title,
-      steps.map(({ time, title, text, server }) => ({
-        position: 0,
-        step: { title, text, mark: server == null ? [] : [`n${server}`] },
-        time,
-        event: undefined,
-      })),
-    );
+    this.views.show('cluster');
+    const told = steps.map(({ time, title, text, server }) => ({
+      position: 0,
+      step: { title, text, mark: server == null ? [] : [`n${server}`] },
+      time,
+      event: undefined,
+    }));
+    await this.telling.open({ of: 'incident', title, steps: told });
+    await this.story.show(0);
   }
 
   list(query: Partial<SentQuery>, name?: string): void {
     this.filter = { query: { ...ALL_COMMANDS, ...query }, name };
-    this.page.views.show('requests');
+    this.views.show('requests');
   }
 
   listAffected(incident: number, how: Affected, name: string): void {
@@ -102,7 +108,7 @@ export class Incidents {
 
   /** Goes to a command's moment and gives it a caption, because no event stands for a single command. */
   async showCommand(sender: string, row: { time: number; command: string }): Promise<void> {
-    const { session } = this.page;
+    const { session } = this;
     await session.playback.goTo(row.time);
     this.#told = {
       time: row.time,
@@ -114,6 +120,6 @@ export class Incidents {
 
   /** The caption, while the moment of a chosen command is shown. */
   get caption(): string | undefined {
-    return this.#told?.time === this.page.session.shown.time ? this.#told.text : undefined;
+    return this.#told?.time === this.session.shown.time ? this.#told.text : undefined;
   }
 }

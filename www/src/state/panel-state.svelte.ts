@@ -6,7 +6,7 @@ export type PanelId =
   | 'card'
   /** The description of a scenario that was just opened. */
   | 'about'
-  /** The steps of a scenario's story. */
+  /** The steps of the walkthrough. Only `Telling` opens it. */
   | 'story'
   /** The history of the key that is followed. */
   | 'key'
@@ -16,8 +16,6 @@ export type PanelId =
   | 'why'
   /** The Rust of a rule. */
   | 'source'
-  /** The steps of a recovery. */
-  | 'recovery'
   | 'events'
   | 'checks'
   | 'messages'
@@ -116,6 +114,8 @@ export class Panel {
   readonly hasEarlier = $derived(this.#usable.length > 1 || this.section !== undefined);
   /** Whether the last input was a key. If so, a panel that opens gets the focus. */
   byKey = false;
+  /** Called when the panel of the walkthrough has closed. */
+  onStepsClosed: (() => void) | undefined;
   readonly #session: Session;
 
   constructor(session: Session) {
@@ -134,9 +134,9 @@ export class Panel {
 
   /** Closes all panels except that of a story. */
   clear = (): void => {
-    const hasStory = this.has('story');
-    this.close();
-    if (hasStory) this.open('story');
+    this.#keep((id) => id === 'story');
+    this.section = undefined;
+    this.#session.select(undefined);
   };
 
   /** Handles Esc and the button Close. A story closes only if it is on top. */
@@ -154,14 +154,19 @@ export class Panel {
   };
 
   close = (): void => {
-    this.#open = [];
-    this.section = undefined;
-    this.#session.select(undefined);
+    this.clear();
+    this.drop('story');
   };
+
+  #keep(stays: (id: PanelId) => boolean): void {
+    const hadSteps = this.has('story');
+    this.#open = this.#open.filter(stays);
+    if (hadSteps && !this.has('story')) this.onStepsClosed?.();
+  }
 
   /** Closes the panels that belong to one run, even below another panel. */
   closeOfRun(): void {
-    this.#open = this.#open.filter((id) => !OF_ONE_RUN.includes(id));
+    this.#keep((id) => !OF_ONE_RUN.includes(id));
   }
 
   /** Opens the card if something is selected, and closes it otherwise. */
@@ -174,7 +179,7 @@ export class Panel {
 
   /** Closes one panel, also below another. */
   drop(id: PanelId | undefined): void {
-    this.#open = this.#open.filter((known) => known !== id);
+    this.#keep((known) => known !== id);
     if (id === 'card' && this.#session.shown.selected !== undefined)
       this.#session.select(undefined);
   }

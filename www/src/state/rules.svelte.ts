@@ -7,7 +7,7 @@ import { Workers } from '../engine/search/workers';
 import type { Panel } from './panel-state.svelte';
 import { RULES, type RuleName } from './rule-texts';
 import { REPLACED } from './session/replaced';
-import type { Session } from './session/session.svelte';
+import type { KeptRun, Session } from './session/session.svelte';
 
 export const TEST_RUNS = 1_000;
 
@@ -43,9 +43,7 @@ export class OwnRules {
     this.test !== undefined && this.test.report === undefined && this.test.error === undefined,
   );
   /** The run that was open before a failure, and the number under which the failure was opened. */
-  #before:
-    | { name: string; toml: string; changed: boolean; origin: string | undefined; opened: number }
-    | undefined = $state.raw();
+  #before: { run: KeptRun & { name: string }; opened: number } | undefined = $state.raw();
 
   readonly #session: Session;
   readonly #panel: Panel;
@@ -65,9 +63,9 @@ export class OwnRules {
     });
   }
 
-  /** The name of the run that an opened failure has replaced. */
-  get replaced(): string | undefined {
-    return this.#before?.opened === this.#session.shown.opened ? this.#before.name : undefined;
+  /** The run that an opened failure has replaced. */
+  get replaced(): (KeptRun & { name: string }) | undefined {
+    return this.#before?.opened === this.#session.shown.opened ? this.#before.run : undefined;
   }
 
   /** Takes over the rules of the open run, and fills the fields with those that are new. */
@@ -125,22 +123,18 @@ export class OwnRules {
   /** Opens a run that the test has found, at one of its steps. */
   async show({ toml }: { toml: string }, at: { time: number; step: number }): Promise<void> {
     const session = this.#session;
-    const open = {
-      name: session.shown.scenario?.name ?? '',
-      toml: session.toml(),
-      changed: session.isEdited,
-      origin: session.origin,
-    };
-    const before = this.replaced === undefined ? open : this.#before;
+    const name = session.shown.scenario?.name ?? '';
+    // It opens at its start again, because it then runs with another rule.
+    const run = this.replaced ?? { ...session.kept, name, time: undefined, step: undefined };
     const opened = session.shown.opened + 1;
     const done = await session.open(toml, { time: at.time, step: at.step });
-    if (done) this.#before = before && { ...before, opened };
+    if (done) this.#before = { run, opened };
   }
 
   /** Runs the reader's own scenario with the rule in the field, even if a failure has replaced it. */
   async use(name: RuleName = this.shown, text: string = this.drafts[name]): Promise<void> {
-    const before = this.replaced === undefined ? undefined : this.#before;
-    if (before && !(await this.#session.open(before.toml, before, before.origin))) return;
+    const { replaced } = this;
+    if (replaced && !(await this.#session.restore(replaced))) return;
     await this.#session.setRule(name, text);
   }
 }

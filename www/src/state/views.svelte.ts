@@ -26,7 +26,8 @@ function findView(name: string | null | undefined): ViewId | undefined {
   const wanted = OLD_NAMES[name ?? ''] ?? name;
   return [...VIEWS, COMPARE].find((view) => view.id === wanted)?.id;
 }
-const viewInAddress = (): string | null => new URLSearchParams(location.search).get(PARAMETER);
+export const viewInAddress = (): string | null =>
+  new URLSearchParams(location.search).get(PARAMETER);
 
 export class Views {
   #shown: ViewId = $state(findView(viewInAddress()) ?? 'cluster');
@@ -45,10 +46,9 @@ export class Views {
     return this.offered.some(({ id }) => id === this.#shown) ? this.#shown : 'cluster';
   }
 
-  /** Shows the view of the last visit, unless the address contains one. */
-  restore(last: string | undefined): void {
-    const known = findView(last);
-    if (known !== undefined && viewInAddress() === null) this.show(known);
+  /** Shows the view with this name, which may be from an older release. */
+  restore(name: string): void {
+    this.show(findView(name) ?? 'cluster');
   }
 
   /** Shows the view that the address names, after Back or Forward. */

@@ -1,9 +1,8 @@
 <script lang="ts">
-/** The panel of a story, an action, a recovery or a lesson: its numbered steps, and the buttons that go through them. */
+/** The panel of a walkthrough or a lesson: its numbered steps, and the buttons that go through them. */
 import Check from '@lucide/svelte/icons/check';
-import X from '@lucide/svelte/icons/x';
 import type { Snippet } from 'svelte';
-import type { StepList } from '../state/steps';
+import type { StepList } from '../state/telling/steps';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from './PanelHeader.svelte';
 
@@ -49,9 +48,7 @@ function reveal(item: HTMLElement): () => void {
           {@attach place === at && reveal}
         >
           <span class="mark" aria-hidden="true">
-            {#if outcome === 'failed'}
-              <X />
-            {:else if outcome === 'passed'}
+            {#if outcome === 'passed'}
               <Check />
             {:else}
               {place + 1}
@@ -68,7 +65,7 @@ function reveal(item: HTMLElement): () => void {
           {@render step(place)}
         </li>
       {:else}
-        <li class="now"><p class="soft" role="status">The run starts again…</p></li>
+        <li class="now"><p class="soft" role="status">Finding the steps…</p></li>
       {/each}
     </ol>
   </PanelBody>
@@ -152,16 +149,13 @@ h3 button::after {
   width: 14px;
   stroke-width: 3;
 }
-:is(.now, .passed, .failed) .mark {
+:is(.now, .passed) .mark {
   background: var(--ink);
   box-shadow: none;
   color: var(--card);
 }
 .passed .mark {
   background: var(--good);
-}
-.failed .mark {
-  background: var(--bad);
 }
 li :global(p) {
   font-size: 14px;

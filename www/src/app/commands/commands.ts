@@ -43,12 +43,7 @@ import ZoomIn from '@lucide/svelte/icons/zoom-in';
 import ZoomOut from '@lucide/svelte/icons/zoom-out';
 import type { EventFilter } from '../../engine/core';
 import { CLUSTER_COMMANDS } from '../../state/commands/cluster';
-import {
-  CLUSTER_SIZES,
-  type Command,
-  type CommandTable,
-  takeBackName,
-} from '../../state/commands/command';
+import { CLUSTER_SIZES, type Command, type CommandTable, takeBackName } from '../../state/commands/command';
 import { ELECTION_COMMANDS } from '../../state/commands/elections';
 import { FAULTS } from '../../state/commands/faults';
 import type { Page } from '../../state/context';
@@ -56,6 +51,7 @@ import type { PanelId } from '../../state/panel-state.svelte';
 import { openPrompt } from '../../state/prompt/search';
 import { runUntilIdle, seekNext, seekPrevious } from '../../state/session/seek';
 import type { Session } from '../../state/session/session.svelte';
+import { STORY } from '../../state/telling/transition';
 import { VIEWS } from '../../state/views.svelte';
 import type { Icon } from '../../ui/icon';
 import { MANUAL, sourceCode } from '../../ui/outside';
@@ -203,7 +199,8 @@ const COMMANDS: readonly Command[] = [
     name: 'Story of this scenario',
     icon: BookOpen,
     keywords: 'steps',
-    run: ({ panel, story }) => (story.written ? story.openWritten() : panel.open('about')),
+    run: ({ session, panel, telling }) =>
+      session.shown.hasStory ? telling.open(STORY) : panel.open('about'),
   },
   {
     id: 'next-step',
@@ -246,25 +243,25 @@ const COMMANDS: readonly Command[] = [
   {
     id: 'open-steps',
     name: 'Open the steps after each action',
-    nameNow: ({ sequel }) =>
-      sequel.opensItself ? "Don't open the steps after each action" : undefined,
+    nameNow: ({ telling }) =>
+      telling.opensItself ? "Don't open the steps after each action" : undefined,
     icon: BookOpen,
     keywords: 'automatically',
-    run: ({ sequel }) => sequel.setOpensItself(!sequel.opensItself),
+    run: ({ telling }) => telling.setOpensItself(!telling.opensItself),
   },
   {
     id: 'back',
     name: 'One event back',
     icon: ChevronLeft,
     key: '←',
-    run: ({ recovery }) => recovery.back(),
+    run: ({ steps }) => steps.moveByEvent(false),
   },
   {
     id: 'forward',
     name: 'One event forward',
     icon: ChevronRight,
     key: '→',
-    run: ({ recovery }) => recovery.forward(),
+    run: ({ steps }) => steps.moveByEvent(true),
   },
   {
     id: 'back-20',

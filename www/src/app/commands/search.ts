@@ -148,7 +148,7 @@ function allResults(page: Page): SearchResult[] {
       },
     })),
   );
-  const write = { name: 'Send a write', icon: Send, run: () => page.sequel.sendWrite() };
+  const write = { name: 'Send a write', icon: Send, run: () => page.ownWrites.send() };
 
   const actions =
     session.shown.scenario?.actions.filter(({ id }) => id !== session.actions.lastByHand?.id) ?? [];

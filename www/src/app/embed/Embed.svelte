@@ -49,7 +49,6 @@ tickWhile(() => isInSight && playback.playing, playback);
 async function begin(): Promise<void> {
   scenarios.builtIn = await session.queue.library('scenarios');
   await scenarios.startFresh(query.get('scenario') ?? undefined);
-  await story.isMissing();
   await story.showNamed(query);
   tellsStory = page.embedsStory;
   frameElement?.dispatchEvent(new Event(READY));

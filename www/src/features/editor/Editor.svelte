@@ -6,11 +6,13 @@ import type { CheckedText } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
 import { getPage } from '../../state/context';
 import { save } from '../../state/share/files';
+import { STORY } from '../../state/telling/transition';
 import Prose from '../../ui/Prose.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import type { Field } from './code-mirror';
 
-const { session, scenarios, editor, story, panel } = getPage();
+const page = getPage();
+const { session, scenarios, editor, story, telling, panel } = page;
 const { shown, queue } = session;
 /** The pause in typing before the text is checked, in milliseconds. An unfinished word is no mistake. */
 const CHECK_AFTER = 500;
@@ -65,7 +67,7 @@ async function run(): Promise<void> {
 }
 
 async function addStep(): Promise<void> {
-  const [text = '', time, caption] = [editor.text, shown.time, shown.present?.caption];
+  const [text = '', time, caption] = [editor.text, shown.time, page.event?.caption];
   if (!(await checkOrShowError())) return;
   try {
     const added = await queue.library(
@@ -107,7 +109,7 @@ function mount(host: HTMLElement, Made: typeof Field): () => void {
 <PanelHeader title="Edit as text">
   {#snippet beside()}
     {#if story.written && !editor.isChanged}
-      <button onclick={() => story.openWritten()}>Show the story</button>
+      <button onclick={() => telling.open(STORY)}>Show the story</button>
     {:else if editor.isChanged}
       <button data-tip="Shows the text of the run" onclick={() => editor.discard()}>
         Discard changes

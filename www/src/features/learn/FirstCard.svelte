@@ -20,7 +20,7 @@ $effect(() => () => {
 
 const { leader } = $derived(page.session.shown);
 function crashLeader(): void {
-  if (leader) void page.sequel.actAndOpen({ do: 'crash', node: leader.id });
+  if (leader) void page.session.actions.actAndExplain({ do: 'crash', node: leader.id });
 }
 
 /** Names the button or the link that was clicked last. */
@@ -48,7 +48,7 @@ function follow(event: MouseEvent, address: string, open: () => unknown): void {
   <button
     class="solid"
     class:chosen={chosen === 'write'}
-    onclick={() => choose('write', () => page.sequel.sendWrite())}
+    onclick={() => choose('write', () => page.ownWrites.send())}
   >
     Send a write
   </button>

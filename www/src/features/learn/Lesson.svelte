@@ -101,7 +101,7 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
     data-step={at + 1}
   >
     {#if brief}
-      <div class="task">{@render task(hasRoom && panel.shown !== 'recovery')}</div>
+      <div class="task">{@render task(hasRoom && panel.shown !== 'story')}</div>
       <footer>{@render forward()}</footer>
     {:else}
       <SheetHandle bind:tall />

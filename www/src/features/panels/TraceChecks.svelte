@@ -4,13 +4,14 @@ import Check from '@lucide/svelte/icons/check';
 import Minus from '@lucide/svelte/icons/minus';
 import type { TraceView } from '../../engine/core';
 import { getPage } from '../../state/context';
+import { STORY } from '../../state/telling/transition';
 import PanelBody from '../../ui/PanelBody.svelte';
 import Prose from '../../ui/Prose.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import TraceWarning from '../../views/trace/TraceWarning.svelte';
 
 let { trace }: { trace: TraceView } = $props();
-const { story, panel } = getPage();
+const { story, telling } = getPage();
 
 const { failure, checks, inDoubt, warnings, notCovered } = $derived(trace);
 const hasVerdict = $derived(Boolean(failure) || !inDoubt);
@@ -19,7 +20,7 @@ const passed = $derived(hasVerdict ? others.filter(({ off }) => !off) : []);
 const off = $derived(others.filter(({ off }) => off));
 
 function show(): void {
-  panel.open('story');
+  void telling.open(STORY);
   void story.show(story.steps.length - 1);
 }
 </script>

@@ -176,7 +176,7 @@ function onkeydown(event: KeyboardEvent): void {
       disabled={text.trim() === ''}
       onclick={() => ifValid(() => rules.use())}
     >
-      <span>Use in {rules.replaced === undefined ? 'this run' : `"${rules.replaced}"`}</span>
+      <span>Use in {rules.replaced === undefined ? 'this run' : `"${rules.replaced.name}"`}</span>
     </button>
   {/if}
   {#if rules.busy}

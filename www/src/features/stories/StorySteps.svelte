@@ -5,22 +5,23 @@ import { getPage } from '../../state/context';
 import { TURNS } from '../../state/lessons/catalogue';
 import { copy } from '../../state/share/files';
 import { STORY_ORDER, storyAfter } from '../../state/stories/catalogue';
+import { STORY } from '../../state/telling/transition';
 import { flat, phone } from '../../ui/phone';
 import ShowRule from '../../views/ShowRule.svelte';
 import Steps from '../../views/Steps.svelte';
+import RecoveryTable from './RecoveryTable.svelte';
 import StepText from './StepText.svelte';
 
 const page = getPage();
-const { story, sequel, session, scenarios, lessons, panel, views } = page;
+const { story, telling, ownWrites, recovery, session, scenarios, lessons, panel, views } = page;
 /** Which run is shown: the story as written (`told`), its "What if", or one that the visitor has `changed`. */
 const run = $derived(story.view?.run);
 const whatIf = $derived(story.isOver && run === 'told' ? story.view?.whatIf : undefined);
-/** The id of the story, if it comes with the page. It is found by its name, so that a link counts, too. */
-const own = $derived.by(() => {
-  if (story.generated || session.shown.trace) return undefined;
-  const found = scenarios.builtIn.find(({ name }) => name === session.shown.scenario?.name);
-  return STORY_ORDER.find((id) => id === found?.id);
-});
+/** The id of the story, if it comes with the page. */
+const own = $derived(
+  story.generated ? undefined : STORY_ORDER.find((id) => id === scenarios.basis),
+);
+const isSequel = $derived(story.generated?.of === 'actions');
 const next = $derived(scenarios.builtIn.find(({ id }) => id === storyAfter(own)));
 /** The short lesson "Your turn" that is offered at the story's end. */
 const turn = $derived(story.isOver && !whatIf ? TURNS.find(({ id }) => id === own) : undefined);
@@ -31,12 +32,17 @@ $effect(() => {
   if (own && story.isOver && run === 'told') untrack(() => lessons.complete(own));
 });
 
-const hasEnded = $derived(sequel.isOpen && story.isOver);
+const hasEnded = $derived(isSequel && story.isOver);
 const repeat = $derived(session.shown.trace?.failure?.repeat);
 
 /** Copies a command, and shows it in the notice because it comes from an untrusted file. */
 async function copyCommand(command: string): Promise<void> {
   session.feedback.notice = `${(await copy(command)) ? 'Copied' : 'Run'}: ${command}`;
+}
+
+async function returnToStory(): Promise<void> {
+  await telling.open(STORY);
+  await story.returnToStory();
 }
 
 function done(): void {
@@ -50,27 +56,32 @@ function done(): void {
     session.shown.trace?.failure?.title ??
     session.shown.scenario?.name ??
     ''}
-  label={sequel.isOpen ? 'Steps after the action' : 'Steps of the story'}
+  label={isSequel ? 'Steps after the action' : 'Steps of the story'}
   list={story}
   repeatsTitle={story.isTold}
 >
   {#snippet step(place: number)}
     {#if place === story.at}
+      {#if recovery.phase?.table.length}
+        <RecoveryTable table={recovery.phase.table} />
+      {/if}
       <StepText />
-      {#if story.isReached && !story.asks}
+      {#if recovery.view}
+        <ShowRule decision={recovery.decision} look="link" />
+      {:else if story.isReached && !story.asks}
         <ShowRule event={story.current?.event ?? undefined} look="link" />
       {/if}
-      {#if hasEnded && sequel.canContinue}
-        <button class="link" onclick={() => sequel.lookFurther()}>Look further ahead</button>
+      {#if hasEnded && telling.canContinue}
+        <button class="link" onclick={() => telling.lookFurther()}>Look further ahead</button>
       {/if}
-      {#if hasEnded && sequel.resting}
-        {@const id = sequel.resting}
+      {#if hasEnded && ownWrites.resting}
+        {@const id = ownWrites.resting}
         <p class="soft">
           c{id} rests, so you see only your own writes.
-          <button class="link" onclick={() => sequel.wake(id)}>Let c{id} write again</button>
+          <button class="link" onclick={() => ownWrites.wake(id)}>Let c{id} write again</button>
         </p>
       {/if}
-      {#if hasEnded && sequel.needsRescue}
+      {#if hasEnded && telling.needsRescue}
         <p>
           If their data is gone for good,
           <a href="docs/operate/backup.html#rescue" target="_blank" rel="noopener">a rescue</a>
@@ -80,11 +91,12 @@ function done(): void {
     {/if}
   {/snippet}
   {#snippet offer()}
-    {#if story.written?.run === 'changed'}
-      <button
-        class="wide {story.neverComes ? 'solid' : 'link'}"
-        onclick={() => story.returnToStory()}
-      >
+    {#if recovery.view?.trusted != null}
+      <button class="link wide" onclick={() => recovery.switchTrust()}>
+        What if it {recovery.view.trusted ? 'checked' : 'trusted'} the snapshot?
+      </button>
+    {:else if story.written?.run === 'changed'}
+      <button class="wide {story.neverComes ? 'solid' : 'link'}" onclick={returnToStory}>
         Back to the story
       </button>
     {:else if turn}
@@ -94,17 +106,17 @@ function done(): void {
     {/if}
   {/snippet}
   {#snippet forward()}
-    {#if sequel.isOpen}
+    {#if isSequel}
       <span class="row">
         <!-- "Send a write" doesn't take the place of Next, so that one click too many doesn't change the run. -->
-        {#if hasEnded && sequel.isIdle && !session.shown.exercise}
-          <button class={sequel.needsRescue ? 'quiet' : 'solid'} onclick={() => sequel.sendWrite()}>
+        {#if hasEnded && ownWrites.isIdle && telling.task === 'free'}
+          <button class={telling.needsRescue ? 'quiet' : 'solid'} onclick={() => ownWrites.send()}>
             Send a write
           </button>
         {/if}
-        <button class="quiet" onclick={() => sequel.playOn()}>Play on</button>
+        <button class="quiet" onclick={() => telling.playOn()}>Play on</button>
         {#if !hasEnded}
-          <button class="solid" onclick={() => story.forward()}>Next</button>
+          <button class="solid" data-next-step onclick={() => story.forward()}>Next</button>
         {/if}
       </span>
     {:else if !story.isOver || whatIf}

@@ -39,7 +39,7 @@ export function isRemoved({ shown }: Session, { id }: NodeView): boolean {
 
 /** Writes 200 values of 50 kB and skips ahead, because watching each write would take minutes. */
 export async function writeTenMegabytes(session: Session): Promise<void> {
-  const done = await session.actions.carryOut({
+  const workload: Action = {
     do: 'workload',
     client: 1,
     for: '4010ms',
@@ -51,8 +51,9 @@ export async function writeTenMegabytes(session: Session): Promise<void> {
     reads_percent: 0,
     value_least: 50_000,
     value_most: 50_000,
-  });
-  if (done) await runUntilIdle(session);
+  };
+  const first = session.actions.actionsBefore?.([workload]) ?? [];
+  if (await session.actions.carryOut(...first, workload)) await runUntilIdle(session);
 }
 
 /** Divides the servers between two sites. West gets a majority, with the leader. */

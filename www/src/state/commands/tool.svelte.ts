@@ -1,6 +1,5 @@
 /** The fault that a person has chosen and not used yet: it waits for a click on its target. */
 import type { MessageView, NodeView } from '../../engine/core';
-import type { RecoverySteps } from '../session/recovery.svelte';
 import type { Session } from '../session/session.svelte';
 import { type Fault, messageAction, type ServerFault, serverActions } from './faults';
 
@@ -11,11 +10,9 @@ export class FaultTool {
   /** The servers that were chosen for one side of a partition. */
   side: readonly number[] = $state.raw([]);
   readonly #session: Session;
-  readonly #recovery: RecoverySteps;
 
-  constructor(session: Session, recovery: RecoverySteps) {
+  constructor(session: Session) {
     this.#session = session;
-    this.#recovery = recovery;
   }
 
   /** Uses the fault on the selected server or message; without one, waits for a click. */
@@ -81,11 +78,9 @@ export class FaultTool {
       session.feedback.notice = actions;
       return;
     }
-    // `act` offers the steps that follow an action. A recovery shows its own, so it uses `carryOut`, which doesn't.
-    const recovers = fault.id === 'foreign';
-    if (!(await session.actions[recovers ? 'carryOut' : 'act'](...actions))) return;
-    const recovery = recovers ? this.#recovery.of(node.id) : undefined;
-    if (recovery) await this.#recovery.show(node.id, recovery.time);
+    // A foreign snapshot is chosen for the steps of its recovery.
+    if (!(await session.actions[fault.id === 'foreign' ? 'actAndExplain' : 'act'](...actions)))
+      return;
     // Sum up the healing: each link has an action of its own, and the caption would tell only of the last.
     if (actions.length > 1 && fault.id === 'isolate')
       session.feedback.notice = `n${node.id} is connected again.`;

@@ -2,24 +2,29 @@
 import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
 import type { StudentAnswer } from '../../engine/core';
-import type { Page } from '../context';
+import type { Panel } from '../panel-state.svelte';
 import { RULES, type RuleName } from '../rule-texts';
+import type { OwnRules } from '../rules.svelte';
 import { isSameRule } from '../rules.svelte';
+import type { Session } from '../session/session.svelte';
+import type { Views } from '../views.svelte';
 
 export class Exercises {
   /** Answers that are not confirmed yet, by the place of their question. They outlast the panel. */
   readonly chosen = new SvelteMap<number, string>();
-  readonly #page: Page;
-  /** The name of the last exercise, and the rule that it asks for. */
-  #last: { name: string; rule: RuleName | undefined } | undefined = $state.raw();
+  /** The origin of the last exercise, and the rule that it asks for. */
+  #last: { origin: string | undefined; rule: RuleName | undefined } | undefined = $state.raw();
 
-  constructor(page: Page) {
-    this.#page = page;
-  }
+  constructor(
+    private readonly session: Session,
+    private readonly panel: Panel,
+    private readonly views: Views,
+    private readonly rules: OwnRules,
+  ) {}
 
   /** Shows the task when an exercise opens, and when its questions hold the run. Call it once. */
   follow(): void {
-    const { session, panel } = this.#page;
+    const { session, panel } = this;
     // The number of the run that has the exercise. `opened` is untracked, because it changes before the new run is
     // shown, and would begin the previous run's exercise again.
     const openedWith = $derived(session.shown.exercise && untrack(() => session.shown.opened));
@@ -34,18 +39,18 @@ export class Exercises {
   }
 
   #begin(): void {
-    const { exercise, scenario } = this.#page.session.shown;
+    const { exercise } = this.session.shown;
     const rule = RULES.find(({ name }) => name === exercise?.file.exercise.rule)?.name;
-    this.#last = { name: scenario?.name ?? '', rule };
+    this.#last = { origin: this.session.origin, rule };
     this.chosen.clear();
   }
 
   /** Whether an exercise is open, or the run in which its rule failed has replaced it for a while. */
   get hasTask(): boolean {
-    const { session, rules } = this.#page;
+    const { session, rules } = this;
     return (
       session.shown.exercise !== undefined ||
-      (this.#last !== undefined && rules.replaced === this.#last.name)
+      (this.#last?.origin !== undefined && rules.replaced?.origin === this.#last.origin)
     );
   }
 
@@ -55,7 +60,7 @@ export class Exercises {
   }
 
   async toggleTask(): Promise<void> {
-    const { session, panel, rules } = this.#page;
+    const { session, panel, rules } = this;
     if (session.shown.exercise !== undefined) return panel.toggle('task');
     rules.shown = this.rule ?? rules.shown;
     const [name, text] = [rules.shown, rules.drafts[rules.shown]];
@@ -65,14 +70,14 @@ export class Exercises {
   }
 
   writeRule(): void {
-    const { rules, panel } = this.#page;
+    const { rules, panel } = this;
     rules.shown = this.rule ?? rules.shown;
     panel.open('rule');
   }
 
   /** Puts the typed rule into the run. Returns false if it is invalid; the page then says why. */
   async useRule(): Promise<boolean> {
-    const { session, rules } = this.#page;
+    const { session, rules } = this;
     const { rule } = this;
     if (rule === undefined || isSameRule(rules.drafts[rule], rules.inRun[rule])) return true;
     session.feedback.problem = undefined;
@@ -81,14 +86,14 @@ export class Exercises {
   }
 
   #showTask(): void {
-    const { panel, views } = this.#page;
+    const { panel, views } = this;
     if (panel.shown === 'home') views.show('cluster');
     panel.close();
     panel.open('task');
   }
 
   async answer(changes: StudentAnswer): Promise<void> {
-    const { session } = this.#page;
+    const { session } = this;
     const file = session.shown.exercise?.file;
     if (file === undefined) return;
     await session.playback.go('answerExercise', {

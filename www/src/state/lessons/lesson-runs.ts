@@ -60,9 +60,14 @@ export class LessonRuns {
 
   /**
    * Shows the run of step `at`, at `moment`. Without a moment, a newly opened run starts where its `Opening` says.
-   * With `toml`, the run is that file.
+   * With `toml`, the run is that file, and `byHand` names the learner's actions in it.
    */
-  show(at: number, moment: Moment | undefined, toml?: string): Promise<void> {
+  show(
+    at: number,
+    moment: Moment | undefined,
+    toml?: string,
+    byHand?: readonly number[],
+  ): Promise<void> {
     return this.request(async () => {
       const { session, lesson } = this;
       const opener = openerOf(lesson, at);
@@ -77,7 +82,7 @@ export class LessonRuns {
       // Pass the text as a promise, so that this run is queued now, before any that the learner opens while it loads.
       const text = toml ?? this.left.get(opener) ?? scenarioText(opening.scenario);
       this.left.delete(opener);
-      if (!(await session.open(text, undefined, undefined, "This lesson can't continue")))
+      if (!(await session.open(text, { byHand }, undefined, "This lesson can't continue")))
         return false;
       this.#shown = { opener, opened: session.shown.opened };
       if (shown !== undefined) session.feedback.notice = '';

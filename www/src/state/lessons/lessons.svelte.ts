@@ -5,8 +5,9 @@ import { formatTime } from '../../drawing/words';
 import type { Action, EventView } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
 import { RUN_PARAMETERS } from '../parameters';
-import { RUN_CLOSED, type Session } from '../session/session.svelte';
-import type { StepList } from '../steps';
+import { type KeptRun, RUN_CLOSED, type Session } from '../session/session.svelte';
+import { FIRST_SCREEN } from '../share/basis';
+import type { StepList } from '../telling/steps';
 import { LESSONS, lessonEntry } from './catalogue';
 import { Demo } from './demo';
 import { StepEnding } from './ending.svelte';
@@ -46,7 +47,7 @@ export class Lessons implements StepList {
   memory: LessonMemory = $state.raw(loadMemory());
   /** Whether the first lesson is offered. */
   offered = $state(false);
-  /** Whether a link has opened the lesson where someone left it. */
+  /** Whether the lesson has opened where someone left it. */
   isResumed = false;
 
   readonly titles: readonly string[] = $derived(this.lesson?.steps.map(({ title }) => title) ?? []);
@@ -112,9 +113,16 @@ export class Lessons implements StepList {
     this.picture = new LessonPicture(session, this, () => this.#run());
   }
 
-  /** The event that the caption tells. */
-  get present(): EventView | undefined {
-    return this.#ending.event ?? this.#session.shown.present;
+  /** The event that has ended the step, while its moment is shown. */
+  get endingEvent(): EventView | undefined {
+    return this.#ending.event;
+  }
+
+  /** Whether the current goal waits for a moment that only single events reach. */
+  get needsEvents(): boolean {
+    const { goal } = this;
+    if (goal === undefined || isQuestion(goal)) return false;
+    return goal.show?.some(({ byEvent, back }) => byEvent || back) ?? false;
   }
 
   /** Starts the lesson in the address, or offers the first one unless there was a visit before. */
@@ -145,7 +153,7 @@ export class Lessons implements StepList {
     const text = scenarioText('lesson-crash');
     // `open` reports a failure.
     text.catch(() => undefined);
-    return () => this.#session.open(text, { time: 650_000, isNear: true });
+    return () => this.#session.open(text, { time: 650_000, isNear: true, basis: FIRST_SCREEN });
   }
 
   offerFirst(): void {
@@ -187,8 +195,11 @@ export class Lessons implements StepList {
     };
   }
 
-  /** Continues a lesson with the run and at the moment of a link. Returns whether that opens. */
-  async resume(place: LessonPlace, toml: string, moment: Moment): Promise<boolean> {
+  /** Continues a lesson with the run and at the moment where it was left. Returns whether that opens. */
+  async resume(
+    place: LessonPlace,
+    { toml, time = 0, step = 0, byHand }: KeptRun,
+  ): Promise<boolean> {
     const lesson = await this.#load(place.id);
     if (lesson === undefined) return false;
     const state = LessonState.resumed(lesson, place);
@@ -198,13 +209,13 @@ export class Lessons implements StepList {
     this.#begins = new Map(Object.entries(place.begins));
     for (const [opener, left] of Object.entries(place.runs)) runs.left.set(Number(opener), left);
     this.#goalStart = { ...place.goalStart, key: state.goalKey, actions: [] };
-    void runs.show(at, place.goalStart, toml);
+    void runs.show(at, place.goalStart, toml, byHand);
     // A goal compares the run with what it was when the goal was set.
     void runs.request(async () => {
       state.contextOf(this.#runNow());
       return true;
     });
-    await runs.show(at, moment);
+    await runs.show(at, { time, step });
     return this.#runs === runs;
   }
 

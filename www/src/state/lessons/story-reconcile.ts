@@ -24,7 +24,7 @@ const renewedVoter: FindServer = (run) =>
       status === 'up' && incarnation > 1 && standing === 'voter' && membership.committed,
   );
 
-const NEXT: FindElement = (run) => (run.playing ? undefined : '[data-recovery-next]');
+const NEXT: FindElement = (run) => (run.playing ? undefined : '[data-next-step]');
 
 export const lesson: Lesson = {
   id: 'story-reconcile',

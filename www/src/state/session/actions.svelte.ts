@@ -13,16 +13,17 @@ export const ACTION_WAITS = 10;
 
 /** An observer of the visitor's actions, which opens the steps that explain their consequences. */
 export interface ActionListener {
-  /** Returns further actions that must come first. */
-  actionsBefore(actions: readonly Action[]): Action[];
-  onActed(ids: readonly number[], actions: readonly Action[]): Promise<void>;
+  onActed(ids: readonly number[], actions: readonly Action[], isPromised: boolean): Promise<void>;
   /** Returns the moment to show once an action is taken back, if not the present one. */
   momentWithout(action: ActionView): number | undefined;
-  close(): void;
+  /** Called before a change that no steps follow. */
+  onOutdated(): void;
 }
 
 export class Actions {
   listener: ActionListener | undefined;
+  /** Returns further actions that must come first. */
+  actionsBefore: ((actions: readonly Action[]) => Action[]) | undefined;
   /** Carries out an action on the real cluster, or says why it can't. Only a live recording sets this. */
   actOnCluster: ((action: Action) => Promise<boolean>) | undefined = $state.raw();
   /** Actions that the scenario file lacks, because the core has not answered them yet. */
@@ -42,20 +43,30 @@ export class Actions {
    * Carries out the visitor's actions, and then opens or offers the steps that explain them. Returns whether all
    * worked.
    */
-  async act(...actions: Action[]): Promise<boolean> {
-    const first = this.listener?.actionsBefore(actions) ?? [];
+  act(...actions: Action[]): Promise<boolean> {
+    return this.#actAndTell(actions, false);
+  }
+
+  /** Like `act`, but pauses the run and always opens the steps, for a button that promises them. */
+  actAndExplain(...actions: Action[]): Promise<boolean> {
+    if (this.playback.playing) this.playback.togglePlay();
+    return this.#actAndTell(actions, true);
+  }
+
+  async #actAndTell(actions: readonly Action[], isPromised: boolean): Promise<boolean> {
+    const first = this.actionsBefore?.(actions) ?? [];
     const { isReplay } = this.shown;
     if (!(await this.#actAll([...first, ...actions]))) return false;
 
     const ids = this.#byHand.map(({ id }) => id).sort((a, b) => a - b);
     if (!isReplay && actions.length > 0)
-      await this.listener?.onActed(ids.slice(-actions.length), actions);
+      await this.listener?.onActed(ids.slice(-actions.length), actions, isPromised);
     return true;
   }
 
   /** Like `act`, but opens no steps. It closes any open ones, because they would no longer be true. */
   carryOut(...actions: Action[]): Promise<boolean> {
-    this.listener?.close();
+    this.listener?.onOutdated();
     return this.#actAll(actions);
   }
 
@@ -81,6 +92,10 @@ export class Actions {
     this.shown.atStep = !this.playback.playing;
     const done = await this.queue
       .runCommand("That isn't possible", async () => {
+        if (this.shown.exercise && (await this.queue.engine.ask('forbids', copy))) {
+          this.feedback.notice = "This exercise doesn't allow that.";
+          return false;
+        }
         this.current = copy;
         const update = await this.queue.engine
           .go(this.playback.updateOptions(), 'act', copy)

@@ -20,22 +20,28 @@ import { publish } from './released';
 import { REPLACED } from './replaced';
 import { ALL_SERVERS, type Selected, ShownRun } from './shown-run.svelte';
 
-interface FormerRun {
-  toml: string;
-  time: number;
-  step: number;
-  changed: boolean;
-  origin: string | undefined;
-}
-
 /** Where and how a run opens. */
 interface Opening {
   time?: number | undefined;
   step?: number | undefined;
   /** Whether its file has changes by the visitor. */
   changed?: boolean;
+  /** The built-in scenario that it comes from, if that is not its origin. */
+  basis?: string | undefined;
+  /** The numbers of the file's actions that the visitor has done, in that order. All others count as scripted. */
+  byHand?: readonly number[] | undefined;
   /** Whether the moment is so near that nothing needs to be drawn before it. */
   isNear?: boolean;
+}
+
+/** What it takes to open a run again. */
+export interface KeptRun extends Opening {
+  toml: string;
+  /** The recording or the trace, if the run is not its scenario file. */
+  file?: RunSource | undefined;
+  origin?: string | undefined;
+  /** Whether it had other branches, which are not kept. */
+  hasBranches?: boolean | undefined;
 }
 
 /** More steps than the servers need to start. */
@@ -74,7 +80,11 @@ export class Session {
   /** What was opened, before anything was done by hand: a built-in scenario or exercise by its name, or a text. */
   origin: string | undefined = $state();
   /** The run that this one has replaced, if that was changed by hand. */
-  former: FormerRun | undefined = $state.raw();
+  former: KeptRun | undefined = $state.raw();
+  /** The basis that the run was opened with. `Scenarios.basis` also knows that of other runs. */
+  basis: string | undefined = $state();
+  /** Called as soon as another run is shown, with the moment that it will go to. */
+  onOpened: ((time: number | undefined) => void) | undefined;
 
   /** Whether the run is no longer the one that its scenario describes. */
   get changedByHand(): boolean {
@@ -93,8 +103,6 @@ export class Session {
   /** The file as it was opened, and those of its story's other runs. */
   #givenFiles: (string | undefined)[] = [];
 
-  /** Whether the run was opened at a given moment, such as that of a link. */
-  hasOwnMoment = false;
   /** The recording or the trace that was opened. */
   recordingOrTrace: RunSource | undefined;
   /** The scenario file with the action that made the core panic. */
@@ -157,13 +165,34 @@ export class Session {
 
   /** Continues from the last moment before the core panicked. */
   async startAgain(): Promise<void> {
-    const { time, step, toml } = this.shown;
+    const { time, toml } = this.shown;
     this.panic = undefined;
     this.queue.replaceStoppedCore();
-    const at: Opening = { time, step, changed: this.isEdited };
-    if (await this.open(this.recordingOrTrace ?? toml, at, this.origin)) {
+    if (await this.restore({ ...this.kept, toml })) {
       this.feedback.notice = `This is ${formatTime(time)}, the last moment that was shown.`;
     }
+  }
+
+  get kept(): KeptRun {
+    const { time, step, scenario } = this.shown;
+    const numbered = (scenario?.actions ?? []).map((action, at) => ({ ...action, number: at + 1 }));
+    const byHand = numbered.filter((action) => action.byHand).sort((a, b) => a.id - b.id);
+    return {
+      toml: this.toml(),
+      file: this.recordingOrTrace,
+      time,
+      step,
+      changed: this.isEdited,
+      origin: this.origin,
+      basis: this.basis,
+      // A simulation after a recording opens as that recording, without its actions.
+      byHand: this.recordingOrTrace ? [] : byHand.map(({ number }) => number),
+      hasBranches: this.branches.list.length > 1,
+    };
+  }
+
+  restore(run: KeptRun): Promise<boolean> {
+    return this.open(run.file ?? run.toml, run, run.origin);
   }
 
   /** Opens a scenario. Returns false if it is invalid; then the current run stays open. */
@@ -173,11 +202,9 @@ export class Session {
     origin?: string,
     title = "Can't open this scenario",
   ): Promise<boolean> {
-    const { time, step, selected } = this.shown;
+    const { selected } = this.shown;
     const former =
-      this.changedByHand && this.isEdited && !this.shown.recording
-        ? { toml: this.toml(), time, step, changed: true, origin: this.origin }
-        : undefined;
+      this.changedByHand && this.isEdited && !this.shown.recording ? this.kept : undefined;
 
     const loading = Promise.resolve(text);
     // If it fails, the command below handles that: until then, the error must not count as unhandled.
@@ -192,12 +219,15 @@ export class Session {
       this.shown.opened += 1;
       this.#openedChanged = at?.changed ?? false;
       this.#givenFiles = at?.changed ? [] : [first.scenarioFile?.toml];
-      this.hasOwnMoment = at?.time !== undefined;
+      this.basis = at?.basis;
       this.#crashedToml = undefined;
+      if (at?.byHand?.length)
+        await this.queue.engine.ask('restoreByHand', Uint32Array.from(at.byHand));
 
       await this.#showNewRun(first, selected, at?.isNear ? at.time : undefined);
       this.playback.playing = false;
       this.feedback.problem = undefined;
+      this.onOpened?.(at?.time);
       return this.shown.opened;
     });
     if (opened === undefined) return false;
@@ -246,7 +276,7 @@ export class Session {
   /** Opens the run again that this one has replaced. */
   async reopen(): Promise<void> {
     const { former } = this;
-    if (former !== undefined) await this.open(former.toml, former, former.origin);
+    if (former !== undefined) await this.restore(former);
   }
 
   async reseed(seed?: number): Promise<void> {

@@ -50,6 +50,8 @@ export class ShownRun {
   run = $state(0);
   /** The scenario file of the moment shown. */
   toml = '';
+  /** Whether the scenario has a story, or the trace a failure to explain. */
+  hasStory = $state(false);
   scenario: ScenarioView | undefined = $state.raw();
   /** Facts about each of the scenario's actions, by its id. */
   actionFacts: ReadonlyMap<number, ActionFacts> = $state.raw(new Map());
@@ -166,6 +168,7 @@ export class ShownRun {
       this.actionFacts = new Map(scenarioFile.actionFacts.map((facts) => [facts.id, facts]));
       this.settings = scenarioFile.settings;
       this.exercise = scenarioFile.exercise;
+      this.hasStory = scenarioFile.hasStory;
     }
 
     this.rules = frame.checks;

@@ -3,11 +3,16 @@ import { untrack } from 'svelte';
 import { RUN_PARAMETERS } from '../parameters';
 import { STARTED_AT } from '../session/playback.svelte';
 import type { Session } from '../session/session.svelte';
+import type { Locator } from './location';
+import { EXAMPLE } from './recordings';
 import { RunDatabase, readRunOfTab, type SavedRun, workOn, writeRunOfTab } from './saved-run';
 import { tooLargeToSave } from './size';
 
 /** How often the moment shown is saved, in milliseconds. A change is saved at once. */
 const SAVE_EVERY = 400;
+
+/** `Address` gives a state to each entry of the history that the page has shown. */
+export const isReloaded = (): boolean => history.state !== null;
 
 export class Autosave {
   /** The serial number (`session.shown.opened`) of a changed run that the browser has refused to store. */
@@ -25,7 +30,7 @@ export class Autosave {
 
   constructor(
     private readonly session: Session,
-    private readonly context: () => { steps: string | undefined; isInLesson: boolean },
+    private readonly locator: Locator,
   ) {
     $effect(() => {
       void session.shown.scenario;
@@ -58,11 +63,13 @@ export class Autosave {
     addEventListener('pagehide', () => this.#saveBeforeClosing());
 
     const runs = await this.#read();
-    const ofTab = readRunOfTab();
-    if (ofTab) this.#changedAt.set(ofTab.toml, ofTab.at);
+    const left = readRunOfTab();
+    if (left) this.#changedAt.set(left.toml, left.at);
 
-    // `Address` gives a state to each entry of the history that the page has shown.
-    const isReload = history.state !== null;
+    // Only a reload continues a lesson or a replay.
+    const isReload = isReloaded();
+    if (isReload && (left?.lesson || left?.replay) && left.fragment === location.hash) return left;
+    const ofTab = left?.replay ? undefined : left && { ...left, lesson: undefined };
     // This tab's run gives way to the newest work on the same exercise, unless it was changed and is reloaded.
     const own = isReload && ofTab?.changed ? ofTab : (workOn(ofTab?.origin, runs) ?? ofTab);
     if (location.hash !== '') return ofTab?.fragment === location.hash ? own : undefined;
@@ -76,24 +83,23 @@ export class Autosave {
 
   /** Describes the open run. It is undefined if the run would not open again. */
   #current(): Omit<SavedRun, 'at'> | undefined {
-    const { session } = this;
-    const { scenario, toml, time, step } = session.shown;
-    if (scenario === undefined || session.queue.isOpening) return undefined;
-    if (session.panic || session.recordingOrTrace || tooLargeToSave(toml)) return undefined;
+    const { session, locator } = this;
+    const { scenario, toml, time, isReplay } = session.shown;
+    if (scenario === undefined || session.queue.isOpening || locator.isBetweenRuns)
+      return undefined;
+    if (session.panic || tooLargeToSave(toml)) return undefined;
 
-    const { steps, isInLesson } = this.context();
+    const { file, ...location } = locator.here;
+    const kind = session.basis === EXAMPLE && isReplay ? 'example' : 'file';
     return {
+      ...location,
       name: scenario.name,
-      toml,
       time,
-      step,
       // Each try of a lesson's goal would count as a run, and push the visitor's own out.
-      changed: session.isEdited && !isInLesson,
+      changed: session.isEdited && !location.lesson && !file,
+      replay: file === undefined ? undefined : kind,
       pending: [],
-      origin: session.origin,
-      fragment: location.hash,
-      view: new URLSearchParams(location.search).get('view') ?? undefined,
-      steps,
+      fragment: window.location.hash,
     };
   }
 
@@ -115,12 +121,12 @@ export class Autosave {
     this.#written = text;
     writeRunOfTab(run);
     // The next visit need not continue a run that was only opened.
-    if (!run.changed && run.time <= STARTED_AT) return;
+    if (run.replay || (!run.changed && run.time <= STARTED_AT)) return;
 
     // Another name means that the editor has put another scenario in its place.
     const earlier = run.changed && before?.changed && before.name === run.name ? before : undefined;
     if (earlier && isEdit) this.#changedAt.delete(earlier.toml);
-    void this.#database.write(run, earlier).then((isStored) => {
+    void this.#database.write({ ...run, lesson: undefined }, earlier).then((isStored) => {
       this.refused = run.changed && !isStored ? opened : undefined;
     });
   }

@@ -2,7 +2,7 @@
  * A run as the fragment of a link: `#s1=<scenario, deflated, base64url>&t=<µs>&n=<step>`. In a lesson,
  * `&l=<its place as JSON, deflated with the scenario as dictionary, base64url>` follows. In a comparison,
  * `&c=<the changes of A and B as JSON, deflated, base64url>` does.
- * `&p=<place>` names the steps that are open, in the form of `Steps.place`.
+ * `&p=<place>` names the steps that are open, as `WalkthroughPlace` does.
  * The trace of a user's own Raft is `#r1=<trace, deflated, base64url>&t=<µs>`.
  * The number after `s` or `r` is the version of this format; the scenario has a version of its own.
  */
@@ -16,18 +16,13 @@ import {
 } from 'fflate';
 import type { SettingChange } from '../../engine/core';
 import { type LessonPlace, parsePlace } from '../lessons/place';
+import type { Location } from './location';
 import { checkSavable, kib, MAX_SCENARIO_BYTES, MAX_TRACE_BYTES } from './size';
 
-/** A scenario file and the moment to open it at. */
-interface SharedRun {
-  toml: string;
-  /** If undefined, the run opens at its start. */
-  time: number | undefined;
-  step: number | undefined;
-  lesson: LessonPlace | undefined;
+/** The part of a location that a link has. Without a time, the run opens at its start. */
+interface SharedRun extends Pick<Location, 'toml' | 'time' | 'step' | 'lesson' | 'steps'> {
   /** The settings of the variants A and B, if the link opens a comparison. */
   changes?: SettingChange[];
-  steps?: string | undefined;
 }
 
 /** The greatest length of the fragment, in characters. */

@@ -70,11 +70,17 @@ export async function openAnyFile(
   return true;
 }
 
-export function openExample(session: Session): Promise<boolean> {
-  const file = fetch(example).then(
-    async (response) => new File([await response.blob()], 'example.flotilla'),
-  );
-  return openAnyFile(session, file, "Can't open the recording");
+/** The basis of the example recording. */
+export const EXAMPLE = 'example-recording';
+
+export async function fetchExample(): Promise<RunSource> {
+  const response = await fetch(example);
+  return read(new File([await response.blob()], 'example.flotilla'));
+}
+
+export async function openExample(session: Session): Promise<void> {
+  if (await session.open(fetchExample(), { basis: EXAMPLE }, undefined, "Can't open the recording"))
+    await session.playback.goTo(session.shown.endTime);
 }
 
 /** Returns the token, if this is the address that `flotilla dev` has printed. */

@@ -7,24 +7,19 @@
  */
 import { createStore, delMany, entries, promisifyRequest, type UseStore } from 'idb-keyval';
 import type { Action } from '../../engine/core';
+import type { Location } from './location';
 
-export interface SavedRun {
+export interface SavedRun extends Omit<Location, 'file'> {
   name: string;
-  toml: string;
   time: number;
-  step: number;
   /** Whether the visitor has changed it. */
   changed: boolean;
+  /** Set in the place of a recording or a trace, which are not stored. Only the example can be fetched again. */
+  replay?: 'example' | 'file' | undefined;
   /** Actions that the core had not answered when the page closed. */
   pending: readonly Action[];
-  /** What the run began as: a built-in scenario or exercise by its name, or a text. */
-  origin: string | undefined;
   /** The fragment of the address: a reload continues the run, another link opens its own. */
   fragment: string;
-  /** The view in the address; undefined for the usual one. */
-  view: string | undefined;
-  /** The steps that were open, as a link names them. */
-  steps?: string | undefined;
   /** When it was changed last, or else opened. Watching a run doesn't make it newer. */
   at: number;
 }

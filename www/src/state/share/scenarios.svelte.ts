@@ -2,15 +2,13 @@
 
 import type { ScenarioInfo, SettingChange } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
+import type { RunSource } from '../../engine/protocol';
 import { isExercise } from '../exercises/catalogue';
 import { exerciseText } from '../exercises/exercise-text';
-import { lessonEntry } from '../lessons/catalogue';
-import type { Lessons } from '../lessons/lessons.svelte';
 import { storyOfLesson } from '../lessons/released';
-import type { Problem } from '../session/feedback.svelte';
 import type { Session } from '../session/session.svelte';
-import type { Steps } from '../steps';
 import { Autosave } from './autosave.svelte';
+import { basisOfReleased } from './basis';
 import example from './examples/example.jsonl?raw';
 import { copy, saveToml, stem } from './files';
 import {
@@ -21,9 +19,10 @@ import {
   isOfTrace,
   toFragment,
 } from './link';
+import type { Locator } from './location';
 import { HEADER } from './newest-level';
 import { hasTrace, saveTrace, traceFragment } from './open-trace';
-import { liveToken, openAnyFile, openLive } from './recordings';
+import { fetchExample, liveToken, openAnyFile, openLive } from './recordings';
 import { isUnansweredExercise, type SavedRun } from './saved-run';
 import { checkFileSize, tooLargeToSave } from './size';
 
@@ -35,19 +34,12 @@ const OPENS_AT: Record<string, number> = {
 /** The speed of the scenarios in `OPENS_AT`, which go on for seconds. */
 const LONG_STORY_SPEED = 1 / 15;
 
-const NO_SUCH_STEPS: Problem = {
-  title: "Can't open the steps of this link",
-  text: 'What follows &p= names no steps of this run. Copy the link again, up to its end.',
-};
-
 export class Scenarios {
   builtIn: readonly ScenarioInfo[] = $state.raw([]);
   /** The settings with which the link that was opened last compares its run. */
   linkedChanges: readonly SettingChange[] = $state.raw([]);
   /** Returns the comparison that is shown, if any. A link then leads to that comparison. */
   comparison: (() => { toml: string; changes: SettingChange[] } | undefined) | undefined;
-  /** Names the steps that are open, and opens them again. */
-  steps: Pick<Steps, 'place' | 'resume'> | undefined;
   readonly autosave: Autosave;
   /** Where the run of the last visit continued, until something else is opened. */
   #continuedAt = $state<number | undefined>();
@@ -59,17 +51,19 @@ export class Scenarios {
     if (lesson?.opened !== this.#session.shown.opened) return undefined;
     return this.builtIn.find(({ id }) => id === storyOfLesson(lesson.id));
   });
+  /** The id of the built-in scenario that the run comes from, if any. */
+  readonly basis: string | undefined = $derived.by(() => {
+    const { basis, shown } = this.#session;
+    return basis ?? (shown.trace ? undefined : basisOfReleased(shown.scenario?.name, this.builtIn));
+  });
   readonly #session: Session;
-  readonly #lessons: Lessons;
+  readonly #locator: Locator;
   #picker: HTMLInputElement | undefined;
 
-  constructor(session: Session, lessons: Lessons) {
+  constructor(session: Session, locator: Locator) {
     this.#session = session;
-    this.#lessons = lessons;
-    this.autosave = new Autosave(session, () => ({
-      steps: this.steps?.place,
-      isInLesson: lessons.lesson !== undefined,
-    }));
+    this.#locator = locator;
+    this.autosave = new Autosave(session, locator);
     $effect(() => {
       if (this.#tooLarge !== undefined) session.feedback.notice = this.#tooLarge;
     });
@@ -94,12 +88,13 @@ export class Scenarios {
   }
 
   /**
-   * Starts saving, and returns the run of the last visit. A link to a lesson, comparison, trace or live view wins
-   * over it.
+   * Starts saving, and returns the run of the last visit. A link to a comparison or a live view wins over it. So does
+   * a link to a lesson or a trace, unless the page was reloaded there.
    */
   async find(): Promise<SavedRun | undefined> {
     const saved = await this.autosave.begin();
-    return [isInLesson, isOfComparison, isOfTrace, liveToken].some((is) => is(location.hash))
+    const winners = saved?.lesson || saved?.replay ? [] : [isInLesson, isOfTrace];
+    return [isOfComparison, liveToken, ...winners].some((is) => is(location.hash))
       ? undefined
       : saved;
   }
@@ -110,16 +105,26 @@ export class Scenarios {
     const problem = this.#session.feedback.problem;
     await this.startFresh();
     this.#session.feedback.problem ??= problem;
+    if (saved?.replay && !this.#session.recordingOrTrace)
+      this.#session.feedback.notice = "A recording or a trace isn't kept. Open its file again.";
   }
 
   /** Opens a saved run as it was left. Returns whether it could be opened. */
   async #continue(run: SavedRun): Promise<boolean> {
-    if (!(await this.#session.open(run.toml, run, run.origin))) return false;
+    const file = await this.#fileOf(run);
+    if ((run.replay && !file) || !(await this.#locator.open({ ...run, file }))) return false;
     if (run.pending?.length) await this.#session.actions.carryOut(...run.pending);
-    if (run.steps) await this.steps?.resume(run.steps);
     // Use the moment shown instead of the saved one, because a pending action may have advanced the time.
-    this.#continuedAt = this.#session.shown.time;
+    if (!run.lesson && !run.replay) this.#continuedAt = this.#session.shown.time;
     return true;
+  }
+
+  /** Gets the recording or the trace of a saved run again, if it is the example or stands in the address. */
+  async #fileOf({ replay }: SavedRun): Promise<RunSource | undefined> {
+    if (replay === 'example') return fetchExample().catch(() => undefined);
+    return replay && isOfTrace(location.hash)
+      ? { trace: fromTraceFragment(location.hash).trace }
+      : undefined;
   }
 
   /** Like `#continue`, but first removes the link from the address. */
@@ -177,7 +182,7 @@ count = 2
   /** Opens a built-in scenario. Returns whether it could be opened. */
   async openBuiltIn(id: string): Promise<boolean> {
     const text = this.#session.queue.library('scenarioText', id);
-    if (!(await this.#session.open(text, undefined, id))) return false;
+    if (!(await this.#session.open(text, { basis: id }, id))) return false;
     this.#clearAddress();
     const time = OPENS_AT[id];
     if (time !== undefined) {
@@ -202,20 +207,15 @@ count = 2
 
       const found = fromFragment(fragment);
       if (found === undefined) return;
-      const { toml, lesson, time = 0, step = 0 } = found;
+      const { toml, lesson } = found;
       const work = isUnansweredExercise(toml) ? await this.autosave.workOn(toml) : undefined;
       isContinued = work !== undefined && (await this.#continue(work));
       if (isContinued) return;
 
-      opened =
-        lesson && lessonEntry(lesson.id)
-          ? await this.#lessons.resume(lesson, toml, { time, step })
-          : await this.#session.open(toml, found);
+      opened = await this.#locator.open(found);
       if (opened && lesson)
         this.#linkedLesson = { id: lesson.id, opened: this.#session.shown.opened };
       if (opened) this.linkedChanges = found.changes ?? [];
-      if (opened && found.steps !== undefined && !(await this.steps?.resume(found.steps)))
-        this.#session.feedback.problem = NO_SUCH_STEPS;
     });
     if (opened) this.dismiss();
     return opened || isContinued;
@@ -288,15 +288,9 @@ count = 2
     if (this.#session.shown.trace && isOfTrace(location.hash))
       return this.#addressOf(location.hash, embed);
     this.#session.checkIsScenario();
-    const { time, step } = this.#session.shown;
-    const lesson = embed ? undefined : this.#lessons.place;
-    const steps = embed ? undefined : this.steps?.place;
+    const { toml, time, step, lesson, steps } = this.#locator.here;
     const compared = embed ? undefined : this.comparison?.();
-    const fragment = toFragment(
-      compared
-        ? { ...compared, time: undefined, step: undefined, lesson: undefined }
-        : { toml: this.#session.toml(), time, step, lesson, steps },
-    );
+    const fragment = toFragment(compared ?? { toml, time, step, ...(!embed && { lesson, steps }) });
     return this.#addressOf(fragment, embed);
   }
 

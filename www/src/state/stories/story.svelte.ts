@@ -1,14 +1,17 @@
-/** The story of the open scenario: steps that each explain one moment. The moment shown decides which is current. */
+/**
+ * Goes through the steps of the open walkthrough, which `Telling` chooses: the scenario's story, or generated ones.
+ * The moment shown decides which step is current.
+ */
 
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
 import { SvelteMap } from 'svelte/reactivity';
-import type { EventView, StoryStepView, StoryView } from '../../engine/core';
+import type { StoryStepView, StoryView } from '../../engine/core';
 import type { Panel } from '../panel-state.svelte';
 import { STARTED_AT } from '../session/playback.svelte';
 import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
-import type { StepList } from '../steps';
+import type { StepList } from '../telling/steps';
 
 /** The way to the next step is played at this speed, unless that takes more real microseconds than `LONGEST_WAY`. */
 const SPEED = 1 / 150;
@@ -16,7 +19,7 @@ const LONGEST_WAY = 3_000_000;
 
 /** Steps that the core has made, for an incident or for what follows an action. */
 interface Generated {
-  of: 'incident' | 'action';
+  of: 'incident' | 'actions';
   title: string;
   steps: StoryStepView[];
   /** The key that the caches show first. */
@@ -26,7 +29,7 @@ interface Generated {
 export class Story implements StepList {
   /** The story in the scenario's file. */
   written: StoryView | undefined = $state.raw();
-  /** The steps that are told in place of the written story, until the panel closes. */
+  /** The steps that are told in place of the written story. */
   generated: Generated | undefined = $state.raw();
   readonly view: StoryView | undefined = $derived(
     this.generated ? { run: 'told', steps: this.generated.steps, whatIf: undefined } : this.written,
@@ -38,17 +41,18 @@ export class Story implements StepList {
   /** The step before which the story has stopped at this time: it has a question, or never comes. */
   #stopped: { at: number; time: number } | undefined = $state.raw();
   /** The step that was gone to last. It tells apart several steps of one moment. */
-  #chosen: StoryStepView | undefined = $state.raw();
-  /** `session.shown.opened` of the run whose story was read last. */
-  #opened = 0;
-  /** Whether the panel waits to open until the step that the address names is reached. */
-  #awaitsNamed = false;
+  #chosen: Pick<StoryStepView, 'time' | 'position'> | undefined = $state.raw();
+  /** The last reading of `written`, and the scenario that it is for. */
+  #reading: { scenario: unknown; done: Promise<void> } | undefined;
+  /** Whether the steps stay hidden until the one that the address names is reached. */
+  #awaitsNamed = $state(false);
   /** Resolves when a story that has opened is at its first step. */
   #begun: Promise<void> | undefined;
 
   readonly steps: readonly StoryStepView[] = $derived(this.view?.steps ?? []);
   /** The titles of the whole story, whose last step is its "What if". */
   readonly titles: readonly string[] = $derived.by(() => {
+    if (this.#awaitsNamed) return [];
     const { earlier = [], run, whatIf } = this.view ?? {};
     const later = whatIf && run === 'told' ? [whatIf] : [];
     return [...earlier, ...this.steps.map(({ step }) => step.title), ...later];
@@ -88,21 +92,18 @@ export class Story implements StepList {
   readonly canGoBack: boolean = $derived(this.at > 0);
   readonly isOver: boolean = $derived(this.reached === this.steps.length - 1);
   /** The step whose very moment is shown. */
-  readonly #present: StoryStepView | undefined = $derived.by(() => {
+  readonly present: StoryStepView | undefined = $derived.by(() => {
     const steps = [this.panel.has('story') ? this.steps[this.reached] : undefined, this.single];
     return steps.find((step) => step?.time === this.session.shown.time);
   });
   /** The caption of the step that says how an action has ended, which has no event. */
   readonly ending: string | undefined = $derived(
-    this.generated?.of === 'action' && this.#present && !this.#present.event
-      ? `${this.#present.step.title}.`
+    this.generated?.of === 'actions' && this.present && !this.present.event
+      ? `${this.present.step.title}.`
       : undefined,
   );
-  /** The position of the present step among those of its moment. */
-  readonly position: number | undefined = $derived(this.#present?.position);
-  readonly event: EventView | undefined = $derived(this.#present?.event ?? undefined);
   /** What the present step marks, as the file names them: `n1`, `c1`, `entry 4`. */
-  readonly marks: readonly string[] = $derived(this.#present?.step.mark ?? []);
+  readonly marks: readonly string[] = $derived(this.present?.step.mark ?? []);
   /** The indexes of the log entries among `marks`. */
   readonly markedEntries: readonly number[] = $derived(
     this.marks.flatMap((mark) => (mark.startsWith('entry ') ? Number(mark.split(' ')[1]) : [])),
@@ -116,97 +117,83 @@ export class Story implements StepList {
       this.single = undefined;
       if (session.shown.scenario) untrack(() => void this.#read());
     });
-    $effect(() => {
-      if (!panel.has('story')) this.generated = undefined;
-    });
   }
 
   #lastUntil(moment: number): number {
-    const chosen = this.#chosen?.time === moment ? this.#chosen.position : 0;
+    const chosen = this.#chosen?.time === moment ? (this.#chosen.position ?? 0) : 0;
+    // The steps of a trace have no positions.
     return this.steps.findLastIndex(
-      ({ time, position }) =>
+      ({ time, position = 0 }) =>
         time != null && (time < moment || (time === moment && position <= chosen)),
     );
   }
 
-  async #read(): Promise<void> {
-    const { session } = this;
-    const view = await session.queue.ask('story');
-    if (view === REPLACED) return;
-    if (this.generated?.of === 'incident') this.closeGenerated();
-    this.written = view;
-    this.#stopped = undefined;
+  /** Reads the written story, unless it is that of the open scenario already. */
+  #read(): Promise<void> {
+    const { shown, queue } = this.session;
+    const { scenario } = shown;
+    const read = async (): Promise<void> => {
+      const view = shown.hasStory ? await queue.ask('story') : undefined;
+      if (view === REPLACED) return;
+      this.written = view;
+      this.#stopped = undefined;
+    };
+    if (this.#reading?.scenario !== scenario) this.#reading = { scenario, done: read() };
+    return this.#reading?.done ?? Promise.resolve();
+  }
 
-    if (this.#opened === session.shown.opened) return;
-    this.#opened = session.shown.opened;
+  /** Forgets the last run. If the new one `isTold`, goes to its first step, unless it opens at a later `time`. */
+  onOpened(isTold: boolean, time: number | undefined): void {
+    const { shown, playback, queue } = this.session;
+    this.written = undefined;
+    this.#reading = undefined;
     this.answers.clear();
-    const hasMoved = session.shown.time > STARTED_AT || session.playback.target !== undefined;
-    // Don't open the story if the reader has already moved in time and opened another panel.
-    if (view === undefined || (hasMoved && this.panel.shown !== undefined)) return;
-    this.panel.close();
-    if (this.#awaitsNamed) return;
-    this.panel.open('story');
-    // Stay at a link's moment. For a trace, `hasMoved` misses that, because going there sets no `target`.
-    if (session.shown.trace && session.hasOwnMoment) return;
-    if (!hasMoved) await this.#begin();
+    const { opened } = shown;
+    const hasOwnMoment = time !== undefined && (time > STARTED_AT || shown.trace !== undefined);
+    this.#begun = queue.whileBusy(async () => {
+      await this.#read();
+      const hasMoved = shown.time > STARTED_AT || playback.target !== undefined;
+      const stays = hasOwnMoment || hasMoved || this.#awaitsNamed || opened !== shown.opened;
+      if (isTold && !stays) await this.#begin();
+    });
   }
 
   async #begin(): Promise<void> {
-    this.#begun = this.steps[0]?.step.ask ? undefined : this.show(0);
-    await this.#begun;
+    if (!this.steps[0]?.step.ask) await this.show(0);
   }
 
   /** Goes to the step that an address names, if any: a number, or `what-if`. Its scenario may still be `opening`. */
   async showNamed(query: URLSearchParams, opening?: Promise<void>): Promise<void> {
     const name = query.get('step');
-    if (name === null) return opening;
-    this.#awaitsNamed = true;
+    this.#awaitsNamed = name !== null;
     try {
       await opening;
-      await this.#goToNamed(name);
+      await this.#begun;
+      if (name !== null) await this.#goToNamed(name);
     } finally {
       this.#awaitsNamed = false;
     }
-    if (this.view && this.panel.shown === undefined) this.panel.open('story');
   }
 
   async #goToNamed(name: string): Promise<void> {
-    await this.#read();
     if (this.view === undefined) return;
+    const count = this.steps.length + (this.view.whatIf ? 1 : 0);
     const at = name === 'what-if' ? this.steps.length : Number(name) - 1;
     if (this.steps[at]) return this.show(at);
-    if (this.titles[at]) return this.openWhatIf();
+    if (at === this.steps.length && at < count) return this.openWhatIf();
     await this.#begin();
-    this.session.feedback.notice = `The address names no step of this story. It has steps 1 to ${this.titles.length}.`;
+    this.session.feedback.notice = `The address names no step of this story. It has steps 1 to ${count}.`;
   }
 
-  async tell(incident: string, steps: StoryStepView[]): Promise<void> {
-    this.panel.close();
-    this.showGenerated({ of: 'incident', title: incident, steps });
-    await this.show(0);
-  }
-
-  /** Puts these steps into the panel. A panel that covers it stays on top. */
-  showGenerated(generated: Generated): void {
+  /** Goes through these steps from now on, or else through the written story. */
+  tell(generated: Generated | undefined): void {
     this.generated = generated;
     this.#stopped = undefined;
-    if (!this.panel.has('story')) this.panel.open('story');
   }
 
-  closeGenerated(): void {
-    this.generated = undefined;
-    this.panel.drop('story');
-  }
-
-  /** Opens the scenario's own story, also in the place of other steps. */
-  openWritten(): void {
-    this.generated = undefined;
-    this.panel.open('story');
-  }
-
-  /** Tells whether the scenario has no story. It returns false if another run has opened meanwhile. */
-  async isMissing(): Promise<boolean> {
-    return (await this.session.queue.ask('story')) === undefined;
+  /** Makes the step at this position current, among those of the moment shown. */
+  choose(position: number): void {
+    this.#chosen = { time: this.session.shown.time, position };
   }
 
   async show(at: number): Promise<void> {
@@ -260,11 +247,11 @@ export class Story implements StepList {
   async openWhatIf(): Promise<void> {
     if (!this.view?.whatIf) return;
     await this.#switchRun('openWhatIf');
-    await this.#begin();
+    this.#begun = this.#begin();
+    await this.#begun;
   }
 
   async returnToStory(): Promise<void> {
-    this.generated = undefined;
     const at = this.view?.run === 'whatIf' ? undefined : Math.max(0, this.reached);
     await this.#switchRun('returnToStory');
     await this.show(at ?? this.steps.length - 1);

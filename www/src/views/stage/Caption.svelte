@@ -23,7 +23,7 @@ import TraceWarning from '../trace/TraceWarning.svelte';
 import Problem from './Problem.svelte';
 
 const page = getPage();
-const { session, tool, scenarios, offline, panel, focus, lessons, recovery, story } = page;
+const { session, tool, scenarios, offline, panel, focus, recovery, story } = page;
 const { shown, feedback } = session;
 
 /** How long a notice stays, in milliseconds. Its buttons need time to be read and reached. */
@@ -67,12 +67,7 @@ let event: EventView | undefined = $state.raw();
 let former: EventView | undefined;
 let shownAt = 0;
 $effect(() => {
-  const isAlert = (one: EventView | undefined): boolean => hasKind(one, 'alert', 'alert-cleared');
-  const present =
-    story.isTold && isAlert(lessons.present)
-      ? shown.history.past.findLast((one) => one.weight !== 'trace' && !isAlert(one))
-      : lessons.present;
-  const next = story.event ?? present;
+  const next = page.event;
   const show = (): void => {
     if (next?.id !== event?.id) [former, shownAt] = [event, performance.now()];
     event = next;
@@ -113,7 +108,7 @@ const summary = $derived.by(() => {
  * in the current event, or else one that may have lost data and so can't vote yet.
  */
 const offered = $derived.by(() => {
-  if (recovery.view) return undefined;
+  if (page.telling.sequel && recovery.view) return undefined;
   const all = shown.nodes.flatMap((node) => {
     const steps = recovery.of(node.id);
     return steps ? [{ node, steps }] : [];
@@ -209,6 +204,9 @@ function compare(id: number): void {
 {:else if scenarios.continued}
   <p role="status">Welcome back. Your last run is open.</p>
   <button class="quiet" onclick={() => void scenarios.startOver()}>Start over</button>
+  {#if feedback.notice !== RUN_CLOSED}
+    {@render notice()}
+  {/if}
 {:else if page.notice}
   <p role="status" data-tip={page.notice.tip}>{page.notice.text}</p>
   <button class="quiet" onclick={page.notice.run}>{page.notice.button}</button>

@@ -3,7 +3,7 @@
 import X from '@lucide/svelte/icons/x';
 import { getPage } from '../../state/context';
 
-const { session, story, sequel } = getPage();
+const { session, story, telling, ownWrites } = getPage();
 /** The moment of the cut whose offer was closed. */
 let closed: number | undefined = $state();
 
@@ -18,37 +18,37 @@ const client = $derived(
     session.shown.exercise === undefined &&
     closed !== cutAt &&
     last('request') < cutAt &&
-    sequel.isIdle
+    ownWrites.isIdle
     ? session.shown.clients[0]
     : undefined,
 );
 
 async function write(id: number): Promise<void> {
   await session.actions.act({ do: 'put', client: id, key: 'color', value: 'blue' });
-  if (!session.playback.playing && !sequel.isOpen) session.playback.togglePlay();
+  if (!session.playback.playing && !telling.sequel) session.playback.togglePlay();
 }
 </script>
 
 <div class="offers">
-  {#if sequel.offered}
-    {@const action = sequel.offered}
+  {#if telling.offered}
+    {@const action = telling.offered}
     <div class="offer">
       <button
         class="quiet"
         data-tip="Shows what follows: {action.label}"
-        onclick={() => sequel.show(action)}
+        onclick={() => telling.show(action)}
       >
         Step by step
       </button>
     </div>
   {/if}
-  {#if sequel.resting && !story.isShown}
-    {@const id = sequel.resting}
+  {#if ownWrites.resting && !story.isShown}
+    {@const id = ownWrites.resting}
     <div class="offer">
       <button
         class="quiet"
         data-tip="It rests, so that you see only your own commands"
-        onclick={() => sequel.wake(id)}
+        onclick={() => ownWrites.wake(id)}
       >
         Let c{id} write again
       </button>

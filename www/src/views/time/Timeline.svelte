@@ -242,19 +242,11 @@ function onclick(event: MouseEvent): void {
     at: { x: event.clientX, y: event.clientY },
     entries: clickedActions.flatMap((action) => [
       { heading: `${action.label}, ${formatTime(action.time)}` },
-      { name: 'Show the steps', run: () => showSteps(action) },
+      { name: 'Show the steps', run: () => page.telling.show(action) },
       { name: 'Go to just before it', run: () => session.playback.goTo(action.time - 1) },
       { name: 'Take it back', run: () => session.actions.removeAction(action.id) },
     ]),
   };
-}
-
-/** Opens an action's steps. For a restart that finds a damaged or foreign disk, these are the steps of its recovery. */
-function showSteps(action: ActionView): Promise<void> {
-  const found = recoveries.find(({ server, time }) =>
-    leadsTo(action, { kind: 'restart', node: server, time }),
-  );
-  return found ? page.recovery.show(found.server, found.time) : page.sequel.show(action);
 }
 
 function release(): void {

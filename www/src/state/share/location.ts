@@ -1,0 +1,61 @@
+/** Says where the visitor is, and goes there again. Links, Back and the saved runs each keep parts of this record. */
+import { lessonEntry } from '../lessons/catalogue';
+import type { Lessons } from '../lessons/lessons.svelte';
+import type { LessonPlace } from '../lessons/place';
+import type { KeptRun, Session } from '../session/session.svelte';
+import type { WalkthroughPlace } from '../telling/place';
+import { type Views, viewInAddress } from '../views.svelte';
+
+export interface Location extends KeptRun {
+  /** The open walkthrough and its step, as `WalkthroughPlace` names them. */
+  steps?: string | undefined;
+  lesson?: LessonPlace | undefined;
+  view?: string | undefined;
+}
+
+const NO_SUCH_STEPS = {
+  title: "Can't open the steps of this link",
+  text: 'What follows &p= names no steps of this run. Copy the link again, up to its end.',
+};
+
+export class Locator {
+  constructor(
+    private readonly session: Session,
+    private readonly lessons: Lessons,
+    private readonly walkthrough: WalkthroughPlace,
+    private readonly views: Views,
+  ) {}
+
+  /** Whether a lesson still opens its run. Until then, the parts of `here` don't belong together. */
+  get isBetweenRuns(): boolean {
+    return this.lessons.lesson !== undefined && this.lessons.place === undefined;
+  }
+
+  get here(): Location {
+    return {
+      ...this.session.kept,
+      steps: this.walkthrough.name,
+      lesson: this.lessons.place,
+      view: this.views.shown,
+    };
+  }
+
+  /** Goes to a location, and says what it can't restore. Returns whether its run could be opened. */
+  async open(location: Location): Promise<boolean> {
+    const { session, lessons } = this;
+    const { lesson, steps } = location;
+    // Read the view first, because a recording opens with its summary.
+    const view = location.view && (viewInAddress() ?? location.view);
+    const isOpen =
+      lesson && lessonEntry(lesson.id)
+        ? await lessons.resume(lesson, location)
+        : await session.restore(location);
+    if (!isOpen) return false;
+
+    if (view) this.views.restore(view);
+    if (location.hasBranches) session.feedback.notice = "The run's other branches were not kept.";
+    if (steps !== undefined && !(await this.walkthrough.open(steps)))
+      session.feedback.problem = NO_SUCH_STEPS;
+    return true;
+  }
+}

@@ -1,0 +1,64 @@
+/** The visitor's own writes. On the first screen, the built-in client rests meanwhile, so that they stand out. */
+import type { Action } from '../../engine/core';
+import type { Session } from '../session/session.svelte';
+import { FIRST_SCREEN } from '../share/basis';
+import type { Scenarios } from '../share/scenarios.svelte';
+import type { Telling } from './telling.svelte';
+
+const PETS = ['cat', 'dog', 'fish', 'owl'] as const;
+
+export class OwnWrites {
+  /** Counts the writes that `send` has sent in this run. */
+  #sent = 0;
+
+  /** The number of the client that rests, if any. */
+  readonly resting: number | undefined = $derived.by(
+    () => this.session.shown.stage?.clients.find(({ isResting }) => isResting)?.id,
+  );
+  /** Whether no client is sending anything. */
+  readonly isIdle: boolean = $derived.by(() =>
+    this.session.shown.clients.every(
+      (one) => !one.hasWorkload && one.current == null && one.queued === 0,
+    ),
+  );
+
+  constructor(
+    private readonly session: Session,
+    private readonly scenarios: Scenarios,
+    private readonly telling: Telling,
+  ) {
+    session.actions.actionsBefore = (actions) => this.#actionsBefore(actions);
+    $effect(() => {
+      void session.shown.run;
+      this.#sent = 0;
+    });
+  }
+
+  #actionsBefore(actions: readonly Action[]): Action[] {
+    const client = this.resting;
+    if (client !== undefined) {
+      // A resting client would never begin a workload.
+      const needsIt = actions.some((one) => one.do === 'workload' && one.client === client);
+      return needsIt ? [{ do: 'wake_client', client }] : [];
+    }
+
+    const isFirstScreen = this.scenarios.basis === FIRST_SCREEN && this.telling.task === 'free';
+    const isWriting = (this.session.shown.clients[0]?.queued ?? 0) > 0;
+    const sends = actions.some((action) => action.do === 'send' || 'key' in action);
+    return isFirstScreen && isWriting && sends ? [{ do: 'rest_client', client: 1 }] : [];
+  }
+
+  /** Sends a write from the last client. Each has another value, so that the caches show it. */
+  async send(): Promise<void> {
+    const client = this.session.shown.clients.at(-1)?.id ?? 1;
+    const value = PETS[this.#sent % PETS.length] ?? PETS[0];
+    this.#sent += 1;
+    await this.session.actions.actAndExplain({ do: 'put', client, key: 'pet', value });
+  }
+
+  /** Lets the resting client go on, and plays the run. */
+  async wake(client: number): Promise<void> {
+    if (!(await this.session.actions.carryOut({ do: 'wake_client', client }))) return;
+    this.telling.playOn();
+  }
+}

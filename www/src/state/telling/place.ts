@@ -1,0 +1,63 @@
+/**
+ * Names the open walkthrough, for a link or a saved run. The moment shown tells which of its steps is current.
+ *
+ * - `own.4.5` and `actions.4.5` follow the scenario's actions with these numbers.
+ * - `from.1500000.4` begins with the recovery at that time, and follows the fourth action too.
+ * - `_2` after either is the step's position among those of its moment.
+ * - `none` says that the scenario's story is closed.
+ * - `incident` stands for steps that can't be restored.
+ * - `recovery.3.1` is the second stage of n3's latest recovery. Only release 0.6.0 writes it.
+ */
+import type { Session } from '../session/session.svelte';
+import type { Story } from '../stories/story.svelte';
+import type { Recovery } from './recovery.svelte';
+import type { Telling } from './telling.svelte';
+
+const WITH_NUMBERS = /^(own|actions|from|recovery)((?:\.\d+)+)(?:_(\d+))?$/;
+
+export class WalkthroughPlace {
+  constructor(
+    private readonly session: Session,
+    private readonly story: Story,
+    private readonly telling: Telling,
+    private readonly recovery: Recovery,
+  ) {}
+
+  /** The name. It is undefined if opening the run is enough. */
+  get name(): string | undefined {
+    const { shown } = this.session;
+    const { walkthrough } = this.telling;
+    if (walkthrough === undefined) return shown.hasStory ? 'none' : undefined;
+    if (walkthrough.of !== 'actions') return walkthrough.of === 'story' ? undefined : 'incident';
+
+    const { ids, areOwn, from } = walkthrough;
+    const kind = areOwn ? 'own' : 'actions';
+    const actions = shown.scenario?.actions ?? [];
+    const numbers = actions.flatMap(({ id }, at) => (ids.includes(id) ? at + 1 : []));
+    const name = [from === undefined ? kind : `from.${from}`, ...numbers].join('.');
+    const position = this.story.present?.position;
+    return position ? `${name}_${position}` : name;
+  }
+
+  /** Opens what a name stands for, in a run that was just opened. Returns whether that exists. */
+  async open(name: string): Promise<boolean> {
+    const { session, telling } = this;
+    if (name === 'incident')
+      session.feedback.notice = "The incident's steps are closed. Summary opens them again.";
+    if (name === 'none' || name === 'incident') {
+      telling.close();
+      return true;
+    }
+
+    const [, kind, list, position = 0] = WITH_NUMBERS.exec(name) ?? [];
+    if (list === undefined) return false;
+    const numbers = list.slice(1).split('.').map(Number);
+    if (kind === 'recovery') return this.recovery.openAt(numbers[0] ?? 0, numbers[1] ?? 0);
+
+    const from = kind === 'from' ? numbers.shift() : undefined;
+    const ids = numbers.flatMap((number) => session.shown.scenario?.actions[number - 1]?.id ?? []);
+    const isOpen = await telling.open({ of: 'actions', ids, areOwn: kind === 'own', from });
+    this.story.choose(Number(position));
+    return isOpen;
+  }
+}

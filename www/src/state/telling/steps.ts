@@ -1,0 +1,133 @@
+/** Moves from step to step: in the open walkthrough or lesson, or else in the run itself. */
+
+import type { Lessons } from '../lessons/lessons.svelte';
+import type { Panel } from '../panel-state.svelte';
+import { REPLACED } from '../session/replaced';
+import { seekNext, seekPrevious } from '../session/seek';
+import type { Session } from '../session/session.svelte';
+import type { Story } from '../stories/story.svelte';
+import type { Telling } from './telling.svelte';
+
+/**
+ * A list of steps that the reader goes through. In a walkthrough, the moment shown decides which is current. In a
+ * lesson, the goals that are met do.
+ */
+export interface StepList {
+  readonly titles: readonly string[];
+  /** The index of the current step, from 0. */
+  readonly at: number;
+  readonly canGoBack: boolean;
+  /** Returns the mark that is shown in place of a step's number, if any. */
+  result?(place: number): 'passed' | undefined;
+  /** Whether earlier steps must be done first, as in a lesson. */
+  isLocked?(place: number): boolean;
+  goTo(place: number): Promise<void>;
+  forward(): Promise<void>;
+  back(): Promise<void>;
+}
+
+export class Steps {
+  /** The queue of moves. Without it, a key that is pressed during a search would end the search and be lost. */
+  #turns: Promise<void> = Promise.resolve();
+
+  constructor(
+    private readonly session: Session,
+    private readonly panel: Panel,
+    private readonly story: Story,
+    private readonly telling: Telling,
+    private readonly lessons: Lessons,
+  ) {}
+
+  get #open(): StepList | undefined {
+    const { story, lessons } = this;
+    const givesWay = story.isOver && lessons.lesson !== undefined;
+    if (this.telling.walkthrough && !givesWay) return story;
+    return lessons.lesson && lessons;
+  }
+
+  /** Whether the buttons go by single events: a trace has no steps, and some goals wait for a short moment. */
+  get goesByEvents(): boolean {
+    return this.lessons.needsEvents || this.session.shown.trace !== undefined;
+  }
+
+  /** Goes to the next step for the key Enter, unless that gives away a solution or another panel covers the story. */
+  next(): void {
+    const open = this.#open;
+    if (open === this.lessons ? this.lessons.stepDone : this.story.isShown) void open?.forward();
+  }
+
+  /** Does what Page Down and Page Up do while presenting. They also turn the steps of a lesson. */
+  turn(forward: boolean): Promise<void> {
+    return this.#inTurn(() => {
+      const open = this.#open;
+      if (open) this.panel.clear();
+      if (open === undefined || (open === this.story && this.telling.sequel))
+        return this.#go(forward, false);
+      return forward ? open.forward() : open.back();
+    });
+  }
+
+  /** Does what the buttons beside Play do. Where nothing else happens, they follow one write. */
+  move(forward: boolean): Promise<void> {
+    if (this.goesByEvents) return this.moveByEvent(forward);
+    return this.#inTurn(() => this.#go(forward, true));
+  }
+
+  /** Handles an arrow key. The stages of a recovery count as events, although they share one. */
+  moveByEvent(forward: boolean): Promise<void> {
+    const { story, session } = this;
+    const neighbor = story.steps[story.at + (forward ? 1 : -1)];
+    const isStage = story.present?.subject?.recovery && neighbor?.subject?.recovery;
+    if (isStage && neighbor.time === session.shown.time)
+      return forward ? story.forward() : story.back();
+    return forward ? session.playback.stepForward() : session.playback.stepBack();
+  }
+
+  /** Handles the key N, which goes to the same steps as `move`, but skips ordinary writes. */
+  skip(forward: boolean): Promise<void> {
+    return this.#inTurn(() => this.#go(forward, false));
+  }
+
+  #inTurn(go: () => Promise<void>): Promise<void> {
+    const earlier = this.#turns;
+    this.#turns = this.session.queue.whileBusy(() => earlier.then(go).catch(reportError));
+    return this.#turns;
+  }
+
+  /** Goes through the list that is open, and beyond its ends through the steps of the run. */
+  async #go(forward: boolean, withWrites: boolean): Promise<void> {
+    const { session, story, telling } = this;
+    if (session.shown.trace) return (forward ? seekNext : seekPrevious)(session, 'keyEvent');
+
+    if (telling.walkthrough && forward && !story.isOver) return story.forward();
+    if (telling.walkthrough && !forward && story.canGoBack) return story.back();
+    const position = story.present?.position;
+    if (telling.sequel) telling.close();
+    await this.#seek(forward, withWrites, position);
+  }
+
+  async #seek(forward: boolean, withWrites: boolean, position?: number): Promise<void> {
+    const { session, story } = this;
+    const { playback, queue, feedback, shown } = session;
+    if (forward && playback.isHeld()) return;
+
+    playback.halt();
+    await playback.go('beginStepSearch', {
+      forward,
+      withWrites,
+      ...(position !== undefined && { position }),
+    });
+    if (!(await playback.way('seekStep'))) return;
+    const found = await queue.ask('foundStep');
+    if (found === REPLACED) return;
+
+    if (found) {
+      shown.atStep = true;
+      story.single = found;
+    } else if (forward) {
+      const usual = withWrites ? 'heartbeats and reads' : 'heartbeats and ordinary requests';
+      const searched = shown.time < shown.endTime ? 'until the end of the run' : 'for now';
+      feedback.notice = `Nothing follows but ${usual} ${searched}.`;
+    } else feedback.notice = 'No step comes before this moment.';
+  }
+}

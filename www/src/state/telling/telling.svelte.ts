@@ -1,0 +1,239 @@
+/**
+ * Owns what is being told: the task, and the open walkthrough. Every change goes through `transition`. This store
+ * feeds it, fetches the steps from the core, and keeps their panel open for exactly as long as the walkthrough.
+ */
+import { untrack } from 'svelte';
+import type { Action, ActionView, SequelView } from '../../engine/core';
+import { phone } from '../../ui/phone';
+import type { Lessons } from '../lessons/lessons.svelte';
+import type { Panel } from '../panel-state.svelte';
+import type { ActionListener } from '../session/actions.svelte';
+import { REPLACED } from '../session/replaced';
+import type { Session } from '../session/session.svelte';
+import { readSetting, writeSetting } from '../stored-setting';
+import type { Story } from '../stories/story.svelte';
+import type { Views } from '../views.svelte';
+import {
+  type Acted,
+  type Input,
+  type Sequel,
+  type Task,
+  type TellingState,
+  transition,
+  type Walkthrough,
+} from './transition';
+
+/** How many simulation steps one call looks ahead. The core answers other queries between calls. */
+const STEPS_PER_CALL = 1_000;
+/** The stored choice whether steps open by themselves: `on`, `off`, or absent until the visitor's first action. */
+const SETTING = 'flotilla.steps';
+
+export class Telling implements ActionListener {
+  #state: TellingState = $state.raw({ task: 'free', walkthrough: undefined, offered: [] });
+  #setting: string | null = $state(readSetting(SETTING));
+  #view: SequelView | undefined = $state.raw();
+  /** Counts the changes of the walkthrough. Only the steps of the last one are shown. */
+  #changes = 0;
+  /** Whether the run is paused only while a message's card is open. */
+  playsOnLater = false;
+
+  readonly task: Task = $derived(this.#state.task);
+  readonly walkthrough: Walkthrough | undefined = $derived(this.#state.walkthrough);
+  readonly sequel: Sequel | undefined = $derived(
+    this.walkthrough?.of === 'actions' ? this.walkthrough : undefined,
+  );
+  /** Whether an action in a paused run opens its steps. */
+  readonly opensItself: boolean = $derived(this.#setting !== 'off');
+  readonly needsRescue: boolean = $derived(this.#view?.needsRescue === true);
+  /** Whether looking ahead has stopped at its bound, while something was still open. */
+  readonly canContinue: boolean = $derived(this.#view?.canContinue === true);
+  /** The last action by hand, if its steps have not been opened. */
+  readonly offered: ActionView | undefined = $derived.by(() =>
+    this.session.shown.scenario?.actions.findLast(({ id }) => this.#state.offered.includes(id)),
+  );
+
+  constructor(
+    private readonly session: Session,
+    private readonly panel: Panel,
+    private readonly views: Views,
+    private readonly story: Story,
+    private readonly lessons: Lessons,
+  ) {
+    const { shown, playback, actions } = session;
+    actions.listener = this;
+    session.onOpened = (time) => this.#onOpened(time);
+    panel.onStepsClosed = () => void this.#dispatch({ is: 'closed' });
+
+    $effect(() => {
+      const task = this.#taskNow();
+      untrack(() => void this.#dispatch({ is: 'taskChanged', task }));
+    });
+    $effect(() => {
+      void shown.run;
+      untrack(() => this.onOutdated());
+    });
+    $effect(() => {
+      const ids = shown.scenario?.actions.map(({ id }) => id) ?? [];
+      // A new action of the visitor comes through `onActed`.
+      if (actions.pending.length === 0)
+        untrack(() => void this.#dispatch({ is: 'actionsChanged', ids }));
+    });
+    // The last step describes its own moment, so it goes when the run plays past it.
+    $effect(() => {
+      const last = story.generated?.steps.at(-1)?.time;
+      if (last != null && shown.time > last && playback.playing)
+        untrack(() => void this.#dispatch({ is: 'playedPast' }));
+    });
+  }
+
+  #taskNow(): Task {
+    if (this.session.shown.exercise) return 'exercise';
+    return this.lessons.lesson ? 'lesson' : 'free';
+  }
+
+  /** Applies an input. Resolves when the steps are shown, and returns whether any are. */
+  async #dispatch(input: Input): Promise<boolean> {
+    const before = this.#state.walkthrough;
+    const { pauses, ...state } = transition(this.#state, input);
+    this.#state = state;
+    if (pauses && this.session.playback.playing) this.session.playback.togglePlay();
+
+    const { walkthrough } = state;
+    if (walkthrough === before && input.is !== 'requested') return walkthrough !== undefined;
+    this.#changes += 1;
+    if (walkthrough?.of === 'actions') {
+      const { from, ids, areOwn } = walkthrough;
+      const begin = () => this.session.queue.ask('followFrom', from, Uint32Array.from(ids), areOwn);
+      if (!(await this.#lookAhead(begin))) return false;
+    } else this.story.tell(walkthrough?.of === 'incident' ? walkthrough : undefined);
+
+    // Steps that only follow a change stay below a panel that covers them.
+    if (walkthrough === undefined) this.panel.drop('story');
+    else if (pauses || input.is === 'requested' || !this.panel.has('story')) this.#raise();
+    return walkthrough !== undefined;
+  }
+
+  /** Lets the core look ahead, and shows the steps. Returns false if there are none, or others are wanted by then. */
+  async #lookAhead(begin: () => Promise<unknown>): Promise<boolean> {
+    const { queue } = this.session;
+    const change = this.#changes;
+    const view = await queue.whileBusy(async () => {
+      await begin();
+      while (change === this.#changes && !(await queue.ask('lookAhead', STEPS_PER_CALL)));
+      return queue.ask('sequel');
+    });
+    if (change !== this.#changes) return false;
+    if (view === REPLACED || view === undefined) {
+      this.onOutdated();
+      return false;
+    }
+
+    this.#view = view;
+    this.story.tell({ of: 'actions', ...view });
+    return true;
+  }
+
+  /** Puts the panel of the steps on top. */
+  #raise(): void {
+    const { panel, sequel } = this;
+    if (sequel) {
+      // Close the card, or the next fault would hit its server while the steps hide it. Only the sender's card stays,
+      // for its next command.
+      const { selected, actionFacts } = this.session.shown;
+      const actor = actionFacts.get(sequel.ids.at(-1) ?? 0)?.place;
+      const isSender = selected && 'client' in selected && actor === `c${selected.client}`;
+      if (!isSender || phone.current) panel.drop('card');
+      panel.drop('about');
+    }
+    panel.open('story');
+  }
+
+  /** `time` is the moment at which the run opens, if it has one of its own. */
+  #onOpened(time: number | undefined): void {
+    const { panel, session } = this;
+    // A panel that has opened a run at some moment, such as the failure search, is still needed there.
+    const hasStory = session.shown.hasStory && (time === undefined || panel.shown === undefined);
+    void this.#dispatch({ is: 'opened', task: this.#taskNow(), hasStory });
+    if (this.walkthrough) panel.clear();
+    this.story.onOpened(this.walkthrough !== undefined, time);
+  }
+
+  async onActed(
+    ids: readonly number[],
+    actions: readonly Action[],
+    isPromised: boolean,
+  ): Promise<void> {
+    const { playback } = this.session;
+    const opens = this.#whenToOpen(actions);
+    const isPlaying = (playback.playing && playback.playsTo === undefined) || this.playsOnLater;
+    const isUnfinished = !this.story.isOver || this.#view?.hasOpenRequest === true;
+    if (opens === 'always' && this.task === 'free') this.setOpensItself(true);
+    await this.#dispatch({ is: 'acted', ids, opens, isPromised, isPlaying, isUnfinished });
+  }
+
+  #whenToOpen(actions: readonly Action[]): Acted['opens'] {
+    // After a command that is answered at once, such as MULTI, the visitor goes on typing.
+    const prompts = this.session.shown.connections?.prompts ?? [];
+    const isAnswered = (action: Action): boolean =>
+      action.do === 'send' && !prompts.some((one) => one.client === action.client && one.open);
+    if (actions.every(isAnswered)) return 'never';
+    if (this.#setting === null) return 'always';
+    return this.opensItself ? 'paused' : 'continued';
+  }
+
+  onOutdated(): void {
+    void this.#dispatch({ is: 'outdated' });
+  }
+
+  /** Taking an action back returns to the step at which it was done. */
+  momentWithout(action: ActionView): number | undefined {
+    const { ids = [], from, before } = this.sequel ?? {};
+    const isFirst = ids[0] === action.id && from === undefined && before === undefined;
+    if (!ids.includes(action.id) || isFirst) return undefined;
+    return Math.min(action.time, this.session.shown.time);
+  }
+
+  /** Tells the store that the run has come to a recovery at which it stops. */
+  async onRecovery(time: number): Promise<void> {
+    await this.#dispatch({ is: 'reachedRecovery', time });
+  }
+
+  setOpensItself(on: boolean): void {
+    this.#setting = on ? 'on' : 'off';
+    writeSetting(SETTING, this.#setting);
+  }
+
+  /** Opens a walkthrough, and stays at the moment shown. Returns false if it has no steps. */
+  open(walkthrough: Walkthrough): Promise<boolean> {
+    return this.#dispatch({ is: 'requested', walkthrough });
+  }
+
+  close(): void {
+    void this.#dispatch({ is: 'closed' });
+  }
+
+  /** Goes to an action of the run, and opens its steps. */
+  async show(action: ActionView): Promise<void> {
+    const { playback } = this.session;
+    if (playback.isHeld()) return;
+    const { offered } = this.#state;
+    const ids = offered.includes(action.id) ? offered : [action.id];
+    this.views.show('cluster');
+    await playback.goTo(action.time);
+    if (await this.open({ of: 'actions', ids, areOwn: action.byHand })) await this.story.show(0);
+  }
+
+  /** Looks beyond the bound at which the steps have stopped. */
+  async lookFurther(): Promise<void> {
+    const { at } = this.story;
+    const begin = () => this.session.queue.ask('continueSequel');
+    if (await this.#lookAhead(begin)) await this.story.show(at);
+  }
+
+  playOn(): void {
+    const { playback } = this.session;
+    if (this.sequel) this.close();
+    playback.halt();
+    playback.togglePlay();
+  }
+}

@@ -1,0 +1,144 @@
+/** Decides which walkthrough is open after each thing that the visitor does. It knows nothing of the page. */
+import type { StoryStepView } from '../../engine/core';
+
+export type Task = 'free' | 'lesson' | 'exercise';
+
+/** The steps that the core generates for what follows some actions, or a server's recovery. */
+export interface Sequel {
+  of: 'actions';
+  ids: readonly number[];
+  /** Whether the steps address the visitor as the one who acted. */
+  areOwn: boolean;
+  /** The time of the recovery at which the steps begin, if they don't begin with an action. */
+  from?: number | undefined;
+  /** What was open before. Taking back all these actions returns to it. */
+  before?: Walkthrough | undefined;
+}
+
+export type Walkthrough =
+  | { of: 'story' }
+  | { of: 'incident'; title: string; steps: StoryStepView[] }
+  | Sequel;
+
+export interface TellingState {
+  task: Task;
+  walkthrough: Walkthrough | undefined;
+  /** The visitor's last actions, if their steps are only offered. */
+  offered: readonly number[];
+}
+
+export interface Acted {
+  is: 'acted';
+  ids: readonly number[];
+  /**
+   * When the steps open: `always` also pauses a run that plays, `paused` leaves such a run alone, `continued` only
+   * adds to the steps of earlier actions, and `never` only offers them.
+   */
+  opens: 'always' | 'paused' | 'continued' | 'never';
+  /** Whether a button has promised the steps. They then open in a lesson too. */
+  isPromised: boolean;
+  isPlaying: boolean;
+  /** Whether the open steps have not reached their outcome. */
+  isUnfinished: boolean;
+}
+
+export type Input =
+  | Acted
+  /** Another run has opened. */
+  | { is: 'opened'; task: Task; hasStory: boolean }
+  | { is: 'taskChanged'; task: Task }
+  /** An action was taken back or moved, or another branch is shown. `ids` are the run's actions now. */
+  | { is: 'actionsChanged'; ids: readonly number[] }
+  /** The run has changed in a way that generated steps don't follow, such as by another seed. */
+  | { is: 'outdated' }
+  | { is: 'playedPast' }
+  | { is: 'reachedRecovery'; time: number }
+  | { is: 'requested'; walkthrough: Walkthrough }
+  | { is: 'closed' };
+
+export interface Outcome extends TellingState {
+  /** Whether the run must pause for the walkthrough. */
+  pauses: boolean;
+}
+
+export const STORY: Walkthrough = { of: 'story' };
+
+export function transition(state: TellingState, input: Input): Outcome {
+  const { task, walkthrough } = state;
+  const unchanged: Outcome = { ...state, pauses: false };
+  const showing = (next: Walkthrough | undefined, pauses = false): Outcome => ({
+    task,
+    walkthrough: next,
+    offered: [],
+    pauses,
+  });
+
+  switch (input.is) {
+    case 'acted':
+      return afterAction(state, input);
+    case 'opened': {
+      const tellsStory = input.hasStory && input.task !== 'exercise';
+      return { ...showing(tellsStory ? STORY : undefined), task: input.task };
+    }
+    case 'taskChanged':
+      if (input.task === task || input.task === 'free') return { ...unchanged, task: input.task };
+      return { ...showing(undefined), task: input.task };
+    case 'actionsChanged':
+      return { ...unchanged, walkthrough: remaining(walkthrough, input.ids) };
+    case 'outdated':
+      return showing(storyBelow(walkthrough));
+    case 'playedPast':
+      return walkthrough?.of === 'actions' ? showing(undefined) : unchanged;
+    case 'reachedRecovery': {
+      if (task === 'exercise' || walkthrough?.of === 'actions') return unchanged;
+      const before = storyBelow(walkthrough);
+      return showing({ of: 'actions', ids: [], areOwn: false, from: input.time, before }, true);
+    }
+    case 'requested': {
+      const wanted = input.walkthrough;
+      if (wanted.of !== 'actions') return showing(wanted);
+      return showing({ ...wanted, before: storyBelow(walkthrough) }, true);
+    }
+    case 'closed':
+      return { ...unchanged, walkthrough: undefined };
+  }
+}
+
+function afterAction({ task, walkthrough }: TellingState, acted: Acted): Outcome {
+  const { ids } = acted;
+  const earlier = walkthrough?.of === 'actions' ? walkthrough : undefined;
+  const opensInFreePlay = {
+    always: true,
+    paused: !acted.isPlaying,
+    continued: !acted.isPlaying && earlier !== undefined,
+    never: false,
+  }[acted.opens];
+  const opens = acted.isPromised ? task !== 'exercise' : task === 'free' && opensInFreePlay;
+  if (!opens) {
+    const offered = task === 'free' ? ids : [];
+    return { task, walkthrough: storyBelow(walkthrough), offered, pauses: false };
+  }
+
+  const next: Sequel =
+    earlier && acted.isUnfinished
+      ? { ...earlier, ids: [...earlier.ids, ...ids] }
+      : { of: 'actions', ids, areOwn: true, before: walkthrough };
+  return { task, walkthrough: next, offered: [], pauses: true };
+}
+
+/** Returns the story, if a walkthrough is the story or has begun in it. */
+function storyBelow(walkthrough: Walkthrough | undefined): Walkthrough | undefined {
+  if (walkthrough?.of === 'actions') return storyBelow(walkthrough.before);
+  return walkthrough?.of === 'story' ? walkthrough : undefined;
+}
+
+/** Returns what is left of a walkthrough in a run that has only these actions. */
+function remaining(
+  walkthrough: Walkthrough | undefined,
+  actions: readonly number[],
+): Walkthrough | undefined {
+  if (walkthrough?.of !== 'actions') return storyBelow(walkthrough);
+  const ids = walkthrough.ids.filter((id) => actions.includes(id));
+  const isEmpty = ids.length === 0 && walkthrough.from === undefined;
+  return isEmpty ? remaining(walkthrough.before, actions) : { ...walkthrough, ids };
+}
