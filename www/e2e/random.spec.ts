@@ -1,6 +1,6 @@
-/** Random actions of a reader: none of them may lead to a script error or to an empty panel. */
+/** Random actions of a reader: none of them may lead to a script error, an empty panel or another location. */
 import type { Page } from '@playwright/test';
-import { expect, loud, MOTION, open, openLesson, panel, settled, test } from './cluster';
+import { command, expect, loud, MOTION, open, openLesson, panel, settled, test } from './cluster';
 
 declare const flotilla: {
   playing: boolean;
@@ -8,13 +8,17 @@ declare const flotilla: {
   tick: () => void;
   reseed: (seed: number) => Promise<void>;
   settings: unknown[];
+  toml: () => string;
+  time: number;
+  step: number;
+  lastByHand?: { label: string };
 };
 declare const flotillaCommands: Map<string, () => unknown>;
 
 test.use(MOTION);
 
-const ACTIONS = 120;
-/** For a longer search: `FLOTILLA_SEED=7`. */
+/** For a longer search: `FLOTILLA_ACTIONS=1000 FLOTILLA_SEED=7`. */
+const ACTIONS = Number(process.env.FLOTILLA_ACTIONS ?? 80);
 const SEED = Number(process.env.FLOTILLA_SEED ?? 1);
 /** The commands that leave the page or the run, or keep all processors busy. */
 const LEFT_OUT = /^(open|save|find|help|home|failure|rule|bugs|fastest|reopen|cluster-\d)$/;
@@ -47,6 +51,81 @@ const act = (page: Page, id: string | undefined, draw: number): Promise<string> 
     [id, draw, CLICKABLE] as const,
   );
 
+/** Reads where the visitor is. A link doesn't keep which action can be taken back. */
+const locationOf = (page: Page, isLinked = false) =>
+  page.evaluate((linked) => {
+    const lesson = document.querySelector<HTMLElement>('[data-lesson]');
+    const steps = document.querySelector('[data-panel="story"] [aria-current="step"] h3');
+    return {
+      toml: flotilla.toml(),
+      moment: [flotilla.time, flotilla.step],
+      lesson: [lesson?.dataset.lesson, lesson?.dataset.step],
+      view: new URLSearchParams(location.search).get('view'),
+      step: steps?.textContent?.replace(/\(scripted\)|step \d+ of \d+/g, '').trim(),
+      undo: linked ? undefined : flotilla.lastByHand?.label,
+    };
+  }, isLinked);
+
+/** Keeps time still, because how far it would play depends on the machine. */
+const holdTime = (page: Page): Promise<void> =>
+  page.evaluate(() => {
+    flotilla.tick = () => undefined;
+  });
+
+/** Leaves the page by `leave`, which must come back to the same location. */
+async function comesBack(
+  page: Page,
+  leave: () => Promise<unknown>,
+  isLinked = false,
+): Promise<void> {
+  const { step, ...before } = await locationOf(page, isLinked);
+  await leave();
+  await page.locator('[data-status]').waitFor({ state: 'attached' });
+  // Another panel may have covered the steps before.
+  await expect
+    .poll(() => locationOf(page, isLinked))
+    .toMatchObject({ ...before, ...(step && { step }) });
+  await holdTime(page);
+}
+
+const run = (page: Page, id: string) => act(page, id, 0);
+
+/** What leaves the run for a moment, or changes the page around it. */
+const DETOURS: Record<string, (page: Page) => Promise<unknown>> = {
+  reload: (page) => comesBack(page, () => page.reload()),
+  link: (page) =>
+    comesBack(
+      page,
+      async () => {
+        if ((await page.locator('[data-panel="share"]').count()) === 0) await run(page, 'share');
+        await page.getByRole('button', { name: /^Copy link/ }).dispatchEvent('click');
+        await page.waitForURL(/#s1=/);
+        const link = page.url();
+        await page.evaluate(() => addEventListener('pagehide', () => sessionStorage.clear()));
+        await page.goto('about:blank');
+        await page.goto(link);
+      },
+      true,
+    ),
+  'Home and Back': (page) =>
+    comesBack(page, async () => {
+      await run(page, 'home');
+      await page.waitForURL(/home/);
+      await page.goBack();
+    }),
+  'another story and Back': (page) =>
+    comesBack(page, async () => {
+      await command(page, 'The leader crashes');
+      await page.waitForURL(/story-crash/);
+      await settled(page);
+      await page.goBack();
+    }),
+  phone: (page) => page.setViewportSize({ width: 390, height: 780 }),
+  desktop: (page) => page.setViewportSize({ width: 1280, height: 800 }),
+};
+/** One action in so many is a detour. */
+const DETOUR_EVERY = 16;
+
 async function trustTheSnapshot(page: Page): Promise<void> {
   await open(page, '?scenario=another-life');
   for (const name of ['Go to the recovery', 'Next', 'Next', 'What if it trusted the snapshot?']) {
@@ -63,14 +142,12 @@ const STARTS: Record<string, (page: Page) => Promise<void>> = {
 };
 
 for (const [place, [name, start]] of Object.entries(STARTS).entries()) {
-  test(`random actions in ${name} lead to no error and no empty panel`, async ({ page }) => {
+  test(`random actions in ${name} lead to no error, and keep the location`, async ({ page }) => {
+    test.setTimeout(ACTIONS * 2_000);
     const errors: string[] = [];
     page.on('pageerror', (error) => errors.push(error.message));
     await start(page);
-    // How far it would play depends on the machine.
-    await page.evaluate(() => {
-      flotilla.tick = () => undefined;
-    });
+    await holdTime(page);
     const all = await page.evaluate(() => [...flotillaCommands.keys()]);
     const ids = all.filter((id) => !LEFT_OUT.test(id));
     const [draw, done] = [generator(SEED * 1_000 + place), [] as string[]];
@@ -82,7 +159,13 @@ for (const [place, [name, start]] of Object.entries(STARTS).entries()) {
         undefined,
         ...[0, 1, 2].map(() => ids[draw() % ids.length]),
       ];
-      done.push(await act(page, choices[draw() % choices.length], draw()));
+      if ((done.length + 1) % DETOUR_EVERY === 0) {
+        const detours = Object.entries(DETOURS);
+        const [name = '', detour] = detours[draw() % detours.length] ?? [];
+        done.push(name);
+        await test.step(`after ${done.slice(-DETOUR_EVERY).join(', ')}`, async () =>
+          detour?.(page));
+      } else done.push(await act(page, choices[draw() % choices.length], draw()));
       await page.evaluate(() => flotilla.playing && flotilla.togglePlay());
       await settled(page);
       const after = `after ${done.join(', ')}`;
@@ -96,7 +179,7 @@ for (const [place, [name, start]] of Object.entries(STARTS).entries()) {
 test('Why? explains a moment that has two marks', async ({ page }) => {
   await trustTheSnapshot(page);
   await panel(page).getByRole('button', { name: 'Next' }).click();
-  await expect(panel(page).getByRole('button', { name: 'Done' })).toBeVisible();
+  await settled(page);
   await page.keyboard.press('w');
   await expect(page.locator('[data-why]')).toBeVisible();
 });

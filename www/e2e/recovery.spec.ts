@@ -29,10 +29,10 @@ const row = (page: Page, kind: string) => page.locator(`[data-log="3"] [data-row
 const phase = (page: Page) => page.locator('[data-phase][aria-current="step"]');
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
 
-test('a recovery has four steps, and each changes the picture', async ({ page }) => {
+test('a recovery has three stages, and each changes the picture', async ({ page }) => {
   await open(page, '?scenario=another-life');
   await button(page, 'Go to the recovery').click();
-  await expect(phase(page)).toContainText('Read what is there');
+  await expect(phase(page)).toContainText('n3 restarts, and reads its disk');
   await expect(row(page, 'own').locator('[data-snapshot="1119"]')).toContainText(
     /of cluster \w{4}/,
   );
@@ -56,24 +56,13 @@ test('a recovery has four steps, and each changes the picture', async ({ page })
   await expect(row(page, 'own')).toHaveText(/n3\s+vote on hold\s*no entries yet/);
   expect(await time(page)).toBe(12_500_000);
 
-  await button(page, 'Next').click();
-  await expect(present(page)).toHaveText('n3 has caught up, so its vote counts again.');
-  await expect(play(page, 'Play')).toBeVisible();
-  await expect(row(page, 'own').locator('[data-entry="287"]')).toBeVisible();
-  expect(await time(page), 'it pauses before the next writes').toBeLessThan(13_000_000);
-
-  await page.keyboard.press('ArrowLeft');
-  await expect(phase(page)).toContainText('Decide what to use');
-  expect(await time(page)).toBe(12_500_000);
-
   await button(page, 'What if it trusted the snapshot?').click();
   await expect(row(page, 'cache').locator('[data-applied="1119"]')).toBeVisible();
   expect(await time(page)).toBe(12_500_000);
-  await page.keyboard.press('ArrowRight');
+  await settled(page);
+  await page.locator('[data-phase] h3 button').last().click();
   await expect(row(page, 'own').locator('.skipped[data-entry="287"]')).toBeVisible();
-  await expect(button(page, 'Done')).toBeVisible();
-  await page.keyboard.press('ArrowRight');
-  await expect(panel(page), 'the run goes on').toHaveCount(0);
+  await expect(phase(page)).toContainText("n3's cache is wrong");
   await card(page, 3);
   await expect(panel(page).locator('dl')).toContainText(/1119\s*Applied/);
   await page.keyboard.press('p');
@@ -85,13 +74,10 @@ test('a recovery has four steps, and each changes the picture', async ({ page })
 test('a scenario about recovery pauses there, at any speed', async ({ page }) => {
   await scenario(page, 'log-lost');
   await command(page, 'Highest speed');
-  await expect(phase(page)).toContainText('Read what is there');
+  await expect(phase(page)).toContainText('n3 restarts, and reads its disk');
   await expect(play(page, 'Play')).toBeVisible();
   expect(await time(page)).toBe(4_000_000);
   await expect(page.locator('[data-log="2"]'), 'a crashed server').toContainText('62 on its disk');
-
-  await page.keyboard.press('ArrowLeft');
-  await expect(panel(page)).toHaveCount(0);
 });
 
 test('in any other run, the caption offers the steps, but not for an ordinary restart', async ({

@@ -144,16 +144,13 @@ test.describe('a first visit', () => {
     }
   });
 
-  test('only the first action pauses a run, and later ones offer their steps', async ({ page }) => {
+  test('an action in a run that plays offers its steps, which may lead to a rescue', async ({
+    page,
+  }) => {
     await open(page);
-    await play(page, 'Play').click();
     await command(page, 'Crash n3');
-    await expect(heading(page)).toHaveText('You crashed n3');
-    await expect(play(page, 'Play')).toBeVisible();
-
     await press(page, 'Play on');
     await command(page, 'Crash n1');
-    await expect(page.getByRole('button', { name: 'Step by step' })).toBeVisible();
     await expect(play(page, 'Pause')).toBeVisible();
     await press(page, 'Step by step');
     await expect(current(page)).toContainText('n1 crashes');
@@ -245,14 +242,20 @@ test('at their bound, the steps offer to look further', async ({ page }) => {
   await expect(current(page)).toContainText('n3 is down until you restart it');
 });
 
-test("a recovery's steps can be clicked, and a link opens the same one", async ({ page }) => {
+test("a recovery's stages stand among the steps, and old and new links open one", async ({
+  page,
+}) => {
   await open(page);
   await drop(page, 'restart.toml', RESTART);
   await goTo(page, 3_000_000);
-  await command(page, 'Restart n2 with a snapshot of another cluster');
-  await press(page, 'Decide what to use');
-  const caption = await present(page).textContent();
+  await command(page, 'Restart n1 with a snapshot of another cluster');
+  await expect(panel(page)).toContainText('wins, and leads term');
+  await press(page, /sets aside/);
   await openLink(page);
-  await atStep(page, 3);
-  await expect(present(page)).toHaveText(caption ?? '');
+  await expect(current(page)).toContainText('sets aside');
+
+  await page.evaluate(() => {
+    location.hash = location.hash.replace(/&p=[^&]*/, '&p=recovery.1.1');
+  });
+  await expect(current(page)).toContainText('belongs to another cluster');
 });

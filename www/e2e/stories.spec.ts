@@ -263,10 +263,10 @@ test('a lesson has its steps where a story has them', async ({ page }) => {
 test('a recovery shows no idle client and no alert, and Enter goes on', async ({ page }) => {
   await open(page, '?scenario=another-life');
   await button(page, 'Go to the recovery').click();
-  await expect(current(page)).toContainText('Read what is there');
+  await expect(current(page)).toContainText('reads its disk');
   await expect(page.locator('[data-client], [data-status="warn"]')).toHaveCount(0);
   await page.keyboard.press('Enter');
-  await expect(current(page)).toContainText('Compare');
+  await expect(current(page)).toContainText('another cluster');
   await page.keyboard.press('Escape');
   await expect(page.locator('[data-client]')).toHaveCount(5);
 });
