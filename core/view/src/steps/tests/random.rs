@@ -149,6 +149,7 @@ fn visit(seed: u64) {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "a longer run takes other seeds")]
 fn every_claim_of_a_random_visitors_steps_is_true() {
     let wanted = std::env::var("FLOTILLA_STEP_SEEDS").unwrap_or_else(|_| SEEDS.into());
     let (first, end) = wanted.split_once("..").expect("a range such as 0..2000");
