@@ -54,7 +54,7 @@ test('a student predicts, acts, checks, and hands in the file that the grader is
   await expect(task(page).locator('[data-met]')).toHaveCount(0);
 
   await command(page, 'Crash n3');
-  await expect(alertOf(page)).toContainText('one that this exercise allows: isolate');
+  await expect(notice(page)).toContainText('You may only: isolate');
   await command(page, 'Isolate n3');
   await button(page, 'Check at the end').click();
   await expect(task(page)).toContainText('4 of 5 met');

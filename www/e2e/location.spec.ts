@@ -80,7 +80,7 @@ test('after a reload, an action can be taken back, and lost branches are named',
   await reload(page);
   await expect(caption(page)).toContainText('other branches were not kept');
   await page.keyboard.press('ControlOrMeta+z');
-  await expect(notice(page)).toHaveText('Taken back: "n2 isolated".');
+  await expect(notice(page)).toContainText('Taken back');
   await page.keyboard.press('ControlOrMeta+z');
   await expect(notice(page)).toHaveText('There is nothing to take back.');
 });

@@ -127,6 +127,11 @@ export class Panel {
     this.#open = [...this.#open.filter((known) => known !== id), id];
   }
 
+  /** The open panels, from the bottom. */
+  get stack(): readonly PanelId[] {
+    return this.#open;
+  }
+
   /** Tells whether a panel is open, even below another. */
   has(id: PanelId): boolean {
     return this.#open.includes(id);

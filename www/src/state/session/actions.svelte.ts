@@ -2,6 +2,7 @@
 
 import type { Action, ActionView } from '../../engine/core';
 import { type Args, NOT_OF_TRACES } from '../../engine/protocol';
+import { verbList } from '../exercises/verbs';
 import type { Branches } from './branches.svelte';
 import { type CommandQueue, withoutProxies } from './command-queue.svelte';
 import type { Feedback } from './feedback.svelte';
@@ -92,8 +93,9 @@ export class Actions {
     this.shown.atStep = !this.playback.playing;
     const done = await this.queue
       .runCommand("That isn't possible", async () => {
-        if (this.shown.exercise && (await this.queue.engine.ask('forbids', copy))) {
-          this.feedback.notice = "This exercise doesn't allow that.";
+        const { exercise } = this.shown;
+        if (exercise && (await this.queue.engine.ask('forbids', copy))) {
+          this.feedback.notice = forbiddenNotice(exercise.file.exercise.allow ?? []);
           return false;
         }
         this.current = copy;
@@ -167,6 +169,11 @@ export class Actions {
     if (left !== undefined) void this.branches.refresh();
     if (playing && !this.playback.playing) this.playback.togglePlay();
   }
+}
+
+function forbiddenNotice(allowed: readonly string[]): string {
+  if (allowed.length === 0) return 'This exercise allows no actions. Watch the run, and answer.';
+  return `This exercise doesn't allow that. You may only: ${verbList(allowed)}.`;
 }
 
 /** Returns the notice that the old run is now the branch `left`, which alone keeps the `dropped` later actions. */

@@ -70,6 +70,7 @@ export class Autosave {
     const isReload = isReloaded();
     if (isReload && (left?.lesson || left?.replay) && left.fragment === location.hash) return left;
     const ofTab = left?.replay ? undefined : left && { ...left, lesson: undefined };
+
     // This tab's run gives way to the newest work on the same exercise, unless it was changed and is reloaded.
     const own = isReload && ofTab?.changed ? ofTab : (workOn(ofTab?.origin, runs) ?? ofTab);
     if (location.hash !== '') return ofTab?.fragment === location.hash ? own : undefined;

@@ -142,8 +142,11 @@ export class Story implements StepList {
     return this.#reading?.done ?? Promise.resolve();
   }
 
-  /** Forgets the last run. If the new one `isTold`, goes to its first step, unless it opens at a later `time`. */
-  onOpened(isTold: boolean, time: number | undefined): void {
+  /**
+   * Forgets the last run. If the new one `isTold`, goes to its first step, unless it opens at a later `time`.
+   * Before that, it tells `onReady` whether the reader has moved meanwhile.
+   */
+  onOpened(isTold: boolean, time: number | undefined, onReady: (hasMoved: boolean) => void): void {
     const { shown, playback, queue } = this.session;
     this.written = undefined;
     this.#reading = undefined;
@@ -152,9 +155,10 @@ export class Story implements StepList {
     const hasOwnMoment = time !== undefined && (time > STARTED_AT || shown.trace !== undefined);
     this.#begun = queue.whileBusy(async () => {
       await this.#read();
+      if (!isTold || opened !== shown.opened) return;
       const hasMoved = shown.time > STARTED_AT || playback.target !== undefined;
-      const stays = hasOwnMoment || hasMoved || this.#awaitsNamed || opened !== shown.opened;
-      if (isTold && !stays) await this.#begin();
+      onReady(hasMoved);
+      if (!hasOwnMoment && !hasMoved && !this.#awaitsNamed) await this.#begin();
     });
   }
 

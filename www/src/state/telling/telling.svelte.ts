@@ -153,9 +153,14 @@ export class Telling implements ActionListener {
     const { panel, session } = this;
     // A panel that has opened a run at some moment, such as the failure search, is still needed there.
     const hasStory = session.shown.hasStory && (time === undefined || panel.shown === undefined);
+    const earlier = panel.stack.filter((id) => id !== 'story');
     void this.#dispatch({ is: 'opened', task: this.#taskNow(), hasStory });
-    if (this.walkthrough) panel.clear();
-    this.story.onOpened(this.walkthrough !== undefined, time);
+
+    // A reader who moves on before the story is ready keeps the panel that was open.
+    this.story.onOpened(this.walkthrough !== undefined, time, (hasMoved) => {
+      if (!hasMoved) for (const id of earlier) panel.drop(id);
+      else if (earlier.length > 0 && this.walkthrough?.of === 'story') this.close();
+    });
   }
 
   async onActed(
