@@ -1,7 +1,9 @@
 /** What the drawing says, computed without a page. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@playwright/test';
+import { between } from '../src/drawing/between';
 import {
   badgeOf,
   crownScale,
@@ -354,4 +356,10 @@ test('apostrophes and quotes are straight, as in the texts of the core', () => {
       /[\u2018\u2019\u201c\u201d]/.test(readFileSync(join('src', name), 'utf8')),
   );
   expect(curly).toEqual([]);
+});
+
+test('a layout moves into one of another shape', () => {
+  const from = { servers: [{ x: 0 }], card: undefined, gone: 1 };
+  const to = { servers: [{ x: 10 }, { x: 20 }], card: { x: 4 } };
+  expect(between(from, to, 0.5)).toEqual({ servers: [{ x: 5 }, { x: 20 }], card: { x: 4 } });
 });

@@ -1,11 +1,12 @@
 <script lang="ts">
+import { untrack } from 'svelte';
+import { cubicInOut } from 'svelte/easing';
+import { prefersReducedMotion, Tween } from 'svelte/motion';
 /**
  * The stage: the drawing of servers, clients, links and messages in the middle of the page. `drawing/` computes the
  * positions, and this file stacks the layers. `inset` is how much panels cover; the servers move into the rest.
  */
-import { untrack } from 'svelte';
-import { cubicInOut } from 'svelte/easing';
-import { prefersReducedMotion, Tween } from 'svelte/motion';
+import { between } from '../../drawing/between';
 import { arrangeWith } from '../../drawing/figure';
 import { around, layoutStage, type Point, type Route, routePath } from '../../drawing/geometry';
 import { HIT_RADIUS } from '../../drawing/kinds';
@@ -164,7 +165,7 @@ const { layout, groupLabels } = $derived.by(() => {
 // The servers make room for a panel at the same pace as it opens.
 const moving = new Tween(
   untrack(() => layout),
-  { easing: cubicInOut },
+  { easing: cubicInOut, interpolate: (from, to) => (share) => between(from, to, share) },
 );
 let drawnFor = '';
 $effect.pre(() => {
