@@ -27,6 +27,17 @@ export default defineConfig({
       input: { index: 'index.html', sw: WORKER_ENTRY },
       output: {
         entryFileNames: (chunk) => (chunk.name === 'sw' ? 'sw.js' : 'assets/[name]-[hash].js'),
+        // The stores and the stage are one file, which compresses better than the many that their users would get.
+        // What the entry point needs stays out of it, so that the core's download begins without waiting for it.
+        codeSplitting: {
+          groups: [
+            {
+              name: 'early',
+              test: /src[\\/](engine[\\/](download|start)|ui[\\/](keyboard|translation))\.ts|preload-helper/,
+            },
+            { name: 'stores', test: /src[\\/]app[\\/]page\.svelte\.ts|FittedStage/ },
+          ],
+        },
       },
     },
   },
