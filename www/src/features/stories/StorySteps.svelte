@@ -26,7 +26,9 @@ const next = $derived(scenarios.builtIn.find(({ id }) => id === storyAfter(own))
 /** The short lesson "Your turn" that is offered at the story's end. */
 const turn = $derived(story.isOver && !whatIf ? TURNS.find(({ id }) => id === own) : undefined);
 /** Small screens have one row for all buttons. */
-const isCrowded = $derived((phone.current || flat.current) && (run === 'changed' || turn));
+const isSmall = $derived(phone.current || flat.current);
+const isCrowded = $derived(isSmall && (run === 'changed' || turn));
+const offersTrust = $derived(recovery.view?.trusted != null);
 
 $effect(() => {
   if (own && story.isOver && run === 'told') untrack(() => lessons.complete(own));
@@ -91,9 +93,9 @@ function done(): void {
     {/if}
   {/snippet}
   {#snippet offer()}
-    {#if recovery.view?.trusted != null}
+    {#if offersTrust}
       <button class="link wide" onclick={() => recovery.switchTrust()}>
-        What if it {recovery.view.trusted ? 'checked' : 'trusted'} the snapshot?
+        What if it {recovery.view?.trusted ? 'checked' : 'trusted'} the snapshot?
       </button>
     {:else if story.written?.run === 'changed'}
       <button class="wide {story.neverComes ? 'solid' : 'link'}" onclick={returnToStory}>
@@ -114,7 +116,9 @@ function done(): void {
             Send a write
           </button>
         {/if}
-        <button class="quiet" onclick={() => telling.playOn()}>Play on</button>
+        {#if !(isSmall && offersTrust)}
+          <button class="quiet" onclick={() => telling.playOn()}>Play on</button>
+        {/if}
         {#if !hasEnded}
           <button class="solid" data-next-step onclick={() => story.forward()}>Next</button>
         {/if}
