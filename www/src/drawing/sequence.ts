@@ -42,7 +42,9 @@ export function layoutDiagram(
     : height < FLAT
       ? [82, height - 58]
       : [112, height - 88];
-  const gap = Math.min(MAX_GAP, (bottom - top) / Math.max(1, shown.length - 1));
+  // A sheet can leave less room than the margins take.
+  const room = Math.max(1, bottom - top);
+  const gap = Math.min(MAX_GAP, room / Math.max(1, shown.length - 1));
   const start = vertical ? top : top + (bottom - top - gap * (shown.length - 1)) / 2;
   const lanes: (number | undefined)[] = all.map(() => undefined);
   shown.forEach((lane, at) => {
