@@ -181,7 +181,10 @@ pub fn scenario(bytes: &[u8]) {
 pub fn logs(bytes: &[u8]) {
     let answers = view::internal::log_answers(&String::from_utf8_lossy(bytes));
     if answers.error.is_none() {
-        assert_eq!(view::internal::log_answers(&answers.text), answers);
+        let mut again = view::internal::log_answers(&answers.text);
+        // Warnings are about how the table was typed, which writing it doesn't keep.
+        again.warnings.clone_from(&answers.warnings);
+        assert_eq!(again, answers);
     }
 }
 
