@@ -1,4 +1,5 @@
-//! Links that open a scenario or a trace in the page, in the same format as www/src/state/share/link.ts.
+//! Links that open a scenario or a trace in the page, in the same format as
+//! www/src/state/share/link.ts.
 
 use anyhow::{Context, Result, bail};
 use base64::Engine;

@@ -462,8 +462,8 @@ impl<O: Observer> Timeline<O> {
         id.is_some_and(|id| *id > self.last_opened)
     }
 
-    /// Makes these actions of the opened scenario count as done by hand, in the given order. They are
-    /// numbered from 1. All ids change, so call this before any is used.
+    /// Makes these actions of the opened scenario count as done by hand, in the given order. They
+    /// are numbered from 1. All ids change, so call this before any is used.
     ///
     /// # Errors
     /// A number is repeated, or names no action.

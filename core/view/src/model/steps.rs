@@ -34,7 +34,8 @@ border! {
         pub recovery: Option<RecoveryStage>,
     }
 
-    /// A stage of a server's latest recovery, as an index into [`RecoveryView::phases`](super::RecoveryView::phases).
+    /// A stage of a server's latest recovery, as an index into
+    /// [`RecoveryView::phases`](super::RecoveryView::phases).
     #[non_exhaustive]
     pub struct RecoveryStage {
         pub server: u32,

@@ -7,8 +7,9 @@ use flotilla_sim::internal::{Branch, TimedAction};
 use flotilla_types::{ConfigError, Instant};
 
 impl Session {
-    /// Marks actions of a run that was just opened as the visitor's, so that they can be taken back.
-    /// `numbers` count the scenario's actions from 1, in the order in which the visitor did them.
+    /// Marks actions of a run that was just opened as the visitor's, so that they can be taken
+    /// back. `numbers` count the scenario's actions from 1, in the order in which the visitor did
+    /// them.
     ///
     /// # Errors
     /// A number is repeated, or names no action.

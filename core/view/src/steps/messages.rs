@@ -181,7 +181,8 @@ impl WatchedMessages {
         });
     }
 
-    /// Adds the notes for this moment's arrivals and resends. `notes` has those of its other events.
+    /// Adds the notes for this moment's arrivals and resends. `notes` has those of its other
+    /// events.
     pub fn follow(&mut self, moment: &Moment, notes: &mut Vec<Note>) {
         let is_explained = notes.iter().any(is_decision);
         let mut ended = Vec::new();
@@ -235,8 +236,8 @@ impl WatchedMessages {
         all.filter_map(|travelling| world.network().get(travelling.message.id))
     }
 
-    /// Names the messages that were dropped from `from` on, and whose wait for a resend has ended by
-    /// `now`.
+    /// Names the messages that were dropped from `from` on, and whose wait for a resend has ended
+    /// by `now`.
     pub fn not_resent(&self, from: Instant, now: Instant) -> impl Iterator<Item = Fact> {
         self.missed.iter().filter_map(move |missed| {
             let until = missed.until.filter(|until| *until <= now)?;

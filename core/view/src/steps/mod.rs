@@ -262,8 +262,8 @@ impl Threads {
     }
 }
 
-/// Puts a recovery's stages, if any, in the place of the notes about the start and its findings. The
-/// first stage keeps what the action's note has added.
+/// Puts a recovery's stages, if any, in the place of the notes about the start and its findings.
+/// The first stage keeps what the action's note has added.
 fn replace_start(notes: &mut Vec<Note>, mut stages: Vec<Note>) {
     let Some(first) = stages.first_mut() else {
         return;

@@ -90,7 +90,8 @@ fn has_slow_fault(world: &World) -> bool {
 }
 
 impl Sequel {
-    /// Starts a sequel. `chooser` must stand before its beginning, and reads up to there as context.
+    /// Starts a sequel. `chooser` must stand before its beginning, and reads up to there as
+    /// context.
     pub fn new(chooser: Chooser) -> Sequel {
         Sequel {
             start: Start::at(&chooser),

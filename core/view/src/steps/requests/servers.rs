@@ -256,8 +256,8 @@ impl Request {
         }))
     }
 
-    /// Notes that a server applies an entry. Returns a note if a leader finds it to be a copy of the
-    /// request, which has run before.
+    /// Notes that a server applies an entry. Returns a note if a leader finds it to be a copy of
+    /// the request, which has run before.
     fn on_applied(&mut self, replica: &Replica, index: Index, taken: Execution) -> Option<Note> {
         let entry = Position::new(replica.raft().log().term_at(index)?, index);
         let place = self.trail.pending.iter().position(|own| *own == entry);

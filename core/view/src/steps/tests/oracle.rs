@@ -20,7 +20,8 @@ use flotilla_types::{Duration, Index, Instant, NodeId, Position};
 use scene::{Past, Scene, contents, value};
 use std::sync::Arc;
 
-/// Returns a line for each false claim, and for each turning point or failed check that is left out.
+/// Returns a line for each false claim, and for each turning point or failed check that is left
+/// out.
 pub(super) fn errors(scenario: Arc<Scenario>, claims: &[Claim], span: [Instant; 2]) -> Vec<String> {
     let [first, last] = span;
     let mut world = World::of(scenario);
@@ -528,7 +529,8 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             servers,
             members,
         } => {
-            // A cache has the write if each key that the entry wrote holds that value or a newer one.
+            // A cache has the write if each key that the entry wrote holds that value or a newer
+            // one.
             let has_it = |server: NodeId| {
                 let own = scene.replica(server).expect("it runs");
                 let shows = |key| {
