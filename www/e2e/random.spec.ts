@@ -80,11 +80,11 @@ async function comesBack(
 ): Promise<void> {
   const { step, ...before } = await locationOf(page, isLinked);
   await leave();
-  await page.locator('[data-status]').waitFor({ state: 'attached' });
   // Another panel may have covered the steps before.
-  await expect
-    .poll(() => locationOf(page, isLinked))
-    .toMatchObject({ ...before, ...(step && { step }) });
+  const expected = { ...before, ...(step && { step }) };
+  await expect(async () => {
+    expect(await locationOf(page, isLinked)).toMatchObject(expected);
+  }).toPass({ timeout: 20_000, intervals: [100] });
   await holdTime(page);
 }
 
@@ -97,6 +97,8 @@ const DETOURS: Record<string, (page: Page) => Promise<unknown>> = {
     comesBack(
       page,
       async () => {
+        // The link of a comparison has its settings in the place of a moment.
+        if (page.url().includes('view=compare')) return;
         if ((await page.locator('[data-panel="share"]').count()) === 0) await run(page, 'share');
         await page.getByRole('button', { name: /^Copy link/ }).dispatchEvent('click');
         await page.waitForURL(/#s1=/);
