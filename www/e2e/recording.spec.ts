@@ -239,6 +239,14 @@ test('the recorded incident shows in every view, continues as a simulation, and 
   }
 });
 
+test('a reload says that it has not kept a recording from a file', async ({ page }) => {
+  await open(page);
+  await choose(page, 'example.flotilla', EXAMPLE);
+  await expect(summary(page)).toContainText('was killed');
+  await page.reload();
+  await expect(page.locator('[data-notice]')).toContainText('Open its file again');
+});
+
 test('a recording opens on its summary, tells an incident in steps, and estimates other settings', async ({
   page,
 }) => {
