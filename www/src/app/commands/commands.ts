@@ -43,7 +43,12 @@ import ZoomIn from '@lucide/svelte/icons/zoom-in';
 import ZoomOut from '@lucide/svelte/icons/zoom-out';
 import type { EventFilter } from '../../engine/core';
 import { CLUSTER_COMMANDS } from '../../state/commands/cluster';
-import { CLUSTER_SIZES, type Command, type CommandTable, takeBackName } from '../../state/commands/command';
+import {
+  CLUSTER_SIZES,
+  type Command,
+  type CommandTable,
+  takeBackName,
+} from '../../state/commands/command';
 import { ELECTION_COMMANDS } from '../../state/commands/elections';
 import { FAULTS } from '../../state/commands/faults';
 import type { Page } from '../../state/context';
