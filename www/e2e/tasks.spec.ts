@@ -47,7 +47,11 @@ test.describe('on the first visit', () => {
     await expect(panel(page)).toContainText(/n[23] wins/);
     expect(await counted('Crash the leader')).toEqual({ clicks: 1, keys: 0 });
 
-    await page.getByRole('button', { name: 'commits its first entry' }).click();
+    // If the crash has interrupted a write, the step names that write.
+    await panel(page)
+      .getByRole('button', { name: /^n[23] commits/ })
+      .first()
+      .click();
     await page.locator('[data-present="committed"]').waitFor();
     await page.getByRole('button', { name: 'Why?', exact: true }).click();
     await expect(panel(page).locator('[data-why]')).toContainText('majority');
