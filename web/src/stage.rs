@@ -28,6 +28,20 @@ impl Playground {
         self.stage()
     }
 
+    /// Chooses the rows that a walkthrough keeps and the keys that its steps name, and returns the
+    /// new stage.
+    #[wasm_bindgen(js_name = showStepKeys)]
+    pub fn show_step_keys(
+        &mut self,
+        #[wasm_bindgen(unchecked_param_type = "KeyName[]")] rows: JsValue,
+        #[wasm_bindgen(unchecked_param_type = "KeyName[]")] named: JsValue,
+    ) -> Result<String, JsError> {
+        let rows: Vec<KeyName> = serde_wasm_bindgen::from_value(rows)?;
+        let named: Vec<KeyName> = serde_wasm_bindgen::from_value(named)?;
+        self.0.show_step_keys(&rows, &named);
+        self.stage()
+    }
+
     #[wasm_bindgen(js_name = entryKeys, unchecked_return_type = "KeyName[]")]
     pub fn entry_keys(&self, server: u32, index: f64) -> Result<JsValue, JsError> {
         to_js(&self.0.entry_keys(server, index as u64))

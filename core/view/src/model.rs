@@ -92,7 +92,10 @@ pub use stage::{
     StageClient, StageCommit, StageEntry, StageKey, StageSnapshot, StageTable, StageValue,
     StageView, ValueState,
 };
-pub use steps::{RecoveryStage, SequelView, StepSubject};
+pub use steps::{
+    CarriedSnapshot, Experiment, NeededEntry, RecoveryStage, RemovedEntries, SequelView,
+    StepMessage, StepSubject,
+};
 pub use story::{LagPoint, LagView, StoryRun, StoryStepView, StoryView};
 pub use summary::{
     Affected, EstimatePlan, FailureSpan, IncidentStep, IncidentView, LatestWrite, Phrase, SentList,

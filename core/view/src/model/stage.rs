@@ -28,7 +28,7 @@ border! {
         /// The last commit before the latest election.
         pub inherited: Option<StageCommit>,
         pub shadows: Vec<ShadowView>,
-        /// In a story, the newest snapshot that each server has taken.
+        /// In a walkthrough, the newest snapshot that each server has taken.
         pub snapshots: Vec<StageSnapshot>,
         /// All servers that exist at this moment.
         pub servers: Vec<StageServer>,
@@ -86,6 +86,8 @@ border! {
         pub title: String,
         /// A value for each key shown.
         pub values: Vec<StageValue>,
+        /// How many keys it has in all.
+        pub keys: usize,
     }
 
     #[non_exhaustive]
@@ -93,6 +95,8 @@ border! {
         /// The value, its first members, or why there is none.
         pub text: String,
         pub exists: bool,
+        /// The index of the entry that last wrote or removed the key on this server.
+        pub written_by: Option<u64>,
         pub state: ValueState,
         /// The remaining share of its time to live.
         pub percent_left: Option<u64>,

@@ -1,6 +1,6 @@
 //! The page's data for a sequel: the steps that explain what followed from a reader's action.
 
-use super::{KeyName, StoryStepView, border};
+use super::{EntriesView, KeyName, MessageView, StoryStepView, border};
 use serde::Serialize;
 
 border! {
@@ -19,19 +19,56 @@ border! {
         pub has_open_request: bool,
         /// Whether looking ahead has stopped at its bound, while something was still open.
         pub can_continue: bool,
+        /// The keys that the caches show throughout, in the order of their rows.
+        pub rows: Vec<KeyName>,
+        /// What the reader might try after the last step.
+        pub experiments: Vec<Experiment>,
     }
 
-    /// What a generated step names, for the drawing to show.
+    /// What a step names, for the drawing to show.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct StepSubject {
         pub servers: Vec<u32>,
         pub clients: Vec<u32>,
-        pub messages: Vec<u64>,
+        pub messages: Vec<StepMessage>,
         /// The indexes of log entries.
         pub entries: Vec<u64>,
         pub keys: Vec<KeyName>,
         pub recovery: Option<RecoveryStage>,
+        pub needed: Vec<NeededEntry>,
+        pub removed: Vec<RemovedEntries>,
+    }
+
+    /// A message of a step, with its content. It leaves after the step's moment if it waits for its
+    /// sender's disk.
+    #[non_exhaustive]
+    pub struct StepMessage {
+        pub view: MessageView,
+        pub entries: Vec<EntriesView>,
+        pub snapshot: Option<CarriedSnapshot>,
+    }
+
+    /// The snapshot of which a message carries a piece, or all.
+    #[non_exhaustive]
+    pub struct CarriedSnapshot {
+        /// The last index that it covers.
+        pub last: u64,
+        pub bytes: u64,
+    }
+
+    /// The entry after the end of a follower's log, which the leader's log no longer has.
+    #[non_exhaustive]
+    pub struct NeededEntry {
+        pub server: u32,
+        pub index: u64,
+    }
+
+    /// The entries that a server removes from its log in a step.
+    #[non_exhaustive]
+    pub struct RemovedEntries {
+        pub server: u32,
+        pub entries: Vec<EntriesView>,
     }
 
     /// A stage of a server's latest recovery, as an index into
@@ -41,4 +78,35 @@ border! {
         pub server: u32,
         pub stage: usize,
     }
+}
+
+/// Something to try at the end of a walkthrough.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
+#[serde(tag = "is", rename_all = "camelCase")]
+#[non_exhaustive]
+pub enum Experiment {
+    Write,
+    CrashLeader {
+        server: u32,
+    },
+    Restart {
+        server: u32,
+    },
+    /// The leader first takes a snapshot, and so drops entries that the server needs.
+    RestartAfterSnapshot {
+        server: u32,
+        leader: u32,
+    },
+    /// The server restarts with a snapshot of another cluster on its disk.
+    ForeignSnapshot {
+        server: u32,
+    },
+    Resume {
+        server: u32,
+    },
+    ResumeDisk {
+        server: u32,
+    },
+    Heal,
 }

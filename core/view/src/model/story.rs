@@ -57,7 +57,7 @@ border! {
         /// What a server compared, if the event is a decision.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub evidence: Option<Evidence>,
-        /// What a generated step is about. A story's step has only its marks.
+        /// What the step is about; none if it never comes.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub subject: Option<StepSubject>,
     }

@@ -17,15 +17,24 @@ const MAX_ENTRY_KEYS: usize = 8;
 pub(super) struct WantedKeys {
     followed: Option<Key>,
     of_lesson: Option<Key>,
+    /// The rows that the open walkthrough keeps.
+    rows: Vec<Key>,
+    /// The keys that its steps name, beginning with those of the current step.
+    named: Vec<Key>,
 }
 
 impl Session {
     /// Pins these keys on the stage. The entries of the followed one are marked.
     pub fn show_keys(&mut self, followed: Option<&KeyName>, of_lesson: Option<&str>) {
-        self.keys = WantedKeys {
-            followed: followed.map(Key::named),
-            of_lesson: of_lesson.map(Key::plain),
-        };
+        self.keys.followed = followed.map(Key::named);
+        self.keys.of_lesson = of_lesson.map(Key::plain);
+    }
+
+    /// Keeps `rows` in the caches for a walkthrough, and shows as many `named` keys as fit.
+    #[doc(hidden)]
+    pub fn show_step_keys(&mut self, rows: &[KeyName], named: &[KeyName]) {
+        self.keys.rows = rows.iter().map(Key::named).collect();
+        self.keys.named = named.iter().map(Key::named).collect();
     }
 
     /// Returns the stage at the moment shown.
@@ -35,10 +44,16 @@ impl Session {
         let WantedKeys {
             followed,
             of_lesson,
+            rows,
+            named,
         } = &self.keys;
         let of_story = self.story.iter().flat_map(|it| &it.file.stage.keys);
-        let wanted = followed.iter().chain(of_lesson).cloned();
-        let keys = recent.shown_keys(wanted.chain(of_story.map(|it| Key::plain(it))));
+        let pinned = rows
+            .iter()
+            .cloned()
+            .chain(of_story.map(|name| Key::plain(name)));
+        let wanted = followed.iter().chain(named).chain(of_lesson).cloned();
+        let keys = recent.shown_keys(&Vec::from_iter(pinned), &Vec::from_iter(wanted));
 
         let now = self.timeline.cursor();
         let caches = newest(world).map(|newest| Caches {
@@ -85,9 +100,10 @@ impl Session {
             subjects: recent.subjects(world),
             inherited: recent.inherited.clone(),
             shadows: crate::cache::shadows(world).unwrap_or_default(),
-            snapshots: match self.story {
-                Some(_) => recent.snapshots(keys.iter().map(|it| &it.0)),
-                None => Vec::new(),
+            snapshots: if self.story.is_some() || !rows.is_empty() {
+                recent.snapshots(keys.iter().map(|(key, _)| key))
+            } else {
+                Vec::new()
             },
             servers: world.nodes().iter().map(server).collect(),
             network: stage::network::view(world, now),

@@ -5,8 +5,9 @@ mod lag;
 
 use super::{Session, event_log, views};
 use crate::decision::evidence;
-use crate::model::{EventView, Evidence, StoryRun, StoryStepView, StoryView};
-use flotilla_sim::internal::{Scenario, Story, branch_point};
+use crate::model::{EventView, Evidence, StepSubject, StoryRun, StoryStepView, StoryView};
+use crate::steps::Scene;
+use flotilla_sim::internal::{Scenario, Step, Story, branch_point};
 use flotilla_sim::{StoryStep, World};
 use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
@@ -74,7 +75,17 @@ impl Session {
             let start = world.clone();
             let found = time.and_then(|before| moment(&mut world, step, before));
             time = found.as_ref().map(|it| it.0);
-            let event = found.and_then(|it| it.1);
+            let (event, cause) = found.and_then(|(_, event)| event).unzip();
+            let subject = time.map(|time| {
+                run_until(&mut world, time);
+                let scene = Scene {
+                    world: &world,
+                    cause: cause.as_ref(),
+                    earlier: &start,
+                    keys: &open.file.stage.keys,
+                };
+                StepSubject::of_written(step, &scene)
+            });
             let shown = event.as_ref().filter(|_| !self.hides_rules());
             StoryStepView {
                 step: step.clone(),
@@ -82,7 +93,7 @@ impl Session {
                 position: 0,
                 evidence: shown.and_then(|it| evidence_at(start, it)),
                 event,
-                subject: None,
+                subject,
             }
         }));
 
@@ -159,13 +170,19 @@ impl Session {
     }
 }
 
+fn run_until(world: &mut World, time: Instant) {
+    while world.steps() < MAX_STEPS && world.next_time().is_some_and(|next| next <= time) {
+        world.take_step();
+    }
+}
+
 /// Finds the time and the event of a story's step. `before` is the moment of the step before, which
 /// `world` has not passed.
 fn moment(
     world: &mut World,
     step: &StoryStep,
     before: Instant,
-) -> Option<(Instant, Option<EventView>)> {
+) -> Option<(Instant, Option<(EventView, Step)>)> {
     let from =
         (before + Duration::micros(1)).max(Instant::ZERO + step.at.unwrap_or(Duration::ZERO));
     let Some(kind) = &step.event else {
@@ -175,10 +192,12 @@ fn moment(
         |it: &EventView| it.kind == *kind && step.on.as_ref().is_none_or(|on| *on == it.place);
     while world.steps() < MAX_STEPS && world.next_time()? <= world.current_scenario().end {
         let next = world.take_step()?;
-        if next.time >= from
-            && let Some(event) = views(&next).find(matches)
-        {
-            return Some((next.time + step.wait, Some(event)));
+        if next.time < from {
+            continue;
+        }
+        let event = views(&next).find(matches);
+        if let Some(event) = event {
+            return Some((next.time + step.wait, Some((event, next))));
         }
     }
     None

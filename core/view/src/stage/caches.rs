@@ -64,6 +64,7 @@ impl Caches<'_> {
             server: node.id().0,
             title,
             values: values.collect(),
+            keys: replica.cache().len(),
         })
     }
 
@@ -105,6 +106,7 @@ impl Caches<'_> {
         StageValue {
             text: held.map_or(absent.into(), value_text),
             exists: held.is_some(),
+            written_by: changed_by,
             state,
             percent_left,
             time_left: held

@@ -86,19 +86,43 @@ fn sent_label(request: &Request) -> String {
     }
 }
 
+/// Returns as many different keys as a cache on the stage has rows.
+fn first_distinct<'k>(keys: impl Iterator<Item = &'k Key>) -> Vec<&'k Key> {
+    let mut distinct = Vec::new();
+    for key in keys {
+        if distinct.len() < SHOWN_KEYS && !distinct.contains(&key) {
+            distinct.push(key);
+        }
+    }
+    distinct
+}
+
 impl Recent {
-    /// Chooses the keys to show: first the wanted ones, then those that changed last. Returns them
-    /// in the order of their rows, each with its rank in that choice.
-    pub fn shown_keys(&self, wanted: impl Iterator<Item = Key>) -> Vec<(Key, usize)> {
-        let changed = self.keys.iter().map(|it| (it.key.clone(), Some(it.row)));
-        let mut keys: Vec<(Key, usize, Option<usize>)> = Vec::new();
-        for (key, row) in wanted.map(|key| (key, None)).chain(changed) {
-            if keys.len() < SHOWN_KEYS && keys.iter().all(|it| it.0 != key) {
-                keys.push((key, keys.len(), row));
+    /// Chooses the keys to show, and returns them in the order of their rows, each with its rank.
+    ///
+    /// The `pinned` keys have the first rows, and those that changed last have the rest. A `wanted`
+    /// key outranks both. If it has no row, it takes that of the lowest rank. No other key moves.
+    pub fn shown_keys(&self, pinned: &[Key], wanted: &[Key]) -> Vec<(Key, usize)> {
+        let changed = self.keys.iter().map(|changed| &changed.key);
+        let usual = first_distinct(pinned.iter().chain(changed));
+        let ranked = first_distinct(wanted.iter().chain(usual.iter().copied()));
+
+        let mut rows = usual.clone();
+        rows.sort_by_key(|key| {
+            if pinned.contains(key) {
+                return None;
+            }
+            Some(self.keys.iter().find(|changed| changed.key == **key)?.row)
+        });
+        for key in ranked.iter().filter(|key| !usual.contains(key)) {
+            match rows.iter_mut().find(|shown| !ranked.contains(shown)) {
+                Some(row) => *row = key,
+                None => rows.push(key),
             }
         }
-        keys.sort_by_key(|(.., row)| *row);
-        keys.into_iter().map(|(key, rank, _)| (key, rank)).collect()
+
+        let with_rank = |key: &Key| Some((key.clone(), ranked.iter().position(|own| *own == key)?));
+        rows.into_iter().filter_map(with_rank).collect()
     }
 
     pub fn entries(&self, followed: Option<&Key>) -> Vec<StageEntry> {

@@ -33,12 +33,12 @@ pub(super) fn served<'w>(world: &'w World, leader: &Replica) -> impl Iterator<It
     })
 }
 
-fn leader(world: &World) -> Option<&Replica> {
+pub(super) fn leader(world: &World) -> Option<&Replica> {
     world.node(world.leader()?).replica()
 }
 
 /// Tells whether a leader can commit. It needs no disk of its own for that, but it must run.
-fn has_majority(world: &World, leader: &Replica) -> bool {
+pub(super) fn has_majority(world: &World, leader: &Replica) -> bool {
     let counts = |voter| {
         served(world, leader).any(|replica| {
             replica.id() == voter

@@ -4,6 +4,7 @@
 
 use super::fact::{Claim, Fact};
 use super::note::{Note, Rank};
+use super::subject::Announced;
 use super::words::{Words, paragraph};
 use super::{Moment, events, reaction_time};
 use crate::explain::list;
@@ -38,6 +39,10 @@ pub(super) struct Chosen {
     repetitions: Vec<Claim>,
     event: Option<EventView>,
     evidence: Option<Evidence>,
+    /// The step's messages and removed entries, which come from the run and not from its facts.
+    data: StepSubject,
+    /// The messages of its headlines that have not left yet.
+    awaited: Vec<Announced>,
 }
 
 #[derive(Debug, Default)]
@@ -83,6 +88,18 @@ impl StepList {
         for note in causes.into_iter().chain(joined(others)).chain(later) {
             self.add_step(moment, note);
         }
+
+        let raft = &moment.world.current_scenario().server.raft;
+        let is_recent =
+            |step: &&mut Chosen| moment.step.time.since(step.id.time) < raft.election_timeout_min;
+        let repetitions = self
+            .told
+            .iter_mut()
+            .filter_map(|told| told.repetition.as_mut());
+        let steps = self.steps.iter_mut().rev().take_while(is_recent);
+        for step in steps.chain(repetitions.filter(is_recent)) {
+            step.collect_messages(moment);
+        }
     }
 
     fn add_step(&mut self, moment: &Moment, note: Note) {
@@ -95,10 +112,12 @@ impl StepList {
         }
 
         let mut step = Chosen::new(moment, note);
-        step.evidence = step
-            .event
-            .as_ref()
-            .and_then(|event| evidence_at(moment.earlier.clone(), event));
+        // The stages of a recovery share one event, but the first has compared nothing yet.
+        let only_reads = matches!(step.note.headline, Fact::Recovers { stage: 0, .. });
+        if !only_reads && let Some(event) = &step.event {
+            step.evidence = evidence_at(moment.earlier.clone(), event);
+        }
+        step.data.add_removed(moment.earlier, moment.step);
 
         let raft = &moment.world.current_scenario().server.raft;
         let is_similar = |last: &mut Chosen| {
@@ -228,8 +247,21 @@ impl Chosen {
         {
             event.caption = format!("{}.", note.headline.words().title);
         }
+
+        // A message that has just been dropped or delivered is only in the earlier state.
+        let mut data = StepSubject::default();
+        let facts = [&note.headline].into_iter().chain(&note.details);
+        for message in facts.filter_map(Fact::message) {
+            let mut worlds = [moment.world, moment.earlier].into_iter();
+            if let Some(sent) = worlds.find_map(|world| world.network().get(message.id)) {
+                data.add_sent(moment.world, sent);
+            }
+        }
+
         Chosen {
             event,
+            data,
+            awaited: Vec::from_iter(Announced::of(&note.headline)),
             ..Chosen::without_event(note, StepId::after(&[], moment.step.time))
         }
     }
@@ -242,7 +274,21 @@ impl Chosen {
             repetitions: Vec::new(),
             event: None,
             evidence: None,
+            data: StepSubject::default(),
+            awaited: Vec::new(),
         }
+    }
+
+    /// Adds the awaited messages that leave at this moment.
+    fn collect_messages(&mut self, moment: &Moment) {
+        self.awaited.retain(|announced| {
+            let mut has_left = false;
+            for sent in moment.sent().filter(|sent| announced.includes(sent)) {
+                self.data.add_sent(moment.world, sent);
+                has_left = true;
+            }
+            !has_left && announced.may_wait()
+        });
     }
 
     fn headline(&self) -> Claim {
@@ -282,6 +328,8 @@ impl Chosen {
         let headline = earlier.headline();
         self.similar = earlier.similar;
         self.similar.push(headline);
+        self.data.add_data(&earlier.data);
+        self.awaited.extend(earlier.awaited);
 
         let title = self.words().title;
         if let Some(event) = &mut self.event {
@@ -338,19 +386,14 @@ impl Chosen {
 
         let at = self.id.time.since(Instant::ZERO);
         let mut step = StoryStep::at_moment(at, &title, &paragraph(sentences));
-        let subject = StepSubject::of(
+        let mut subject = StepSubject::of(
             self.headlines()
                 .chain(mentions)
                 .chain(details)
                 .chain(ending),
         );
-
-        // Only the headlines' servers and clients get a ring, but all named entries are marked.
-        let marked = StepSubject {
-            entries: subject.entries.clone(),
-            ..StepSubject::of(self.headlines().chain(mentions))
-        };
-        step.mark = marked.marks();
+        subject.add_data(&self.data);
+        step.mark = subject.marks();
 
         StoryStepView {
             step,

@@ -7,7 +7,8 @@
 //! all that on a copy of the run, so looking ahead changes no history.
 //!
 //! Two modules use the chosen steps. `sequel.rs` lists those that follow an action, and its outcome
-//! (`ending.rs`). `session/steps.rs` goes to the next or previous step.
+//! (`ending.rs`) with what to try next (`experiments.rs`). `session/steps.rs` goes to the next or
+//! previous step.
 //!
 //! The simulator also calls the handling of one input a step. Here, that is a [`Moment`].
 
@@ -15,6 +16,7 @@ mod actions;
 mod caches;
 mod ending;
 mod events;
+mod experiments;
 mod fact;
 mod keys;
 mod list;
@@ -33,6 +35,7 @@ pub use fact::Fact;
 pub(crate) use list::StepId;
 pub(crate) use open_requests::OpenRequests;
 pub(crate) use sequel::Sequel;
+pub(crate) use subject::Scene;
 
 use crate::causes::RunObserver;
 use crate::model::StoryStepView;

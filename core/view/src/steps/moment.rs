@@ -4,8 +4,8 @@ use super::OpenRequests;
 use super::fact::{Count, Fact, ServerState};
 use crate::causes::{Reason, RunObserver};
 use flotilla_replica::{Replica, RoleKind};
-use flotilla_sim::internal::{Action, Cause, Step};
-use flotilla_sim::{Node, World};
+use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
+use flotilla_sim::{InFlight, Node, World};
 use flotilla_types::{Index, NodeId, Position, Term};
 
 pub(super) struct Moment<'a> {
@@ -72,6 +72,17 @@ impl Moment<'_> {
             Cause::Action(action) => Some(action),
             _ => None,
         }
+    }
+
+    /// Returns the messages that leave at this moment.
+    pub fn sent(&self) -> impl Iterator<Item = &InFlight> {
+        self.step
+            .events
+            .iter()
+            .filter_map(|event| match event.kind {
+                SimEventKind::Sent { message, .. } => self.world.network().get(message),
+                _ => None,
+            })
     }
 
     /// Returns what a server is, or believes. Returns `None` if a recording lacks it.

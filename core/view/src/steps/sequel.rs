@@ -8,10 +8,12 @@ use super::list::{Chosen, StepId};
 use super::moment::running;
 use super::note::{Note, Rank};
 use super::requests::Request;
-use super::{Chooser, Followed, actions, first_failures, reaction_time};
+use super::{Chooser, Followed, actions, experiments, first_failures, reaction_time};
 use crate::explain::actions::label;
 use crate::explain::sentence;
-use crate::model::SequelView;
+use crate::key::Key;
+use crate::model::{Experiment, KeyName, SequelView, StoryStepView};
+use crate::stage::Recent;
 use flotilla_sim::World;
 use flotilla_types::{Duration, Index, Instant};
 
@@ -38,6 +40,8 @@ pub(crate) struct Sequel {
     /// The keys of the followed actions.
     keys: WatchedKeys,
     first_key: Option<String>,
+    /// What the drawing showed when the walkthrough began.
+    at_beginning: Option<Recent>,
 }
 
 #[derive(Debug)]
@@ -56,6 +60,7 @@ struct End {
     open: Vec<Fact>,
     expiry: Option<Fact>,
     failed_checks: Vec<Fact>,
+    experiments: Vec<Experiment>,
 }
 
 /// Why looking ahead has stopped.
@@ -75,6 +80,7 @@ pub(super) struct Walkthrough {
     pub ending: Vec<Fact>,
     needs_rescue: bool,
     can_continue: bool,
+    experiments: Vec<Experiment>,
 }
 
 /// Tells whether a server has a fault that takes the cluster seconds to notice.
@@ -101,6 +107,7 @@ impl Sequel {
             end: None,
             stop: None,
             first_key: None,
+            at_beginning: None,
         }
     }
 
@@ -132,6 +139,8 @@ impl Sequel {
         let awaits_action = is_context || actions.iter().any(|number| *number > done);
         if is_context {
             self.chooser.steps.clear();
+        } else if self.at_beginning.is_none() {
+            self.at_beginning = Some(self.chooser.replay.observer().recent.clone());
         }
 
         let until = if awaits_action {
@@ -235,6 +244,7 @@ impl Sequel {
             open: requests.chain(messages.map(Fact::IsInFlight)).collect(),
             expiry: self.keys.next_expiry(world),
             failed_checks: failed_checks.collect(),
+            experiments: experiments::offered(world),
         }
     }
 
@@ -263,6 +273,7 @@ impl Sequel {
             ending,
             needs_rescue: end.ending.needs_rescue,
             can_continue: matches!(stop, Stop::Bound) || is_waiting,
+            experiments: end.experiments.clone(),
         })
     }
 
@@ -312,12 +323,25 @@ impl Sequel {
             title: self
                 .title()
                 .or_else(|| title_of_recovery(&walkthrough.steps))?,
+            rows: self.rows(&steps),
             steps,
+            experiments: walkthrough.experiments,
             key: self.first_key.clone(),
             needs_rescue: walkthrough.needs_rescue,
             has_open_request: requests.any(|request| !request.is_adopted()),
             can_continue: walkthrough.can_continue,
         })
+    }
+
+    /// Returns the caches' rows: those of the beginning, with the keys that the steps name.
+    fn rows(&self, steps: &[StoryStepView]) -> Vec<KeyName> {
+        let subjects = steps.iter().filter_map(|step| step.subject.as_ref());
+        let named = Vec::from_iter(subjects.flat_map(|subject| &subject.keys).map(Key::named));
+        let rows = self
+            .at_beginning
+            .iter()
+            .flat_map(|recent| recent.shown_keys(&[], &named));
+        rows.map(|(key, _)| key.name()).collect()
     }
 
     fn title(&self) -> Option<String> {

@@ -1,10 +1,17 @@
-//! Says what a fact is about, so that the drawing can show it.
+//! Says what a step is about, so that the drawing can show it. This file reads a generated step's
+//! facts, `written.rs` reads a story's words, and `data.rs` adds what moves in either.
+
+mod data;
+mod written;
+
+pub(super) use data::Announced;
+pub(crate) use written::Scene;
 
 use super::fact::{
     Asked, CommitCause, Content, ElectionCause, Entries, Fact, Message, Progress, StepDownCause,
 };
 use crate::explain::actions::place_and_marker;
-use crate::model::{KeyName, RecoveryStage, StepSubject};
+use crate::model::{KeyName, NeededEntry, RecoveryStage, StepSubject};
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::ClientId;
 use flotilla_replica::internal::Event;
@@ -12,8 +19,21 @@ use flotilla_sim::Place;
 use flotilla_sim::internal::{SimEvent, SimEventKind};
 use flotilla_types::{Index, NodeId};
 
-/// How many entries of a range are named: as many as a phone has room for.
-const NAMED_ENTRIES: usize = 3;
+impl Fact {
+    /// Returns the message that the fact names.
+    pub(super) fn message(&self) -> Option<&Message> {
+        match self {
+            Fact::SendsMissing { message }
+            | Fact::SendsSnapshot { message }
+            | Fact::Carries(message)
+            | Fact::Resends { message, .. }
+            | Fact::Retries { message, .. }
+            | Fact::Receives { message, .. }
+            | Fact::IsInFlight(message) => Some(message),
+            _ => None,
+        }
+    }
+}
 
 impl StepSubject {
     pub(super) fn of<'a>(facts: impl IntoIterator<Item = &'a Fact>) -> StepSubject {
@@ -22,6 +42,18 @@ impl StepSubject {
             subject.add(fact);
         }
         subject
+    }
+
+    /// Adds another subject's messages and removed entries, with its servers and clients.
+    pub(super) fn add_data(&mut self, other: &StepSubject) {
+        for server in &other.servers {
+            include(&mut self.servers, *server);
+        }
+        for client in &other.clients {
+            include(&mut self.clients, *client);
+        }
+        self.messages.extend_from_slice(&other.messages);
+        self.removed.extend_from_slice(&other.removed);
     }
 
     /// Names the servers, clients and entries as a story marks them: `n1`, `c1`, `entry 4`.
@@ -54,7 +86,6 @@ impl StepSubject {
             | Fact::Crashes { server, .. }
             | Fact::TimesOut { server, .. }
             | Fact::Campaigns { server, .. }
-            | Fact::Wins { server, .. }
             | Fact::Compacts { server, .. }
             | Fact::ReadsCache { server, .. }
             | Fact::GivesUp { leader: server, .. }
@@ -68,6 +99,7 @@ impl StepSubject {
                 StepDownCause::HigherTerm { from, .. } => self.server(*server).server(*from),
                 StepDownCause::NoMajority { .. } | StepDownCause::Removed => self.server(*server),
             },
+            Fact::Wins { server, votes, .. } => self.server(*server).servers(votes),
             Fact::Competes { server, rival } => self.server(*server).server(*rival),
             Fact::Follows { server, leader, .. } => self.server(*server).server(*leader),
             Fact::Votes {
@@ -91,7 +123,11 @@ impl StepSubject {
                 });
                 self.server(*server)
             }
-            Fact::CommitsFirst { leader, index, .. } => self.server(*leader).entry(*index),
+            Fact::CommitsFirst {
+                leader,
+                index,
+                count,
+            } => self.server(*leader).servers(&count.stored).entry(*index),
             Fact::HasCaughtUp { server, applied } => self.server(*server).entry(*applied),
             Fact::Installs { follower, covers } => self.server(*follower).entry(*covers),
             Fact::Skips { server, index, .. } => self.server(*server).entry(*index),
@@ -99,19 +135,26 @@ impl StepSubject {
             Fact::IsBehind {
                 follower,
                 leader,
-                last: index,
-                ..
-            }
-            | Fact::GoesBack {
+                last,
+                leader_last,
+            } => self
+                .server(*follower)
+                .server(*leader)
+                .entry(*last)
+                .entry(*leader_last),
+            Fact::GoesBack {
                 follower,
                 leader,
-                next: index,
-            }
-            | Fact::Needs {
+                next,
+            } => self.server(*follower).server(*leader).entry(*next),
+            Fact::Needs {
                 follower,
                 leader,
                 index,
-            } => self.server(*follower).server(*leader).entry(*index),
+            } => self.server(*leader).need(NeededEntry {
+                server: follower.0,
+                index: index.0,
+            }),
             Fact::LogDiffers {
                 follower,
                 leader,
@@ -121,10 +164,10 @@ impl StepSubject {
             Fact::Accepts {
                 follower, entries, ..
             }
-            | Fact::HasAlready { follower, entries } => self.server(*follower).entries(*entries),
-            Fact::Truncates {
+            | Fact::HasAlready { follower, entries }
+            | Fact::Truncates {
                 follower, entries, ..
-            } => self.server(*follower).entry(entries.first),
+            } => self.server(*follower).entries(*entries),
 
             Fact::SendsMissing { message }
             | Fact::SendsSnapshot { message }
@@ -157,18 +200,15 @@ impl StepSubject {
                 leader,
                 request,
                 entry,
-                why: CommitCause::LaterEntry(later),
+                why,
             } => {
-                self.server(*leader).keys_of(request);
-                self.entry(entry.index).entry(*later)
+                self.server(*leader).entry(entry.index).keys_of(request);
+                match why {
+                    CommitCause::Counted(count) => self.servers(&count.stored),
+                    CommitCause::LaterEntry(later) => self.entry(*later),
+                }
             }
             Fact::Appends {
-                leader,
-                request,
-                entry,
-                ..
-            }
-            | Fact::Commits {
                 leader,
                 request,
                 entry,
@@ -226,7 +266,6 @@ impl StepSubject {
     }
 
     fn message(&mut self, message: &Message) -> &mut StepSubject {
-        include(&mut self.messages, message.id.0);
         self.place(message.from.into()).place(message.to.into());
         match message.content {
             Content::Entries(entries) => self.entries(entries),
@@ -263,9 +302,16 @@ impl StepSubject {
         self
     }
 
+    /// Adds both ends of a range, which are the entries that a text names.
     fn entries(&mut self, entries: Entries) -> &mut StepSubject {
-        let newest = (entries.first.0..=entries.last.0).rev().take(NAMED_ENTRIES);
-        newest.fold(self, |all, index| all.entry(Index(index)))
+        self.entry(entries.first).entry(entries.last)
+    }
+
+    fn need(&mut self, needed: NeededEntry) -> &mut StepSubject {
+        self.server(NodeId(needed.server))
+            .entry(Index(needed.index));
+        include(&mut self.needed, needed);
+        self
     }
 
     fn key(&mut self, key: &KeyName) -> &mut StepSubject {

@@ -86,7 +86,7 @@ fn a_key_keeps_its_row_and_a_followed_one_stays() {
     assert_eq!(keys(at(session, 590)), ["a", "b", "c"]);
     assert_eq!(keys(at(session, 690)), ["a", "d", "c"]);
     session.show_keys(Some(&KeyName::new(0, b"b")), None);
-    assert_eq!(keys(session), ["b", "a", "d"]);
+    assert_eq!(keys(session), ["a", "d", "b"]);
     let marked = session
         .stage()
         .entries

@@ -1,6 +1,6 @@
 use crate::messages::labeled;
 use crate::session::stage::tests::{at, caches, network};
-use crate::{Evidence, EvidenceLook, Session, StoryRun};
+use crate::{Evidence, EvidenceLook, Session, StepSubject, StoryRun};
 use core::fmt::Write;
 use flotilla_sim::internal::Action;
 use flotilla_types::{Instant, NodeId};
@@ -61,11 +61,35 @@ fn in_a_line(evidence: &Evidence) -> String {
     )
 }
 
+/// Lists what the drawing highlights for a step.
+fn named(subject: &StepSubject) -> String {
+    let mut names = Vec::from_iter(subject.servers.iter().map(|id| format!("n{id}")));
+    names.extend(subject.clients.iter().map(|id| format!("c{id}")));
+    names.extend(subject.entries.iter().map(u64::to_string));
+    names.extend(subject.keys.iter().map(|key| key.name.clone()));
+    names.extend(
+        subject
+            .messages
+            .iter()
+            .map(|message| format!("[{}]", message.view.label)),
+    );
+    names.extend(
+        subject
+            .needed
+            .iter()
+            .map(|entry| format!("(needs {})", entry.index)),
+    );
+    let removed = subject.removed.iter().flat_map(|removed| &removed.entries);
+    names.extend(removed.map(|group| format!("(removes {} to {})", group.first, group.last)));
+    names.join(" ")
+}
+
 fn tell(session: &mut Session, text: &mut String) {
     let story = session.story().expect("a story");
     for step in story.steps {
         session.seek(Instant(step.time.expect("every step comes")), u64::MAX);
         let _ = writeln!(text, "{}\n  {}", step.step.title, caches(session));
+        let _ = writeln!(text, "  about {}", named(&step.subject.expect("a subject")));
         let of_why = step.event.and_then(|it| session.evidence(it.id));
         assert_eq!(step.evidence, of_why);
         if let Some(evidence) = &step.evidence {

@@ -2,7 +2,7 @@
 //! their words. Together they contain every kind of fact.
 
 use super::visitor::Visitor;
-use crate::model::SequelView;
+use crate::model::{SequelView, StepSubject};
 use crate::steps::Fact;
 use expect_test::expect_file;
 use flotilla_raft::Message;
@@ -12,7 +12,7 @@ use flotilla_types::{Instant, NodeId};
 use std::collections::BTreeSet;
 use strum::VariantNames;
 
-const FIRST_SCREEN: &str =
+const LESSON_CRASH: &str =
     include_str!("../../../../../www/src/state/lessons/stages/lesson-crash.toml");
 const STORY_WRITE: &str = include_str!("../../../../../tests/scenarios/story-write.toml");
 const STORY_CATCH_UP: &str = include_str!("../../../../../tests/scenarios/story-catch-up.toml");
@@ -21,9 +21,9 @@ const EXPIRY: &str = include_str!("../../../../../tests/scenarios/expiry.toml");
 const SET: &str = "'send', client = 2, lines = ['SET pet cat']";
 const PUT: &str = "'put', client = 1, key = 'pet', value = 'cat'";
 
-/// Opens the playground's first screen, on which n1 leads and c1 writes.
-fn first_screen() -> Visitor {
-    Visitor::at(FIRST_SCREEN, 650)
+/// Opens a cluster in which n1 leads, c1 writes, and c2 has sent nothing yet.
+fn busy() -> Visitor {
+    Visitor::at(LESSON_CRASH, 650)
 }
 
 /// Opens a cluster of three in which n1 leads, and both clients have written once.
@@ -83,8 +83,8 @@ macro_rules! cases {
 
 cases! {
     // Requests.
-    a_write_has_only_its_own_steps_among_other_writes(run = first_screen()) => run.act(SET);
-    a_first_write_is_redirected_and_needs_a_session(run = first_screen()) =>
+    a_write_has_only_its_own_steps_among_other_writes(run = busy()) => run.act(SET);
+    a_first_write_is_redirected_and_needs_a_session(run = busy()) =>
         run.act("'put', client = 2, key = 'pet', value = 'cat'");
     a_write_waits_behind_earlier_ones(run = idle()) =>
         run.act("'write', client = 1, keys = 2, prefix = 'k'").act(PUT);
@@ -93,7 +93,7 @@ cases! {
     many_writes_are_one_action(run = idle()) =>
         run.act("'write', client = 1, keys = 2, prefix = 'k'");
     a_read_asks_a_majority(run = idle()) => run.act("'get', client = 1, key = 'color'");
-    a_follower_says_why_it_forwards_a_read(run = first_screen()) =>
+    a_follower_says_why_it_forwards_a_read(run = busy()) =>
         run.act("'send', client = 2, lines = ['GET color']");
     a_blocking_command_stays_open(run = idle()) =>
         run.act("'send', client = 1, lines = ['BLPOP jobs 0']");
@@ -110,7 +110,7 @@ cases! {
 
     // Faults, and the writes that they adopt.
     a_split_vote_shows_both_attempts(run = idle()) => run.act("'crash', node = 1");
-    a_crash_of_the_leader_follows_the_open_write(run = first_screen()) =>
+    a_crash_of_the_leader_follows_the_open_write(run = busy()) =>
         run.act("'crash', node = 1");
     a_crash_follows_the_write_of_a_story(run = Visitor::at(STORY_WRITE, 1_008)) =>
         run.act("'crash', node = 1");
@@ -121,7 +121,7 @@ cases! {
     a_write_whose_client_is_disconnected_is_still_followed(run = idle()) =>
         run.act(SET).wait(2).act("'crash', node = 2");
     nothing_follows_a_crash_of_a_follower(run = idle()) => run.act("'crash', node = 3");
-    without_a_majority_a_write_stays_open(run = first_screen()) =>
+    without_a_majority_a_write_stays_open(run = busy()) =>
         run.act("'crash', node = 1").also("'crash', node = 2");
     a_paused_leader_without_followers_has_no_majority(run = idle()) =>
         run.act("'pause', node = 1").also("'crash', node = 2");
@@ -133,20 +133,20 @@ cases! {
         run.act("'crash', node = 1").also("'crash', node = 3").also("'wipe_disk', node = 3");
         run.act("'restart', node = 3")
     };
-    a_hanging_disk_names_the_work_that_is_stuck(run = first_screen()) =>
+    a_hanging_disk_names_the_work_that_is_stuck(run = busy()) =>
         run.act("'hang_disk', node = 1");
-    a_full_disk_needs_space_before_a_restart(run = first_screen()) =>
+    a_full_disk_needs_space_before_a_restart(run = busy()) =>
         run.act("'resize_disk', node = 3, bytes = 1000");
     a_clock_that_jumps_is_noticed(run = idle()) =>
         run.act("'jump_clock', node = 2, forward = '1s'");
     a_new_server_catches_up_before_it_votes(run = idle()) => run.act("'add_server'");
 
     // Catching up.
-    a_lag_is_counted_from_the_real_logs(run = first_screen()) =>
+    a_lag_is_counted_from_the_real_logs(run = busy()) =>
         run.act("'crash', node = 3").wait(3_000).act("'restart', node = 3");
-    a_follower_that_is_down_needs_the_entry_after_its_log(run = first_screen()) =>
+    a_follower_that_is_down_needs_the_entry_after_its_log(run = busy()) =>
         run.act("'crash', node = 3").wait(3_000).act("'take_snapshot', node = 1");
-    a_snapshot_is_sent_when_its_receiver_is_back(run = first_screen()) => {
+    a_snapshot_is_sent_when_its_receiver_is_back(run = busy()) => {
         run.act("'crash', node = 1").finish();
         run.act("'take_snapshot', node = 2").wait(200);
         run.also("'restart', node = 1")
@@ -159,7 +159,7 @@ cases! {
     };
     the_actions_of_a_story_are_marked_as_scripted(run = Visitor::at(STORY_CATCH_UP, 900)) =>
         run.act("'crash', node = 2");
-    a_trusted_snapshot_makes_a_cache_wrong(run = first_screen()) => {
+    a_trusted_snapshot_makes_a_cache_wrong(run = busy()) => {
         run.session.trust_snapshots(true).expect("the bug");
         run.go_to(Instant(650_000));
         run.act("'crash', node = 3").also("'add_foreign_snapshot', node = 3");
@@ -200,7 +200,7 @@ cases! {
         tamper("'delay', by = '1h'", |sent| is_to_n3(sent, MessageKind::Append))) => {};
 
     // Keys.
-    a_key_of_the_visitor_expires(run = first_screen()) =>
+    a_key_of_the_visitor_expires(run = busy()) =>
         run.act("'send', client = 2, lines = ['SET tmp x PX 300']");
     a_distant_expiry_is_announced(run = idle()) =>
         run.act("'send', client = 2, lines = ['SET tmp x EX 60']");
@@ -216,6 +216,25 @@ cases! {
         run.act("'take_snapshot', node = 2");
 }
 
+/// Lists the messages of a step, and the entries that it shows as needed or removed.
+fn moving_data(subject: &StepSubject) -> Vec<String> {
+    let mut lines = Vec::new();
+    for message in &subject.messages {
+        let view = &message.view;
+        lines.push(format!("  [{} to {}: {}]", view.from, view.to, view.label));
+    }
+    for needed in &subject.needed {
+        lines.push(format!("  [n{} needs {}]", needed.server, needed.index));
+    }
+    for removed in &subject.removed {
+        for group in &removed.entries {
+            let range = format!("{} to {} of term {}", group.first, group.last, group.term);
+            lines.push(format!("  [n{} removes {range}]", removed.server));
+        }
+    }
+    lines
+}
+
 fn transcript(view: &SequelView) -> String {
     let mut lines = vec![format!("# {}", view.title)];
     for step in &view.steps {
@@ -227,7 +246,9 @@ fn transcript(view: &SequelView) -> String {
                 .split_inclusive(". ")
                 .map(|line| format!("  {}", line.trim())),
         );
+        lines.extend(step.subject.iter().flat_map(moving_data));
     }
+    lines.push(format!("\n{:?}", view.experiments));
     if view.needs_rescue {
         lines.push("\n[offers a rescue]".into());
     }

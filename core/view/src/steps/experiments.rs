@@ -1,0 +1,103 @@
+//! Chooses the experiments that a walkthrough offers at its end, from the cluster's state alone.
+//!
+//! A healthy cluster is offered faults. One with a fault is offered its repair, and what makes that
+//! repair worth watching: a write that the absent server misses, and then a snapshot.
+
+use super::ending::{has_majority, leader, served};
+use crate::key::requests;
+use crate::model::Experiment;
+use crate::stage::caches::newest;
+use crate::stage::command_of;
+use flotilla_raft::Standing;
+use flotilla_replica::Replica;
+use flotilla_sim::{Node, Status, World};
+use flotilla_types::Index;
+
+const MAX_EXPERIMENTS: usize = 3;
+
+/// Returns the experiments, the most instructive first.
+pub(super) fn offered(world: &World) -> Vec<Experiment> {
+    if world.is_replay() {
+        return Vec::new();
+    }
+    let mut experiments = repairs(world);
+
+    if let Some(leader) = leader(world).filter(|leader| has_majority(world, leader)) {
+        let is_healthy = experiments.is_empty();
+        if let Some(down) = members(world).find(|node| matches!(node.status(), Status::Down)) {
+            add_catch_up(&mut experiments, world, leader, down);
+        }
+        experiments.push(Experiment::CrashLeader {
+            server: leader.id().0,
+        });
+
+        let followers = served(world, leader).filter(|replica| replica.id() != leader.id());
+        if is_healthy && let Some(follower) = followers.last() {
+            experiments.push(Experiment::ForeignSnapshot {
+                server: follower.id().0,
+            });
+        }
+    }
+
+    if can_write(world) && !experiments.contains(&Experiment::Write) {
+        experiments.push(Experiment::Write);
+    }
+    experiments.truncate(MAX_EXPERIMENTS);
+    experiments
+}
+
+/// Returns the servers that belong to the cluster, or all if none runs that could tell.
+fn members(world: &World) -> impl Iterator<Item = &Node> {
+    let membership = newest(world).map(|replica| replica.raft().membership());
+    world.nodes().iter().filter(move |node| {
+        membership.is_none_or(|members| members.standing(node.id()) != Standing::NonMember)
+    })
+}
+
+fn repairs(world: &World) -> Vec<Experiment> {
+    let mut repairs = Vec::new();
+    if world.network().cuts().next().is_some() {
+        repairs.push(Experiment::Heal);
+    }
+    for node in members(world) {
+        let server = node.id().0;
+        if node.device().hangs() || !node.device().hanging_parts().is_empty() {
+            repairs.push(Experiment::ResumeDisk { server });
+        } else if matches!(node.status(), Status::Down) {
+            repairs.push(Experiment::Restart { server });
+        } else if node.input_queue().is_paused() {
+            repairs.push(Experiment::Resume { server });
+        }
+    }
+    repairs
+}
+
+/// Adds what gives a server that is down more to catch up on.
+fn add_catch_up(experiments: &mut Vec<Experiment>, world: &World, leader: &Replica, down: &Node) {
+    let stored = down.device().stored();
+    let last = stored.map_or(Index::ZERO, |disk| disk.last().index);
+    let log = leader.raft().log();
+    if last.next() < log.first() {
+        // A plain restart already brings it a snapshot.
+        return;
+    }
+
+    let mut missed = log.range(last, log.last().index).filter_map(command_of);
+    if can_write(world) && missed.all(|command| requests(&command).is_empty()) {
+        experiments.insert(0, Experiment::Write);
+    }
+
+    let kept = world.current_scenario().server.raft.trailing_entries;
+    if leader.applied().index.0.saturating_sub(kept) > last.0 {
+        experiments.push(Experiment::RestartAfterSnapshot {
+            server: down.id().0,
+            leader: leader.id().0,
+        });
+    }
+}
+
+/// Tells whether the last client, which sends the visitor's writes, has nothing else to do.
+fn can_write(world: &World) -> bool {
+    let client = world.clients().last();
+    client.is_some_and(|client| client.in_flight() + client.queued() == 0 && !client.has_workload())
+}

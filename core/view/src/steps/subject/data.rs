@@ -1,0 +1,197 @@
+//! The data that moves in a step: the messages that it sends, and the entries that it removes.
+
+use crate::messages;
+use crate::model::{
+    CarriedSnapshot, EntriesLook, EntriesView, RemovedEntries, StepMessage, StepSubject,
+};
+use crate::steps::fact::{Content, Fact, Message};
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_raft::{Log, Message as RaftMessage};
+use flotilla_replica::internal::Event;
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{Address, InFlight, MessageKind, Payload, Place, World};
+use flotilla_types::{Index, NodeId, Position};
+
+/// The messages that a fact announces. They may leave after its moment: a vote, for example, waits
+/// until the voter's disk has stored it.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::steps) struct Announced {
+    from: Address,
+    kind: MessageKind,
+    to: Option<NodeId>,
+    /// An entry that the messages must carry.
+    entry: Option<Index>,
+}
+
+impl Announced {
+    fn by(server: NodeId, kind: MessageKind) -> Announced {
+        Announced {
+            from: Address::Node(server),
+            kind,
+            to: None,
+            entry: None,
+        }
+    }
+
+    fn only_to(self, server: NodeId) -> Announced {
+        Announced {
+            to: Some(server),
+            ..self
+        }
+    }
+
+    pub fn of(fact: &Fact) -> Option<Announced> {
+        Some(match fact {
+            Fact::TimesOut {
+                server,
+                is_pre_vote: true,
+                ..
+            }
+            | Fact::Campaigns {
+                server,
+                is_pre_vote: true,
+                ..
+            } => Announced::by(*server, MessageKind::PreVoteRequest),
+            Fact::TimesOut { server, .. }
+            | Fact::Campaigns { server, .. }
+            | Fact::StartsElection { server, .. } => {
+                Announced::by(*server, MessageKind::VoteRequest)
+            }
+            Fact::Votes {
+                voter, candidate, ..
+            } => Announced::by(*voter, MessageKind::VoteResponse).only_to(*candidate),
+            Fact::IsBehind { follower, .. } | Fact::LogDiffers { follower, .. } => {
+                Announced::by(*follower, MessageKind::AppendResponse)
+            }
+            Fact::ConfirmsRead { leader, .. } => Announced::by(*leader, MessageKind::Heartbeat),
+            Fact::Appends { leader, entry, .. } => Announced {
+                entry: Some(entry.index),
+                ..Announced::by(*leader, MessageKind::Append)
+            },
+            Fact::Sends(request) => Announced {
+                from: Address::Client(request.client),
+                kind: MessageKind::Request,
+                to: None,
+                entry: None,
+            },
+            Fact::Happens(event) => match (event.place, &event.kind) {
+                (Place::Node(server), SimEventKind::Replica(Event::Raft(raft))) => {
+                    Announced::of_refusal(server, raft)?
+                }
+                _ => return None,
+            },
+            _ => return None,
+        })
+    }
+
+    fn of_refusal(voter: NodeId, event: &RaftEvent) -> Option<Announced> {
+        match event {
+            RaftEvent::VoteRefused { candidate, .. } => {
+                Some(Announced::by(voter, MessageKind::VoteResponse).only_to(*candidate))
+            }
+            RaftEvent::PreVoteRefused { candidate, .. } => {
+                Some(Announced::by(voter, MessageKind::PreVoteResponse).only_to(*candidate))
+            }
+            _ => None,
+        }
+    }
+
+    /// Tells whether the messages can still leave after the fact's moment. A client's later request
+    /// could be that of another command.
+    pub fn may_wait(&self) -> bool {
+        matches!(self.from, Address::Node(_))
+    }
+
+    pub fn includes(&self, sent: &InFlight) -> bool {
+        let carries = |index| match Message::of(sent).content {
+            Content::Entries(entries) => (entries.first..=entries.last).contains(&index),
+            _ => false,
+        };
+        sent.from == self.from
+            && sent.payload.kind() == self.kind
+            && self.to.is_none_or(|to| sent.to == Address::Node(to))
+            && self.entry.is_none_or(carries)
+    }
+}
+
+impl StepSubject {
+    /// Adds a message with its content, its sender and its receiver.
+    pub(in crate::steps) fn add_sent(&mut self, world: &World, sent: &InFlight) {
+        let mut message = StepMessage {
+            view: messages::message(world, sent, sent.payload.kind()),
+            entries: Vec::new(),
+            snapshot: None,
+        };
+        if let Payload::Peer(envelope) = &sent.payload {
+            match &envelope.message {
+                RaftMessage::AppendRequest(append) => {
+                    message.entries = by_term(append.entries.iter().map(|entry| entry.position));
+                }
+                RaftMessage::SnapshotRequest(piece) if !piece.data.is_empty() => {
+                    message.snapshot = Some(CarriedSnapshot {
+                        last: piece.covers.index.0,
+                        bytes: piece.total,
+                    });
+                }
+                _ => {}
+            }
+        }
+
+        super::include(&mut self.messages, message);
+        self.place(sent.from.into()).place(sent.to.into());
+    }
+
+    /// Adds the entries that a step of the simulator has truncated or compacted. `earlier` is any
+    /// state before that step.
+    pub(in crate::steps) fn add_removed(&mut self, earlier: &World, step: &Step) {
+        let removed = step.events.iter().find_map(|event| {
+            let (Place::Node(server), SimEventKind::Replica(Event::Raft(raft))) =
+                (event.place, &event.kind)
+            else {
+                return None;
+            };
+            let indexes = match raft {
+                RaftEvent::LogTruncated { first, last, .. } => first.index.0..last.index.next().0,
+                RaftEvent::LogCompacted {
+                    first,
+                    entries: count @ 1..,
+                    ..
+                } => first.0.saturating_sub(*count)..first.0,
+                _ => return None,
+            };
+
+            let mut before = earlier.clone();
+            while before.steps() + 1 < step.number {
+                before.take_step()?;
+            }
+            let log = before.node(server).replica()?.raft().log();
+            Some(RemovedEntries {
+                server: server.0,
+                entries: by_term(indexes.filter_map(|index| position_at(log, Index(index)))),
+            })
+        });
+        self.removed.extend(removed);
+    }
+}
+
+fn position_at(log: &Log, index: Index) -> Option<Position> {
+    Some(Position::new(log.term_at(index)?, index))
+}
+
+/// Groups consecutive entries by their terms.
+fn by_term(positions: impl Iterator<Item = Position>) -> Vec<EntriesView> {
+    let mut groups: Vec<EntriesView> = Vec::new();
+    for Position { term, index } in positions {
+        match groups.last_mut() {
+            Some(group) if group.term == term.0 => group.last = index.0,
+            _ => groups.push(EntriesView {
+                first: index.0,
+                last: index.0,
+                term: term.0,
+                look: EntriesLook::Stored,
+                differs: false,
+            }),
+        }
+    }
+    groups
+}
