@@ -124,3 +124,12 @@ test('marked entries have room for their commands, however far apart the logs ar
     }
   }
 });
+
+test('marked entries that lie far apart each have a cell, and the rest is folded', () => {
+  const extent: Extent = { head: 99, far: 99, focus: undefined, shortestBar: undefined };
+  const row: Partial<LogRow> = { bars: [], entries: entries(1, 99), commit: 99 };
+
+  const cells = placeCells(row as LogRow, commandAxis(0, 818, extent, [95, 11, 12]));
+
+  expect(cells.map(({ text }) => text)).toEqual(['1 to 10', '11', '12', '13 to 94', '95', '96 to 99']);
+});

@@ -18,6 +18,7 @@ import { isReloaded } from '../state/share/autosave.svelte';
 import { FIRST_SCREEN } from '../state/share/basis';
 import { liveToken } from '../state/share/recordings';
 import { flat, phone } from '../ui/phone';
+import EntryFlights from '../views/EntryFlights.svelte';
 import Caption from '../views/stage/Caption.svelte';
 import Changes from '../views/stage/Changes.svelte';
 import FittedStage from '../views/stage/FittedStage.svelte';
@@ -42,6 +43,7 @@ redirectReplacedLesson();
 const page = setPage(new Page());
 const { session, scenarios, panel, views, lessons, tool, recovery, presenting, story } = page;
 const { playback, feedback } = session;
+page.figure.hasPanel = true;
 recovery.follow(() => page.isAboutRecovery);
 // The commands are published for the test that takes random actions.
 Object.assign(globalThis, {
@@ -127,9 +129,7 @@ const showsTable = $derived(Boolean(session.shown.stage?.table) && !open && !fla
 /** Small screens have room for the logs only while a text is about them. */
 const showsLogs = $derived(isAboutLogs || (!isComparing && (!isSmall || showsTable)));
 /** Whether the logs are drawn with their cluster, above or beside the text, as small screens need. */
-const logsOnStage = $derived(
-  isAboutLogs && (flat.current || (phone.current && recovery.view === undefined)),
-);
+const logsOnStage = $derived(isAboutLogs && isSmall);
 /** A story has its own Back and Next, so on a low screen its picture gets the room of the time bar. */
 const hidesTime = $derived(
   logsOnStage && low.current && story.isShown && story.isTold && !story.generated,
@@ -145,7 +145,7 @@ let lessonHeight = $state(0);
 let panelHeight = $state(0);
 /** The part of the stage that a sheet may cover. */
 const sheetPart = $derived(
-  !logsOnStage ? 0.54 : panel.shown === 'story' ? 0.3 : open ? 0.46 : 0.42,
+  !logsOnStage ? 0.54 : panel.shown === 'story' ? 0.38 : open ? 0.46 : 0.42,
 );
 const sheetHeight = $derived(Math.min(sheetPart * height, 400));
 /** The most height that the cluster gives up. A sheet that is enlarged further covers it. */
@@ -154,7 +154,7 @@ const maxCovered = $derived(0.6 * height);
 const panelWidth = $derived.by(() => {
   if (panel.shown === 'edit' && !medium.current) return 632;
   if (panel.shown === 'source' && !medium.current) return 688;
-  return panel.isWide ? 452 : panel.shown === 'card' ? 352 : 372;
+  return panel.isWide ? 452 : panel.shown === 'card' && !story.isOpen ? 352 : 372;
 });
 /** How much of each edge of the stage is covered by panels, lessons and logs, in pixels. */
 const covered = $derived.by(() => {
@@ -348,6 +348,9 @@ function release(event: MouseEvent): void {
 {/if}
 {#if lessons.highlights.length > 0}
   <Highlights />
+{/if}
+{#if story.isOpen}
+  <EntryFlights />
 {/if}
 <DropAndPaste />
 {#if Floating}

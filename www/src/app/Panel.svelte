@@ -114,10 +114,4 @@ $effect(() => {
   height: auto;
   max-height: var(--sheet);
 }
-/* A question with its answers, or a long text, makes the sheet higher. */
-:global(.sheets) .panel[data-panel="story"]:not(.tall) {
-  height: auto;
-  min-height: var(--sheet);
-  max-height: 56%;
-}
 </style>

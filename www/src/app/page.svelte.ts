@@ -29,6 +29,7 @@ import { RuleSource } from '../state/source/source.svelte';
 import { readSetting, writeSetting } from '../state/stored-setting';
 import { Figure } from '../state/stories/figure.svelte';
 import { Story } from '../state/stories/story.svelte';
+import { Subject } from '../state/stories/subject.svelte';
 import { currentEvent } from '../state/telling/current-event';
 import { OwnWrites } from '../state/telling/own-writes.svelte';
 import { WalkthroughPlace } from '../state/telling/place';
@@ -59,6 +60,7 @@ export class Page {
   readonly panel = new Panel(this.session);
   readonly views = new Views(this.session.shown);
   readonly story = new Story(this.session, this.panel);
+  readonly subject = new Subject(this.session.shown, this.story);
   readonly telling = new Telling(this.session, this.panel, this.views, this.story, this.lessons);
   readonly recovery = new Recovery(this.session, this.story, this.telling);
   readonly steps = new Steps(this.session, this.panel, this.story, this.telling, this.lessons);

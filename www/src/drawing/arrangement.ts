@@ -22,7 +22,7 @@ import { crosses, grow } from './partition';
 import { type Group, layoutSites } from './sites';
 
 /** The parts of a cache, in pixels. */
-export const CACHE = { title: 21, row: 24, padding: 3 };
+export const CACHE = { title: 21, row: 22, footer: 16, padding: 4 };
 const MAX_CARDS = 4;
 const GAP = 12;
 const CARD_MARGIN = 28;
@@ -39,8 +39,16 @@ const SIZES: readonly CacheSize[] = [
   { width: 120, rows: 1, hasTitle: false },
   { width: 92, rows: 1, hasTitle: false },
 ];
-export const cacheHeight = (rows: number, hasTitle: boolean): number =>
-  rows * CACHE.row + 2 * CACHE.padding + (hasTitle ? CACHE.title : 0);
+/** Returns a cache's height. One with several rows has a footer, which counts its other keys. */
+export const cacheHeight = (
+  rows: number,
+  hasTitle: boolean,
+  hasFooter: boolean = rows > 1,
+): number =>
+  rows * CACHE.row +
+  2 * CACHE.padding +
+  (hasTitle ? CACHE.title : 0) +
+  (hasFooter ? CACHE.footer : 0);
 
 /** Returns a cache's box within its `room`. If it needs less height, it stays close to its server. */
 export function cacheBox(room: Box, height: number, server: Point): Box {

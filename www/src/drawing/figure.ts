@@ -1,9 +1,10 @@
 /**
  * Finds room on the stage for a story's figure, which is a small card or chart about one server. It stands near
  * that server if it covers nothing there. Otherwise the cluster gives up a column at its side, or a strip below it.
+ * All figures of a walkthrough share one place, so that nothing moves from step to step.
  */
 import type { Evidence, LagView } from '../engine/core';
-import { arrangeStage, CACHE, cacheBox, roomOf, viewSwitchOf } from './arrangement';
+import { arrangeStage, roomOf, viewSwitchOf } from './arrangement';
 import { widthOf } from './fit';
 import {
   around,
@@ -27,16 +28,12 @@ interface FigureSize {
 }
 export interface Additions {
   figure: FigureSize | undefined;
-  /** How many keys the caches show. */
-  keys: number;
   /** Whether clients without cards get a line each for their commands and answers. */
   tellsOfClients: boolean;
 }
 export interface FigurePlace {
   box: Box;
   isStrip: boolean;
-  /** The line from the edge of the server, or of its cache, to the figure, if nothing lies between them. */
-  pointer?: readonly [Point, Point] | undefined;
 }
 interface Arranged {
   layout: StageLayout;
@@ -46,10 +43,9 @@ interface Arranged {
 
 export const CLIENT_LINE = 17;
 const MAX_CLIENT_LINES = 2;
-/** The rows that fit into a strip. Further rows stand in more columns. */
+/** The rows that fit into a strip. More rows stand side by side, in a higher strip. */
 export const STRIP_ROWS = 3;
 const MARGIN = 8;
-const MAX_POINTER = 130;
 /** The least room that the cluster keeps, in pixels. `wide` is its width on a wide stage. */
 const MIN_CLUSTER = { width: 400, wide: 760, height: 130 };
 
@@ -57,7 +53,7 @@ export const evidenceSize = ({ server, rows, verdict }: Evidence): FigureSize =>
   server,
   width: Math.max(236, Math.ceil(widthOf(verdict, 13)) + 26),
   height: 60 + 23 * rows.length,
-  strip: 66,
+  strip: rows.length > STRIP_ROWS ? 88 : 66,
 });
 export const chartSize = ({ server }: LagView): FigureSize => ({
   server,
@@ -66,9 +62,21 @@ export const chartSize = ({ server }: LagView): FigureSize => ({
   strip: 92,
 });
 
+/** Returns a size that holds each of these figures, near the first one's server. */
+export function roomForAll(sizes: readonly FigureSize[]): FigureSize | undefined {
+  const [first] = sizes;
+  if (first === undefined) return undefined;
+  return {
+    server: first.server,
+    width: Math.max(...sizes.map(({ width }) => width)),
+    height: Math.max(...sizes.map(({ height }) => height)),
+    strip: Math.max(...sizes.map(({ strip }) => strip)),
+  };
+}
+
 /** Arranges the stage with room for a figure and for the clients' lines. */
 export function arrangeWith(
-  { figure, keys, tellsOfClients }: Additions,
+  { figure, tellsOfClients }: Additions,
   area: StageArea,
   servers: number,
   clients: number,
@@ -87,7 +95,7 @@ export function arrangeWith(
 
   const whole = within(area);
   if (figure === undefined) return whole;
-  const near = placeNear(figure, area, whole.layout, keys);
+  const near = placeNear(figure, area, whole.layout);
   if (near) return { ...whole, place: near };
 
   const room = roomOf(area);
@@ -103,7 +111,7 @@ export function arrangeWith(
     const x = isLeft ? room.left + figure.width / 2 : room.right - figure.width / 2;
     const middle = { x, y: (room.top + room.bottom) / 2 };
     const place = { box: boxAt(middle, figure), isStrip: false };
-    return { ...beside, place: placeNear(figure, area, beside.layout, keys) ?? place };
+    return { ...beside, place: placeNear(figure, area, beside.layout) ?? place };
   }
 
   const taken = figure.strip + MARGIN;
@@ -123,22 +131,14 @@ export function ringHeight({ nodes, radius }: StageLayout): number {
 const boxAt = (middle: Point, { width, height }: FigureSize): Box =>
   around(middle, width / 2, height / 2, height / 2);
 
-/** Finds the nearest free place from which a straight line leads to the server. */
-function placeNear(
-  size: FigureSize,
-  area: StageArea,
-  stage: StageLayout,
-  keys: number,
-): FigurePlace | undefined {
+/** Finds the free place that is nearest to the figure's server. */
+function placeNear(size: FigureSize, area: StageArea, stage: StageLayout): FigurePlace | undefined {
   const { nodes, radius, clientRoom } = stage;
   const server = nodes[size.server - 1];
   if (server === undefined) return undefined;
   const room = { ...roomOf(area), bottom: Math.min(roomOf(area).bottom, stage.bottom) };
-  const unused = Math.max(0, stage.cacheRows - Math.max(1, keys)) * CACHE.row;
   const cards = [
-    ...stage.caches.map((box, at) =>
-      cacheBox(box, box.bottom - box.top - unused, nodes[at] ?? server),
-    ),
+    ...stage.caches,
     ...stage.clients.map((at) => around(at, clientRoom.side, clientRoom.above, clientRoom.above)),
     ...(area.model ? [around(stage.model, 50, 30, 60)] : []),
   ];
@@ -151,33 +151,38 @@ function placeNear(
     !links.some((link) => crosses(link, grow(box, 3 * MARGIN)));
 
   let best: FigurePlace | undefined;
-  let shortest = radius + 2 * MAX_POINTER;
-  const cache = stage.caches.length > 0 ? cards[size.server - 1] : undefined;
+  let shortest = Number.POSITIVE_INFINITY;
   for (let x = room.left + size.width / 2; x <= room.right - size.width / 2; x += MARGIN / 2)
     for (let y = room.top + size.height / 2; y <= room.bottom - size.height / 2; y += MARGIN / 2) {
       const box = boxAt({ x, y }, size);
       const distance = distanceToBox(server, box);
       if (distance >= shortest || !isFree(box)) continue;
-      const pointer = pointerTo(box, server, radius, cache);
-      if (distanceToBox(pointer[0], box) > MAX_POINTER) continue;
-      if (cards.some((card) => crosses(pointer, card))) continue;
-      [best, shortest] = [{ box, isStrip: false, pointer }, distance];
+      best = { box, isStrip: false };
+      shortest = distance;
     }
   return best;
 }
 
-/** Returns the line from a server to its figure. It ends underneath the figure, whose corners are round. */
-function pointerTo(
+/**
+ * Returns the line from a server to its figure, unless it would cross a cache or another server. It
+ * ends underneath the figure, whose corners are round.
+ */
+export function pointerTo(
   box: Box,
-  server: Point,
-  radius: number,
-  cache: Box | undefined,
-): readonly [Point, Point] {
+  id: number,
+  { nodes, caches, radius }: StageLayout,
+): readonly [Point, Point] | undefined {
+  const server = nodes[id - 1];
+  if (server === undefined) return undefined;
+
   const { left, right, top, bottom } = grow(box, -MARGIN);
   const x = Math.max(left, Math.min(right, server.x)) - server.x;
   const y = Math.max(top, Math.min(bottom, server.y)) - server.y;
   const along = (part: number): Point => ({ x: server.x + x * part, y: server.y + y * part });
   const line = [along((radius + 4) / Math.hypot(x, y)), along(1)] as const;
-  if (y !== 0 || !cache || !crosses(line, cache)) return line;
-  return [{ x: x > 0 ? cache.right + 1 : cache.left - 1, y: server.y }, line[1]];
+
+  const others = nodes
+    .filter((node) => node !== server)
+    .map((node) => around(node, radius, radius, radius));
+  return [...caches, ...others].some((other) => crosses(line, other)) ? undefined : line;
 }

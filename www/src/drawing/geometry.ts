@@ -67,6 +67,7 @@ const REQUEST_WIDTH = 76;
 const CLIENT_WIDTH = 132;
 /** The width of a client above a sheet on phones, where its request has two lines. */
 const SMALL_CLIENT_WIDTH = 96;
+const SMALL_CLIENT_HEIGHT = 92;
 /** The height of the caption, which is above the servers on phones. */
 const CAPTION_HEIGHT = 68;
 /** The height of the crown above a server and the badge below it. */
@@ -188,7 +189,9 @@ export function layoutWithRadius(
   const first = Math.min(...nodes.map((node) => node.x)) - radius - spare.side;
   // The most clients that are drawn in full, and the most that are drawn with names.
   const [full, named] = aboveSheet ? [2, 6] : narrow ? [3, 12] : [5, 12];
-  const clientSize = clients <= full ? 'full' : clients <= named ? 'name' : 'dot';
+  // Above a sheet, the column may be too short for the clients with their requests.
+  const isCramped = aboveSheet && clients * SMALL_CLIENT_HEIGHT > lowest - highest + 2 * radius;
+  const clientSize = clients <= full && !isCramped ? 'full' : clients <= named ? 'name' : 'dot';
   const x = aboveSheet ? SMALL_CLIENT_WIDTH / 2 : Math.max(left + 64, first - 132 + 44 * taken);
   const side =
     narrow && !aboveSheet

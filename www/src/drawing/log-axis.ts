@@ -6,6 +6,8 @@ import type { BarView, EntriesView, LogRow } from '../engine/core';
 
 /** The gap between two cells, in pixels. */
 export const GAP = 5;
+/** The height that the strip adds during a walkthrough, for the rows that some steps add. */
+export const STEPS_SPARE_HEIGHT = 32;
 const COLUMNS = 15;
 /** The columns for the folded older entries, which are enough for `snapshot to 1119`. */
 const OLDER_COLUMNS = 3;
@@ -22,6 +24,8 @@ export interface LogAxis {
   /** The entries after `older`, up to `newest`, have cells. */
   older: number;
   newest: number;
+  /** The ranges between those entries that are folded too, each as its first and last index. */
+  gaps?: readonly (readonly [number, number])[];
   /** Where the axis breaks, if it does. */
   breakAt: number | undefined;
   /** Returns the x at which an index ends, including the gap after it. */
@@ -106,7 +110,7 @@ const NARROW_PITCH = 28;
 
 /**
  * Makes an axis of a few wide cells, and `narrow` ones between them. They end at the head, or
- * as much earlier as the `marked` entries need. If not all of those fit, the newest have cells.
+ * as much earlier as the `marked` entries need. If those are too far apart, only they have cells.
  */
 export function commandAxis(
   left: number,
@@ -120,8 +124,35 @@ export function commandAxis(
   if (showsMarked(upTo(extent.head))) return upTo(extent.head);
 
   let last = Math.min(extent.head, Math.max(...marked));
+  if (!showsMarked(upTo(last))) return markedAxis(left, width, extent, marked);
   while (last < extent.head && showsMarked(upTo(last + 1))) last += 1;
   return upTo(last);
+}
+
+/** Makes an axis with a cell for each marked entry, and a folded one for each range around them. */
+function markedAxis(
+  left: number,
+  width: number,
+  { head, far }: Extent,
+  marked: readonly number[],
+): LogAxis {
+  const indexes = [...new Set(marked)].filter((index) => index <= head).sort((a, b) => a - b);
+  const older = Math.min(...indexes) - 1;
+  const newest = Math.max(...indexes);
+  const folds = [...indexes, Math.max(head, far) + 1]
+    .map((next, at) => [(indexes[at - 1] ?? 0) + 1, next - 1] as const)
+    .filter(([first, last]) => first <= last);
+
+  // A marked entry gets twice the width of a fold.
+  const foldWidth = Math.min(COMMAND_PITCH.most / 2, width / (folds.length + 2 * indexes.length));
+  const end = (index: number): number => {
+    const cells = indexes.filter((own) => own <= index).length;
+    const begun = folds.filter(([first]) => first <= index).length;
+    const ended = folds.filter(([, last]) => last <= index).length;
+    return left + foldWidth * (2 * cells + (begun + ended) / 2);
+  };
+  const gaps = folds.filter(([first, last]) => first > older && last < newest);
+  return { left, hasCommands: true, older, newest, gaps, end, breakAt: undefined };
 }
 
 /** Makes an axis of cells with commands, with as many entries up to `last` as fit. */
@@ -213,13 +244,23 @@ export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
     return [{ ...cell, text: fitting(cell.width, ...texts), folded: true }];
   };
 
-  const single = row.entries.flatMap((one) => {
-    const first = Math.max(one.first, axis.older + 1);
-    const length = Math.max(0, Math.min(one.last, axis.newest) - first + 1);
-    return Array.from({ length }, (_, at) =>
-      place({ ...one, first: first + at, last: first + at }),
-    );
-  });
+  const singles = (from: number, to: number): Cell[] =>
+    row.entries.flatMap((group) => {
+      const first = Math.max(group.first, from);
+      const length = Math.max(0, Math.min(group.last, to) - first + 1);
+      return Array.from({ length }, (_, at) =>
+        place({ ...group, first: first + at, last: first + at }),
+      );
+    });
+
+  const middle: Cell[] = [];
+  let next = axis.older + 1;
+  for (const [first, last] of axis.gaps ?? []) {
+    middle.push(...singles(next, first - 1), ...fold(Math.max(first, covered + 1), last));
+    next = last + 1;
+  }
+  middle.push(...singles(next, axis.newest));
+
   const after = Math.max(covered, axis.newest) + 1;
   // Split the folded entries at the commit index, whose line would otherwise cross their text.
   const split = axis.hasCommands
@@ -228,7 +269,7 @@ export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
   return [
     ...fold(covered + 1, split),
     ...fold(split + 1, axis.older),
-    ...single,
+    ...middle,
     ...fold(after, Number.POSITIVE_INFINITY),
   ];
 }

@@ -3,49 +3,50 @@ import { untrack } from 'svelte';
 import type { KeyName, StageKey } from '../engine/core';
 import type { Lessons } from './lessons/lessons.svelte';
 import type { Panel } from './panel-state.svelte';
+import { REPLACED } from './session/replaced';
 import type { Session } from './session/session.svelte';
 import type { Story } from './stories/story.svelte';
 
 export const keyText = ({ database, name }: KeyName): string =>
   database === 0 ? name : `${name} [${database}]`;
 
-/** Gives the first rank to the key that a text names first as `code`, so that a cache with one row shows it. */
-function rankedFor(text: string, keys: readonly StageKey[]): readonly StageKey[] {
-  const words = [...text.matchAll(/`([^`]+)`/g)].flatMap(([, code = '']) => [
-    code,
-    ...code.split(' '),
-  ]);
-  const [named] = words.flatMap((word) => keys.filter(({ key }) => key.name === word));
-  if (named === undefined) return keys;
-  return keys.map(({ key, rank }) => ({
-    key,
-    rank: rank === named.rank ? 0 : rank + Number(rank < named.rank),
-  }));
-}
-
 export class Keys {
   #chosen: KeyName | undefined = $state.raw();
   readonly followed: KeyName | undefined = $derived.by(() =>
     this.panel.has('key') ? this.#chosen : undefined,
   );
-  /** The keys of the caches. The one that is followed comes first, or else the one that a story's step speaks of. */
-  readonly shown: readonly StageKey[] = $derived.by(() => {
-    const { story } = this;
-    const text = this.followed ? '' : (story.current?.step.text ?? '');
-    return rankedFor(text, this.session.shown.stage?.keys ?? []);
-  });
+  /** The keys of the caches. */
+  readonly shown: readonly StageKey[] = $derived.by(() => this.session.shown.stage?.keys ?? []);
 
   constructor(
     private readonly session: Session,
     private readonly panel: Panel,
     lessons: Lessons,
-    private readonly story: Story,
+    story: Story,
   ) {
-    const ofLesson = $derived(story.generated?.key ?? lessons.key ?? '');
+    const ofLesson = $derived(lessons.key ?? '');
     $effect(() => {
       const wanted = [this.followed, ofLesson] as const;
       if (session.shown.run > 0) untrack(() => void session.showKeys(...wanted));
     });
+
+    // These are JSON, so that a step with the same keys as the last one asks the core nothing.
+    const rows = $derived(JSON.stringify(story.generated?.rows ?? []));
+    const named = $derived.by(() => {
+      const steps = [story.isOpen ? story.current : story.present, ...story.openSteps];
+      const keys = steps.flatMap((step) => step?.subject?.keys ?? []);
+      return JSON.stringify([...new Map(keys.map((key) => [keyText(key), key])).values()]);
+    });
+    $effect(() => {
+      const wanted: [KeyName[], KeyName[]] = [JSON.parse(rows), JSON.parse(named)];
+      if (session.shown.run > 0) untrack(() => void this.#showStepKeys(...wanted));
+    });
+  }
+
+  async #showStepKeys(rows: KeyName[], named: KeyName[]): Promise<void> {
+    const { queue, shown } = this.session;
+    const stage = await queue.whileBusy(() => queue.ask('showStepKeys', rows, named));
+    if (stage !== REPLACED) shown.showStage(stage);
   }
 
   follow = (key: KeyName): void => {

@@ -2,6 +2,7 @@
 /** The panel of a walkthrough or a lesson: its numbered steps, and the buttons that go through them. */
 import Check from '@lucide/svelte/icons/check';
 import type { Snippet } from 'svelte';
+import { on } from 'svelte/events';
 import type { StepList } from '../state/telling/steps';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from './PanelHeader.svelte';
@@ -26,14 +27,41 @@ const { titles, at } = $derived(list);
 /** Scrolls the current step into view, and again when its text arrives and changes its size. */
 function reveal(item: HTMLElement): () => void {
   const observer = new ResizeObserver(() => {
-    item.scrollIntoView({ block: 'nearest' });
+    const fits = item.offsetHeight <= (item.closest('.body')?.clientHeight ?? 0);
+    item.scrollIntoView({ block: fits ? 'nearest' : 'start' });
   });
   observer.observe(item);
   return () => observer.disconnect();
 }
+
+/** Moves the keyboard's focus to the steps when the button that has it is removed or disabled. */
+function keepFocus(frame: HTMLElement): () => void {
+  let pressed: Element | null = null;
+  const stopListening = on(
+    frame,
+    'click',
+    ({ detail }) => {
+      // `detail` is 0 if a key has pressed the button.
+      pressed = detail === 0 ? document.activeElement : null;
+    },
+    { capture: true },
+  );
+  const observer = new MutationObserver(() => {
+    if (pressed === null || (pressed.isConnected && !pressed.matches(':disabled'))) return;
+    const isLost = document.activeElement === pressed || document.activeElement === document.body;
+    // The step that takes the focus may be removed in turn, by the steps of a new action.
+    pressed = isLost ? frame.querySelector('[aria-current]') : null;
+    if (pressed instanceof HTMLElement) pressed.focus();
+  });
+  observer.observe(frame, { subtree: true, childList: true, attributeFilter: ['disabled'] });
+  return () => {
+    stopListening();
+    observer.disconnect();
+  };
+}
 </script>
 
-<div class="steps" class:repeats={repeatsTitle}>
+<div class="steps" class:repeats={repeatsTitle} {@attach keepFocus}>
   <PanelHeader {title} {onclose} />
   <PanelBody {label}>
     <ol aria-live="polite">
@@ -44,6 +72,7 @@ function reveal(item: HTMLElement): () => void {
           class:now={place === at}
           class:later={place > at}
           aria-current={place === at ? 'step' : undefined}
+          tabindex="-1"
           data-phase={place + 1}
           {@attach place === at && reveal}
         >
@@ -93,7 +122,8 @@ li {
   grid-template-columns: 22px minmax(0, 1fr);
   gap: 6px 12px;
   overflow-wrap: anywhere;
-  scroll-margin: 10px;
+  outline: none;
+  scroll-margin: 10px 0 20px;
 }
 li > :global(:not(.mark)) {
   grid-column: 2;

@@ -1,6 +1,7 @@
 <script lang="ts">
 /** The cluster and its logs in an embedded story. They are inert, so that keys and the pointer work on the article. */
 import { getPage } from '../../state/context';
+import EntryFlights from '../../views/EntryFlights.svelte';
 import FittedStage from '../../views/stage/FittedStage.svelte';
 import LogStrip from '../../views/time/LogStrip.svelte';
 
@@ -13,6 +14,7 @@ const inset = { left: 0, right: 0, top: 0, bottom: 1 };
 <main aria-label="Cluster" aria-busy={queue.busy > 0}>
   <div class="cluster" inert><FittedStage {page} {inset} narrow fits="caches" /></div>
   <div class="logs" inert><LogStrip /></div>
+  <EntryFlights />
 </main>
 
 <style>

@@ -16,7 +16,7 @@ const isChanged = $derived(story.view?.run === 'changed');
       : 'This step never comes. Check its event and its time in the file.'}
   </p>
 {:else if story.current && session.shown.trace}
-  {#if story.isReached}
+  {#if story.showsText}
     <TraceStep current={story.current} />
   {/if}
 {:else if story.current}
@@ -26,17 +26,17 @@ const isChanged = $derived(story.view?.run === 'changed');
     <p><strong>{ask}</strong></p>
     {#if story.asks}
       <Choices {choices} onchoose={(chosen) => story.answer(ask, choices[chosen] ?? '')} />
-    {:else if story.isReached}
+    {:else if story.showsText}
       <p class={answer === undefined ? '' : answer === right ? 'good' : 'warn'} data-answer>
         {answer === undefined ? '' : `You said: ${answer}.`}
         {answer === right ? 'That is right.' : `The answer is: ${right}.`}
       </p>
     {/if}
   {/if}
-  {#if story.isReached && story.generated}
+  {#if story.showsText && story.generated}
     <!-- A generated text quotes commands, which must not be read as markup. -->
     <p style:overflow-wrap="anywhere">{text}</p>
-  {:else if story.isReached}
+  {:else if story.showsText}
     <Prose {text} />
   {/if}
   {#if isChanged}

@@ -9,11 +9,14 @@ import { STORY } from '../../state/telling/transition';
 import { flat, phone } from '../../ui/phone';
 import ShowRule from '../../views/ShowRule.svelte';
 import Steps from '../../views/Steps.svelte';
+import EvidenceCard, { toneOf } from '../../views/stage/EvidenceCard.svelte';
+import Experiments from './Experiments.svelte';
 import RecoveryTable from './RecoveryTable.svelte';
 import StepText from './StepText.svelte';
 
 const page = getPage();
-const { story, telling, ownWrites, recovery, session, scenarios, lessons, panel, views } = page;
+const { story, telling, ownWrites, recovery, session, scenarios, lessons, panel, views, figure } =
+  page;
 /** Which run is shown: the story as written (`told`), its "What if", or one that the visitor has `changed`. */
 const run = $derived(story.view?.run);
 const whatIf = $derived(story.isOver && run === 'told' ? story.view?.whatIf : undefined);
@@ -68,10 +71,34 @@ function done(): void {
         <RecoveryTable table={recovery.phase.table} />
       {/if}
       <StepText />
-      {#if recovery.view}
-        <ShowRule decision={recovery.decision} look="link" />
-      {:else if story.isReached && !story.asks}
-        <ShowRule event={story.current?.event ?? undefined} look="link" />
+      {#if story.showsText && story.current}
+        {@const { event, evidence } = story.current}
+        {#if evidence && figure.isInPanel}
+          <div class="evidence" style:--tone={toneOf(evidence)} data-figure>
+            <EvidenceCard {evidence} time={undefined} isStrip />
+          </div>
+        {/if}
+        {#if event}
+          <div class="reasons">
+            {#if story.isReached}
+              <button
+                class="link"
+                data-tip="What led to this (W)"
+                onclick={() => page.why(event.id)}
+              >
+                Why?
+              </button>
+              <ShowRule
+                event={recovery.view ? undefined : event}
+                decision={recovery.decision}
+                look="link"
+              />
+            {/if}
+          </div>
+        {/if}
+      {/if}
+      {#if hasEnded && telling.experiments.length > 0}
+        <Experiments />
       {/if}
       {#if hasEnded && telling.canContinue}
         <button class="link" onclick={() => telling.lookFurther()}>Look further ahead</button>
@@ -110,18 +137,19 @@ function done(): void {
   {#snippet forward()}
     {#if isSequel}
       <span class="row">
-        <!-- "Send a write" doesn't take the place of Next, so that one click too many doesn't change the run. -->
-        {#if hasEnded && ownWrites.isIdle && telling.task === 'free'}
-          <button class={telling.needsRescue ? 'quiet' : 'solid'} onclick={() => ownWrites.send()}>
-            Send a write
-          </button>
-        {/if}
         {#if !(isSmall && offersTrust)}
           <button class="quiet" onclick={() => telling.playOn()}>Play on</button>
         {/if}
-        {#if !hasEnded}
-          <button class="solid" data-next-step onclick={() => story.forward()}>Next</button>
-        {/if}
+        <!-- Nothing takes the place of Next, so that one click too many changes nothing. -->
+        <button
+          class="solid"
+          class:over={hasEnded}
+          disabled={hasEnded}
+          data-next-step
+          onclick={() => story.forward()}
+        >
+          Next
+        </button>
       </span>
     {:else if !story.isOver || whatIf}
       {#if !story.neverComes}
@@ -150,6 +178,21 @@ function done(): void {
 <style>
 .row {
   flex: none;
+}
+.over {
+  visibility: hidden;
+}
+.evidence {
+  position: relative;
+  padding-block: 4px;
+  border-radius: 10px;
+  box-shadow: inset 0 0 0 1.3px var(--tone);
+}
+.reasons {
+  display: flex;
+  gap: 16px;
+  min-height: 32px;
+  font-size: 14px;
 }
 /* It shares its line with Back. */
 button.next.wide {

@@ -52,8 +52,7 @@ export async function writeTenMegabytes(session: Session): Promise<void> {
     value_least: 50_000,
     value_most: 50_000,
   };
-  const first = session.actions.actionsBefore?.([workload]) ?? [];
-  if (await session.actions.carryOut(...first, workload)) await runUntilIdle(session);
+  if (await session.actions.carryOut(workload)) await runUntilIdle(session);
 }
 
 /** Divides the servers between two sites. West gets a majority, with the leader. */

@@ -150,7 +150,7 @@ export class Lessons implements StepList {
 
   /** Starts to download the first visit's scenario while the core loads. Returns a function that opens it. */
   prepareFirst(): () => Promise<boolean> {
-    const text = scenarioText('lesson-crash');
+    const text = scenarioText('first-screen');
     // `open` reports a failure.
     text.catch(() => undefined);
     return () => this.#session.open(text, { time: 650_000, isNear: true, basis: FIRST_SCREEN });

@@ -12,6 +12,9 @@ import type { ShownRun } from './shown-run.svelte';
 /** The longest that a visitor's action is delayed by other events of the same instant, in microseconds. */
 export const ACTION_WAITS = 10;
 
+/** An action, or a pause between two actions in microseconds. */
+export type Move = Action | { pause: number };
+
 /** An observer of the visitor's actions, which opens the steps that explain their consequences. */
 export interface ActionListener {
   onActed(ids: readonly number[], actions: readonly Action[], isPromised: boolean): Promise<void>;
@@ -49,15 +52,16 @@ export class Actions {
   }
 
   /** Like `act`, but pauses the run and always opens the steps, for a button that promises them. */
-  actAndExplain(...actions: Action[]): Promise<boolean> {
+  actAndExplain(...moves: Move[]): Promise<boolean> {
     if (this.playback.playing) this.playback.togglePlay();
-    return this.#actAndTell(actions, true);
+    return this.#actAndTell(moves, true);
   }
 
-  async #actAndTell(actions: readonly Action[], isPromised: boolean): Promise<boolean> {
+  async #actAndTell(moves: readonly Move[], isPromised: boolean): Promise<boolean> {
+    const actions = moves.filter((move) => 'do' in move);
     const first = this.actionsBefore?.(actions) ?? [];
     const { isReplay } = this.shown;
-    if (!(await this.#actAll([...first, ...actions]))) return false;
+    if (!(await this.#actAll([...first, ...moves]))) return false;
 
     const ids = this.#byHand.map(({ id }) => id).sort((a, b) => a - b);
     if (!isReplay && actions.length > 0)
@@ -72,11 +76,21 @@ export class Actions {
   }
 
   /** Carries out several actions as one change. Stops at the first one that fails. */
-  async #actAll(actions: readonly Action[]): Promise<boolean> {
+  async #actAll(moves: readonly Move[]): Promise<boolean> {
     if (this.playback.isHeld()) return false;
     this.feedback.clear();
-    for (const action of actions) if (!(await this.#actOnce(action))) return false;
+    for (const move of moves.flatMap((move) => this.#withWaking(move))) {
+      if (!('do' in move)) await this.playback.jump(move.pause);
+      else if (!(await this.#actOnce(move))) return false;
+    }
     return true;
+  }
+
+  /** Wakes a resting client before its workload, which it would otherwise never begin. */
+  #withWaking(move: Move): Move[] {
+    if (!('do' in move) || move.do !== 'workload') return [move];
+    const client = this.shown.stage?.clients.find(({ id }) => id === move.client);
+    return client?.isResting ? [{ do: 'wake_client', client: client.id }, move] : [move];
   }
 
   async #actOnce(action: Action): Promise<boolean> {

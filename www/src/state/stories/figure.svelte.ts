@@ -1,7 +1,8 @@
 /** Chooses the figure on the stage for a story's step or for "Why?": evidence (what a server compared), or a chart. */
 import { untrack } from 'svelte';
-import { type Additions, chartSize, evidenceSize } from '../../drawing/figure';
+import { type Additions, chartSize, evidenceSize, roomForAll } from '../../drawing/figure';
 import type { EventView, Evidence, LagView } from '../../engine/core';
+import { flat, phone } from '../../ui/phone';
 import type { Panel } from '../panel-state.svelte';
 import type { Focus } from '../session/focus.svelte';
 import { REPLACED } from '../session/replaced';
@@ -9,6 +10,8 @@ import type { Session } from '../session/session.svelte';
 import type { Story } from './story.svelte';
 
 export class Figure {
+  /** Whether the page has a panel for the steps. An embedded story has none. */
+  hasPanel = false;
   #ofWhy: Evidence | undefined = $state.raw();
   /** The event that Why? explains, or the cause of it that the reader has chosen. */
   readonly #explained: EventView | undefined = $derived.by(() => {
@@ -17,33 +20,40 @@ export class Figure {
     const causes = answer?.causes.flatMap(({ events }) => events);
     return causes?.find(({ id }) => id === event) ?? answer?.event;
   });
-  /** The evidence of the step being approached. Its room is reserved early, so that nothing moves when it appears. */
-  readonly #coming: Evidence | undefined = $derived.by(() => {
-    const { isShown, asks, current, single } = this.story;
-    const { shown, playback } = this.session;
-    if (this.#explained) return this.#ofWhy;
-    if (!isShown) return single?.time === shown.time ? single.evidence : undefined;
-    const isAimedAt = !asks && current?.time === (playback.playsTo ?? shown.time);
-    return isAimedAt ? current?.evidence : undefined;
-  });
-
-  readonly evidence: Evidence | undefined = $derived.by(() =>
-    this.story.isShown && !this.story.isReached ? undefined : this.#coming,
+  /** Whether a step's card stands in its panel, because a small screen's stage has no room for it. */
+  readonly isInPanel: boolean = $derived.by(
+    () => this.story.isShown && this.hasPanel && (phone.current || flat.current),
   );
+
+  /** The card on the stage. */
+  readonly evidence: Evidence | undefined = $derived.by(() => {
+    const { isShown, asks, present, single } = this.story;
+    if (this.#explained) return this.#ofWhy;
+    const isTold = isShown ? !asks && !this.isInPanel : present === single;
+    return isTold ? present?.evidence : undefined;
+  });
   /** When the server decided, if the stage shows another moment. */
   readonly time: number | undefined = $derived.by(() =>
     this.#explained?.step === this.session.shown.step ? undefined : this.#explained?.time,
   );
   readonly lag: LagView | undefined = $derived.by(() =>
-    this.story.isShown && !this.#coming ? this.story.view?.lag : undefined,
+    this.story.isShown && !this.evidence ? this.story.view?.lag : undefined,
   );
-  readonly #keys: number = $derived.by(() => this.session.shown.stage?.keys.length ?? 0);
-  readonly additions: Additions = $derived.by(() => ({
-    figure: this.#coming ? evidenceSize(this.#coming) : this.lag && chartSize(this.lag),
-    keys: this.#coming || this.lag ? this.#keys : 0,
-    // The steps of an action tell of its client themselves.
-    tellsOfClients: this.story.isTold && !this.story.generated,
-  }));
+  /** The cards of all steps of the walkthrough, which take turns in one place on the stage. */
+  readonly #reserved: readonly Evidence[] = $derived.by(() => {
+    if (this.hasPanel && (phone.current || flat.current)) return [];
+    return this.story.openSteps.flatMap(({ evidence }) => evidence ?? []);
+  });
+  /** The card of Why? or of a single step, for which no place is reserved. */
+  readonly #unplanned: Evidence | undefined = $derived.by(() =>
+    this.story.isShown ? undefined : this.evidence,
+  );
+  readonly additions: Additions = $derived.by(() => {
+    const { isShown, isTold, view } = this.story;
+    const sizes = this.#reserved.concat(this.#unplanned ?? []).map(evidenceSize);
+    if (isShown && view?.lag) sizes.unshift(chartSize(view.lag));
+    return { figure: roomForAll(sizes), tellsOfClients: isTold };
+  });
 
   constructor(
     private readonly session: Session,

@@ -6,7 +6,7 @@
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';
 import { SvelteMap } from 'svelte/reactivity';
-import type { StoryStepView, StoryView } from '../../engine/core';
+import type { KeyName, StoryStepView, StoryView } from '../../engine/core';
 import type { Panel } from '../panel-state.svelte';
 import { STARTED_AT } from '../session/playback.svelte';
 import { REPLACED } from '../session/replaced';
@@ -22,8 +22,8 @@ interface Generated {
   of: 'incident' | 'actions';
   title: string;
   steps: StoryStepView[];
-  /** The key that the caches show first. */
-  key?: string | undefined;
+  /** The keys that the caches show throughout. */
+  rows?: KeyName[];
 }
 
 export class Story implements StepList {
@@ -48,6 +48,10 @@ export class Story implements StepList {
   #awaitsNamed = $state(false);
   /** Resolves when a story that has opened is at its first step. */
   #begun: Promise<void> | undefined;
+  /** The step whose motion is being skipped. It stays current until its moment is shown. */
+  #skipped: number | undefined = $state();
+  /** The queue of moves forward, so that each of several quick clicks counts. */
+  #moves: Promise<void> = Promise.resolve();
 
   readonly steps: readonly StoryStepView[] = $derived(this.view?.steps ?? []);
   /** The titles of the whole story, whose last step is its "What if". */
@@ -58,10 +62,13 @@ export class Story implements StepList {
     return [...earlier, ...this.steps.map(({ step }) => step.title), ...later];
   });
   readonly isShown: boolean = $derived.by(() => this.panel.shown === 'story');
+  /** Whether a walkthrough is open, even below another panel. The stage then keeps its layout. */
+  readonly isOpen: boolean = $derived.by(() => this.panel.has('story'));
+  readonly openSteps: readonly StoryStepView[] = $derived(this.isOpen ? this.steps : []);
   /** Whether the steps on the screen tell a story or follow an action. The page then hides what they don't explain. */
   readonly isTold: boolean = $derived.by(
     () =>
-      this.panel.has('story') &&
+      this.isOpen &&
       ['story', 'why', 'source'].includes(this.panel.shown ?? '') &&
       this.generated?.of !== 'incident' &&
       !this.session.shown.trace &&
@@ -69,10 +76,11 @@ export class Story implements StepList {
   );
   /** The last step that has happened; -1 before the first. */
   readonly reached: number = $derived.by(() => this.#lastUntil(this.session.shown.time));
-  /** Which of `steps` the panel shows. Until it is reached, its text is hidden. */
+  /** Which of `steps` the panel shows. */
   readonly #place: number = $derived.by(() => {
     const { time } = this.session.shown;
     const { playsTo } = this.session.playback;
+    if (this.#skipped !== undefined) return this.#skipped;
     return this.#stopped?.time === time
       ? this.#stopped.at
       : Math.max(0, this.#lastUntil(playsTo ?? time));
@@ -82,18 +90,20 @@ export class Story implements StepList {
   readonly current: StoryStepView | undefined = $derived(this.steps[this.#place]);
   readonly isReached: boolean = $derived(this.#place <= this.reached);
   readonly neverComes: boolean = $derived(this.current !== undefined && this.current.time == null);
-  /** Whether the story waits for the answer to the current step's question. */
-  readonly asks: boolean = $derived.by(
+  /** Whether the run is on its way to the current step. */
+  readonly #isApproached: boolean = $derived.by(
     () =>
-      Boolean(this.current?.step.ask) &&
-      !this.isReached &&
-      this.session.playback.playsTo === undefined,
+      this.#skipped !== undefined || (this.isOpen && this.session.playback.playsTo !== undefined),
   );
+  /** Whether the current step's text is shown, which it is from the start of the motion toward it. */
+  readonly showsText: boolean = $derived(this.isReached || this.#isApproached);
+  /** Whether the story waits for the answer to the current step's question. */
+  readonly asks: boolean = $derived(Boolean(this.current?.step.ask) && !this.showsText);
   readonly canGoBack: boolean = $derived(this.at > 0);
   readonly isOver: boolean = $derived(this.reached === this.steps.length - 1);
   /** The step whose very moment is shown. */
   readonly present: StoryStepView | undefined = $derived.by(() => {
-    const steps = [this.panel.has('story') ? this.steps[this.reached] : undefined, this.single];
+    const steps = [this.openSteps[this.reached], this.single];
     return steps.find((step) => step?.time === this.session.shown.time);
   });
   /** The caption of the step that says how an action has ended, which has no event. */
@@ -102,11 +112,9 @@ export class Story implements StepList {
       ? `${this.present.step.title}.`
       : undefined,
   );
-  /** What the present step marks, as the file names them: `n1`, `c1`, `entry 4`. */
-  readonly marks: readonly string[] = $derived(this.present?.step.mark ?? []);
-  /** The indexes of the log entries among `marks`. */
-  readonly markedEntries: readonly number[] = $derived(
-    this.marks.flatMap((mark) => (mark.startsWith('entry ') ? Number(mark.split(' ')[1]) : [])),
+  /** The step whose subject the drawing shows: the one that is approached, or else the present one. */
+  readonly drawn: StoryStepView | undefined = $derived(
+    this.#isApproached ? this.current : this.present,
   );
 
   constructor(
@@ -148,8 +156,7 @@ export class Story implements StepList {
    */
   onOpened(isTold: boolean, time: number | undefined, onReady: (hasMoved: boolean) => void): void {
     const { shown, playback, queue } = this.session;
-    this.written = undefined;
-    this.#reading = undefined;
+    if (this.#reading?.scenario !== shown.scenario) this.written = undefined;
     this.answers.clear();
     const { opened } = shown;
     const hasOwnMoment = time !== undefined && (time > STARTED_AT || shown.trace !== undefined);
@@ -215,12 +222,25 @@ export class Story implements StepList {
     await (place < this.steps.length ? this.show(place) : this.openWhatIf());
   }
 
-  /** Plays to the next step, or stops before its question. If already on the way, it skips the rest of that way. */
-  async forward(): Promise<void> {
+  /** Plays to the next step, or stops before its question. It first skips any motion in progress. */
+  forward(): Promise<void> {
+    const earlier = this.#moves;
+    this.#moves = this.session.queue.whileBusy(() =>
+      earlier.then(() => this.#forward()).catch(reportError),
+    );
+    return this.#moves;
+  }
+
+  async #forward(): Promise<void> {
     const { session } = this;
     // Wait until the first step is reached. The panel already shows it, so the reader means the second.
     if (this.reached < 0) await this.#begun;
-    if (session.playback.playsTo !== undefined) return this.show(this.#place);
+    if (session.playback.playsTo !== undefined) {
+      this.#skipped = this.#place;
+      await this.show(this.#skipped);
+      this.#skipped = undefined;
+    }
+
     const at = this.reached + 1;
     const next = this.steps[at];
     if (next === undefined) return this.view?.run === 'whatIf' ? undefined : this.openWhatIf();

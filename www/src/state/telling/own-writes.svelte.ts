@@ -8,9 +8,16 @@ import type { Telling } from './telling.svelte';
 const PETS = ['cat', 'dog', 'fish', 'owl'] as const;
 
 export class OwnWrites {
-  /** Counts the writes that `send` has sent in this run. */
-  #sent = 0;
-
+  /** A write from the last client. Each has another value, so that the caches show it. */
+  readonly next: Action = $derived.by(() => {
+    const { clients, scenario, time, actionFacts } = this.session.shown;
+    const client = clients.at(-1)?.id ?? 1;
+    const done = scenario?.actions.filter((action) => action.time <= time) ?? [];
+    const sent = done.filter(
+      ({ id, byHand }) => byHand && actionFacts.get(id)?.place === `c${client}`,
+    );
+    return { do: 'put', client, key: 'pet', value: PETS[sent.length % PETS.length] ?? PETS[0] };
+  });
   /** The number of the client that rests, if any. */
   readonly resting: number | undefined = $derived.by(
     () => this.session.shown.stage?.clients.find(({ isResting }) => isResting)?.id,
@@ -28,32 +35,18 @@ export class OwnWrites {
     private readonly telling: Telling,
   ) {
     session.actions.actionsBefore = (actions) => this.#actionsBefore(actions);
-    $effect(() => {
-      void session.shown.run;
-      this.#sent = 0;
-    });
   }
 
   #actionsBefore(actions: readonly Action[]): Action[] {
-    const client = this.resting;
-    if (client !== undefined) {
-      // A resting client would never begin a workload.
-      const needsIt = actions.some((one) => one.do === 'workload' && one.client === client);
-      return needsIt ? [{ do: 'wake_client', client }] : [];
-    }
-
+    if (this.resting !== undefined) return [];
     const isFirstScreen = this.scenarios.basis === FIRST_SCREEN && this.telling.task === 'free';
     const isWriting = (this.session.shown.clients[0]?.queued ?? 0) > 0;
     const sends = actions.some((action) => action.do === 'send' || 'key' in action);
     return isFirstScreen && isWriting && sends ? [{ do: 'rest_client', client: 1 }] : [];
   }
 
-  /** Sends a write from the last client. Each has another value, so that the caches show it. */
   async send(): Promise<void> {
-    const client = this.session.shown.clients.at(-1)?.id ?? 1;
-    const value = PETS[this.#sent % PETS.length] ?? PETS[0];
-    this.#sent += 1;
-    await this.session.actions.actAndExplain({ do: 'put', client, key: 'pet', value });
+    await this.session.actions.actAndExplain(this.next);
   }
 
   /** Lets the resting client go on, and plays the run. */

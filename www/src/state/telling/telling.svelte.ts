@@ -3,7 +3,7 @@
  * feeds it, fetches the steps from the core, and keeps their panel open for exactly as long as the walkthrough.
  */
 import { untrack } from 'svelte';
-import type { Action, ActionView, SequelView } from '../../engine/core';
+import type { Action, ActionView, Experiment, SequelView } from '../../engine/core';
 import { phone } from '../../ui/phone';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { Panel } from '../panel-state.svelte';
@@ -47,6 +47,10 @@ export class Telling implements ActionListener {
   readonly needsRescue: boolean = $derived(this.#view?.needsRescue === true);
   /** Whether looking ahead has stopped at its bound, while something was still open. */
   readonly canContinue: boolean = $derived(this.#view?.canContinue === true);
+  /** What to try after the last step. A lesson or an exercise has its own next task. */
+  readonly experiments: readonly Experiment[] = $derived(
+    this.task === 'free' ? (this.#view?.experiments ?? []) : [],
+  );
   /** The last action by hand, if its steps have not been opened. */
   readonly offered: ActionView | undefined = $derived.by(() =>
     this.session.shown.scenario?.actions.findLast(({ id }) => this.#state.offered.includes(id)),

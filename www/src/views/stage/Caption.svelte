@@ -34,6 +34,8 @@ const REACTION_TIME = 600;
 /** From this speed on, events pass faster than they can be read. */
 const FAST = 1 / 10;
 
+/** Whether the panel explains the moment shown, so that the event's sentence would repeat it. */
+const isToldByPanel = $derived(story.isShown && story.drawn !== undefined);
 const fault = $derived(tool.fault);
 const instruction = $derived(
   fault?.id === 'partition'
@@ -146,10 +148,24 @@ function compare(id: number): void {
 }
 </script>
 
+{#snippet recoveryButton()}
+  {#if offered && !replacesWhy}
+    {@const { node, steps } = offered}
+    <button
+      class="quiet"
+      data-tip="What n{node.id} found on its disk, and what it did"
+      data-tip-side="bottom"
+      onclick={() => recovery.show(node.id, steps.time)}
+    >
+      {steps.step === event?.step ? 'Show the steps' : `Recovery of n${node.id}`}
+    </button>
+  {/if}
+{/snippet}
+
 {#snippet notice()}
   {#if feedback.notice !== ''}
     {@const Text = shown.trace && feedback.notice === shown.scenario?.notice ? TraceWarning : Words}
-    <div class="notice">
+    <div class="notice" class:only={isToldByPanel}>
       <p role="status" data-notice><Text text={feedback.notice} /></p>
       {#if left}
         <button class="quiet" onclick={() => void session.branches.show(left.id)}>Go back</button>
@@ -211,6 +227,9 @@ function compare(id: number): void {
   <p role="status" data-tip={page.notice.tip}>{page.notice.text}</p>
   <button class="quiet" onclick={page.notice.run}>{page.notice.button}</button>
   {@render notice()}
+{:else if isToldByPanel}
+  {@render recoveryButton()}
+  {@render notice()}
 {:else if event && (shown.time > STARTED_AT || shown.trace)}
   <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
   <!-- biome-ignore lint/a11y/useKeyWithClickEvents: the key E does the same -->
@@ -231,17 +250,7 @@ function compare(id: number): void {
       {/if}
     {/if}
   </p>
-  {#if offered && !replacesWhy}
-    {@const { node, steps } = offered}
-    <button
-      class="quiet"
-      data-tip="What n{node.id} found on its disk, and what it did"
-      data-tip-side="bottom"
-      onclick={() => recovery.show(node.id, steps.time)}
-    >
-      {steps.step === event.step ? 'Show the steps' : `Recovery of n${node.id}`}
-    </button>
-  {/if}
+  {@render recoveryButton()}
   {#if !summary &&
     !story.ending &&
     !replacesWhy &&
@@ -304,6 +313,9 @@ select {
   display: flex;
   align-items: center;
   gap: 8px;
+}
+.notice.only {
+  position: static;
 }
 .notice :is(p, button) {
   font-size: 14px;

@@ -19,6 +19,8 @@ interface Props {
   conflict: string | undefined;
   /** Whether a story's step talks about this client. */
   marked: boolean;
+  /** Whether the step is about others. */
+  muted: boolean;
   selected: boolean;
   /** Whether the button Send a request is shown below the client. */
   asks: boolean;
@@ -36,6 +38,7 @@ let {
   showsReply,
   conflict,
   marked,
+  muted,
   selected,
   asks,
   requestAt,
@@ -70,6 +73,7 @@ const lines = $derived(
 <g
   class="client {size}"
   class:selected={selected || marked}
+  class:muted
   style:--conflict={conflict}
   data-tip={says?.command ? `${says.command}: ${says.told}` : undefined}
   class:waits={awaited != null}
@@ -147,6 +151,13 @@ const lines = $derived(
   fill: var(--card);
   stroke: var(--conflict, var(--soft));
   stroke-width: 1.6;
+}
+.muted {
+  --ink: var(--soft);
+  --good: var(--soft);
+}
+.muted .box {
+  stroke: var(--conflict, var(--wire));
 }
 .dot.waits .box {
   fill: var(--soft);

@@ -5,15 +5,18 @@ import type { StageLayout } from '../../drawing/geometry';
 import { answerColor, shorten, withoutPadding } from '../../drawing/words';
 /** The clients' commands and answers as lines below the cluster, on a stage that has no room for their cards. */
 import type { StageClient } from '../../engine/core';
+import { getPage } from '../../state/context';
 
 let { clients, stage }: { clients: readonly StageClient[]; stage: StageLayout } = $props();
+const { subject } = getPage();
 </script>
 
-{#each clients.filter(({ command }) => command) as client, at (client.id)}
+{#each clients.filter(({ command }) => command) as client (client.id)}
   {@const { id, command, told, waits } = client}
   <text
     x={(stage.left + stage.right) / 2}
-    y={stage.bottom + (at + 1) * CLIENT_LINE - 2}
+    y={stage.bottom + id * CLIENT_LINE - 2}
+    class:muted={subject.mutesClient(id)}
     data-client-line={id}
   >
     <tspan>c{id}</tspan>
@@ -29,6 +32,10 @@ text {
   font-size: 13px;
   fill: var(--ink);
   text-anchor: middle;
+}
+.muted {
+  --ink: var(--soft);
+  --good: var(--soft);
 }
 tspan {
   font-weight: 600;

@@ -1,3 +1,10 @@
+<script module lang="ts">
+const TONES = { plain: 'good', warn: 'warn', bad: 'bad' };
+
+/** Returns the color of a card's frame and verdict, which its parent sets as `--tone`. */
+export const toneOf = ({ tone }: Evidence): string => `var(--${TONES[tone]})`;
+</script>
+
 <script lang="ts">
 import { STRIP_ROWS } from '../../drawing/figure';
 import { termClass } from '../../drawing/geometry';
@@ -15,7 +22,7 @@ let { evidence, time, isStrip }: Props = $props();
 const isCrowded = $derived(isStrip && evidence.rows.length > STRIP_ROWS);
 </script>
 
-<figure class:strip={isStrip} data-evidence={evidence.server}>
+<figure class:strip={isStrip} class:crowded={isCrowded} data-evidence={evidence.server}>
   <figcaption>
     <b>n{evidence.server}:</b>
     {evidence.question}
@@ -23,7 +30,7 @@ const isCrowded = $derived(isStrip && evidence.rows.length > STRIP_ROWS);
       <small>at {formatTime(time)}</small>
     {/if}
   </figcaption>
-  <ul style:--rows={Math.min(STRIP_ROWS, evidence.rows.length)} class:crowded={isCrowded}>
+  <ul>
     {#each evidence.rows as { name, cells, note } (name)}
       <li>
         <b>{name}</b>
@@ -90,9 +97,6 @@ li {
 li b {
   min-width: 34px;
 }
-.crowded b {
-  min-width: 20px;
-}
 .note {
   margin-left: auto;
   padding-left: 4px;
@@ -139,8 +143,6 @@ li b {
 }
 .strip ul {
   grid-area: 1 / 2 / 3;
-  grid-auto-flow: column;
-  grid-template-rows: repeat(var(--rows), auto);
   row-gap: 2px;
 }
 .strip .cell {
@@ -148,5 +150,17 @@ li b {
 }
 .strip li {
   line-height: 17px;
+}
+.crowded {
+  grid-template-columns: minmax(0, 1fr);
+  row-gap: 4px;
+}
+.crowded ul {
+  display: flex;
+  flex-wrap: wrap;
+  grid-area: auto;
+}
+.crowded li b {
+  min-width: 0;
 }
 </style>

@@ -20,11 +20,13 @@ interface Props {
   route: Route;
   time: number;
   selected: boolean;
+  /** Whether a step is shown that is not about this message. */
+  muted: boolean;
   /** Its label, if that covers nothing. Otherwise it has one only while it is selected or under the pointer. */
   readable: Label | undefined;
   stage: StageLayout;
 }
-let { message, nameOf, route, time, selected, readable, stage }: Props = $props();
+let { message, nameOf, route, time, selected, muted, readable, stage }: Props = $props();
 
 const look = $derived(MESSAGE_SHAPES[message.kind]);
 const progress = $derived(flightProgress(time, message.sentAt, message.arrivesAt));
@@ -45,6 +47,7 @@ const color = $derived(termClass(message.term ?? 0));
   class:labeled={readable}
   class:selected
   class:lost
+  class:muted
   transform="translate({at.x} {at.y})"
   role="button"
   aria-label="{KIND_NAMES[message.kind]} from {nameOf(message.from)} to {nameOf(message.to)}"
@@ -77,6 +80,9 @@ const color = $derived(termClass(message.term ?? 0));
 <style>
 .message {
   cursor: grab;
+}
+.muted:where(:not(:hover, .selected)) :is(rect, .shape) {
+  opacity: 0.35;
 }
 .lost :is(rect, .shape) {
   opacity: 0.25;

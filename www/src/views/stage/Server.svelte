@@ -26,6 +26,8 @@ interface Props {
   selected: boolean;
   /** Whether the server is chosen for one side of a partition, or a story talks about it. */
   marked: boolean;
+  /** Whether the step is about other servers. */
+  muted: boolean;
   /** Whether the server is reading its disk, and has not decided yet what to start with. */
   recovering: boolean;
   /** Whether alerts are shown. They would distract from the steps of a recovery or a story. */
@@ -46,6 +48,7 @@ let {
   stage,
   selected,
   marked,
+  muted,
   recovering,
   showsAlerts,
   tabindex,
@@ -138,6 +141,7 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
   class="server {termClass(node.term)}"
   class:down={!up && !recovering}
   class:recovering
+  class:muted
   class:lost={!up && !recovering && time > 0}
   transform="translate({at.x} {at.y})"
   role="button"
@@ -380,6 +384,20 @@ text {
   font-size: 12px;
   font-weight: 600;
   fill: var(--on-term);
+}
+/* A muted server keeps its solid ring, its color and its term, all of which a crashed one lacks. */
+.muted > * {
+  --ink: var(--soft);
+  --on-term: var(--soft);
+}
+.muted :is(.leader, .badge) {
+  fill: color-mix(in srgb, var(--term) 24%, var(--stage));
+}
+.muted :is(.leader, .timer) {
+  stroke: color-mix(in srgb, var(--edge) 45%, var(--stage));
+}
+.muted .glow {
+  fill: none;
 }
 .speed circle {
   fill: var(--card);

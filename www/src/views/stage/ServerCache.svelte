@@ -1,10 +1,11 @@
 <script lang="ts">
 import { CACHE, cacheBox, cacheHeight } from '../../drawing/arrangement';
 import { cutTo, widthOf } from '../../drawing/fit';
-import type { Box, Point } from '../../drawing/geometry';
-import { withoutPadding } from '../../drawing/words';
+import { type Box, type Point, termClass } from '../../drawing/geometry';
+import { formatCount, withoutPadding } from '../../drawing/words';
 /** The small cache beside a server on the stage: a few keys, with the values that this server has applied. */
 import type { KeyName, StageCache, StageKey } from '../../engine/core';
+import { getPage } from '../../state/context';
 import { keyText } from '../../state/keys.svelte';
 import { press } from '../../ui/press';
 
@@ -17,6 +18,7 @@ interface Props {
   onfollow: (key: KeyName) => void;
 }
 let { cache, keys, room, maxRows, server, onfollow }: Props = $props();
+const { subject, story } = getPage();
 
 const width = $derived(Math.round(room.right - room.left));
 const hasTitle = $derived(room.bottom - room.top > cacheHeight(maxRows, false) + 1);
@@ -35,13 +37,16 @@ const rows = $derived(
       value.timeLeft &&
       value.state !== 'uncommitted' &&
       [`TTL ${value.timeLeft}`, 'TTL'].find((one) => widthOf(one, 12) <= ttlRoom);
-    return [{ ...value, key, name, short, shown, ttl, ttlAt }];
+    return [{ ...value, place: at, key, name, short, shown, ttl, ttlAt }];
   }),
 );
 /** Whether the server has applied a value that is not committed. */
 const isEarly = $derived(rows.some(({ state }) => state === 'uncommitted'));
-const height = $derived(cacheHeight(Math.max(1, rows.length), hasTitle));
-const { top } = $derived(cacheBox(room, height, server));
+const hidden = $derived(cache.keys - rows.filter(({ exists }) => exists).length);
+const hasFooter = $derived(hidden > 0 && maxRows > 1);
+const height = $derived(cacheHeight(Math.max(1, rows.length), hasTitle, hasFooter));
+/** During a walkthrough, the cache grows downward, so that its rows stay where they are. */
+const { top } = $derived(story.isOpen ? room : cacheBox(room, height, server));
 const first = $derived(CACHE.padding + (hasTitle ? CACHE.title : 0));
 const cell = $derived({
   x: CACHE.padding,
@@ -57,8 +62,12 @@ const cell = $derived({
     <text class:early={isEarly} x={inset} y="17" font-size="12">{cache.title}</text>
   {/if}
   {#each rows as row, at (at)}
+    {@const writer = subject.writerOf(cache.server, row.place)}
     <g
-      class="key {row.state}"
+      class="key {row.state} {writer ? termClass(writer.term) : ''}"
+      class:written={writer}
+      class:muted={!writer && subject.mutesKey(cache.server, row.key)}
+      data-cache-row={row.place}
       transform="translate(0 {first + at * CACHE.row})"
       role="button"
       tabindex="-1"
@@ -72,18 +81,22 @@ const cell = $derived({
       {#key row.text}
         <rect class="ground" {...cell} />
       {/key}
-      <text x={inset} y="16.5">{row.short}</text>
-      <text class="value" class:exists={row.exists} x={width - inset} y="16.5">{row.shown}</text>
+      <text x={inset} y="15.5">{row.short}</text>
+      <text class="value" class:exists={row.exists} x={width - inset} y="15.5">{row.shown}</text>
       {#if row.ttl && row.percentLeft != null}
-        <text x={row.ttlAt} y="16.5" font-size="12" data-ttl>{row.ttl}</text>
-        <path d="M{inset} 21.5h{((width - 2 * inset) * row.percentLeft) / 100}" />
+        <text x={row.ttlAt} y="15.5" font-size="12" data-ttl>{row.ttl}</text>
+        <path d="M{inset} 20h{((width - 2 * inset) * row.percentLeft) / 100}" />
       {/if}
     </g>
   {:else}
-    <text x={inset} y={first + 16.5}>no writes yet</text>
+    <text x={inset} y={first + 15.5}>no writes yet</text>
   {/each}
   {#if isEarly && !hasTitle}
     <text class="early over" x={inset} y={height + 5}>not committed</text>
+  {:else if hasFooter}
+    <text x={inset} y={height - 7} font-size="12" data-more>{formatCount(hidden, 'more key')}</text>
+  {:else if hidden > 0}
+    <text class="over edge" x={inset} y={height + 5} font-size="12" data-more>{hidden} more</text>
   {/if}
 </g>
 
@@ -140,6 +153,27 @@ text {
 }
 .behind .value {
   font-weight: 400;
+}
+.muted .value {
+  font-weight: 400;
+  fill: var(--soft);
+}
+.key.muted:not(.wrong, .uncommitted, :hover) .ground {
+  fill: transparent;
+  stroke: none;
+  animation: none;
+}
+/* A value that the step's entry has written looks like that entry. */
+.key.written:not(.wrong) .ground {
+  fill: var(--term);
+  animation: none;
+  transition: none;
+}
+.written:not(.wrong) text {
+  fill: var(--on-term);
+}
+g text.over.edge {
+  stroke-width: 4px;
 }
 .wrong .value {
   fill: var(--bad);

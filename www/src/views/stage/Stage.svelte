@@ -8,7 +8,14 @@ import { prefersReducedMotion, Tween } from 'svelte/motion';
  */
 import { between } from '../../drawing/between';
 import { arrangeWith } from '../../drawing/figure';
-import { around, layoutStage, type Point, type Route, routePath } from '../../drawing/geometry';
+import {
+  around,
+  type Box,
+  layoutStage,
+  type Point,
+  type Route,
+  routePath,
+} from '../../drawing/geometry';
 import { HIT_RADIUS } from '../../drawing/kinds';
 import { hasLabel, readableLabels } from '../../drawing/labels';
 import {
@@ -19,6 +26,7 @@ import {
   placePipes,
   siteOf,
 } from '../../drawing/links';
+import { STEPS_SPARE_HEIGHT } from '../../drawing/log-axis';
 import { nearestMessage, placeMessages } from '../../drawing/message-positions';
 import { noteBoxes, placeMajorities } from '../../drawing/notes';
 import { dividingLine, placeGroupLabels } from '../../drawing/partition';
@@ -36,6 +44,7 @@ import type { Page } from '../../state/context';
 import { Gesture } from '../../state/session/gesture.svelte';
 import PrintedOnStage from '../trace/PrintedOnStage.svelte';
 import CatchUp from './CatchUp.svelte';
+import Chips from './Chips.svelte';
 import Client from './Client.svelte';
 import ClientLines from './ClientLines.svelte';
 import GesturePreview from './GesturePreview.svelte';
@@ -66,7 +75,7 @@ interface Props {
   explains?: boolean;
 }
 let { page, inset, narrow, explains = false }: Props = $props();
-const { session, tool, lessons, recovery, story, keys, figure } = untrack(() => page);
+const { session, tool, lessons, recovery, story, keys, figure, subject } = untrack(() => page);
 const { shown } = session;
 const bends = (from: number, to: number): readonly Point[] | undefined =>
   betweenSites.bends(from, to);
@@ -93,10 +102,17 @@ const showsRecovery = $derived(recovery.view !== undefined);
 /** Whether the run began from logs that were typed in, and no client has written yet. Its caches are then hidden. */
 const isAboutLogs = $derived(Boolean(shown.stage?.table) && shown.stage?.keys.length === 0);
 let hadRequest = false;
-/** The clients to draw. Steps that are not about clients leave them out, until one has a request. */
+/** Whether the walkthrough is about logs or a recovery alone, and names no client. */
+const isWithoutClients = $derived.by(() => {
+  const subjects = story.openSteps.map((step) => step.subject);
+  const isAboutServers = (isAboutLogs && story.isOpen) || Boolean(subjects[0]?.recovery);
+  return isAboutServers && !subjects.some((named) => named?.clients.length);
+});
+/** The clients to draw. A table of logs and some lessons leave them out, until one has a request. */
 const clients = $derived.by(() => {
-  const explainsLogs = isAboutLogs && (page.panel.has('table') || story.isShown);
-  const hides = explainsLogs || showsRecovery || lessons.lesson?.hidesClients === true;
+  if (isWithoutClients) return [];
+  const explainsLogs = isAboutLogs && page.panel.has('table');
+  const hides = !story.isOpen && (explainsLogs || lessons.lesson?.hidesClients === true);
   const asks =
     shown.clients.some(({ current }) => current != null) ||
     Boolean(shown.connections?.prompts.some(({ open }) => open));
@@ -119,7 +135,9 @@ const service = $derived(
     : undefined,
 );
 const hasModel = $derived(service !== undefined);
-const area = $derived({ width, height, narrow, large: page.presenting.isOn, ...inset });
+/** The steps replace the caption, whose room makes up for what the logs reserve for them. */
+const openHeight = $derived(height + (story.isOpen && !narrow ? STEPS_SPARE_HEIGHT : 0));
+const area = $derived({ width, height: openHeight, narrow, large: page.presenting.isOn, ...inset });
 const network = $derived(shown.stage?.network);
 /** The sites as JSON, so that only a real change causes a new layout. */
 const groupsText = $derived(JSON.stringify(groupsOf(network, serverCount)));
@@ -239,12 +257,22 @@ function isPipeCut(one: number, other: number): boolean {
   const [from = '', to = ''] = [one, other].map((id) => siteOf(network, id));
   return pipes.some(({ link, isCut }) => isCut && isSameLink(link.ends, { from, to }));
 }
-const manyMessages = $derived(shown.messages.length > MAX_MESSAGES);
-const placedMessages = $derived(
-  manyMessages ? placeMessages(shown.messages, routeOf, shown.time) : [],
-);
+const messages = $derived(subject.otherMessages);
+const manyMessages = $derived(messages.length > MAX_MESSAGES);
+const placedMessages = $derived(manyMessages ? placeMessages(messages, routeOf, shown.time) : []);
+/** The other texts on the stage, which the labels and chips of messages avoid. */
+const textBoxes: readonly Box[] = $derived([
+  ...(fitted.place && (figure.evidence || figure.lag) ? [fitted.place.box] : []),
+  ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
+  ...noteRooms.filter((_, at) => hasTimeoutButtons || notes[at]),
+  ...pipes.flatMap(({ boxes }) => boxes),
+  ...stage.nodes
+    .filter((_, at) => shown.stage?.servers[at]?.catchUp)
+    .map((at) => around(at, 80, stage.radius + 32, 0)),
+]);
 const labels = $derived.by((): ReturnType<typeof readableLabels> => {
-  const labelable = placeMessages(shown.messages, routeOf, shown.time)
+  if (subject.named) return new Map();
+  const labelable = placeMessages(messages, routeOf, shown.time)
     .map(({ message }) => message)
     .filter(hasLabel)
     // A snapshot's pieces need no labels while a full pipe and the receiver already say the same.
@@ -253,16 +281,7 @@ const labels = $derived.by((): ReturnType<typeof readableLabels> => {
         !kind.startsWith('snapshot') || pipes.every(({ link }) => link.filledBy == null),
     );
   if (labelable.length > (narrow ? MAX_LABELS_ON_PHONES : MAX_LABELS)) return new Map();
-  const others = [
-    ...(fitted.place ? [fitted.place.box] : []),
-    ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
-    ...noteRooms.filter((_, at) => hasTimeoutButtons || notes[at]),
-    ...pipes.flatMap(({ boxes }) => boxes),
-    ...stage.nodes
-      .filter((_, at) => shown.stage?.servers[at]?.catchUp)
-      .map((at) => around(at, 80, stage.radius + 32, 0)),
-  ];
-  return readableLabels(onePerPipe(labelable, network), routeOf, shown.time, stage, others);
+  return readableLabels(onePerPipe(labelable, network), routeOf, shown.time, stage, textBoxes);
 });
 /** Where the mouse is. Of many messages, the one under it has a label. */
 let pointer: Point | undefined = $state.raw();
@@ -383,7 +402,7 @@ function onkeydown(event: KeyboardEvent): void {
       {#if stage.clientSize === 'full' || stage.clientSize === 'card'}
         {#each clients as client (client.id)}
           {@const route = clientRoute(client)}
-          {#if route}
+          {#if route && !subject.mutesClient(client.id)}
             <path class="route" d={routePath(route)} />
           {/if}
         {/each}
@@ -410,8 +429,8 @@ function onkeydown(event: KeyboardEvent): void {
             selected={selected !== undefined && 'node' in selected && selected.node === node.id}
             marked={fault?.id === 'partition'
               ? tool.side.includes(node.id)
-              : story.marks.includes(`n${node.id}`) ||
-                (figure.evidence?.server === node.id && !fitted.place?.pointer)}
+              : subject.marks.includes(`n${node.id}`)}
+            muted={subject.mutesServer(node.id)}
             recovering={recovery.checks(node)}
             showsAlerts={!showsRecovery && !story.isShown}
             tabindex={tabindex(`[data-node="${node.id}"]`)}
@@ -446,7 +465,8 @@ function onkeydown(event: KeyboardEvent): void {
             showsReply={hasSites}
             says={told[at]}
             conflict={holders.includes(client.id) ? conflict : undefined}
-            marked={story.marks.includes(`c${client.id}`)}
+            marked={subject.marks.includes(`c${client.id}`)}
+            muted={subject.mutesClient(client.id)}
             selected={selected !== undefined &&
               'client' in selected &&
               selected.client === client.id}
@@ -479,7 +499,7 @@ function onkeydown(event: KeyboardEvent): void {
           onclick={() => session.select({ model: true })}
         />
       {/if}
-      {#each manyMessages ? [] : shown.messages as message (message.id)}
+      {#each manyMessages ? [] : messages as message (message.id)}
         {@const route = routeOf(message)}
         <!-- Stories hide the leader's status requests, which none of them explains. -->
         {#if route && !(story.isTold && message.kind.startsWith('status'))}
@@ -489,6 +509,7 @@ function onkeydown(event: KeyboardEvent): void {
             {route}
             time={shown.time}
             selected={message.id === selectedMessage}
+            muted={subject.named !== undefined}
             readable={labels.get(message.id)}
             {stage}
           />
@@ -523,6 +544,9 @@ function onkeydown(event: KeyboardEvent): void {
           <RecoveryDisk at={here} {room} rows={recovery.rowsOf(node) ?? []} />
         {/if}
       {/each}
+      {#if subject.chips.length > 0}
+        <Chips {stage} {routeOf} taken={textBoxes} {narrow} />
+      {/if}
       {#if explanation}
         <path class="pointer" d={explanation.pointer} />
         <text class="explains over" x={explanation.x} y={explanation.y}>election timer</text>
@@ -546,7 +570,7 @@ function onkeydown(event: KeyboardEvent): void {
       {/if}
     {/each}
     {#if fitted.place && (figure.evidence || figure.lag)}
-      <StageFigure place={fitted.place} />
+      <StageFigure place={fitted.place} {stage} />
     {/if}
     {#if shown.trace && !session.playback.moving}
       <PrintedOnStage {stage} hasRoomBelow={narrow && inset.bottom === 0} />

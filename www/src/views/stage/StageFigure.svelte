@@ -1,16 +1,26 @@
 <script lang="ts">
-import type { FigurePlace } from '../../drawing/figure';
+import { evidenceSize, type FigurePlace, pointerTo } from '../../drawing/figure';
+import type { StageLayout } from '../../drawing/geometry';
 /** The frame of an `EvidenceCard` or a `LagChart` on the stage, with a line to its server. */
 import { getPage } from '../../state/context';
-import EvidenceCard from './EvidenceCard.svelte';
+import EvidenceCard, { toneOf } from './EvidenceCard.svelte';
 import LagChart from './LagChart.svelte';
 
-let { place }: { place: FigurePlace } = $props();
+let { place, stage }: { place: FigurePlace; stage: StageLayout } = $props();
 const { figure, session } = getPage();
 
-const TONES = { plain: 'good', warn: 'warn', bad: 'bad' };
-const tone = $derived(`var(--${figure.evidence ? TONES[figure.evidence.tone] : 'wire'})`);
-const { box, isStrip, pointer } = $derived(place);
+const { evidence, lag } = $derived(figure);
+const tone = $derived(evidence ? toneOf(evidence) : 'var(--wire)');
+const { isStrip } = $derived(place);
+/** A card takes only as much of the reserved height as it needs. */
+const box = $derived(
+  evidence && !isStrip
+    ? { ...place.box, bottom: place.box.top + evidenceSize(evidence).height }
+    : place.box,
+);
+const pointer = $derived(
+  isStrip ? undefined : pointerTo(box, (evidence ?? lag)?.server ?? 0, stage),
+);
 const [width, height] = $derived([box.right - box.left, box.bottom - box.top]);
 </script>
 
@@ -27,10 +37,10 @@ const [width, height] = $derived([box.right - box.left, box.bottom - box.top]);
   style:height="{height}px"
   data-figure
 >
-  {#if figure.evidence}
-    <EvidenceCard evidence={figure.evidence} time={figure.time} {isStrip} />
-  {:else if figure.lag}
-    <LagChart lag={figure.lag} now={session.shown.time} {width} {height} />
+  {#if evidence}
+    <EvidenceCard {evidence} time={figure.time} {isStrip} />
+  {:else if lag}
+    <LagChart {lag} now={session.shown.time} {width} {height} />
   {/if}
 </div>
 

@@ -118,7 +118,7 @@ export function pointerHandlers(
   }
   const isButton = (event: Event): boolean =>
     event.target instanceof Element &&
-    event.target.closest('.way, [data-model], [data-cached]') !== null;
+    event.target.closest('.way, [data-model], [data-cached], [data-chip]') !== null;
 
   function onpointermove(event: PointerEvent): void {
     const at = pointOf(event);

@@ -24,6 +24,14 @@ interface Props {
   table: StageTable | undefined;
   /** Whether the row is faded, because no running server uses it. */
   pale: boolean;
+  /** Whether its unmarked entries are muted, because a step is about something else. */
+  muted: boolean;
+  /** Whether the step is about other servers, which mutes the row's bars too. */
+  aside: boolean;
+  /** Whether the row has entries that a step has just removed. */
+  removed: boolean;
+  /** The index of an entry that the server needs, and can't get from the leader's log. */
+  needed: number | undefined;
   /** The id of the pattern for data of another owner. */
   hatch: string;
   /** The index under the pointer, highlighted in all rows. */
@@ -42,6 +50,10 @@ let {
   height,
   table,
   pale,
+  muted,
+  aside,
+  removed,
+  needed,
   hatch,
   hovered = $bindable(),
   entryText,
@@ -61,7 +73,7 @@ const radius = $derived(height < 16 ? 4 : 5);
   <text x={x + width / 2} y={baseline}>{text}</text>
 {/snippet}
 
-<g class="{row.kind} {row.tone}" class:pale class:terms={table}>
+<g class="{row.kind} {row.tone}" class:pale class:muted class:aside class:removed class:terms={table}>
   {#each bars as bar (bar.first)}
     {@const { x, width, free, text, percent } = bar}
     {@const middle = free - Math.min(free - x, textWidth(text) + 20) / 2}
@@ -136,14 +148,24 @@ const radius = $derived(height < 16 ? 4 : 5);
       {:else}
         <text x={x + width / 2} y={baseline}>{cell.text}</text>
       {/if}
-      {#if table?.safe && (table.safe[last - 1] === cell.term || last <= (row.commit ?? 0))}
+      {#if !removed &&
+        table?.safe &&
+        (table.safe[last - 1] === cell.term || last <= (row.commit ?? 0))}
         <path class="safe" d="M{x + 3} {height - 0.5}h{width - 6}" />
       {/if}
-      {#if cell.look === 'skipped' && !folded}
+      {#if removed || (cell.look === 'skipped' && !folded)}
         <path class="struck" d="M{x + 4} {height / 2}h{width - 8}" />
       {/if}
     </g>
   {/each}
+  {#if needed !== undefined}
+    {@const x = axis.end(needed - 1)}
+    {@const width = Math.max(GAP, axis.end(needed) - GAP - x)}
+    <g class="entry needed" data-needed={needed}>
+      <rect class="shape" {x} {width} {height} rx={radius} />
+      <text x={x + width / 2} y={baseline}>{fitting(width, `${needed} needed`, `${needed}`)}</text>
+    </g>
+  {/if}
   {#if row.applied != null}
     {@const x = Math.max(axis.left, axis.end(row.applied) - GAP - 6)}
     {@const after = x - axis.left < 90}
@@ -194,7 +216,7 @@ text {
   --fill: var(--snapshot);
   --text: var(--on-snapshot);
 }
-.intact:where(.pale *) {
+.intact:where(.pale *, .aside *) {
   --fill: color-mix(in srgb, var(--snapshot) 28%, var(--ground));
   --text: var(--ink);
 }
@@ -250,6 +272,10 @@ text {
   --fill: color-mix(in srgb, var(--term) 45%, var(--ground));
   --text: var(--ink);
 }
+.stored:where(.muted :not(.marked)) {
+  --fill: color-mix(in srgb, var(--term) 22%, var(--ground));
+  --text: var(--soft);
+}
 .skipped {
   --fill: color-mix(in srgb, var(--term) 22%, var(--ground));
   --outline: var(--bad);
@@ -274,6 +300,10 @@ text {
 .unstored {
   --outline: var(--soft);
 }
+.unstored:where(.marked) {
+  --fill: color-mix(in srgb, var(--term) 36%, var(--ground));
+  --text: var(--ink);
+}
 .safe {
   stroke: var(--good);
   stroke-width: 2;
@@ -283,7 +313,16 @@ text {
   stroke: var(--bad);
   stroke-width: 1.3;
 }
+/* Entries that a snapshot has replaced are no loss. */
+.removed :not(.differs) > .struck {
+  stroke: var(--soft);
+}
 
+.needed {
+  --fill: var(--ground);
+  --dashes: 4 3;
+}
+.needed,
 .marked {
   --outline: var(--ink);
   --thick: 1.8;

@@ -14,6 +14,7 @@ import {
   type LogAxis,
   lastOf,
   logAxis,
+  STEPS_SPARE_HEIGHT,
   textWidth,
   wholeAxis,
 } from '../../drawing/log-axis';
@@ -26,7 +27,7 @@ import LogRow from './LogRow.svelte';
 
 let { explains = false }: { explains?: boolean } = $props();
 const page = getPage();
-const { session, panel, tool, recovery, story, keys, lessons, givenLogs } = page;
+const { session, panel, tool, recovery, story, subject, keys, lessons, givenLogs } = page;
 const hatch = $props.id();
 
 const ROW_NAMES: Record<LogRowKind, string> = {
@@ -39,6 +40,9 @@ const ROW_NAMES: Record<LogRowKind, string> = {
 /** The heights in pixels of the ruler above the rows, and of a line of text below a row. */
 const RULER = 18;
 const TEXT_LINE = 15;
+/** The least distance from row to row, and the one below which rows use small type. */
+const MIN_PITCH = 16;
+const COMPACT_PITCH = 21;
 const NAME_SIZE = 14;
 /** The width of the column of notes, beside cells with and without commands. */
 const NOTES = { short: 290, long: 394 };
@@ -61,9 +65,7 @@ const left = $derived(narrow ? nameWidth + 10 : 140);
 let hovered: number | undefined = $state();
 
 const count = $derived(session.shown.nodes.length);
-const pitch = $derived(count > 5 ? 16 : count > 4 ? 22 : 26);
-const cell = $derived(pitch - (count > 5 ? 2 : 5));
-const compact = $derived(count > 5);
+const usualPitch = $derived(count > 5 ? MIN_PITCH : count > 4 ? 22 : 26);
 /** In a run from given logs, the cells show their terms, as the paper's figures do. */
 const table = $derived(recovery.view ? undefined : (session.shown.stage?.table ?? undefined));
 
@@ -99,32 +101,76 @@ function ofTable(row: Row, node: NodeView): Row {
   return { ...row, entries, note: givenLogs.atRest?.rows[node.id - 1]?.election ?? '' };
 }
 
-function isMarked(index: number, term: number): boolean {
+function isMarked(server: number, index: number, term: number): boolean {
   const loss = givenLogs.atRest?.loss;
-  return story.markedEntries.includes(index) || (loss?.index === index && loss.term === term);
+  return subject.marksEntry(server, index) || (loss?.index === index && loss.term === term);
 }
+
+/** A row with its words. `below` is the line under it, which replaces the column of notes. */
+interface LabeledRow {
+  row: Row;
+  name: string;
+  below: string;
+  isRemoved: boolean;
+}
+
+function rowsOf(node: NodeView): LabeledRow[] {
+  const state = stateOf(node);
+  const all = recovery.rowsOf(node) ?? session.shown.logs?.servers[node.id - 1]?.rows ?? [];
+  const rows = all.map((given): LabeledRow => {
+    const namesTerm = story.isTold && node.status !== 'up';
+    const row = table ? ofTable(given, node) : namesTerm ? withTerm(given) : given;
+    const name = row.kind === 'own' ? state.text : ROW_NAMES[row.kind];
+    // Without a column for notes, those that matter stand below their row.
+    const differs = story.isTold && row.entries.some((one) => one.differs);
+    const matters = differs || all.length > 1 || row.tone !== 'plain' || state.tone !== 'plain';
+    const below =
+      hasNotes || table || !matters ? [] : [narrow ? name : '', row.note].filter(Boolean);
+    return { row, name, below: below.join(': '), isRemoved: false };
+  });
+
+  const removed = subject.reached?.removed.findLast(({ server }) => server === node.id);
+  if (removed === undefined) return rows;
+  const row: Row = {
+    kind: 'log',
+    bars: [],
+    // Truncated entries differed from the leader's. Compacted ones lie before the log's first entry.
+    entries: removed.entries.map((group) => ({ ...group, differs: group.last >= node.first })),
+    commit: undefined,
+    applied: undefined,
+    note: '',
+    tone: 'plain',
+  };
+  return [...rows, { row, name: 'removed', below: '', isRemoved: true }];
+}
+
+const textHeight = ({ row, below }: LabeledRow): number =>
+  below !== '' || row.applied != null ? TEXT_LINE : 0;
+
+const labeled = $derived(session.shown.nodes.map((node) => ({ node, rows: rowsOf(node) })));
+/** The strip's height throughout a walkthrough. More rows move closer together, and then scroll. */
+const fixedHeight = $derived(
+  story.isOpen ? RULER + count * usualPitch + STEPS_SPARE_HEIGHT : undefined,
+);
+const pitch = $derived.by(() => {
+  if (fixedHeight === undefined) return usualPitch;
+  const rows = labeled.flatMap((server) => server.rows);
+  const room = rows.reduce((left, row) => left - textHeight(row), fixedHeight - RULER);
+  return Math.max(MIN_PITCH, Math.min(usualPitch, Math.floor(room / Math.max(1, rows.length))));
+});
+const compact = $derived(pitch < COMPACT_PITCH);
+const cell = $derived(pitch - (compact ? 2 : 5));
 
 const servers = $derived.by(() => {
   let y = RULER;
-  return session.shown.nodes.map((node, at) => {
-    const state = stateOf(node);
+  return labeled.map(({ node, rows }) => {
     const top = y;
-    const all = recovery.rowsOf(node) ?? session.shown.logs?.servers[at]?.rows ?? [];
-    const rows = all.map((given) => {
-      const namesTerm = story.isTold && node.status !== 'up';
-      const row = table ? ofTable(given, node) : namesTerm ? withTerm(given) : given;
-      const isOwn = row.kind === 'own';
-      const name = isOwn ? state.text : ROW_NAMES[row.kind];
-      // Without a column for notes, those that matter stand below their row.
-      const differs = story.isTold && row.entries.some((one) => one.differs);
-      const matters = differs || all.length > 1 || row.tone !== 'plain' || state.tone !== 'plain';
-      const below =
-        hasNotes || table || !matters ? [] : [narrow ? name : '', row.note].filter(Boolean);
-      const placed = { row, name, y, below: below.join(': ') };
-      y += pitch + (below.length > 0 || row.applied != null ? TEXT_LINE : 0);
-      return placed;
+    const placed = rows.map((row) => {
+      const own = y;
+      y += pitch + textHeight(row);
+      return { ...row, y: own };
     });
-    return { node, state, rows, top, height: y - top };
+    return { node, state: stateOf(node), rows: placed, top, height: y - top };
   });
 });
 /** While time runs, rows come and go. The strip doesn't shrink then, so that the cluster stands still. */
@@ -132,7 +178,7 @@ let tallest = 0;
 const height = $derived.by(() => {
   if (count === 0) return RULER + USUAL_SERVERS * pitch;
   const needed = servers.reduce((sum, server) => sum + server.height, RULER);
-  tallest = session.playback.playing ? Math.max(tallest, needed) : needed;
+  tallest = session.playback.playing && !story.isOpen ? Math.max(tallest, needed) : needed;
   return tallest;
 });
 
@@ -158,13 +204,14 @@ const housekeeping = $derived.by(() => {
   const entries = story.isTold ? (session.shown.stage?.entries ?? []) : [];
   return [...new Set(entries.map(({ index }) => index))].filter(
     (index) =>
-      !story.markedEntries.includes(index) &&
+      !subject.entries.includes(index) &&
       entries.every((one) => one.index !== index || one.isHousekeeping),
   );
 });
 /** The entries that need a cell: those of the step, or else the start of a recent conflict. */
 const marked = $derived.by((): number[] => {
-  const ofStep = [...story.markedEntries, ...lessons.picture.markedEntries];
+  const lastHeld = (subject.named?.needed ?? []).flatMap(({ index }) => index - 1 || []);
+  const ofStep = [...subject.entries, ...lastHeld, ...lessons.picture.markedEntries];
   if (ofStep.length > 0) return ofStep;
   const conflicts = current.flatMap(({ entries }) => entries.find((one) => one.differs) ?? []);
   return conflicts.map(({ first }) => first).filter((first) => first > extent.head - RECENT);
@@ -193,7 +240,10 @@ const termAxis = $derived(table && wholeAxis(left, cellsWidth, extent));
 const axis = $derived(
   wideAxis ??
     termAxis ??
-    logAxis(left, cellsWidth, { ...extent, focus: extent.focus ?? (table && marked[0]) }),
+    logAxis(left, cellsWidth, {
+      ...extent,
+      focus: extent.focus ?? (table ? marked[0] : subject.entries[0]),
+    }),
 );
 /** The notes follow a short table closely. */
 const notesLeft = $derived(
@@ -201,6 +251,12 @@ const notesLeft = $derived(
 );
 const carried = (index: number, term: number): StageEntry | undefined =>
   session.shown.stage?.entries.find((one) => one.index === index && one.term === term);
+
+/** Returns the entry that a step says a server needs, if it would come next in this row. */
+function neededIn(row: Row, { id }: NodeView): number | undefined {
+  const index = subject.reached?.needed.find(({ server }) => server === id)?.index;
+  return isInUse(row) && index === lastOf(row) + 1 ? index : undefined;
+}
 
 /** Breaks a note that is too long for its column into two lines. */
 function linesOf(note: string): string[] {
@@ -296,8 +352,10 @@ function entryAt({ target }: Event): number | undefined {
   return cell === null ? undefined : Number(cell.dataset.entry);
 }
 function label({ node, rows }: (typeof servers)[number]): string {
-  const texts = rows.map(({ row }) =>
-    [ROW_NAMES[row.kind], ...row.bars.map((bar) => bar.label), row.note].filter(Boolean).join(', '),
+  const texts = rows.map(({ row, name }) =>
+    [row.kind === 'own' ? '' : name, ...row.bars.map((bar) => bar.label), row.note]
+      .filter(Boolean)
+      .join(', '),
   );
   return `Log of ${session.shown.nameOf(node.id)}: ${texts.join('; ')}`;
 }
@@ -315,15 +373,20 @@ function onkeydown(event: KeyboardEvent): void {
   const next = all[(all.indexOf(document.activeElement) + by + all.length) % all.length];
   if (next instanceof SVGElement) next.focus();
 }
-/** What is set aside slides down from the row above. */
-const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number } => ({
+/** What is set aside or removed slides down from the row above. */
+const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: number } => ({
   y: -pitch,
   opacity: 1,
-  duration: kind === 'setAside' && !prefersReducedMotion.current ? 500 : 0,
+  duration: isTakenOut && !prefersReducedMotion.current ? 500 : 0,
 });
 </script>
 
-<div class="logs" bind:clientWidth={width}>
+<div
+  class="logs"
+  class:overflows={height > (fixedHeight ?? height)}
+  style:height="{fixedHeight ?? height}px"
+  bind:clientWidth={width}
+>
   <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
   <svg
     {width}
@@ -368,8 +431,8 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
         }}
       >
         <rect class="row" x="-8" y={top - 2} width={width + 16} height={server.height - 1} rx="6" />
-        {#each server.rows as { row, name, y, below }, place (`${row.kind} ${place}`)}
-          <g transform="translate(0 {y})" data-row={row.kind}>
+        {#each server.rows as { row, name, y, below, isRemoved }, place (`${row.kind} ${place}`)}
+          <g transform="translate(0 {y})" data-row={isRemoved ? 'removed' : row.kind}>
             {#if place === 0}
               <text class="name" class:small={compact} y={baseline}>
                 {cutName(session.shown.nameOf(node.id), Math.max(28, nameWidth), NAME_SIZE)}
@@ -383,7 +446,7 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
                 <text class="soft note" class:small={compact} x="24" y={baseline}>{name}</text>
               {/if}
             {/if}
-            <g in:fly={slide(row.kind)}>
+            <g in:fly={slide(isRemoved || row.kind === 'setAside')}>
               <LogRow
                 {row}
                 {axis}
@@ -391,9 +454,13 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
                 {hatch}
                 carried={isInUse(row) ? carried : undefined}
                 holds={(bar) => heldIn(node.id, bar)}
-                {isMarked}
+                isMarked={(index, term) => !isRemoved && isMarked(node.id, index, term)}
+                aside={subject.mutesServer(node.id)}
                 height={cell}
                 pale={node.status !== 'up' || row.kind === 'setAside'}
+                muted={subject.mutesLog(node.id) && !isRemoved}
+                removed={isRemoved}
+                needed={neededIn(row, node)}
                 entryText={(index) => entryText(node.id, index)}
                 bind:hovered
               />
@@ -442,6 +509,9 @@ const slide = (kind: LogRowKind): { y: number; opacity: number; duration: number
 <style>
 .logs {
   min-width: 0;
+}
+.overflows {
+  overflow: hidden auto;
 }
 svg {
   display: block;
