@@ -1,11 +1,14 @@
 use crate::messages::labeled;
 use crate::session::stage::tests::{at, caches, network};
-use crate::{Evidence, EvidenceLook, Session, StoryRun};
+use crate::session::views;
+use crate::{EventView, Evidence, EvidenceLook, Session, StoryRun};
 use core::fmt::Write;
+use flotilla_sim::World;
 use flotilla_sim::internal::Action;
 use flotilla_types::{Instant, NodeId};
+use std::sync::Arc;
 
-const STORIES: [&str; 23] = [
+const STORIES: [&str; 26] = [
     "story-write",
     "story-crash",
     "story-catch-up",
@@ -29,6 +32,9 @@ const STORIES: [&str; 23] = [
     "lease-expiry",
     "four-ways-to-read",
     "exactly-once",
+    "concurrent-writes",
+    "model-down",
+    "rolling-restart",
 ];
 
 fn file(id: &str) -> String {
@@ -163,6 +169,88 @@ fn each_step_shows_what_its_text_says() {
         assert_eq!(session.branches().len(), 2, "{id}");
     }
     expect_test::expect_file!["stories.txt"].assert_eq(&text);
+}
+
+/// Returns all events of a scenario's run.
+fn events_of(id: &str) -> Vec<EventView> {
+    let session = open(&file(id));
+    let scenario = session.timeline.world().current_scenario();
+    let mut world = World::of(Arc::clone(scenario));
+    let mut events = Vec::new();
+    while world.next_time().is_some_and(|time| time <= scenario.end) {
+        let step = world.take_step().expect("a step is due");
+        events.extend(views(&step));
+    }
+    events
+}
+
+/// Asserts that the run has an event with these words at each time, in microseconds.
+fn check_events(id: &str, expected: &[(u64, &str)]) {
+    let events = events_of(id);
+    for &(time, words) in expected {
+        let happens = events
+            .iter()
+            .any(|event| event.time == time && event.caption.contains(words));
+        assert!(happens, "{id} at {time}: {words}");
+    }
+}
+
+/// These steps also tell of events that their own moment doesn't show.
+#[test]
+fn the_events_that_steps_mention_happen() {
+    check_events(
+        "concurrent-writes",
+        &[
+            (531_523, "n3 applies entry 6: SET c-1"),
+            (536_760, "n3 applies entry 7: SET b-1"),
+            (537_879, "n3 applies entry 8: SET a-1"),
+            (1_320_119, "loses an answer from n3 to c2"),
+            (1_819_411, "n3 skips entry 103"),
+        ],
+    );
+    check_events(
+        "model-down",
+        &[
+            (2_823_957, "n3 applies entry 76: evict"),
+            (3_043_233, "for 1 s after three bad answers"),
+            (3_171_578, "n3 applies entry 81: SET"),
+            (3_179_212, "n2 evicts k13"),
+            (3_179_548, "n1 evicts k13"),
+            (4_056_603, "n3 asks the model"),
+            (5_081_108, "n3 applies entry 103: evict"),
+        ],
+    );
+    check_events(
+        "rolling-restart",
+        &[
+            (1_004_524, "n1 applies entry 61: SET a-29"),
+            (1_005_024, "n1 applies entry 62: SET b-30"),
+            (1_014_238, "n1 votes for n3"),
+            (1_022_600, "n3 wins"),
+            (1_041_641, "from c1 to n1 is lost: n1 is down"),
+            (1_537_689, "c1 got no answer"),
+            (1_555_907, "n3 applies entry 65: SET a-30"),
+        ],
+    );
+}
+
+#[test]
+fn each_way_to_read_states_its_average_latency() {
+    let events = events_of("four-ways-to-read");
+    let story = open(&file("four-ways-to-read")).story().expect("a story");
+    assert_eq!(story.steps.len(), 4);
+
+    // Each step is about ten reads in a row, which begin at a full second.
+    for (view, second) in story.steps.iter().zip(2_u64..) {
+        let start = second * 1_000_000;
+        let mut answers = events
+            .iter()
+            .filter(|event| event.kind == "answered" && event.time > start);
+        let average_us = (answers.nth(9).expect("ten answers").time - start) / 10;
+        let tenths_of_ms = (average_us + 50) / 100;
+        let latency = format!(" {}.{} ms", tenths_of_ms / 10, tenths_of_ms % 10);
+        assert!(view.step.text.contains(&latency), "{second} s:{latency}");
+    }
 }
 
 #[test]
