@@ -11,7 +11,7 @@ import Send from '@lucide/svelte/icons/send';
 import Sliders from '@lucide/svelte/icons/sliders-horizontal';
 import Undo from '@lucide/svelte/icons/undo-2';
 import { formatTime, settingName } from '../../drawing/words';
-import type { NodeView } from '../../engine/core';
+import type { FailureView, NodeView } from '../../engine/core';
 import { openSubject, withNames } from '../../features/learn/subjects';
 import { TOPICS } from '../../features/learn/topics';
 import { clusterResults } from '../../state/commands/cluster';
@@ -110,6 +110,22 @@ function ruleResults({ session, source }: Page): SearchResult[] {
     keywords: `${keywords} show raft's rules source rust`,
     run: () => source.open({ rule }),
   }));
+}
+
+/** Returns the result for figure 10 of the Raft paper: the prepared run of the bug that it shows. */
+function figure10Result(page: Page): SearchResult {
+  const { session, panel } = page;
+  const bug = 'single-step-change';
+  const open = async ({ toml, time, step }: FailureView): Promise<void> => {
+    if (await session.open(toml, { time, step })) panel.open('about');
+  };
+  return {
+    name: 'Figure 10: two majorities',
+    icon: Play,
+    about: 'An injected bug adds two servers in one step, and one term gets two leaders.',
+    terms: ['figure 10', 'disjoint majorities'],
+    run: () => page.search.start(session.catalogue.searchFor(bug), open, bug),
+  };
 }
 
 function allResults(page: Page): SearchResult[] {
@@ -232,6 +248,7 @@ function allResults(page: Page): SearchResult[] {
     ...(clients.length > 0 ? [write] : []),
     ...(session.shown.trace ? [] : [model]),
     ...subjects,
+    figure10Result(page),
     ...(session.shown.isReplay ? [] : clusterResults(page)),
     ...exercises,
     ...turns,

@@ -49,7 +49,7 @@ export const TOPICS: readonly Topic[] = [
       ),
     ],
     more: [
-      scenario('concurrent-writes', 'message loss'),
+      scenario('concurrent-writes', 'concurrent writes, concurrency, message loss'),
       scenario('retry-storm', 'retry, retry storm, overload'),
     ],
   },
@@ -74,7 +74,7 @@ export const TOPICS: readonly Topic[] = [
       scenario('return-without-pre-vote', 'pre-vote, disruptive server'),
       scenario('longest-log-wins'),
       scenario('transfer-under-load', 'hand over'),
-      scenario('rolling-restart', 'upgrade'),
+      scenario('rolling-restart', 'graceful shutdown, upgrade'),
     ],
   },
   {
@@ -154,7 +154,7 @@ export const TOPICS: readonly Topic[] = [
       ),
       lesson('leases', 'lease, leader lease, lease read, clock, clock drift'),
     ],
-    more: [scenario('four-ways-to-read', 'follower read'), lesson('mistake')],
+    more: [scenario('four-ways-to-read', 'follower read, read latency'), lesson('mistake')],
   },
   {
     name: 'The cache',
@@ -167,6 +167,11 @@ export const TOPICS: readonly Topic[] = [
     more: [
       scenario('paused-lock-holder', 'lock, fencing token'),
       scenario('cache-aside', 'cache aside, eviction'),
+      scenario(
+        'model-down',
+        'ml eviction, ml eviction fallback, eviction fallback, fallback, falling back',
+        'model down',
+      ),
       scenario('job-queue', 'queue'),
     ],
   },
