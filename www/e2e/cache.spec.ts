@@ -47,6 +47,21 @@ test('a workload fills the cache, and the map shows what is evicted next', async
   await expect(page.locator('[data-chosen]')).toContainText(/\d+ bytes,\s+\d+ recent uses?/);
 });
 
+test('the map of a few small keys names them, and shades equal use alike', async ({ page }) => {
+  await open(page);
+  const writes = 'actions = [{ at = "400ms", do = "write", client = 1, keys = 3, prefix = "k" }]';
+  await drop(page, 'few.toml', `${SMALL}${writes}`);
+  await goTo(page, 700_000);
+  await openCache(page);
+  const blocks = page.locator('[data-block]');
+  await expect(blocks).toHaveText(['1 k1', '2 k2', '3 k3']);
+  await expect(blocks).toContainClass(['heat-0', 'heat-0', 'heat-0']);
+  const cutOff = await blocks
+    .locator('span')
+    .evaluateAll((names) => names.filter((name) => name.scrollWidth > name.clientWidth).length);
+  expect(cutOff).toBe(0);
+});
+
 test('eviction policy and capacity change on all servers while they run', async ({ page }) => {
   await atWork(page);
   await panel(page).getByRole('combobox', { name: 'Eviction policy' }).selectOption('LRU');

@@ -1,8 +1,8 @@
 /** Sizes, shades and labels for the map of a cache, which has a block for each key. */
-import type { CacheRowView, CollectionView } from '../engine/core';
+import type { CacheRowView, CollectionView, EvictionPolicy } from '../engine/core';
 
 export interface Block extends CacheRowView {
-  /** How much the key is used, from 0 (least) to 4 (most). Each level has a fifth of the cache's keys. */
+  /** How much the key is used, from 0 to 4: how many fifths of the keys are used less. */
   heat: number;
   /** Its share of the capacity. */
   share: number;
@@ -11,14 +11,21 @@ export interface Block extends CacheRowView {
 /** The least share that is drawn. Smaller blocks would be hard to see and click. */
 const MIN_SHARE = 1 / 400;
 
-export function cacheBlocks(rows: readonly CacheRowView[], capacity: number): Block[] {
-  const ranked = rows.toSorted(
-    ({ entry: a }, { entry: b }) => a.uses - b.uses || a.place - b.place,
-  );
-  const heats = new Map(ranked.map(({ id }, place) => [id, Math.floor((place * 5) / rows.length)]));
+/** Up to this many keys, the map has room for their names. */
+export const FEW_KEYS = 12;
+const HEAT_LEVELS = 5;
+
+export function cacheBlocks(
+  rows: readonly CacheRowView[],
+  capacity: number,
+  policy: EvictionPolicy | undefined,
+): Block[] {
+  // LRU counts no uses. Its queue says which key was used last.
+  const useOf = ({ entry }: CacheRowView): number => (policy === 'lru' ? entry.place : entry.uses);
+  const ranked = rows.map(useOf).sort((a, b) => a - b);
   return rows.map((row) => ({
     ...row,
-    heat: heats.get(row.id) ?? 0,
+    heat: Math.floor((ranked.indexOf(useOf(row)) * HEAT_LEVELS) / rows.length),
     share: Math.max(MIN_SHARE, row.entry.size / Math.max(1, capacity)),
   }));
 }

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { collectionText, keyLabel } from '../../drawing/cache';
+import { collectionText, FEW_KEYS, keyLabel } from '../../drawing/cache';
 import { ofLogTime } from '../../drawing/time-of-day';
 import { formatCount, formatDuration, formatTime } from '../../drawing/words';
 import type { CacheRowView, FoundKeys, NodeDetail, NodeView } from '../../engine/core';
@@ -32,8 +32,6 @@ $effect(() => {
     if (next !== REPLACED) found = next;
   });
 });
-/** Up to this many keys, their table says more than the map of their sizes, and so comes first. */
-const FEW = 12;
 const expiryText = (left: number | null | undefined): string =>
   left == null ? '' : left === 0 ? 'expired' : formatDuration(left);
 </script>
@@ -41,7 +39,8 @@ const expiryText = (left: number | null | undefined): string =>
 {#if cache === undefined}
   <p class="soft">The cache is empty while n{node.id} is down. It returns with the next start.</p>
 {:else}
-  {#if cache.keys > FEW}
+  <!-- The table of a few keys says more than the map of their sizes, and so comes first. -->
+  {#if cache.keys > FEW_KEYS}
     <CacheMap {cache} {rows} policy={policy.current?.used} />
   {/if}
   {#if cache.keys > 1 || wanted !== ''}
@@ -106,7 +105,7 @@ const expiryText = (left: number | null | undefined): string =>
   {:else if wanted !== ''}
     <p class="soft">No key contains "{wanted}".</p>
   {/if}
-  {#if cache.keys <= FEW}
+  {#if cache.keys <= FEW_KEYS}
     <CacheMap {cache} {rows} policy={policy.current?.used} />
   {/if}
   {#if node.id === session.shown.leader?.id}

@@ -1,5 +1,5 @@
 <script lang="ts">
-import { cacheBlocks, keyLabel } from '../../drawing/cache';
+import { cacheBlocks, FEW_KEYS, keyLabel } from '../../drawing/cache';
 import { formatBytes, formatCount, formatDuration } from '../../drawing/words';
 /** The map in a server's section Cache. A block for each key shows its size, its use, and its turn to be evicted. */
 import type { CacheRowView, CacheView, EvictionPolicy } from '../../engine/core';
@@ -14,7 +14,8 @@ let {
 let width = $state(0);
 const ROW = 26;
 const ROWS = 5;
-const blocks = $derived(cacheBlocks(rows, cache.capacity));
+const blocks = $derived(cacheBlocks(rows, cache.capacity, policy));
+const showsNames: boolean = $derived(cache.keys <= FEW_KEYS);
 let selected = $state<number>();
 const shown = $derived(rows.find(({ id }) => id === selected));
 </script>
@@ -25,7 +26,8 @@ const shown = $derived(rows.find(({ id }) => id === selected));
 </p>
 <div
   class="box"
-  style:height="{ROWS * ROW}px"
+  class:named={showsNames}
+  style:--height="{ROWS * ROW}px"
   bind:clientWidth={width}
   role="group"
   aria-label="Keys by size and use"
@@ -36,7 +38,7 @@ const shown = $derived(rows.find(({ id }) => id === selected));
       class="heat-{block.heat}"
       class:next={rank != null}
       aria-pressed={selected === block.id}
-      style:width="{Math.max(9, Math.floor(block.share * width * ROWS))}px"
+      style:--width="{Math.max(9, Math.floor(block.share * width * ROWS))}px"
       style:height="{ROW - 2}px"
       data-block={block.entry.key}
       data-tip={keyLabel(block)}
@@ -47,6 +49,9 @@ const shown = $derived(rows.find(({ id }) => id === selected));
       onclick={() => (selected = selected === block.id ? undefined : block.id)}
     >
       {rank ?? ''}
+      {#if showsNames}
+        <span>{keyLabel(block)}</span>
+      {/if}
     </button>
   {/each}
 </div>
@@ -60,7 +65,8 @@ const shown = $derived(rows.find(({ id }) => id === selected));
         ? ', expired'
         : `, expires in ${formatDuration(expiresIn)}`}
   {:else if rows.length > 0}
-    Darker means used more often. A number says which key is evicted next.
+    A stronger shade means used more {policy === 'lru' ? 'recently' : 'often'}. A number says which
+    key is evicted next.
   {/if}
 </p>
 
@@ -70,6 +76,7 @@ const shown = $derived(rows.find(({ id }) => id === selected));
   flex-wrap: wrap;
   align-content: start;
   gap: 2px 1px;
+  height: var(--height);
   overflow: hidden;
   border-radius: 8px;
   background: var(--ground);
@@ -78,6 +85,8 @@ button {
   --use: 8%;
   flex: none;
   justify-content: center;
+  min-width: min(var(--width), 100%);
+  max-width: 100%;
   padding: 0;
   border-radius: 3px;
   background-color: color-mix(in srgb, var(--ink) var(--use), var(--card));
@@ -103,7 +112,23 @@ button:hover:not(:disabled) {
   --use: 86%;
   color: var(--card);
 }
+.named {
+  gap: 4px;
+  height: auto;
+  min-height: var(--height);
+  padding: 6px;
+}
+.named button {
+  gap: 5px;
+  padding-inline: 8px;
+}
+button span {
+  overflow: hidden;
+  font-weight: 400;
+  text-overflow: ellipsis;
+}
 .next {
+  padding-inline: 5px;
   box-shadow: inset 0 0 0 2px var(--bad);
 }
 button[aria-pressed="true"] {
