@@ -94,6 +94,11 @@ test('the selected server is in black, else the leader', async ({ page }) => {
   await page.keyboard.press('3');
   await expect(chosen).toHaveText('n3');
   await expect(number(page, 'committed')).toHaveText('n3 is down');
+
+  // At time 0, no server has started yet.
+  await page.keyboard.press('Escape');
+  await goTo(page, 0);
+  await expect(page.getByText('Thick lines')).toContainText('large numbers: n1.');
 });
 
 test('the same numbers stand in a table', async ({ page }) => {

@@ -10,6 +10,7 @@ const { session, prompt } = getPage();
 /** The command that was sent and has no reply yet. */
 const open = $derived(terminal.state?.open);
 const server = $derived(session.shown.nodes.find(({ id }) => id === terminal.state?.server));
+const waits: string = $derived(server ? `Waits at n${server.id}` : 'Waits');
 /** Why the client's server can't answer now, or an empty string. */
 const obstacle = $derived.by((): string => {
   if (server === undefined) return '';
@@ -39,7 +40,7 @@ const obstacle = $derived.by((): string => {
 {:else if open}
   <div>
     <p class="soft small" data-waiting>
-      Waits at n{server?.id} for an element, since {formatTime(open.sent)}. {obstacle}
+      {waits} for an element, since {formatTime(open.sent)}. {obstacle}
     </p>
     {@render close('Stop waiting')}
     {#if open.waitsFor === 'elementOrTimeout'}
@@ -60,7 +61,7 @@ const obstacle = $derived.by((): string => {
   </div>
 {:else if terminal.state?.isSubscribed}
   <div>
-    <p class="soft small" data-waiting>Waits at n{server?.id} for messages. {obstacle}</p>
+    <p class="soft small" data-waiting>{waits} for messages. {obstacle}</p>
     {@render close('Stop listening')}
   </div>
 {/if}

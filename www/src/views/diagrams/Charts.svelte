@@ -7,17 +7,17 @@ import ViewHeader from './ViewHeader.svelte';
 
 const { session, views } = getPage();
 
-/** The server whose numbers are large. */
-const chosen = $derived(
-  session.shown.selectedNode ??
-    session.shown.leader ??
-    session.shown.nodes.find(({ status }) => status === 'up'),
-);
-const explains = $derived(
-  views.now
-    ? 'Small numbers say how much a server differs from the leader.'
-    : `Thick lines and large numbers: n${chosen?.id}${chosen === session.shown.leader ? ', the leader' : ''}.\nThin lines: the other servers.`,
-);
+/** The server whose numbers are large. It is n1 if no server is selected or running. */
+const chosen: number = $derived.by(() => {
+  const { selectedNode, leader, nodes } = session.shown;
+  const server = selectedNode ?? leader ?? nodes.find(({ status }) => status === 'up');
+  return server?.id ?? 1;
+});
+const explains: string = $derived.by(() => {
+  if (views.now) return 'Small numbers say how much a server differs from the leader.';
+  const role = chosen === session.shown.leader?.id ? ', the leader' : '';
+  return `Thick lines and large numbers: n${chosen}${role}.\nThin lines: the other servers.`;
+});
 </script>
 
 <section aria-label="Charts">
@@ -31,7 +31,7 @@ const explains = $derived(
     {#if views.now}
       <Now />
     {:else}
-      <OverTime chosen={chosen?.id ?? 1} />
+      <OverTime {chosen} />
     {/if}
   </div>
 </section>
