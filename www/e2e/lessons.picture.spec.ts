@@ -16,6 +16,7 @@ import {
   server,
   test,
 } from './cluster';
+import { becomesIdle } from './position';
 
 const button = (page: Page, name: string) =>
   page.getByRole('region', { name: 'Lesson' }).getByRole('button', { name, exact: true });
@@ -74,6 +75,10 @@ test('after a crash, two majorities share a server', async ({ page }) => {
   await expect(page.locator('[data-majority="2 3"]')).toHaveText('voted for n2');
   await expect(page.locator('[data-note]')).toHaveCount(1);
   await expect(note(page, 3)).toHaveText('in both majorities');
+
+  await becomesIdle(page);
+  await page.setViewportSize({ width: 900, height: 800 });
+  await frames(page, '[data-log="3"] [data-entry="10"]');
 });
 
 test('servers show their value, then a lease that ends before the others may vote', async ({

@@ -18,6 +18,7 @@ import {
   test,
   time,
 } from './cluster';
+import { becomesIdle } from './position';
 
 const lesson = (page: Page) => page.getByRole('region', { name: 'Lesson' });
 const complete = (page: Page) => lesson(page).getByRole('heading', { name: 'Well done' });
@@ -253,6 +254,15 @@ test('on a phone, a lesson points at the button in the open card, and scrolls to
   await pointsAt('[data-send]');
   await openLesson(page, 'story-crash');
   await page.locator('[data-node="1"]').click();
+  await pointsAt('[data-fault="crash"]');
+
+  // The ring needs no frames once it has pulsed, and still follows its button.
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
+  await page.locator('[data-rings] i').evaluate((ring) => {
+    for (const pulse of ring.getAnimations()) pulse.finish();
+  });
+  await becomesIdle(page);
+  await page.setViewportSize({ width: 430, height: 900 });
   await pointsAt('[data-fault="crash"]');
 });
 

@@ -2,7 +2,7 @@
  * Where to aim a pointer. The stage moves for some frames after a panel opens or closes, or the window changes its
  * size. A pointer misses if its position was read meanwhile.
  */
-import type { Locator } from '@playwright/test';
+import { expect, type Locator, type Page } from '@playwright/test';
 
 type Box = Pick<DOMRect, 'x' | 'y' | 'width' | 'height'>;
 
@@ -24,4 +24,17 @@ export async function boxOf(locator: Locator): Promise<Box> {
   const box = await locator.boundingBox();
   if (box === null) throw new Error(`${locator} is not drawn`);
   return box;
+}
+
+/** Waits until the page asks for no animation frame during several frames in a row. */
+export async function becomesIdle(page: Page): Promise<void> {
+  const framesRequested = (): Promise<number> =>
+    page.evaluate(async () => {
+      // The browser numbers all requests, so the page's own leave gaps between these.
+      const numbers: number[] = [];
+      while (numbers.length < 5)
+        await new Promise((drawn) => numbers.push(requestAnimationFrame(drawn)));
+      return Math.max(...numbers) - Math.min(...numbers) + 1 - numbers.length;
+    });
+  await expect.poll(framesRequested).toBe(0);
 }

@@ -1,7 +1,8 @@
 <script lang="ts">
 /** An overlay on the whole page, with rings around the elements that a lesson's goal points at. */
-import { onMount } from 'svelte';
+import { untrack } from 'svelte';
 import { getPage } from '../../state/context';
+import { followLayout } from '../../ui/follow-layout';
 import { boxOf } from '../../ui/scale.svelte';
 
 const { lessons } = getPage();
@@ -73,20 +74,20 @@ const areEqual = (one: Box[], other: Box[]): boolean =>
     );
   });
 
-onMount(() => {
-  let frame = 0;
-  const draw = (): void => {
-    const now = measure();
-    if (!areEqual(now, boxes)) boxes = now;
-    frame = requestAnimationFrame(draw);
-  };
-  frame = requestAnimationFrame(draw);
-  return () => cancelAnimationFrame(frame);
+function placeRings(): void {
+  const now = measure();
+  if (!areEqual(now, boxes)) boxes = now;
+}
+
+$effect(() => {
+  void lessons.highlights;
+  return untrack(() => followLayout(placeRings));
 });
 </script>
 
 <div aria-hidden="true" data-rings={boxes.length}>
-  {#each boxes as box, at (at)}
+  <!-- Other elements get new rings, which pulse again. -->
+  {#each boxes as box, at (`${at} ${lessons.highlights}`)}
     <i
       class:round={box.round}
       style:left="{box.left}px"
@@ -105,7 +106,8 @@ i {
   pointer-events: none;
   border: 3px solid var(--ink);
   border-radius: 0.5rem;
-  animation: breathe 1.8s ease-in-out infinite;
+  /* An endless pulse would keep the browser drawing while the learner reads. */
+  animation: breathe 1.8s ease-in-out 2;
 }
 .round {
   border-radius: 50%;

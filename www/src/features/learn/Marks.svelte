@@ -3,7 +3,7 @@
  * Frames over the page around what a lesson's text talks about. One frame holds all that a selector matches, such
  * as an entry in every log.
  */
-import { onMount } from 'svelte';
+import { followLayout } from '../../ui/follow-layout';
 import { boxOf } from '../../ui/scale.svelte';
 
 let { selectors }: { selectors: readonly string[] } = $props();
@@ -15,7 +15,7 @@ const frames: (HTMLElement | null)[] = $state([]);
 
 function place(frame: HTMLElement, selector: string): void {
   const all = [...document.querySelectorAll(selector)].flatMap((one) => boxOf(one) ?? []);
-  frame.hidden = all.length === 0;
+  frame.toggleAttribute('hidden', all.length === 0);
   if (frame.hidden) return;
   const left = Math.min(...all.map((box) => box.left)) - MARGIN;
   const top = Math.min(...all.map((box) => box.top)) - MARGIN;
@@ -29,19 +29,14 @@ function place(frame: HTMLElement, selector: string): void {
   });
 }
 
-// Measure on every animation frame, because the elements move with the run, the panels and the window.
-onMount(() => {
-  let request = 0;
-  const draw = (): void => {
-    for (const [at, selector] of selectors.entries()) {
-      const frame = frames[at];
-      if (frame) place(frame, selector);
-    }
-    request = requestAnimationFrame(draw);
-  };
-  draw();
-  return () => cancelAnimationFrame(request);
-});
+function placeFrames(): void {
+  for (const [at, selector] of selectors.entries()) {
+    const frame = frames[at];
+    if (frame) place(frame, selector);
+  }
+}
+
+$effect(() => followLayout(placeFrames));
 </script>
 
 {#each selectors as _, at (at)}
