@@ -1,5 +1,6 @@
 /** The run as a sequence diagram: zoomed, pointed at and read as a table. */
 import type { Page } from '@playwright/test';
+import { layoutDiagram } from '../src/drawing/sequence';
 import {
   accessible,
   CROWD,
@@ -205,6 +206,19 @@ test('in a busy run, near arrows become one', async ({ page }) => {
   await expect.poll(() => number(page, 'messages')).toBeGreaterThan(4_000);
   expect(await number(page, 'marks')).toBeGreaterThan(0);
   expect(await number(page, 'arrows')).toBeLessThanOrEqual(4_000);
+});
+
+// An enlarged sheet leaves about 100 px of a phone, and a canvas throws on a negative radius.
+test('the bands have a positive thickness, however little room there is', () => {
+  const cluster = { lanes: ['n1', 'n2', 'n3', 'c1'], servers: 3 };
+  for (const size of [
+    { width: 374, height: 107, vertical: false },
+    { width: 374, height: 0, vertical: false },
+    { width: 80, height: 600, vertical: true },
+  ]) {
+    const { band } = layoutDiagram(size, { from: 0, to: 1_000 }, cluster, new Set());
+    expect(band, JSON.stringify(size)).toBeGreaterThan(0);
+  }
 });
 
 for (const width of [390, 1280]) {
