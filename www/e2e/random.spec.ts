@@ -134,7 +134,7 @@ async function trustTheSnapshot(page: Page): Promise<void> {
     await panel(page).getByRole('button', { name }).click();
     await settled(page);
   }
-  await expect(page.getByText('The known bug is on in this branch.')).toBeVisible();
+  await expect(page.getByText('The injected bug is on in this branch.')).toBeVisible();
 }
 
 const STARTS: Record<string, (page: Page) => Promise<void>> = {

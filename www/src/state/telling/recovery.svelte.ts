@@ -117,7 +117,7 @@ export class Recovery {
     if (found) await this.show(found.server, found.time);
   }
 
-  /** Shows the decision on a branch with the known bug, or without it. */
+  /** Shows the decision on a branch with the injected bug, or without it. */
   async switchTrust(): Promise<void> {
     const { playback, branches, feedback } = this.session;
     const { view } = this;
@@ -134,7 +134,7 @@ export class Recovery {
     await branches.refresh();
     feedback.left = left;
     feedback.notice = isThere
-      ? `The known bug is ${view.trusted ? 'off' : 'on'} in this branch.`
+      ? `The injected bug is ${view.trusted ? 'off' : 'on'} in this branch.`
       : 'With this change, the run differs before that recovery.';
   }
 }
