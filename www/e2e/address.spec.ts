@@ -16,6 +16,7 @@ import {
   server,
   settled,
   test,
+  time,
   title,
 } from './cluster';
 
@@ -100,4 +101,16 @@ alone('Back and Forward open each run as it was left', async ({ page }) => {
   await expect(title(page)).toHaveText('Cause a stale read');
   await open(page, '?scenario=story-crash');
   await expect(step).toHaveAttribute('data-phase', '1');
+});
+
+test('Back returns to the moment at which a playing run was left', async ({ page }) => {
+  await open(page);
+  await drop(page, 'small.toml', SMALL);
+  await page.keyboard.press('Space');
+  await expect.poll(() => time(page)).toBeGreaterThan(10_000);
+  await command(page, 'Electing a leader');
+  await isAt(page, '?lesson=election', 'Electing a leader');
+  await page.goBack();
+  await isAt(page, '', 'Small');
+  expect(await time(page)).toBeGreaterThan(10_000);
 });

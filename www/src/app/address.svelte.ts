@@ -141,9 +141,12 @@ export class Address {
     const { shown } = session;
     // While a command is in progress, the parts of the location may be of two runs.
     if (this.#isHome || session.queue.busy > 0) return;
+    // A lesson's place is not reactive. It is up to date whenever one of these changes.
     void lessons.progress;
-    if (locator.isBetweenRuns) return;
-    const { here } = locator;
+    void session.playback.playing;
+    const here = locator.withoutMoment;
+    if (locator.isBetweenRuns(here)) return;
+
     const { run } = this.#written;
     // A live view has an address, and a simulation after a recording leads back to the recording.
     if (shown.recording && (shown.recording.isLive || !shown.isReplay)) return;
@@ -154,6 +157,12 @@ export class Address {
     this.#left.set(run, here);
     const [oldest = run] = this.#left.keys();
     if (this.#left.size > MAX_LEFT_RUNS) this.#left.delete(oldest);
+
+    // Only this effect runs in every frame. It ends when the location is read again.
+    $effect(() => {
+      here.time = shown.time;
+      here.step = shown.step;
+    });
   }
 
   /** Opens what the address names on loading. A reload continues a named scenario, and a link begins it again. */

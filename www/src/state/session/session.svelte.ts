@@ -174,19 +174,22 @@ export class Session {
   }
 
   get kept(): KeptRun {
-    const { time, step, scenario } = this.shown;
-    const numbered = (scenario?.actions ?? []).map((action, at) => ({ ...action, number: at + 1 }));
-    const byHand = numbered.filter((action) => action.byHand).sort((a, b) => a.id - b.id);
+    const { time, step } = this.shown;
+    return { ...this.keptWithoutMoment, time, step };
+  }
+
+  /** The part of `kept` that stays the same while the run plays. */
+  get keptWithoutMoment(): KeptRun {
+    const byHand = this.shown.scenario?.actions.filter((action) => action.byHand) ?? [];
+    const idsInOrderDone = byHand.map(({ id }) => id).sort((a, b) => a - b);
     return {
       toml: this.toml(),
       file: this.recordingOrTrace,
-      time,
-      step,
       changed: this.isEdited,
       origin: this.origin,
       basis: this.basis,
       // A simulation after a recording opens as that recording, without its actions.
-      byHand: this.recordingOrTrace ? [] : byHand.map(({ number }) => number),
+      byHand: this.recordingOrTrace ? [] : this.shown.actionNumbers(idsInOrderDone),
       hasBranches: this.branches.list.length > 1,
     };
   }

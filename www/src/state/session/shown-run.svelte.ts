@@ -125,6 +125,15 @@ export class ShownRun {
     return this.trace?.names[Number(address.slice(1)) - 1] ?? address;
   };
 
+  /**
+   * Returns the numbers that these actions have in the scenario file, from 1, in the order of
+   * `ids`. Unlike an id, a number still names its action after the file is opened again.
+   */
+  actionNumbers(ids: readonly number[]): number[] {
+    const numbers = new Map(this.scenario?.actions.map(({ id }, at) => [id, at + 1]));
+    return ids.flatMap((id) => numbers.get(id) ?? []);
+  }
+
   /** Returns what the faults need to know of a server. */
   placeOf(node: NodeView): FaultContext {
     const detail = this.details.find((known) => known.id === node.id);

@@ -86,11 +86,11 @@ export class Autosave {
   #current(): Omit<SavedRun, 'at'> | undefined {
     const { session, locator } = this;
     const { scenario, toml, time, isReplay } = session.shown;
-    if (scenario === undefined || session.queue.isOpening || locator.isBetweenRuns)
-      return undefined;
+    if (scenario === undefined || session.queue.isOpening) return undefined;
     if (session.panic || tooLargeToSave(toml)) return undefined;
 
     const { file, ...location } = locator.here;
+    if (locator.isBetweenRuns(location)) return undefined;
     const kind = session.basis === EXAMPLE && isReplay ? 'example' : 'file';
     return {
       ...location,

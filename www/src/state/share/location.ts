@@ -26,14 +26,20 @@ export class Locator {
     private readonly views: Views,
   ) {}
 
-  /** Whether a lesson still opens its run. Until then, the parts of `here` don't belong together. */
-  get isBetweenRuns(): boolean {
-    return this.lessons.lesson !== undefined && this.lessons.place === undefined;
+  /** Whether a lesson still opens its run, so that the parts of `here` don't belong together. */
+  isBetweenRuns(here: Location): boolean {
+    return this.lessons.lesson !== undefined && here.lesson === undefined;
   }
 
   get here(): Location {
+    const { time, step } = this.session.shown;
+    return { ...this.withoutMoment, time, step };
+  }
+
+  /** `here` without its time and step. An effect that reads it doesn't run in every frame. */
+  get withoutMoment(): Location {
     return {
-      ...this.session.kept,
+      ...this.session.keptWithoutMoment,
       steps: this.walkthrough.name,
       lesson: this.lessons.place,
       view: this.views.shown,

@@ -32,8 +32,7 @@ export class WalkthroughPlace {
 
     const { ids, areOwn, from } = walkthrough;
     const kind = areOwn ? 'own' : 'actions';
-    const actions = shown.scenario?.actions ?? [];
-    const numbers = actions.flatMap(({ id }, at) => (ids.includes(id) ? at + 1 : []));
+    const numbers = shown.actionNumbers(ids).sort((a, b) => a - b);
     const name = [from === undefined ? kind : `from.${from}`, ...numbers].join('.');
     const position = this.story.present?.position;
     return position ? `${name}_${position}` : name;
