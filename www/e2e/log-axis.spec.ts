@@ -131,5 +131,12 @@ test('marked entries that lie far apart each have a cell, and the rest is folded
 
   const cells = placeCells(row as LogRow, commandAxis(0, 818, extent, [95, 11, 12]));
 
-  expect(cells.map(({ text }) => text)).toEqual(['1 to 10', '11', '12', '13 to 94', '95', '96 to 99']);
+  expect(cells.map(({ text }) => text)).toEqual([
+    '1 to 10',
+    '11',
+    '12',
+    '13 to 94',
+    '95',
+    '96 to 99',
+  ]);
 });

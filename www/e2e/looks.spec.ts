@@ -246,7 +246,7 @@ for (const servers of [3, 5, 7, 9]) {
     `nothing overlaps beside a lesson and a card, with ${servers} servers`,
     async ({ page }) => {
       // The lesson has three servers; here it gets more.
-      await page.route('**/lesson-crash-*.js', async (route) => {
+      await page.route('**/first-screen-*.js', async (route) => {
         const response = await route.fetch();
         const text = (await response.text()).replace('nodes = 3', `nodes = ${servers}`);
         await route.fulfill({ response, body: text });

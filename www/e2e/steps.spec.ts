@@ -79,9 +79,7 @@ test.describe('a first visit', () => {
     await expect(cached(page, 2, 'pet')).toHaveText('cat');
     await expect(panel(page).getByRole('button', { name: 'Send a write' })).toBeVisible();
 
-    await press(page, 'Break something');
-    await choose(page, 'Crash');
-    await server(page, 1).click();
+    await press(page, 'Crash the leader');
     await expect(heading(page)).toHaveText(/^You crashed/);
     await toLastStep(page);
     await expect(server(page, 3)).toHaveAttribute('data-state', 'leader');
@@ -92,9 +90,9 @@ test.describe('a first visit', () => {
     await expect(server(page, 1)).toHaveAttribute('data-state', 'leader');
 
     // The built-in client has rested all this time.
-    await expect(cached(page, 1, 'visits')).toHaveText('4');
+    await expect(cached(page, 1, 'visits')).toHaveText('5');
     await press(page, 'Let c1 write again');
-    await expect(cached(page, 1, 'visits')).not.toHaveText('4');
+    await expect(cached(page, 1, 'visits')).not.toHaveText('5');
 
     await page.keyboard.press('Control+k');
     await page.getByRole('combobox', { name: 'Find anything' }).fill('reconciliation');

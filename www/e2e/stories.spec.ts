@@ -17,7 +17,6 @@ import {
   open,
   openHome,
   panel,
-  play,
   settled,
   test,
 } from './cluster';
@@ -64,16 +63,15 @@ test('a story from Home asks before it tells, and plays from step to step', asyn
   await expect(current(page)).toContainText('The answer is: No, not yet.');
   await expect(page.locator('[data-log="1"] .marked')).toContainText('SET color blue');
   for (const text of ['written entry 6', 'sends OK']) {
-    // While it plays, Next only skips the rest of the way.
-    await expect(play(page, 'Play')).toBeVisible();
     await button(page, 'Next').click();
     await expect(current(page)).toContainText(text);
   }
   await expect(page.locator('[data-cached="color"] .value')).toHaveText(['blue', 'red', 'red']);
-  await expect(page.locator('[data-subject]')).toHaveText('SET color blue');
+  await expect(page.locator('[data-chip]')).toHaveText(['OK']);
   await accessibleInBothThemes(page);
   await button(page, 'Show the rule').click();
   await expect(page.locator('[data-source="leader_commit"] [data-numbers]')).toBeVisible();
+  await expect(page.locator('[data-subject]')).toHaveText('SET color blue');
 });
 
 test('Page Down leads through the lost lock and into its "What if"', async ({ page }) => {
@@ -183,7 +181,7 @@ test('on a phone, a question fits its sheet with all its answers', async ({ page
 test('a phone draws the messages and the key that a step speaks of', async ({ page }) => {
   await page.setViewportSize({ width: 390, height: 844 });
   await openStory(page, 'story-catch-up');
-  for (const label of ['do you have 5?', 'my log ends at 3', 'append 4 and 5']) {
+  for (const label of ['do you have 5?', 'my log ends at 3', 'entries 4 and 5']) {
     await button(page, 'Next').click();
     await expect(page.locator('[data-message]').getByText(label)).toBeVisible();
     await settled(page);

@@ -24,7 +24,8 @@ async function press(page: Page, name: string | RegExp): Promise<void> {
 function readDrawing({ servers, entries, keys, needed }: StepSubject) {
   const all = (selector: string) => [...document.querySelectorAll<HTMLElement>(selector)];
   const places: Record<string, string> = {};
-  const anchors = ':is([data-node], [data-client]) > .focus, [data-cached] > .ground, [data-next-step]';
+  const anchors =
+    ':is([data-node], [data-client]) > .focus, [data-cached] > .ground, [data-next-step]';
   for (const element of all(anchors)) {
     const { node, client, cached } = element.parentElement?.dataset ?? {};
     const cache = element.closest<HTMLElement>('[data-cache]')?.dataset.cache;
@@ -46,7 +47,9 @@ function readDrawing({ servers, entries, keys, needed }: StepSubject) {
   return {
     places,
     hidden: wanted.filter((selector) => !all(selector).some(isUncovered)),
-    chips: all('[data-chip] .reach').filter(isUncovered).map((frame) => frame.parentElement?.textContent?.trim()),
+    chips: all('[data-chip] .reach')
+      .filter(isUncovered)
+      .map((frame) => frame.parentElement?.textContent?.trim()),
     muted: all('[data-node].muted').map(({ dataset }) => `n${dataset.node}`),
     removed: all('[data-row="removed"] [data-entry]').at(-1)?.dataset.entry,
     hasCaption: all('[data-present]').length > 0,
@@ -65,7 +68,8 @@ async function walk(page: Page, experiment: string) {
     if (at > 0) await next(page).dispatchEvent('click');
     await atStep(page, at + 1);
     // Sizes reach the layout through observers, which run once in a frame.
-    for (const _ of ['measured', 'drawn']) await page.evaluate(() => new Promise(requestAnimationFrame));
+    for (const _ of ['measured', 'drawn'])
+      await page.evaluate(() => new Promise(requestAnimationFrame));
     const picture = await page.evaluate(readDrawing, subject as StepSubject);
 
     places = { ...picture.places, ...places };
@@ -77,8 +81,13 @@ async function walk(page: Page, experiment: string) {
   return pictures;
 }
 
-for (const viewport of [{ width: 1280, height: 800 }, { width: 390, height: 844 }]) {
-  test(`at ${viewport.width} px, the experiments show each subject on a still stage`, async ({ page }) => {
+for (const viewport of [
+  { width: 1280, height: 800 },
+  { width: 390, height: 844 },
+]) {
+  test(`at ${viewport.width} px, the experiments show each subject on a still stage`, async ({
+    page,
+  }) => {
     await page.setViewportSize(viewport);
     await open(page);
 
@@ -86,7 +95,9 @@ for (const viewport of [{ width: 1280, height: 800 }, { width: 390, height: 844 
     expect(write[0]).toMatchObject({ chips: ['SET pet cat'], muted: ['n2', 'n3'] });
     expect(write[1]?.chips).toEqual(['15 SET pet cat', '15 SET pet cat']);
     await expect(page.locator('.written[data-cached="pet"]')).toHaveCount(3);
-    await expect(page.locator('[data-more]').first()).toHaveText(viewport.width > 390 ? '1 more key' : '3 more');
+    await expect(page.locator('[data-more]').first()).toHaveText(
+      viewport.width > 390 ? '1 more key' : '3 more',
+    );
 
     const crash = await walk(page, 'Crash the leader');
     expect(crash['n2 votes for n3']?.chips).toEqual(['vote for n3']);
@@ -144,7 +155,8 @@ test('Next never waits, an entry flies into the caches, and the focus stays', as
   const targets = await page.evaluateHandle(() => {
     const seen = new Set<string | undefined>();
     new MutationObserver(() => {
-      for (const flight of document.querySelectorAll<HTMLElement>('[data-flight]')) seen.add(flight.dataset.flight);
+      for (const flight of document.querySelectorAll<HTMLElement>('[data-flight]'))
+        seen.add(flight.dataset.flight);
     }).observe(document.body, { childList: true, subtree: true });
     return seen;
   });
@@ -157,7 +169,9 @@ test('Next never waits, an entry flies into the caches, and the focus stays', as
 
   await expect(page.getByRole('group', { name: 'Try next' })).toBeVisible();
   await expect(current(page)).toBeFocused();
-  await expect.poll(() => targets.evaluate((seen) => [...seen].join())).toContain('[data-cache="3"]');
+  await expect
+    .poll(() => targets.evaluate((seen) => [...seen].join()))
+    .toContain('[data-cache="3"]');
 });
 
 test("on a phone, the winner's card holds seven votes", async ({ page }) => {

@@ -1,5 +1,6 @@
 /** The cache key that the reader follows. It stays on the stage while its panel is open, even below another. */
 import { untrack } from 'svelte';
+import { shorten, withoutPadding } from '../drawing/words';
 import type { KeyName, StageKey } from '../engine/core';
 import type { Lessons } from './lessons/lessons.svelte';
 import type { Panel } from './panel-state.svelte';
@@ -10,6 +11,10 @@ import type { Story } from './stories/story.svelte';
 export const keyText = ({ database, name }: KeyName): string =>
   database === 0 ? name : `${name} [${database}]`;
 
+const MAX_VALUE_LETTERS = 8;
+/** A line names a value only once if more servers than this all have it. */
+const MAX_EQUAL_VALUES = 3;
+
 export class Keys {
   #chosen: KeyName | undefined = $state.raw();
   readonly followed: KeyName | undefined = $derived.by(() =>
@@ -17,12 +22,22 @@ export class Keys {
   );
   /** The keys of the caches. */
   readonly shown: readonly StageKey[] = $derived.by(() => this.session.shown.stage?.keys ?? []);
+  /** How many of these keys the stage has room for. It sets this from its layout. */
+  drawnRows: number = $state(1);
+  /** A line for each key that the present step names, but that the stage has no room for. */
+  readonly undrawn: readonly string[] = $derived.by(() => {
+    const named = this.story.present?.subject?.keys.map(keyText) ?? [];
+    const left = this.shown.filter(
+      ({ key, rank }) => rank >= this.drawnRows && named.includes(keyText(key)),
+    );
+    return left.flatMap(({ rank }) => this.lineOf(rank) ?? []);
+  });
 
   constructor(
     private readonly session: Session,
     private readonly panel: Panel,
     lessons: Lessons,
-    story: Story,
+    private readonly story: Story,
   ) {
     const ofLesson = $derived(lessons.key ?? '');
     $effect(() => {
@@ -30,11 +45,17 @@ export class Keys {
       if (session.shown.run > 0) untrack(() => void session.showKeys(...wanted));
     });
 
+    // Unless the steps name another key, a cache with one row keeps the one that it had before.
+    const kept = $derived.by(() => {
+      const first = untrack(() => this.shown.find(({ rank }) => rank === 0));
+      return story.generated?.rows?.filter(({ name }) => name === first?.key.name) ?? [];
+    });
+
     // These are JSON, so that a step with the same keys as the last one asks the core nothing.
     const rows = $derived(JSON.stringify(story.generated?.rows ?? []));
     const named = $derived.by(() => {
       const steps = [story.isOpen ? story.current : story.present, ...story.openSteps];
-      const keys = steps.flatMap((step) => step?.subject?.keys ?? []);
+      const keys = steps.flatMap((step) => step?.subject?.keys ?? []).concat(kept);
       return JSON.stringify([...new Map(keys.map((key) => [keyText(key), key])).values()]);
     });
     $effect(() => {
@@ -47,6 +68,20 @@ export class Keys {
     const { queue, shown } = this.session;
     const stage = await queue.whileBusy(() => queue.ask('showStepKeys', rows, named));
     if (stage !== REPLACED) shown.showStage(stage);
+  }
+
+  /** Lists the values of the key with this rank on all running servers: `color: n1 red, n2 blue`. */
+  lineOf(rank: number): string | undefined {
+    const row = this.shown.findIndex((key) => key.rank === rank);
+    const key = this.shown[row]?.key;
+    const caches = this.session.shown.stage?.caches ?? [];
+    if (key === undefined || caches.length === 0) return undefined;
+
+    const values = caches.map((cache) => cache.values[row]?.text ?? '');
+    const texts = values.map((value) => shorten(withoutPadding(value), MAX_VALUE_LETTERS));
+    if (caches.length > MAX_EQUAL_VALUES && new Set(values).size === 1)
+      return `${keyText(key)}: ${texts[0]} in all ${caches.length} caches`;
+    return `${keyText(key)}: ${caches.map(({ server }, at) => `n${server} ${texts[at]}`).join(', ')}`;
   }
 
   follow = (key: KeyName): void => {

@@ -16,12 +16,24 @@ interface Props {
   /** Whether the page has the same title, so that a small screen can leave this one out. */
   repeatsTitle?: boolean;
   step: Snippet<[number]>;
+  /** What stays in view between the list and its buttons. */
+  below?: Snippet;
   /** A button with the class `wide`, which has a line of its own. */
   offer?: Snippet;
   /** The buttons after Back. */
   forward: Snippet;
 }
-let { title, onclose, label, list, repeatsTitle = false, step, offer, forward }: Props = $props();
+let {
+  title,
+  onclose,
+  label,
+  list,
+  repeatsTitle = false,
+  step,
+  below,
+  offer,
+  forward,
+}: Props = $props();
 const { titles, at } = $derived(list);
 
 /** Scrolls the current step into view, and again when its text arrives and changes its size. */
@@ -98,6 +110,7 @@ function keepFocus(frame: HTMLElement): () => void {
       {/each}
     </ol>
   </PanelBody>
+  {@render below?.()}
   <footer>
     {@render offer?.()}
     <button class="quiet" disabled={!list.canGoBack} onclick={() => list.back()}>Back</button>

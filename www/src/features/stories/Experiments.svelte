@@ -78,7 +78,7 @@ div {
   display: flex;
   flex-wrap: wrap;
   gap: 6px;
-  margin-top: 4px;
+  padding: 6px 20px 10px;
 }
 p,
 button {
@@ -89,15 +89,11 @@ button {
   padding-inline: 8px;
   font-size: 14px;
 }
-/* A small sheet has the buttons side by side, and keeps them in view below a long text. */
+/* A small sheet has the buttons side by side. */
 @media (max-width: 699px), (max-height: 499px) {
   div {
-    position: sticky;
-    bottom: -8px;
     flex-wrap: nowrap;
-    margin: 0;
-    padding-block: 2px 6px;
-    background: var(--card);
+    padding-block: 4px 6px;
   }
   p {
     display: none;

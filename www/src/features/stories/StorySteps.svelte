@@ -73,6 +73,9 @@ function done(): void {
       <StepText />
       {#if story.showsText && story.current}
         {@const { event, evidence } = story.current}
+        {#each page.keys.undrawn as line (line)}
+          <p class="soft" translate="no" data-undrawn-key>{line}</p>
+        {/each}
         {#if evidence && figure.isInPanel}
           <div class="evidence" style:--tone={toneOf(evidence)} data-figure>
             <EvidenceCard {evidence} time={undefined} isStrip />
@@ -97,9 +100,6 @@ function done(): void {
           </div>
         {/if}
       {/if}
-      {#if hasEnded && telling.experiments.length > 0}
-        <Experiments />
-      {/if}
       {#if hasEnded && telling.canContinue}
         <button class="link" onclick={() => telling.lookFurther()}>Look further ahead</button>
       {/if}
@@ -117,6 +117,11 @@ function done(): void {
           can make a new cluster from one remaining disk.
         </p>
       {/if}
+    {/if}
+  {/snippet}
+  {#snippet below()}
+    {#if hasEnded && telling.experiments.length > 0}
+      <Experiments />
     {/if}
   {/snippet}
   {#snippet offer()}

@@ -193,6 +193,9 @@ $effect.pre(() => {
   void moving.set(layout, { duration: jumps ? 0 : 240 });
 });
 const stage = $derived(moving.current);
+$effect(() => {
+  keys.drawnRows = Math.max(1, layout.cacheRows);
+});
 const notes = $derived(lessons.picture.notes);
 const showsNotes = $derived(notes.some((note) => note !== undefined));
 const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 46, 30, 60)] : []));
@@ -446,7 +449,7 @@ function onkeydown(event: KeyboardEvent): void {
         !shown.trace &&
         !figure.lag &&
         (story.isShown || lessons.key)}
-        <KeyLine keys={keys.shown} caches={shown.stage?.caches ?? []} {stage} />
+        <KeyLine {stage} />
       {/if}
       {#if conflict && stage.clientSize === 'card'}
         {@const [one, other] = holders.map((id) => stage.clients[id - 1])}

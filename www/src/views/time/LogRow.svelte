@@ -73,7 +73,14 @@ const radius = $derived(height < 16 ? 4 : 5);
   <text x={x + width / 2} y={baseline}>{text}</text>
 {/snippet}
 
-<g class="{row.kind} {row.tone}" class:pale class:muted class:aside class:removed class:terms={table}>
+<g
+  class="{row.kind} {row.tone}"
+  class:pale
+  class:muted
+  class:aside
+  class:removed
+  class:terms={table}
+>
   {#each bars as bar (bar.first)}
     {@const { x, width, free, text, percent } = bar}
     {@const middle = free - Math.min(free - x, textWidth(text) + 20) / 2}
