@@ -16,7 +16,8 @@ import {
   test,
 } from './cluster';
 
-const cells = (page: Page, id: number) => page.locator(`[data-log="${id}"] [data-entry]`);
+const cells = (page: Page, id: number) =>
+  page.locator(`[data-log="${id}"] [data-row="own"] [data-entry]`);
 
 async function press(page: Page, name: string): Promise<void> {
   await page.getByRole('button', { name, exact: true }).click();
@@ -42,6 +43,7 @@ test('typed logs get their answers, and the loss of an entry is played', async (
   await press(page, 'Watch that happen');
   await press(page, 'n1 removes entry 2');
   await expect(cells(page, 1)).toHaveText(['term 1', 'term 2']);
+  await expect(page.locator('[data-row="removed"] .differs')).toHaveText('term 1');
   await expect(page.locator('[data-log="3"]')).not.toContainText('can win');
 });
 

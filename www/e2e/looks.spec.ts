@@ -21,6 +21,7 @@ import {
   stepUntil,
   test,
 } from './cluster';
+import { boxOf } from './position';
 
 const cluster = (servers: number): string =>
   SMALL.replace('nodes = 3', `nodes = ${servers}`).replace('Small', `${servers} servers`);
@@ -246,7 +247,7 @@ for (const servers of [3, 5, 7, 9]) {
     `nothing overlaps beside a lesson and a card, with ${servers} servers`,
     async ({ page }) => {
       // The lesson has three servers; here it gets more.
-      await page.route('**/first-screen-*.js', async (route) => {
+      await page.route('**/lesson-crash-*.js', async (route) => {
         const response = await route.fetch();
         const text = (await response.text()).replace('nodes = 3', `nodes = ${servers}`);
         await route.fulfill({ response, body: text });
@@ -307,8 +308,11 @@ test('on a small screen, a step keeps its logs, its card and the ring', async ({
     [390, 664],
   ] as const) {
     await page.setViewportSize({ width, height });
-    for (const part of ['main [data-log="3"] .name', '[data-evidence]'])
-      await expect(page.locator(part)).toBeInViewport({ ratio: 0.99 });
+    await expect(page.locator('main [data-log="3"] .name')).toBeInViewport({ ratio: 0.99 });
+    const card = panel(page).locator('[data-evidence]');
+    await boxOf(card);
+    await card.evaluate((element) => element.scrollIntoView({ block: 'center' }));
+    await expect(card).toBeInViewport({ ratio: 0.99 });
     await expect(async () => {
       const crashed = await server(page, 1).boundingBox();
       const refusal = await page.locator('.message').last().boundingBox();

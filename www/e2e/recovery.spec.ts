@@ -14,7 +14,6 @@ import {
   open,
   panel,
   play,
-  present,
   SMALL,
   scenario,
   server,
@@ -42,7 +41,7 @@ test('a recovery has three stages, and each changes the picture', async ({ page 
   await expect(page.locator('[data-log] .differs')).toHaveCount(0);
 
   await page.keyboard.press('ArrowRight');
-  await expect(present(page)).toHaveText('n3 finds that its snapshot belongs to another cluster.');
+  await expect(phase(page)).toContainText('n3 finds that its snapshot belongs to another cluster');
   await expect(row(page, 'own').locator('[data-snapshot="1119"].differs')).toBeVisible();
   await expect(panel(page).locator('tr.differs')).toContainText('cluster');
   await accessible(page, 'the comparison');

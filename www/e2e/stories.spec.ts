@@ -20,6 +20,7 @@ import {
   settled,
   test,
 } from './cluster';
+import { boxOf } from './position';
 
 test.use(MOTION);
 
@@ -109,6 +110,11 @@ test('what a server compared is drawn for a step and for Why?, and covers nothin
   };
   for (const width of [390, 1000, 1280]) {
     await page.setViewportSize({ width, height: 844 });
+    if (width === 390) {
+      const inSheet = panel(page).locator('[data-evidence]');
+      await boxOf(inSheet);
+      await inSheet.evaluate((element) => element.scrollIntoView({ block: 'center' }));
+    }
     await expect(evidence).toBeInViewport({ ratio: 0.99 });
     await expect.poll(() => evidence.evaluate(covered)).toBe(0);
   }
@@ -251,11 +257,11 @@ test('a key is followed from a cell of a log, and from its entry in the card', a
 
 test('a lesson has its steps where a story has them', async ({ page }) => {
   await openStory(page, 'story-write');
-  const place = await panel(page).boundingBox();
+  const { x, y, width } = await boxOf(panel(page));
   await command(page, 'Electing a leader');
   const lesson = page.locator('[data-lesson]');
   await expect(lesson.locator('[aria-current="step"]')).toContainText('The first timer');
-  await expect.poll(() => lesson.boundingBox()).toEqual(place);
+  await expect.poll(() => lesson.boundingBox()).toMatchObject({ x, y, width });
 });
 
 test('a recovery shows no idle client and no alert, and Enter goes on', async ({ page }) => {

@@ -93,7 +93,7 @@ pub use stage::{
     StageView, ValueState,
 };
 pub use steps::{
-    CarriedSnapshot, Experiment, NeededEntry, RecoveryStage, RemovedEntries, SequelView,
+    CarriedSnapshot, NeededEntry, NextExperiment, RecoveryStage, RemovedEntries, SequelView,
     StepMessage, StepSubject,
 };
 pub use story::{LagPoint, LagView, StoryRun, StoryStepView, StoryView};

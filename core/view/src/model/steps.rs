@@ -22,7 +22,7 @@ border! {
         /// The keys that the caches show throughout, in the order of their rows.
         pub rows: Vec<KeyName>,
         /// What the reader might try after the last step.
-        pub experiments: Vec<Experiment>,
+        pub experiments: Vec<NextExperiment>,
     }
 
     /// What a step names, for the drawing to show.
@@ -85,7 +85,7 @@ border! {
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(tag = "is", rename_all = "camelCase")]
 #[non_exhaustive]
-pub enum Experiment {
+pub enum NextExperiment {
     Write,
     CrashLeader {
         server: u32,

@@ -5,7 +5,7 @@
 
 use super::ending::{has_majority, leader, served};
 use crate::key::requests;
-use crate::model::Experiment;
+use crate::model::NextExperiment;
 use crate::stage::caches::newest;
 use crate::stage::command_of;
 use flotilla_raft::Standing;
@@ -16,7 +16,7 @@ use flotilla_types::Index;
 const MAX_EXPERIMENTS: usize = 3;
 
 /// Returns the experiments, the most instructive first.
-pub(super) fn offered(world: &World) -> Vec<Experiment> {
+pub(super) fn offered(world: &World) -> Vec<NextExperiment> {
     if world.is_replay() {
         return Vec::new();
     }
@@ -27,20 +27,20 @@ pub(super) fn offered(world: &World) -> Vec<Experiment> {
         if let Some(down) = members(world).find(|node| matches!(node.status(), Status::Down)) {
             add_catch_up(&mut experiments, world, leader, down);
         }
-        experiments.push(Experiment::CrashLeader {
+        experiments.push(NextExperiment::CrashLeader {
             server: leader.id().0,
         });
 
         let followers = served(world, leader).filter(|replica| replica.id() != leader.id());
         if is_healthy && let Some(follower) = followers.last() {
-            experiments.push(Experiment::ForeignSnapshot {
+            experiments.push(NextExperiment::ForeignSnapshot {
                 server: follower.id().0,
             });
         }
     }
 
-    if can_write(world) && !experiments.contains(&Experiment::Write) {
-        experiments.push(Experiment::Write);
+    if can_write(world) && !experiments.contains(&NextExperiment::Write) {
+        experiments.push(NextExperiment::Write);
     }
     experiments.truncate(MAX_EXPERIMENTS);
     experiments
@@ -54,26 +54,31 @@ fn members(world: &World) -> impl Iterator<Item = &Node> {
     })
 }
 
-fn repairs(world: &World) -> Vec<Experiment> {
+fn repairs(world: &World) -> Vec<NextExperiment> {
     let mut repairs = Vec::new();
     if world.network().cuts().next().is_some() {
-        repairs.push(Experiment::Heal);
+        repairs.push(NextExperiment::Heal);
     }
     for node in members(world) {
         let server = node.id().0;
         if node.device().hangs() || !node.device().hanging_parts().is_empty() {
-            repairs.push(Experiment::ResumeDisk { server });
+            repairs.push(NextExperiment::ResumeDisk { server });
         } else if matches!(node.status(), Status::Down) {
-            repairs.push(Experiment::Restart { server });
+            repairs.push(NextExperiment::Restart { server });
         } else if node.input_queue().is_paused() {
-            repairs.push(Experiment::Resume { server });
+            repairs.push(NextExperiment::Resume { server });
         }
     }
     repairs
 }
 
 /// Adds what gives a server that is down more to catch up on.
-fn add_catch_up(experiments: &mut Vec<Experiment>, world: &World, leader: &Replica, down: &Node) {
+fn add_catch_up(
+    experiments: &mut Vec<NextExperiment>,
+    world: &World,
+    leader: &Replica,
+    down: &Node,
+) {
     let stored = down.device().stored();
     let last = stored.map_or(Index::ZERO, |disk| disk.last().index);
     let log = leader.raft().log();
@@ -84,12 +89,12 @@ fn add_catch_up(experiments: &mut Vec<Experiment>, world: &World, leader: &Repli
 
     let mut missed = log.range(last, log.last().index).filter_map(command_of);
     if can_write(world) && missed.all(|command| requests(&command).is_empty()) {
-        experiments.insert(0, Experiment::Write);
+        experiments.insert(0, NextExperiment::Write);
     }
 
     let kept = world.current_scenario().server.raft.trailing_entries;
     if leader.applied().index.0.saturating_sub(kept) > last.0 {
-        experiments.push(Experiment::RestartAfterSnapshot {
+        experiments.push(NextExperiment::RestartAfterSnapshot {
             server: down.id().0,
             leader: leader.id().0,
         });

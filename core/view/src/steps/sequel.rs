@@ -12,7 +12,7 @@ use super::{Chooser, Followed, actions, experiments, first_failures, reaction_ti
 use crate::explain::actions::label;
 use crate::explain::sentence;
 use crate::key::Key;
-use crate::model::{Experiment, KeyName, SequelView, StoryStepView};
+use crate::model::{KeyName, NextExperiment, SequelView, StoryStepView};
 use crate::stage::Recent;
 use flotilla_sim::World;
 use flotilla_types::{Duration, Index, Instant};
@@ -60,7 +60,7 @@ struct End {
     open: Vec<Fact>,
     expiry: Option<Fact>,
     failed_checks: Vec<Fact>,
-    experiments: Vec<Experiment>,
+    experiments: Vec<NextExperiment>,
 }
 
 /// Why looking ahead has stopped.
@@ -80,7 +80,7 @@ pub(super) struct Walkthrough {
     pub ending: Vec<Fact>,
     needs_rescue: bool,
     can_continue: bool,
-    experiments: Vec<Experiment>,
+    experiments: Vec<NextExperiment>,
 }
 
 /// Tells whether a server has a fault that takes the cluster seconds to notice.

@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The buttons at the last step that start the next experiment. The core chooses them. */
-import type { Experiment } from '../../engine/core';
+import type { NextExperiment } from '../../engine/core';
 import { getPage } from '../../state/context';
 import type { Move } from '../../state/session/actions.svelte';
 
@@ -17,7 +17,7 @@ const SNAPSHOT_TIME = 100_000;
 const down = $derived(session.shown.nodes.find(({ status }) => status === 'down'));
 let isStarting = $state(false);
 
-function planOf(experiment: Experiment): Plan {
+function planOf(experiment: NextExperiment): Plan {
   if (experiment.is === 'heal') return { name: 'Heal the network', moves: [{ do: 'heal' }] };
   if (experiment.is === 'write') return { name: 'Send a write', moves: [ownWrites.next] };
 

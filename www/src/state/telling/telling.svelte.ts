@@ -3,7 +3,7 @@
  * feeds it, fetches the steps from the core, and keeps their panel open for exactly as long as the walkthrough.
  */
 import { untrack } from 'svelte';
-import type { Action, ActionView, Experiment, SequelView } from '../../engine/core';
+import type { Action, ActionView, NextExperiment, SequelView } from '../../engine/core';
 import { phone } from '../../ui/phone';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { Panel } from '../panel-state.svelte';
@@ -48,7 +48,7 @@ export class Telling implements ActionListener {
   /** Whether looking ahead has stopped at its bound, while something was still open. */
   readonly canContinue: boolean = $derived(this.#view?.canContinue === true);
   /** What to try after the last step. A lesson or an exercise has its own next task. */
-  readonly experiments: readonly Experiment[] = $derived(
+  readonly experiments: readonly NextExperiment[] = $derived(
     this.task === 'free' ? (this.#view?.experiments ?? []) : [],
   );
   /** The last action by hand, if its steps have not been opened. */

@@ -63,6 +63,7 @@ async function open(): Promise<void> {
   class="message {chip.state} {termClass(view.term ?? 0)}"
   class:snapshot={chip.snapshot}
   class:lost
+  class:passive={page.tool.fault && page.tool.fault.on !== 'message'}
   class:selected={shown.message?.view.id === view.id}
   transform="translate({at.x} {at.y})"
   font-size={CHIP.fontSize}
@@ -106,8 +107,13 @@ async function open(): Promise<void> {
   cursor: pointer;
   outline: none;
 }
+/* A chip may overlap a server that the visitor wants to choose for a fault. */
+.passive {
+  pointer-events: none;
+}
 .arrow {
   fill: var(--edge);
+  pointer-events: none;
 }
 .ground {
   fill: var(--card);

@@ -49,8 +49,10 @@ impl StepSubject {
         subject.add_actors(&words, scene.world);
         subject.add_entries(&words);
         subject.add_keys(&step.text, scene);
-        subject.add_traffic(scene);
         subject.add_removals(scene);
+        if subject.removed.is_empty() {
+            subject.add_traffic(scene);
+        }
         if subject.servers.is_empty() || words.iter().any(|word| GROUPS.contains(word)) {
             for node in scene.world.nodes() {
                 subject.server(node.id());
