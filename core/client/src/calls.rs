@@ -7,8 +7,8 @@
 //! it can commit, they wait here: see `write_window.rs`.
 
 mod cost;
+mod lane;
 mod level_one;
-mod operation_limit;
 mod reads;
 mod recent;
 mod reply_room;
@@ -17,16 +17,17 @@ mod writes;
 
 pub use reads::ReadKind;
 
-use crate::{CallError, CallId, CallResult, Client, Event, Output, Reply};
+use crate::{CallError, CallId, CallResult, Client, ConnectionId, Event, Output, Reply};
 use flotilla_cache::internal::Raise;
 use flotilla_cache::{Answer, Command, Config, Found, Operation, Query, Refusal};
 use flotilla_replica::internal::ClientWrites;
 use flotilla_replica::{Consistency, Outcome, Replica, Request, RequestBody, Response};
 use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId, SmallMap, earlier};
+use lane::Lane;
 use reply_room::ReplyRoom;
 use std::collections::VecDeque;
-use write_window::{Load, Size, WriteWindow};
+use write_window::{Load, WriteWindow};
 
 /// The most operations in one entry, and keys in one read, so that no step takes long.
 const MAX_TOGETHER: usize = 100;
@@ -82,8 +83,8 @@ pub struct Calls<W> {
     leader: Option<NodeId>,
     /// This server, and the last entry that it has applied.
     own: Option<(NodeId, Index)>,
-    /// The queued writes, by their [`Size`]. Without a window, all count as small.
-    writes: [VecDeque<Question<Operation, W>>; 3],
+    /// The queued writes, by their [`Lane`]. Without a window, all count as small.
+    writes: [VecDeque<Question<Operation, W>>; Lane::ALL.len()],
     /// The limit on writes in flight. It exists only over reliable links, where latency tells the
     /// load.
     window: Option<WriteWindow>,
@@ -112,6 +113,7 @@ struct Question<T, W> {
     since: Instant,
     /// The entry of the connection's latest write.
     after: Index,
+    connection: Option<ConnectionId>,
     waiter: W,
 }
 
@@ -184,6 +186,18 @@ impl<W> Calls<W> {
     pub fn ask_after(
         &mut self,
         after: Index,
+        now: (Instant, CalendarTime),
+        asked: Asked,
+        waiter: W,
+    ) {
+        self.ask_for(None, after, now, asked, waiter);
+    }
+
+    /// Like [`Calls::ask_after`]. The write window tells the costs of `connection` from others'.
+    pub(crate) fn ask_for(
+        &mut self,
+        connection: Option<ConnectionId>,
+        after: Index,
         (since, calendar): (Instant, CalendarTime),
         asked: Asked,
         waiter: W,
@@ -200,6 +214,7 @@ impl<W> Calls<W> {
                     parts,
                     since,
                     after,
+                    connection,
                     waiter,
                 });
             }
@@ -211,6 +226,7 @@ impl<W> Calls<W> {
                     parts,
                     since,
                     after,
+                    connection,
                     waiter,
                 });
             }
@@ -277,6 +293,7 @@ impl<W> Calls<W> {
         if let Some(window) = &mut self.window {
             window.advance(now);
         }
+        self.change_lanes();
         while self.client.has_room() && (self.send_limits(now) || self.send_oldest(now)) {
             self.take_client_events(now);
         }
@@ -301,7 +318,7 @@ impl<W> Calls<W> {
                 self.send_reads(now, kind)
             }
             (None, Some((_, kind))) => self.send_reads(now, kind),
-            (Some((_, size)), _) => self.send_writes(now, size),
+            (Some((_, lane)), _) => self.send_writes(now, lane),
             (None, None) => false,
         }
     }
@@ -392,10 +409,11 @@ impl<W> Calls<W> {
             .filter_map(|waiting| Some(waiting.front()?.since));
         let others = reads.chain(self.too_large.front().map(|one| one.since));
         let others = others.map(|since| since + self.client.config().deadline);
-        let writes = self.writes.iter().filter_map(VecDeque::front);
-        others
-            .chain(writes.map(|one| one.since + self.longest_wait()))
-            .min()
+        let writes = Lane::ALL.into_iter().filter_map(|lane| {
+            let first = self.writes[lane as usize].front()?;
+            Some(first.since + self.longest_wait(lane))
+        });
+        others.chain(writes).min()
     }
 
     #[must_use]

@@ -167,8 +167,12 @@ enum Waiter {
 impl Shared {
     /// Queues a question. Even a stale read sees the entry `after`.
     fn ask(&mut self, after: Index, asked: Asked, waiter: Waiter) {
+        let connection = match waiter {
+            Waiter::Connection(id) => Some(id),
+            Waiter::Wait(_) | Waiter::Subscriber(_) => None,
+        };
         self.calls
-            .ask_after(after, (self.now, self.calendar), asked, waiter);
+            .ask_for(connection, after, (self.now, self.calendar), asked, waiter);
     }
 }
 

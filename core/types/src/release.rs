@@ -134,6 +134,11 @@ pub enum FormerBehavior {
     SimplerConnections,
     /// A costly command takes a simulated server no time.
     WorkTakesNoTime,
+    /// A write window follows the slowest of the recent replies, and takes the scripts and pops of
+    /// all connections to cost the same.
+    WindowOfSlowestReply,
+    /// A follower's report of a stall stays in force after the stall has ended.
+    StallReportsLinger,
 }
 
 impl Release {
@@ -190,6 +195,9 @@ impl Release {
             | FormerBehavior::TransfersIgnoreQueue
             | FormerBehavior::SimplerConnections
             | FormerBehavior::WorkTakesNoTime => Release::V0_5,
+            FormerBehavior::WindowOfSlowestReply | FormerBehavior::StallReportsLinger => {
+                Release::V0_6
+            }
         };
         self <= last
     }

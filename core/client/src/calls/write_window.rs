@@ -3,102 +3,88 @@
 //! A write that was sent can't be taken back or overtaken, and if its time runs out, its server
 //! doesn't know its outcome. One that still waits at its server costs the cluster nothing, and can
 //! be refused for certain. So a server sends only as much as the cluster commits in a small part of
-//! the request timeout. Each answer tells how much that is, whether a link, a disk or a processor
-//! sets the limit.
+//! the request timeout, whether a link, a disk or a processor sets the limit.
 //!
-//! The window limits the bytes of requests, and with `operation_limit.rs` the number of operations.
+//! Writes of a similar [cost](super::cost) share a [`Lane`], with its own queue. Each reply shows
+//! how much its round trip has carried. The window scales that to the [`allowed_delay`]
+//! (Little's law), for the bytes in flight and for the lane's scripts and pops. A lane's *standing
+//! delay* is the shorter of two consecutive round trips, so one slow reply doesn't raise it, and
+//! one fast reply ends it (CoDel; Nichols and Jacobson, 2012). A write is refused once it has
+//! waited a third of its timeout, and the rest is less than a few standing delays.
 
 mod former;
 
-use super::operation_limit::{Executed, OperationLimit, RoundTrip};
-use super::recent::RecentPeak;
+use super::cost::{Costs, Flow};
+use super::lane::{Departure, Lane, Pace};
 use crate::{CallId, Event, RetryReason};
 use flotilla_cache::Answer;
 use flotilla_types::internal::Release;
 use flotilla_types::{Duration, Instant, SmallMap};
 
 /// The window's first size, which takes a quarter of a second at 1 Mbit/s.
-const FIRST_BYTES: u64 = 32 << 10;
+pub(super) const FIRST_BYTES: u64 = 32 << 10;
 /// The window's smallest size. Only overload shrinks it below its first size.
 const MIN_BYTES: u64 = 8 << 10;
-
-/// The most bytes of writes that still count as small.
-const SMALL_BYTES: u64 = 16 << 10;
-
-/// The size of the writes that one connection asks for at once. Each size has a queue of its own.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Size {
-    Small,
-    Large,
-    /// The request is small, but the reply or the work may be large.
-    Unknown,
-}
-
-impl Size {
-    pub(super) const ALL: [Size; 3] = [Size::Small, Size::Large, Size::Unknown];
-
-    pub(super) fn of(load: Load) -> Size {
-        match (load.bytes, load.operations) {
-            (..=SMALL_BYTES, 0) => Size::Small,
-            (..=SMALL_BYTES, _) => Size::Unknown,
-            _ => Size::Large,
-        }
-    }
-}
 
 /// An amount of writes, in the two units of the window.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Load {
     pub(super) bytes: u64,
-    /// The number of operations of unknown cost.
+    /// The number of operations that are not plain, such as scripts and pops.
     pub(super) operations: u64,
+}
+
+/// How many operations that are not plain a lane may send.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct OperationRoom {
+    pub(super) limit: u64,
+    pub(super) free: u64,
+    /// A series waits until it can have this many.
+    pub(super) shortest_series: u64,
+    /// A series with this many takes no further connection's writes.
+    pub(super) longest_series: u64,
+}
+
+/// How long the writes in flight should take, if a single one takes `alone`. If that is long, as
+/// with slow syncs, a smaller window would not make them faster.
+pub(super) fn allowed_delay(request_timeout: Duration, alone: Duration) -> Duration {
+    let fifth = request_timeout.0 / 5;
+    Duration((3 * alone.0).clamp(fifth, 2 * fifth))
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct WriteWindow {
     release: Release,
     request_timeout: Duration,
-    /// A write is sent only while the time until its timeout is at least this many times
-    /// `lasting_delay`. So answers may become slower by this factor before a sent write times out
-    /// with an unknown outcome.
-    safety_factor: u64,
-    /// How long a write may wait for room, however slow the answers are.
-    least_wait: Duration,
-    /// The period after which measurements begin to be forgotten.
-    period: Duration,
-    /// The limit on requests of size `Large`, or `Unknown`, in flight. The client's other requests
-    /// are for small writes and reads.
+    /// The limit on large requests in flight, and on those with scripts or pops. The client's other
+    /// requests are for small writes and reads.
     most_slow: usize,
     /// The limit on the bytes in flight.
     bytes: u64,
-    operations: OperationLimit,
+    paces: [Pace; Lane::ALL.len()],
+    pub(super) costs: Costs,
     /// How long a write takes that waits for hardly any other.
     shortest_delay: Duration,
-    /// How long an operation of unknown cost takes that waits for no other.
-    operation_delay: Duration,
-    /// How long the slowest of the recent writes took.
-    longest_delay: RecentPeak<Duration>,
-    /// Like `longest_delay`, but a write counts less if those before it were much faster. A single
-    /// stall delays few writes, and overload all (CoDel; Nichols and Jacobson, 2012).
-    lasting_delay: RecentPeak<Duration>,
     /// Whether large writes go one at a time, because no answer has shown the cluster's speed yet.
     awaits_first_answer: bool,
     /// When the latest write was answered.
     answered_at: Option<Instant>,
     in_flight: SmallMap<CallId, Write>,
+    former: former::Former,
 }
 
 /// A request in flight, with the state of the window when it was sent.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 struct Write {
-    size: Size,
+    lane: Lane,
     load: Load,
     sent_at: Instant,
     /// The writes that were in flight already.
     ahead: Load,
-    /// The window's `longest_delay`.
-    delay_before: Duration,
-    executed_before: Executed,
+    /// The flow of each operation. It is empty in the lane of small writes, which are all plain.
+    flows: Vec<Option<Flow>>,
+    departure: Departure,
+    former: former::Departure,
     /// The request's number, if the client has given up. Such a write still uses links and disks.
     given_up: Option<u64>,
 }
@@ -108,42 +94,49 @@ impl WriteWindow {
         let window = WriteWindow {
             release,
             request_timeout: config.deadline,
-            safety_factor: 3,
-            least_wait: Duration(config.deadline.0 / 8),
-            period: Duration(config.deadline.0 / 2),
             most_slow: config.window as usize * 3 / 4,
             bytes: FIRST_BYTES,
-            operations: OperationLimit::default(),
+            paces: Lane::ALL.map(|lane| Pace::new(lane, config.deadline)),
+            costs: Costs::default(),
             shortest_delay: Duration::ZERO,
-            operation_delay: Duration::ZERO,
-            longest_delay: RecentPeak::default(),
-            lasting_delay: RecentPeak::default(),
             awaits_first_answer: true,
             answered_at: None,
             in_flight: SmallMap::new(),
+            former: former::Former::default(),
         };
         window.with_former_values()
     }
 
     /// Forgets what old answers have shown.
     pub(super) fn advance(&mut self, now: Instant) {
-        self.operations.advance(now, self.period);
-        self.longest_delay.advance(now, self.period);
-        self.lasting_delay.advance(now, self.period);
+        if self.is_former() {
+            return self.advance_as_formerly(now);
+        }
+        for lane in Lane::ALL {
+            let is_drained = || self.in_flight.values().all(|write| write.lane != lane);
+            self.paces[lane as usize].advance(now, is_drained);
+        }
+    }
+
+    fn in_lane(&self, lane: Lane) -> impl Iterator<Item = &Write> {
+        self.in_flight
+            .values()
+            .filter(move |write| write.lane == lane)
     }
 
     /// Tells whether the bytes in flight allow another request. Small writes don't wait for others.
-    /// One write of each size always fits, so none starves.
-    pub(super) fn has_room(&self, size: Size) -> bool {
-        let alike = || self.in_flight.values().filter(|write| write.size == size);
-        let has_bytes = alike().map(|write| write.load.bytes).sum::<u64>() < self.bytes;
-        match (size, alike().count()) {
+    /// One write of each lane always fits, so none starves.
+    pub(super) fn has_room(&self, lane: Lane) -> bool {
+        let bytes: u64 = self.in_lane(lane).map(|write| write.load.bytes).sum();
+        let has_bytes = bytes < self.bytes;
+        match (lane, self.in_lane(lane).count()) {
             (_, 0) => true,
-            (Size::Small, _) => has_bytes,
-            (Size::Large, _) if self.awaits_first_answer => false,
-            (Size::Large, count) => count < self.most_slow && self.load().bytes < self.bytes,
-            (Size::Unknown, count) => {
-                has_bytes && (count < self.most_slow || !self.is_overloaded())
+            (Lane::Small, _) => has_bytes,
+            (Lane::Large, _) if self.awaits_first_answer => false,
+            (Lane::Large, count) => count < self.most_slow && self.load().bytes < self.bytes,
+            (Lane::Untried | Lane::Unclear | Lane::Cheap | Lane::Costly, _) => {
+                let all = Lane::BY_COST.iter().flat_map(|lane| self.in_lane(*lane));
+                has_bytes && (!self.is_overloaded(lane) || all.count() < self.most_slow)
             }
         }
     }
@@ -157,65 +150,103 @@ impl WriteWindow {
         }
     }
 
-    pub(super) fn limit(&self) -> Load {
-        Load {
-            bytes: self.bytes,
-            operations: self.operations.get(),
+    pub(super) fn byte_limit(&self) -> u64 {
+        self.bytes
+    }
+
+    pub(super) fn operation_room(&self, lane: Lane) -> OperationRoom {
+        if self.is_former() {
+            return self.former.operation_room(self.load().operations);
+        }
+        let pace = &self.paces[lane as usize];
+        let in_flight: u64 = self.in_lane(lane).map(|write| write.load.operations).sum();
+
+        // An operation that is sent alone doesn't reveal its work. So where costly ones may hide,
+        // series have room for a pair, and only pairs join a crowded lane.
+        let may_hide = matches!(lane, Lane::Unclear | Lane::Cheap);
+        let least = if may_hide { 2 } else { 1 };
+        let is_crowded =
+            (in_flight > 0 && self.is_overloaded(lane)) || (in_flight > 1 && lane == Lane::Unclear);
+
+        let limit = pace.limit();
+        OperationRoom {
+            limit,
+            free: limit.saturating_sub(in_flight),
+            shortest_series: if is_crowded { least } else { 1 },
+            longest_series: limit.div_ceil(2).max(least),
         }
     }
 
-    /// How many more operations of unknown cost may be sent.
-    pub(super) fn free_operations(&self) -> u64 {
-        let in_flight = self.load().operations;
-        let free = self.operations.get().saturating_sub(in_flight);
-        free.max(self.operations.lone_series(in_flight))
+    /// Notes that queued writes move to another lane.
+    pub(super) fn on_lane_changed(&mut self, from: Lane, to: Lane) {
+        if let Ok([from, to]) = self.paces.get_disjoint_mut([from as usize, to as usize]) {
+            to.inherit(from);
+        }
     }
 
     /// The load at which a series takes no further connection's writes. It is only a part of the
     /// window, so that one series travels while the one before it is stored.
-    pub(super) fn series_limit(&self) -> Load {
-        let limit = self.limit();
-        let lone_series = self.operations.lone_series(self.load().operations);
+    pub(super) fn series_limit(&self, lane: Lane) -> Load {
         Load {
-            bytes: limit.bytes / 8,
-            operations: limit.operations.div_ceil(2).max(lone_series),
+            bytes: self.bytes / 8,
+            operations: self.operation_room(lane).longest_series,
         }
+    }
+
+    fn standing_delay(&self, lane: Lane) -> Duration {
+        if self.is_former() {
+            return self.former.lasting_delay.get();
+        }
+        self.paces[lane as usize].standing_delay()
     }
 
     /// How long a write may wait for room. If it were sent later, it would hardly get its answer in
     /// time.
-    pub(super) fn longest_wait(&self) -> Duration {
-        let timeout = self.request_timeout.0;
-        let spare = timeout.saturating_sub(self.safety_factor * self.lasting_delay.get().0);
-        Duration(spare).max(self.least_wait)
+    pub(super) fn longest_wait(&self, lane: Lane) -> Duration {
+        if self.is_former() {
+            return self.longest_wait_as_formerly();
+        }
+        let reserve = self.paces[lane as usize].reserve();
+        Duration(self.request_timeout.0.saturating_sub(reserve.0)).max(self.least_wait())
+    }
+
+    /// How long a write may wait for room, however slow the answers are.
+    fn least_wait(&self) -> Duration {
+        Duration(self.request_timeout.0 / 3)
     }
 
     /// Whether writes get their answers, but take about as long as the window allows.
-    pub(super) fn is_overloaded(&self) -> bool {
-        self.lasting_delay.get().times(2) >= self.allowed_delay(self.shortest_delay)
+    pub(super) fn is_overloaded(&self, lane: Lane) -> bool {
+        self.standing_delay(lane).times(2) >= self.allowed_delay()
     }
 
     /// Tells whether a write has waited in vain because of other writes, and not of a fault.
     pub(super) fn is_load_to_blame(&self, now: Instant) -> bool {
-        let is_recent = |at| now.since(at) < self.allowed_delay(self.shortest_delay);
-        self.is_overloaded() || self.answered_at.is_some_and(is_recent)
+        let is_recent = |at| now.since(at) < self.allowed_delay();
+        Lane::ALL.iter().any(|lane| self.is_overloaded(*lane))
+            || self.answered_at.is_some_and(is_recent)
     }
 
-    /// How long the writes in flight should take, if a single one takes `alone`. If that is long,
-    /// as with slow syncs, a smaller window would not make them faster.
-    fn allowed_delay(&self, alone: Duration) -> Duration {
-        let fifth = self.request_timeout.0 / 5;
-        Duration((3 * alone.0).clamp(fifth, 2 * fifth))
+    fn allowed_delay(&self) -> Duration {
+        allowed_delay(self.request_timeout, self.shortest_delay)
     }
 
-    pub(super) fn on_sent(&mut self, now: Instant, call: CallId, size: Size, load: Load) {
+    pub(super) fn on_sent(
+        &mut self,
+        now: Instant,
+        call: CallId,
+        lane: Lane,
+        load: Load,
+        flows: Vec<Option<Flow>>,
+    ) {
         let write = Write {
-            size,
+            lane,
             load,
             sent_at: now,
             ahead: self.load(),
-            delay_before: self.longest_delay.get(),
-            executed_before: self.operations.executed(),
+            flows,
+            departure: self.paces[lane as usize].departure(),
+            former: self.former.departure(),
             given_up: None,
         };
         self.in_flight.insert(call, write);
@@ -247,7 +278,8 @@ impl WriteWindow {
     fn restart(&mut self, now: Instant, call: CallId) {
         if let Some(write) = self.in_flight.get_mut(&call) {
             write.sent_at = now;
-            write.executed_before = self.operations.executed();
+            write.departure = self.paces[write.lane as usize].departure();
+            self.former.restart(&mut write.former);
         }
     }
 
@@ -256,70 +288,47 @@ impl WriteWindow {
         let Some(write) = self.in_flight.remove(&call) else {
             return;
         };
-        let delay = now.since(write.sent_at);
-        if self.counts_only_bytes() {
-            return self.adapt_as_formerly(&write, delay);
+        if self.is_former() {
+            return self.adapt_as_formerly(now, &write, answer);
         }
-
-        self.advance(now);
+        let delay = now.since(write.sent_at);
         self.answered_at = Some(now);
         self.awaits_first_answer = false;
+        self.paces[write.lane as usize].note_delay(now, write.departure, delay);
+        self.advance(now);
 
-        self.note_delay(&write, delay);
-        self.adapt_bytes(&write, delay);
+        self.note_shortest_delay(&write, delay);
+        let is_too_slow = self.standing_delay(write.lane) > self.least_wait();
+        let least = if is_too_slow { MIN_BYTES } else { FIRST_BYTES };
+        self.bytes = self.fitting_bytes(&write, delay).max(least);
+
         if write.load.operations > 0 {
-            self.adapt_operations(&write, delay, answer);
+            let answers = match answer {
+                Answer::Series(all) => &all[..],
+                only => std::slice::from_ref(only),
+            };
+            let pace = &mut self.paces[write.lane as usize];
+            pace.adapt_limit(write.departure, delay, write.load, answers);
+            self.costs.learn(now, &write.flows, answers);
         }
     }
 
-    fn note_delay(&mut self, write: &Write, delay: Duration) {
-        let lasting = delay.min(write.delay_before.times(4));
-        // Without an earlier delay, `lasting` is zero. A large write then counts in full, because
-        // its size explains the delay. That of a small one may be a single stall.
-        let is_first = write.delay_before == Duration::ZERO && write.size == Size::Large;
-        self.longest_delay.add(delay);
-        self.lasting_delay
-            .add(if is_first { delay } else { lasting });
-    }
-
-    fn adapt_bytes(&mut self, write: &Write, delay: Duration) {
+    fn note_shortest_delay(&mut self, write: &Write, delay: Duration) {
         let was_alone = write.ahead.bytes < MIN_BYTES && write.ahead.operations == 0;
         if delay < self.shortest_delay || was_alone {
             self.shortest_delay = delay;
         }
-
-        let least = match self.is_overloaded() {
-            true => MIN_BYTES,
-            false => FIRST_BYTES,
-        };
-        self.bytes = self.fitting_bytes(write, delay).max(least);
     }
 
     /// Scales the bytes that were committed during a write's delay to the allowed delay.
     fn fitting_bytes(&self, write: &Write, delay: Duration) -> u64 {
         let committed = write.ahead.bytes + write.load.bytes;
-        let allowed = self.allowed_delay(self.shortest_delay);
+        let allowed = self.allowed_delay();
         let fitting = committed.saturating_mul(allowed.0) / delay.0.max(1);
         // Other servers see the same spare time, and may use it at the same moment. So take only
         // half of what fits, or twice what was committed if that is more.
         let cautious = (fitting / 2).max(2 * committed);
         fitting.min(cautious)
-    }
-
-    fn adapt_operations(&mut self, write: &Write, delay: Duration, answer: &Answer) {
-        if delay < self.operation_delay || write.ahead.operations + write.load.operations == 1 {
-            self.operation_delay = delay;
-        }
-
-        let trip = RoundTrip {
-            operations: write.load.operations,
-            executed_before: write.executed_before,
-            delay,
-            allowed_delay: self.allowed_delay(self.operation_delay),
-            lasting_delay: self.lasting_delay.get(),
-            is_overloaded: self.is_overloaded(),
-        };
-        self.operations.adapt(&trip, answer);
     }
 
     /// Frees the room of a failed write, unless its `request` is still on its way.
@@ -352,7 +361,7 @@ impl WriteWindow {
 
 #[cfg(test)]
 mod tests {
-    use super::{Answer, CallId, Duration, Instant, Load, Release, Size, WriteWindow};
+    use super::{Answer, CallId, Duration, Instant, Lane, Load, Release, WriteWindow};
 
     fn plain(bytes: u64) -> Load {
         Load {
@@ -367,24 +376,36 @@ mod tests {
         let mut window =
             WriteWindow::new(crate::testing::calls().client().config(), Release::NEWEST);
         for delay in delays {
-            window.on_sent(Instant::ZERO, CallId(1), Size::Large, plain(100_000));
+            window.on_sent(
+                Instant::ZERO,
+                CallId(1),
+                Lane::Large,
+                plain(100_000),
+                Vec::new(),
+            );
             window.on_applied(Instant(1_000 * delay), CallId(1), &Answer::Advanced);
         }
         window
     }
 
-    fn fill(window: &mut WriteWindow, size: Size, bytes: u64) -> u64 {
+    fn fill(window: &mut WriteWindow, lane: Lane, bytes: u64) -> u64 {
         let mut count = 0;
-        while window.has_room(size) {
+        while window.has_room(lane) {
             count += 1;
-            window.on_sent(Instant::ZERO, CallId(bytes + count), size, plain(bytes));
+            window.on_sent(
+                Instant::ZERO,
+                CallId(bytes + count),
+                lane,
+                plain(bytes),
+                Vec::new(),
+            );
         }
         count
     }
 
     #[test]
     fn the_faster_writes_are_committed_the_more_of_them_fit() {
-        let fitting = [1, 25, 250, 900].map(|ms| fill(&mut after(&[ms]), Size::Large, 100_000));
+        let fitting = [1, 25, 250, 900].map(|ms| fill(&mut after(&[ms]), Lane::Large, 100_000));
         assert_eq!(fitting, [48, 4, 2, 1]);
     }
 
@@ -393,15 +414,16 @@ mod tests {
         let mut window = after(&[]);
         let mut now = Instant::ZERO;
         let sent = [1, 1, 1, 800, 1].map(|ms| {
-            let operations = window.free_operations();
+            let operations = window.operation_room(Lane::Costly).free;
             window.on_sent(
                 now,
                 CallId(1),
-                Size::Unknown,
+                Lane::Costly,
                 Load {
                     bytes: 1,
                     operations,
                 },
+                Vec::new(),
             );
             now = now + Duration::millis(ms);
             let replies = vec![Answer::Reply(vec![0; 10_000].into()); operations as usize];
@@ -411,33 +433,52 @@ mod tests {
         assert_eq!(sent, [1, 4, 16, 64, 16]);
 
         window.advance(now + Duration::secs(1));
-        assert_eq!(window.free_operations(), 1);
+        assert_eq!(window.operation_room(Lane::Costly).free, 1);
     }
 
     #[test]
     fn neither_size_shuts_out_the_other() {
         let (mut large_first, mut small_first) = (after(&[25]), after(&[25]));
-        fill(&mut large_first, Size::Large, 100_000);
-        assert_eq!(fill(&mut large_first, Size::Small, 10_000), 40);
-        fill(&mut small_first, Size::Small, 10_000);
-        assert_eq!(fill(&mut small_first, Size::Large, 100_000), 1);
+        fill(&mut large_first, Lane::Large, 100_000);
+        assert_eq!(fill(&mut large_first, Lane::Small, 10_000), 40);
+        fill(&mut small_first, Lane::Small, 10_000);
+        assert_eq!(fill(&mut small_first, Lane::Large, 100_000), 1);
     }
 
     #[test]
-    fn only_a_lasting_delay_shortens_the_wait() {
-        let waits = [[1, 600], [100, 200], [900, 900]].map(|all| after(&all).longest_wait());
-        assert_eq!(waits, [988, 400, 125].map(Duration::millis));
+    fn only_a_standing_delay_shortens_the_wait_and_only_in_its_lane() {
+        for (delays, wait) in [
+            (&[1, 600][..], 998),
+            (&[1, 600, 1, 600], 998),
+            (&[100, 200], 800),
+            (&[900, 900], 333),
+            (&[900, 900, 1], 998),
+        ] {
+            let window = after(delays);
+            assert_eq!(
+                window.longest_wait(Lane::Large).0 / 1_000,
+                wait,
+                "{delays:?}"
+            );
+            assert_eq!(window.longest_wait(Lane::Cheap), Duration::secs(1));
+        }
     }
 
     #[test]
     fn a_write_that_was_given_up_keeps_its_room_while_it_is_on_its_way() {
         let mut window = after(&[]);
-        window.on_sent(Instant::ZERO, CallId(1), Size::Large, plain(100_000));
+        window.on_sent(
+            Instant::ZERO,
+            CallId(1),
+            Lane::Large,
+            plain(100_000),
+            Vec::new(),
+        );
         window.on_failed(CallId(1), Some(7));
         window.forget_unanswered(Instant(3_000_000));
-        assert!(!window.has_room(Size::Large));
+        assert!(!window.has_room(Lane::Large));
         assert_eq!(window.given_up(7), Some(CallId(1)));
         window.forget_unanswered(Instant(4_000_000));
-        assert!(window.has_room(Size::Large));
+        assert!(window.has_room(Lane::Large));
     }
 }

@@ -4,10 +4,10 @@
 //! combined into a *series*: one entry of the log, whose operations run one after the other. A
 //! waiter asks again for the operations that got no answer.
 
-use super::cost::has_unknown_cost;
+use super::cost::{Flow, Kind};
 use super::{
-    Answered, Calls, InFlight, Load, MAX_TOGETHER, MAX_TOGETHER_BYTES, NOT_SENT, Question,
-    RELEASE_AFTER, RELEASED_BYTES, Size, WriteWindow, answers, take_late,
+    Answered, Calls, InFlight, Lane, Load, MAX_TOGETHER, MAX_TOGETHER_BYTES, NOT_SENT, Question,
+    RELEASE_AFTER, RELEASED_BYTES, answers, take_late,
 };
 use crate::{Call, CallError, CallResult, Event, Reply};
 use flotilla_cache::internal::{later_policy, with_policy_of};
@@ -35,6 +35,13 @@ fn keep_bytes(operations: &mut Vec<Operation>, most: u64) {
         bytes <= most
     });
     operations.truncate(fitting.count().max(1));
+}
+
+impl<W> Question<Operation, W> {
+    /// Returns the flow of each operation, or `None` for a plain one.
+    fn flows(&self) -> impl Iterator<Item = Option<Flow>> {
+        self.parts.iter().map(|one| Flow::of(one, self.connection))
+    }
 }
 
 impl<W> Calls<W> {
@@ -66,8 +73,20 @@ impl<W> Calls<W> {
         }
 
         parts.truncate(bad.unwrap_or(parts.len()));
-        parts.truncate(self.fitting(parts, (0, 0)).clamp(1, self.series_length));
-        self.queue_for(&question.parts).push_back(question);
+        parts.truncate(self.fitting(parts, (0, 0)).max(1));
+        if question.parts.len() > self.series_length {
+            let length = self.series_length_in(self.lane_of(&question));
+            question.parts.truncate(length);
+        }
+        self.queue_for(&question).push_back(question);
+    }
+
+    /// The most operations in a series. Costly operations don't shorten the series of cheap ones.
+    fn series_length_in(&self, lane: Lane) -> usize {
+        match (&self.window, lane) {
+            (Some(window), Lane::Small | Lane::Cheap) if !window.is_former() => MAX_TOGETHER,
+            _ => self.series_length,
+        }
     }
 
     /// Tells whether the operation counts for the window's limit on operations.
@@ -75,7 +94,7 @@ impl<W> Calls<W> {
         self.window
             .as_ref()
             .is_some_and(|it| !it.counts_only_bytes())
-            && has_unknown_cost(operation)
+            && Kind::of(operation).is_some()
     }
 
     fn load_of(&self, parts: &[Operation]) -> Load {
@@ -85,42 +104,92 @@ impl<W> Calls<W> {
         }
     }
 
-    fn queue_for(&mut self, parts: &[Operation]) -> &mut VecDeque<Question<Operation, W>> {
-        let size = match self.window {
-            Some(_) => Size::of(self.load_of(parts)),
-            None => Size::Small,
+    /// Returns the lane for the size of a question and its most costly operation.
+    fn lane_of(&self, question: &Question<Operation, W>) -> Lane {
+        let Some(window) = &self.window else {
+            return Lane::Small;
         };
-        &mut self.writes[size as usize]
+        let bytes = bytes_of(&question.parts);
+        if window.counts_only_bytes() {
+            return Lane::of(bytes, None);
+        }
+        let costs = question
+            .flows()
+            .flatten()
+            .map(|flow| window.costs.expected(flow));
+        Lane::of(bytes, costs.max())
+    }
+
+    fn queue_for(
+        &mut self,
+        question: &Question<Operation, W>,
+    ) -> &mut VecDeque<Question<Operation, W>> {
+        &mut self.writes[self.lane_of(question) as usize]
+    }
+
+    /// Moves the queued questions to their lanes, if a reply has changed an expected cost.
+    pub(super) fn change_lanes(&mut self) {
+        if !self
+            .window
+            .as_mut()
+            .is_some_and(|window| window.costs.take_change())
+        {
+            return;
+        }
+
+        let mut queued = Vec::new();
+        for lane in Lane::BY_COST {
+            let questions = self.writes[lane as usize].drain(..);
+            queued.extend(questions.map(|question| (lane, question)));
+        }
+        queued.sort_by_key(|(_, question)| question.since);
+
+        for (from, question) in queued {
+            let to = self.lane_of(&question);
+            self.writes[to as usize].push_back(question);
+            if let Some(window) = &mut self.window {
+                window.on_lane_changed(from, to);
+            }
+        }
     }
 
     /// The oldest write for which the window has room: since when it waits, and in which queue.
-    pub(super) fn next_write(&self) -> Option<(Instant, Size)> {
-        let first = |size: Size| {
-            let Question { since, parts, .. } = self.writes[size as usize].front()?;
-            let has_room = |window: &WriteWindow| {
-                window.has_room(size)
-                    && !self.client.has_waiting()
-                    && (!parts.iter().any(|one| self.is_counted(one))
-                        || window.free_operations() > 0)
-            };
-            self.window
-                .as_ref()
-                .is_none_or(has_room)
-                .then_some((*since, size))
+    pub(super) fn next_write(&self) -> Option<(Instant, Lane)> {
+        let open = Lane::ALL.into_iter().filter(|lane| self.may_send(*lane));
+        let firsts = open.map(|lane| (self.writes[lane as usize][0].since, lane));
+        firsts.min_by_key(|(since, _)| *since)
+    }
+
+    /// Tells whether the lane has a queued question, and the window has room for it.
+    fn may_send(&self, lane: Lane) -> bool {
+        let queue = &self.writes[lane as usize];
+        let Some(first) = queue.front() else {
+            return false;
         };
-        let all = Size::ALL.into_iter().filter_map(first);
-        all.min_by_key(|(since, _)| *since)
+        let Some(window) = &self.window else {
+            return true;
+        };
+        if !window.has_room(lane) || self.client.has_waiting() {
+            return false;
+        }
+        if !first.parts.iter().any(|one| self.is_counted(one)) {
+            return true;
+        }
+
+        let room = window.operation_room(lane);
+        let least_queued = (first.parts.len() + queue.len() - 1) as u64;
+        room.free.min(least_queued) >= room.shortest_series
     }
 
     /// Returns how many bytes of the first question in this queue may be sent, or `None` for all.
     /// Pipelines that don't fit into the window get equal shares, so all of them slow down before
     /// one of them fails. `queued` keeps the bytes of the queue once they are counted, because it
     /// may hold thousands of pipelines.
-    fn share_of_first(&self, size: Size, queued: &mut Option<u64>) -> Option<u64> {
-        let (window, queue) = (self.window.as_ref()?, &self.writes[size as usize]);
+    fn share_of_first(&self, lane: Lane, queued: &mut Option<u64>) -> Option<u64> {
+        let (window, queue) = (self.window.as_ref()?, &self.writes[lane as usize]);
         let first = queue.front().filter(|first| first.parts.len() > 1)?;
-        let limit = window.limit().bytes;
-        if window.is_overloaded() {
+        let limit = window.byte_limit();
+        if window.is_overloaded(lane) {
             return Some(limit / self.writers() as u64);
         }
         let share = limit / queue.len() as u64;
@@ -129,14 +198,15 @@ impl<W> Calls<W> {
             .then_some(share)
     }
 
-    /// How many of a question's first operations may be sent, if `room` more of unknown cost fit.
+    /// How many of a question's first operations may be sent, if `room` more scripts or pops fit.
     /// Under overload, pipelines get equal shares of those too.
-    fn admitted(&self, parts: &[Operation], mut room: u64) -> usize {
+    fn admitted(&self, lane: Lane, parts: &[Operation], mut room: u64) -> usize {
         if let Some(window) = &self.window
             && parts.len() > 1
-            && window.is_overloaded()
+            && window.is_overloaded(lane)
         {
-            room = room.min(window.limit().operations.div_ceil(self.writers() as u64));
+            let limit = window.operation_room(lane).limit;
+            room = room.min(limit.div_ceil(self.writers() as u64));
         }
         let mut counted = (0..parts.len()).filter(|at| self.is_counted(&parts[*at]));
         counted.nth(room as usize).unwrap_or(parts.len())
@@ -152,14 +222,19 @@ impl<W> Calls<W> {
     }
 
     /// How long a write may stay in its queue before it is refused.
-    pub(super) fn longest_wait(&self) -> Duration {
+    pub(super) fn longest_wait(&self, lane: Lane) -> Duration {
         let window = self.window.as_ref();
-        window.map_or(self.client.config().deadline, WriteWindow::longest_wait)
+        window.map_or(self.client.config().deadline, |window| {
+            window.longest_wait(lane)
+        })
     }
 
     pub(super) fn refuse_late_writes(&mut self, now: Instant) {
-        let (longest, mut late) = (self.longest_wait(), Vec::new());
-        for queue in &mut self.writes {
+        self.change_lanes();
+        let mut late = Vec::new();
+        for lane in Lane::ALL {
+            let longest = self.longest_wait(lane);
+            let queue = &mut self.writes[lane as usize];
             take_late(queue, |since| since + longest <= now, &mut late);
         }
         let is_overloaded = self
@@ -182,7 +257,7 @@ impl<W> Calls<W> {
         if self.window.is_none() {
             return;
         }
-        for queue in Size::ALL.map(|size| size as usize) {
+        for queue in Lane::ALL.map(|lane| lane as usize) {
             for question in core::mem::take(&mut self.writes[queue]) {
                 match is_meant(&question.waiter) {
                     true => self.answer(question.waiter, Ok(Vec::new()), Index::ZERO),
@@ -227,7 +302,7 @@ impl<W> Calls<W> {
         }
         match self.limits.rejection(&question.parts[0]) {
             Some(answer) => self.answer(question.waiter, Ok(vec![answer]), Index::ZERO),
-            None => self.queue_for(&question.parts).push_front(question),
+            None => self.queue_for(&question).push_front(question),
         }
     }
 
@@ -245,9 +320,9 @@ impl<W> Calls<W> {
         fits.count()
     }
 
-    /// Sends one series from the queue of this size. Returns false if that is empty.
-    pub(super) fn send_writes(&mut self, now: Instant, size: Size) -> bool {
-        let queue = size as usize;
+    /// Sends one series from the queue of this lane. Returns false if that is empty.
+    pub(super) fn send_writes(&mut self, now: Instant, lane: Lane) -> bool {
+        let queue = lane as usize;
         let unlimited = Load {
             bytes: u64::MAX,
             operations: u64::MAX,
@@ -255,14 +330,15 @@ impl<W> Calls<W> {
         let limit = self
             .window
             .as_ref()
-            .map_or(unlimited, WriteWindow::series_limit);
+            .map_or(unlimited, |window| window.series_limit(lane));
         let free = self
             .window
             .as_ref()
-            .map_or(u64::MAX, WriteWindow::free_operations);
+            .map_or(u64::MAX, |window| window.operation_room(lane).free);
 
         let mut all = Vec::new();
         let mut waiters = Vec::new();
+        let mut flows = Vec::new();
         let mut oldest = now;
         let mut count = 0;
         let mut load = Load::default();
@@ -271,15 +347,15 @@ impl<W> Calls<W> {
             && load.operations < limit.operations
             && !self.writes[queue].is_empty()
         {
-            let share = self.share_of_first(size, &mut queued);
+            let share = self.share_of_first(lane, &mut queued);
             queued = queued.map(|all| all - bytes_of(&self.writes[queue][0].parts));
             if let Some(share) = share {
                 keep_bytes(&mut self.writes[queue][0].parts, share);
             }
             let parts = &self.writes[queue][0].parts;
-            let length = self.admitted(parts, free - load.operations);
+            let length = self.admitted(lane, parts, free - load.operations);
             let fits = self.fitting(&parts[..length], (count, load.bytes)) == length
-                && all.len() + length <= self.series_length;
+                && all.len() + length <= self.series_length_in(lane);
             if (!fits || length == 0) && !all.is_empty() {
                 break;
             }
@@ -293,6 +369,9 @@ impl<W> Calls<W> {
             load.operations += added.operations;
             count += next.parts.iter().map(Operation::count).sum::<usize>();
             oldest = oldest.min(next.since);
+            if lane != Lane::Small {
+                flows.extend(next.flows());
+            }
             waiters.push((next.parts.len(), next.waiter));
             all.extend(next.parts);
             if !fits {
@@ -311,7 +390,7 @@ impl<W> Calls<W> {
             .call_since((now, oldest), call, &mut self.output);
         self.in_flight.insert(id, InFlight::Writes(waiters));
         if let Some(window) = &mut self.window {
-            window.on_sent(now, id, size, load);
+            window.on_sent(now, id, lane, load, flows);
         }
         true
     }

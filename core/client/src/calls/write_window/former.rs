@@ -1,26 +1,96 @@
-//! The write window of releases up to 0.5.0, which old scenarios need to keep their histories.
+//! The write windows of earlier releases, which old scenarios need to keep their histories.
 //!
-//! It counts only the bytes of requests, and knows only the delay of the latest write.
+//! Up to 0.5.0, the window counts only the bytes of requests, and knows only the delay of the
+//! latest write. That of 0.6.0 follows the slowest recent write, and has one limit for the scripts
+//! and pops of all connections.
 
-use super::{FIRST_BYTES, Write, WriteWindow};
+mod operation_limit;
+
+use super::{FIRST_BYTES, MIN_BYTES, OperationRoom, Write, WriteWindow, allowed_delay};
 use crate::Event;
+use crate::calls::lane::Lane;
+use crate::calls::recent::RecentPeak;
+use flotilla_cache::Answer;
 use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{Duration, Instant};
+use operation_limit::{Executed, OperationLimit, RoundTrip};
+
+/// What a former window has measured.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Former {
+    operations: OperationLimit,
+    /// How long an operation of unknown cost takes that waits for no other.
+    operation_delay: Duration,
+    /// How long the slowest of the recent writes took.
+    longest_delay: RecentPeak<Duration>,
+    /// Like `longest_delay`, but a write counts less if those before it were much faster.
+    pub(super) lasting_delay: RecentPeak<Duration>,
+}
+
+/// The state of a former window when a request was sent.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Departure {
+    longest_delay: Duration,
+    executed: Executed,
+}
+
+impl Former {
+    pub(super) fn departure(&self) -> Departure {
+        Departure {
+            longest_delay: self.longest_delay.get(),
+            executed: self.operations.executed(),
+        }
+    }
+
+    pub(super) fn restart(&self, departure: &mut Departure) {
+        departure.executed = self.operations.executed();
+    }
+
+    pub(super) fn operation_room(&self, in_flight: u64) -> OperationRoom {
+        let limit = self.operations.get();
+        let lone_series = self.operations.lone_series(in_flight);
+        OperationRoom {
+            limit,
+            free: limit.saturating_sub(in_flight).max(lone_series),
+            shortest_series: 1,
+            longest_series: limit.div_ceil(2).max(lone_series),
+        }
+    }
+}
 
 impl WriteWindow {
+    pub(in crate::calls) fn is_former(&self) -> bool {
+        self.release.has(FormerBehavior::WindowOfSlowestReply)
+    }
+
     pub(in crate::calls) fn counts_only_bytes(&self) -> bool {
         self.release.has(FormerBehavior::WindowOfBytes)
     }
 
     /// Gives a new window the former first values, if its release had them.
     pub(super) fn with_former_values(mut self) -> WriteWindow {
-        if self.counts_only_bytes() {
-            self.safety_factor = 2;
-            self.least_wait = Duration(self.request_timeout.0 / 4);
-            self.period = Duration(u64::MAX);
-            self.awaits_first_answer = false;
-        }
+        self.awaits_first_answer = !self.counts_only_bytes();
         self
+    }
+
+    pub(super) fn longest_wait_as_formerly(&self) -> Duration {
+        let timeout = self.request_timeout.0;
+        let lasting = self.former.lasting_delay.get().0;
+        if self.counts_only_bytes() {
+            Duration(timeout.saturating_sub(2 * lasting).max(timeout / 4))
+        } else {
+            Duration(timeout.saturating_sub(3 * lasting).max(timeout / 8))
+        }
+    }
+
+    pub(super) fn advance_as_formerly(&mut self, now: Instant) {
+        if self.counts_only_bytes() {
+            return;
+        }
+        let period = Duration(self.request_timeout.0 / 2);
+        self.former.operations.advance(now, period);
+        self.former.longest_delay.advance(now, period);
+        self.former.lasting_delay.advance(now, period);
     }
 
     /// Restarts the measured time of a write at each retry, whatever its reason.
@@ -33,14 +103,60 @@ impl WriteWindow {
         }
     }
 
+    pub(super) fn adapt_as_formerly(&mut self, now: Instant, write: &Write, answer: &Answer) {
+        let delay = now.since(write.sent_at);
+        let lasting = delay.min(write.former.longest_delay.times(4));
+        if self.counts_only_bytes() {
+            return self.adapt_to_latest(write, delay, lasting);
+        }
+
+        self.advance(now);
+        self.answered_at = Some(now);
+        self.awaits_first_answer = false;
+
+        // Without an earlier delay, `lasting` is zero. A large write then counts in full.
+        let is_first = write.former.longest_delay == Duration::ZERO && write.lane == Lane::Large;
+        self.former.longest_delay.add(delay);
+        self.former
+            .lasting_delay
+            .add(if is_first { delay } else { lasting });
+
+        self.note_shortest_delay(write, delay);
+        let least = if self.is_overloaded(write.lane) {
+            MIN_BYTES
+        } else {
+            FIRST_BYTES
+        };
+        self.bytes = self.fitting_bytes(write, delay).max(least);
+        if write.load.operations > 0 {
+            self.adapt_shared_limit(write, delay, answer);
+        }
+    }
+
     /// Adapts the window to the delay of one write, and forgets all earlier delays.
-    pub(super) fn adapt_as_formerly(&mut self, write: &Write, delay: Duration) {
-        self.longest_delay.set(delay);
-        self.lasting_delay
-            .set(delay.min(write.delay_before.times(4)));
+    fn adapt_to_latest(&mut self, write: &Write, delay: Duration, lasting: Duration) {
+        self.former.longest_delay.set(delay);
+        self.former.lasting_delay.set(lasting);
         if delay < self.shortest_delay || write.ahead.bytes < FIRST_BYTES {
             self.shortest_delay = delay;
         }
         self.bytes = self.fitting_bytes(write, delay).max(FIRST_BYTES);
+    }
+
+    fn adapt_shared_limit(&mut self, write: &Write, delay: Duration, answer: &Answer) {
+        let was_alone = write.ahead.operations + write.load.operations == 1;
+        if delay < self.former.operation_delay || was_alone {
+            self.former.operation_delay = delay;
+        }
+
+        let trip = RoundTrip {
+            operations: write.load.operations,
+            executed_before: write.former.executed,
+            delay,
+            allowed_delay: allowed_delay(self.request_timeout, self.former.operation_delay),
+            lasting_delay: self.former.lasting_delay.get(),
+            is_overloaded: self.is_overloaded(write.lane),
+        };
+        self.former.operations.adapt(&trip, answer);
     }
 }

@@ -1,9 +1,9 @@
-//! The write window's limit on operations of [unknown cost](super::cost), such as pops and scripts.
+//! Release 0.6.0's limit on operations of unknown cost, such as pops and scripts.
 //!
 //! The write window bounds the writes that a server has in flight. This limit starts at one, and
 //! falls back to that when it is not used, as TCP's window does (RFC 5681, section 4.1).
 
-use super::recent::RecentPeak;
+use crate::calls::recent::RecentPeak;
 use flotilla_cache::Answer;
 use flotilla_types::{Duration, Instant};
 
