@@ -101,9 +101,23 @@ impl Pace {
         self.standing_delay
     }
 
+    /// Tells whether replies keep taking more than a third of the timeout.
+    pub(super) fn is_too_slow(&self) -> bool {
+        self.standing_delay.times(3) > self.request_timeout
+    }
+
+    /// How long a write may wait for room: a third of its timeout, or more if replies are fast.
+    pub(super) fn longest_wait(&self) -> Duration {
+        let timeout = self.request_timeout.0;
+        // An uncertain pop loses its job, so costly operations rather give up early.
+        let is_at_risk = self.lane == Lane::Costly && self.is_too_slow();
+        let least = if is_at_risk { timeout / 8 } else { timeout / 3 };
+        Duration(timeout.saturating_sub(self.reserve().0).max(least))
+    }
+
     /// How much of its timeout a write must have left when it is sent. Replies may become this slow
     /// before one is uncertain.
-    pub(super) fn reserve(&self) -> Duration {
+    fn reserve(&self) -> Duration {
         let threefold = self.standing_delay.times(3);
         match self.lane {
             // Their bytes show their cost in advance, so they need a smaller margin.
@@ -163,12 +177,18 @@ impl Pace {
     pub(super) fn note_delay(&mut self, now: Instant, departure: Departure, delay: Duration) {
         self.replied_at = now;
         self.latest_delay = Some(delay);
+        self.lone_delay = self.lone_delay.min(delay);
         self.standing_delay = match departure.latest_delay {
             Some(before) => delay.min(before),
             // The size of a large write explains its delay. Any other may have met a single stall.
             None if self.lane == Lane::Large => delay,
             None => Duration::ZERO,
         };
+    }
+
+    /// Notes the delay of a single operation that has waited for none but cheap ones.
+    pub(super) fn note_lone_delay(&mut self, delay: Duration) {
+        self.lone_delay = delay;
     }
 
     /// Sets the limit to the operations that fit into the allowed delay, at the rate of the round
@@ -183,9 +203,6 @@ impl Pace {
         // A series may end early, so count only the operations that were answered.
         self.executed += sent.operations.min(answers.len() as u64);
         let carried = self.executed - departure.executed;
-        if delay < self.lone_delay || carried == 1 {
-            self.lone_delay = delay;
-        }
 
         let allowed = allowed_delay(self.request_timeout, self.lone_delay);
         let mut fitting = carried.saturating_mul(allowed.0) / delay.0.max(1);

@@ -9,8 +9,8 @@
 //! how much its round trip has carried. The window scales that to the [`allowed_delay`]
 //! (Little's law), for the bytes in flight and for the lane's scripts and pops. A lane's *standing
 //! delay* is the shorter of two consecutive round trips, so one slow reply doesn't raise it, and
-//! one fast reply ends it (CoDel; Nichols and Jacobson, 2012). A write is refused once it has
-//! waited a third of its timeout, and the rest is less than a few standing delays.
+//! one fast reply ends it (CoDel; Nichols and Jacobson, 2012). A queued write is refused once the
+//! rest of its timeout is less than a few standing delays.
 
 mod former;
 
@@ -81,6 +81,8 @@ struct Write {
     sent_at: Instant,
     /// The writes that were in flight already.
     ahead: Load,
+    /// Whether it has one script or pop, and at most cheap ones were in flight.
+    is_lone: bool,
     /// The flow of each operation. It is empty in the lane of small writes, which are all plain.
     flows: Vec<Option<Flow>>,
     departure: Departure,
@@ -206,13 +208,7 @@ impl WriteWindow {
         if self.is_former() {
             return self.longest_wait_as_formerly();
         }
-        let reserve = self.paces[lane as usize].reserve();
-        Duration(self.request_timeout.0.saturating_sub(reserve.0)).max(self.least_wait())
-    }
-
-    /// How long a write may wait for room, however slow the answers are.
-    fn least_wait(&self) -> Duration {
-        Duration(self.request_timeout.0 / 3)
+        self.paces[lane as usize].longest_wait()
     }
 
     /// Whether writes get their answers, but take about as long as the window allows.
@@ -239,11 +235,17 @@ impl WriteWindow {
         load: Load,
         flows: Vec<Option<Flow>>,
     ) {
+        let is_lone = load.operations == 1
+            && self
+                .in_flight
+                .values()
+                .all(|write| write.load.operations == 0 || write.lane == Lane::Cheap);
         let write = Write {
             lane,
             load,
             sent_at: now,
             ahead: self.load(),
+            is_lone,
             flows,
             departure: self.paces[lane as usize].departure(),
             former: self.former.departure(),
@@ -298,7 +300,7 @@ impl WriteWindow {
         self.advance(now);
 
         self.note_shortest_delay(&write, delay);
-        let is_too_slow = self.standing_delay(write.lane) > self.least_wait();
+        let is_too_slow = self.paces[write.lane as usize].is_too_slow();
         let least = if is_too_slow { MIN_BYTES } else { FIRST_BYTES };
         self.bytes = self.fitting_bytes(&write, delay).max(least);
 
@@ -308,6 +310,9 @@ impl WriteWindow {
                 only => std::slice::from_ref(only),
             };
             let pace = &mut self.paces[write.lane as usize];
+            if write.is_lone {
+                pace.note_lone_delay(delay);
+            }
             pace.adapt_limit(write.departure, delay, write.load, answers);
             self.costs.learn(now, &write.flows, answers);
         }

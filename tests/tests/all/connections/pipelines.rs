@@ -33,7 +33,8 @@ fn a_long_link_carries_ever_more_of_a_pipeline_in_each_round_trip() {
     assert_eq!(replies.len(), 3, "{replies:?}");
 }
 
-/// A connection asks for at most 100 commands at once.
+/// A connection asks for at most 100 commands at once. The first three pops show that they are
+/// cheap.
 #[test]
 fn on_a_long_link_only_pipelines_of_unknown_cost_start_slowly() {
     let round_trips = ["INCR n", "LPOP list"].map(|line| {
@@ -48,6 +49,6 @@ fn on_a_long_link_only_pipelines_of_unknown_cost_start_slowly() {
     });
     assert_eq!(
         round_trips,
-        [&[100, 100, 100][..], &[1, 4, 16, 64, 100, 100, 15]]
+        [&[100, 100, 100][..], &[1, 2, 10, 40, 100, 100, 47]]
     );
 }
