@@ -65,7 +65,8 @@ pub struct PeerProgress {
     pub is_working: bool,
     /// How long its disk's present write has taken, if that is long.
     pub slow_write: Duration,
-    /// How long its work has waited without progress, if that is long.
+    /// How long its work has waited without progress, if that is long. Zero withdraws an earlier
+    /// report.
     pub stalled_for: Duration,
 }
 
@@ -265,7 +266,19 @@ impl Replica {
             if raft.leader() == Some(from) {
                 self.note_stalled_leader();
             }
+        } else if self.awaits_end_of_stall(from)
+            && let Some(stall) = &mut self.waits.peers.get_or_default(from).stall
+        {
+            // The record stays, because it ranks successors and keeps a hand-over from repeating.
+            stall.lasting = Duration::ZERO;
         }
+    }
+
+    /// Tells whether this server has a report of a stall at `node` that a newer one can withdraw.
+    pub(crate) fn awaits_end_of_stall(&self, node: NodeId) -> bool {
+        let stall = self.waits.peers.get(&node).and_then(Peer::present_stall);
+        stall.is_some_and(|stall| stall.lasting > Duration::ZERO)
+            && !self.shared.release.has(FormerBehavior::StallReportsLinger)
     }
 
     /// Remembers that a leader has stalled, for longer than that leader abstains from elections.

@@ -268,7 +268,12 @@ impl Health {
             slow_write: at_least(SLOW_WRITE, report.map(|it| it.longest_write)).unwrap_or_default(),
             stalled_for: at_least(STALL, report.map(|it| it.stalled_for)).unwrap_or_default(),
         };
-        (progress != PeerProgress::default()).then_some(Input::PeerProgress { from, progress })
+
+        let may_end_stall = report.is_some() && replica.awaits_end_of_stall(from);
+        if progress == PeerProgress::default() && !may_end_stall {
+            return None;
+        }
+        Some(Input::PeerProgress { from, progress })
     }
 
     /// Takes the inputs that the host must pass to the replica.
