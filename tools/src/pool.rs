@@ -3,7 +3,7 @@
 use crate::decisions::Decisions;
 use anyhow::{Context, Error, ensure};
 use flotilla_core::check::failure_search::{CheckedRun, Coverage};
-use flotilla_core::check::internal::failure_search::{Failure, Verdict};
+use flotilla_core::check::internal::failure_search::{Failure, JudgedTime, Verdict};
 use flotilla_core::sim::internal::Scenario;
 use flotilla_core::sim::{RunMode, bounds};
 use flotilla_core::types::{Instant, Level, Mutants};
@@ -88,6 +88,7 @@ pub struct Outcome {
     pub steps: u64,
     pub simulated: Instant,
     pub coverage: Coverage,
+    pub judged: JudgedTime,
     pub decisions: Decisions,
     pub problem: Option<Problem>,
 }
@@ -124,6 +125,7 @@ pub struct Tally {
     /// The simulated time, in microseconds.
     pub simulated: u64,
     pub coverage: Coverage,
+    pub judged: JudgedTime,
     /// For each situation that came up: how many runs had it, and one of them.
     pub had: BTreeMap<String, (u64, Job)>,
     pub decisions: Decisions,
@@ -168,6 +170,7 @@ pub fn finish(mut run: CheckedRun) -> (Outcome, Scenario) {
         steps: world.steps(),
         simulated: world.now(),
         coverage: run.coverage().clone(),
+        judged: run.judged_time(),
         decisions: Decisions::of(run.checker()),
         problem,
     };
@@ -206,6 +209,7 @@ pub fn run(
                     tally.steps += outcome.steps;
                     tally.simulated += outcome.simulated.0;
                     tally.coverage.add(&outcome.coverage);
+                    tally.judged.add(&outcome.judged);
                     for (mark, _) in situations(&outcome.coverage).filter(|(_, count)| *count > 0) {
                         tally.had.entry(mark).or_insert((0, *job)).0 += 1;
                     }

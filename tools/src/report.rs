@@ -34,6 +34,7 @@ pub fn sweep(
         simulated / seconds
     );
     coverage(&tally.coverage);
+    judged(tally);
     rare(tally);
     println!("{}", tally.decisions);
 
@@ -62,6 +63,16 @@ pub fn coverage(coverage: &Coverage) {
             0 => println!("{}", style(line).yellow()),
             _ => println!("{line}"),
         }
+    }
+}
+
+/// Prints the share of simulated time that each liveness invariant has judged, if the runs had any.
+fn judged(tally: &Tally) {
+    if tally.judged.percentages().next().is_some() {
+        println!("simulated time judged, in the runs that have each liveness invariant:");
+    }
+    for (name, percent) in tally.judged.percentages() {
+        println!("  {percent:>9.1}%  {name}");
     }
 }
 
@@ -121,6 +132,8 @@ fn sizes(counts: Counts) -> String {
 
 fn as_json(args: &SweepArgs, (tally, took): (&Tally, Duration), found: Option<&Found>) -> Value {
     let size = |counts: Counts| json!({"actions": counts.actions, "nodes": counts.nodes, "end_us": counts.end.0});
+    let judged = tally.judged.percentages();
+    let judged = Map::from_iter(judged.map(|(name, percent)| (name.into(), percent.into())));
     json!({
         "seeds": [args.seeds.start, args.seeds.end],
         "shard": [args.shard.index + 1, args.shard.of],
@@ -129,6 +142,7 @@ fn as_json(args: &SweepArgs, (tally, took): (&Tally, Duration), found: Option<&F
         "simulated_us": tally.simulated,
         "seconds": took.as_secs_f64(),
         "covered": counts(&tally.coverage),
+        "judged_percent": judged,
         "undecided": tally.decisions.given_up,
     "answers": tally.decisions.answers,
     "undecided_answers": tally.decisions.undecided,

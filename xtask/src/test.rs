@@ -327,7 +327,7 @@ fn sweep(sh: &Shell) -> Result<()> {
     let report = job::run(&phase, cmd!(sh, "{program} sweep --seeds {new}"));
     let report = report.with_context(|| {
         format!(
-            "any change in core gives other seeds, so add the run that failed to tests/seeds/failed.txt; \
+            "any change in core gives other seeds, so copy the shrunk scenario to tests/seeds/failed; \
              `cargo xtask sweep --seeds {new}` repeats it"
         )
     })?;

@@ -55,6 +55,7 @@ pub mod internal {
 
     pub mod failure_search {
         pub use crate::failure_search::harm::{check_to_end, continue_to_harm, first_harm};
+        pub use crate::failure_search::judged::JudgedTime;
         pub use crate::failure_search::run::Verdict;
         pub use crate::failure_search::shrink::Shrinking;
         pub use crate::failure_search::verdict::Failure;

@@ -1,7 +1,14 @@
 //! `cargo xtask sweep` fails when it should.
 
+use flotilla_core::check::failure_search::CheckedRun;
+use flotilla_core::check::internal::failure_search::Verdict;
+use flotilla_core::sim::RunMode;
+use flotilla_core::sim::internal::Scenario;
+use flotilla_core::types::internal::Release;
 use std::fs;
 use std::process::Command;
+
+const FAILED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds/failed");
 
 /// The exit code and the output of one calm run, after the runs in `listed`.
 fn sweep(listed: &str, options: &[&str]) -> (Option<i32>, String) {
@@ -33,6 +40,42 @@ fn listed_runs_are_made_too() {
     let (code, text) = sweep("# a comment\n\ncalm 7\ncalm 8  # another\n", &[]);
     assert_eq!(code, Some(0), "{text}");
     assert!(text.starts_with("3 runs"), "{text}");
+}
+
+#[test]
+fn the_judged_time_of_liveness_invariants_is_printed() {
+    let (code, text) = sweep("minority 0", &[]);
+    assert_eq!(code, Some(0), "{text}");
+    assert!(text.contains("%  Service"), "{text}");
+}
+
+/// Each file's name is its mode, a hyphen and one more word, as a sweep writes it.
+#[test]
+fn every_scenario_that_has_once_failed_passes() -> anyhow::Result<()> {
+    for file in fs::read_dir(FAILED)? {
+        let file = file?;
+        let name = file.file_name().to_string_lossy().into_owned();
+        let (mode, _) = name.rsplit_once('-').expect("the name begins with a mode");
+        let mode = RunMode::named(mode).map_err(anyhow::Error::msg)?;
+
+        let scenario = Scenario::parse(&fs::read_to_string(file.path())?)?;
+        let verdict = CheckedRun::of_scenario(scenario, Some(mode)).run_to_end();
+        assert_eq!(verdict, Verdict::Passed, "{name}");
+    }
+    Ok(())
+}
+
+#[test]
+fn a_transfer_for_a_stall_that_has_ended_is_found_in_release_0_6() -> anyhow::Result<()> {
+    let text = fs::read_to_string(format!("{FAILED}/minority-withdrawal.toml"))?;
+    let mut scenario = Scenario::parse(&text)?;
+    scenario.release = Release::V0_6;
+    scenario.server.level = Release::V0_6.highest_level();
+
+    let verdict = CheckedRun::of_scenario(scenario, Some(RunMode::Minority)).run_to_end();
+    let is_found = matches!(&verdict, Verdict::Failed(failure) if failure.name() == "Elections");
+    assert!(is_found, "{verdict:?}");
+    Ok(())
 }
 
 #[test]

@@ -25,6 +25,7 @@ mod wakeups;
 pub(crate) use any_scenario::ScenarioApplications;
 
 use super::discovery::{Discovery, is_sentinel_message};
+use super::judged::JudgedTime;
 use flotilla_replica::ClientId;
 use flotilla_sim::{ConnectionEvent, RunMode, World, all_faults_undone};
 use flotilla_types::{Duration, Instant};
@@ -56,6 +57,8 @@ pub(super) struct Applications {
     next_look: Instant,
     /// The latest look at which a client was not [served](is_served).
     faulty_at: BTreeMap<ClientId, Instant>,
+    looked_at: Instant,
+    pub judged_time: JudgedTime,
 }
 
 fn named(name: &'static str, judged: Judged) -> Result<(), (&'static str, String)> {
@@ -107,6 +110,7 @@ impl Applications {
             return Ok(());
         }
         self.next_look = now + Duration(SOON.0 / 4);
+        self.count_judged_time(now);
         if self.is_calm {
             named(
                 "Sleeping",
@@ -129,6 +133,19 @@ impl Applications {
             named("Sleeping", wakeups::look(history, is_late))?;
         }
         Ok(())
+    }
+
+    fn count_judged_time(&mut self, now: Instant) {
+        let span = now.since(std::mem::replace(&mut self.looked_at, now));
+        let has_recovered = self.history.open.keys().any(|(client, _)| {
+            self.faulty_at.get(client).copied().unwrap_or_default() + AFTER_FAULTS < now
+        });
+        if self.is_calm {
+            self.judged_time
+                .count(span, &[("Overtaken", true), ("Sleeping", true)]);
+        } else {
+            self.judged_time.count(span, &[("Sleeping", has_recovered)]);
+        }
     }
 
     fn judge(&mut self, news: &News) -> Result<(), (&'static str, String)> {

@@ -5,6 +5,7 @@
 //! demanded of a shrunk run that has lost its majority, or its fast links.
 //!
 //! Each other file is one check. Its `observe` sees every step, and its `look` runs periodically.
+//! A liveness invariant also tells whether it [is judging](super::judged) at present.
 //! Start with `service.rs`.
 
 mod alerts;
@@ -24,6 +25,7 @@ mod work;
 mod writes;
 
 use super::folders;
+use super::judged::JudgedTime;
 use flotilla_sim::World;
 use flotilla_sim::internal::{Cause, Scenario, Step};
 use flotilla_types::{Duration, Instant};
@@ -36,6 +38,8 @@ const LOOK_EVERY: Duration = Duration::millis(10);
 #[derive(Clone, Debug, Default)]
 pub(super) struct Lasting {
     next_look: Instant,
+    looked_at: Instant,
+    pub judged_time: JudgedTime,
     health: Health,
     service: service::Service,
     work: work::Work,
@@ -87,7 +91,7 @@ impl Lasting {
         self.next_look = world.now() + LOOK_EVERY;
         self.health.look(world);
         let health = &self.health;
-        first([
+        let wrong = first([
             ("Service", self.service.look(world, health)),
             ("Writes", self.writes.unserved(world, health)),
             ("Readiness", self.writes.unreported(world, health)),
@@ -95,7 +99,22 @@ impl Lasting {
             ("Elections", self.elections.look(world, health)),
             ("True alerts", self.alerts.look(world, health)),
             ("Stored commit", self.commits.look(world, health)),
-        ])
+        ]);
+
+        let now = world.now();
+        let span = now.since(std::mem::replace(&mut self.looked_at, now));
+        let invariants = [
+            ("Service", self.service.is_judging(world, health)),
+            ("Writes", self.writes.is_judging_service(now, health)),
+            ("Readiness", self.writes.is_judging_readiness(world, health)),
+            ("Catch-up", self.catch_up.is_judging(now, health)),
+            ("Elections", self.elections.is_judging(world, health)),
+            ("True alerts", self.alerts.is_judging(now, health)),
+            ("Stored commit", self.commits.is_judging(now, health)),
+            ("Overload", self.overload.is_judging(now)),
+        ];
+        self.judged_time.count(span, &invariants);
+        wrong
     }
 }
 

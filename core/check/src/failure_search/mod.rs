@@ -17,6 +17,7 @@ mod expiry;
 mod folders;
 pub(crate) mod harm;
 mod histories;
+pub(crate) mod judged;
 mod lasting;
 mod late;
 mod leases;

@@ -7,6 +7,7 @@ use super::departures::Departures;
 use super::disks::Disks;
 use super::expiry::Expiry;
 use super::histories::Histories;
+use super::judged::JudgedTime;
 use super::lasting::Lasting;
 use super::late::Late;
 use super::leases::Leases;
@@ -345,6 +346,19 @@ impl CheckedRun {
     #[must_use]
     pub fn coverage(&self) -> &Coverage {
         &self.coverage
+    }
+
+    #[must_use]
+    #[doc(hidden)]
+    pub fn judged_time(&self) -> JudgedTime {
+        let mut time = JudgedTime::default();
+        if let Some(lasting) = &self.lasting {
+            time.add(&lasting.judged_time);
+        }
+        if let Some(applications) = &self.applications {
+            time.add(&applications.judged_time);
+        }
+        time
     }
 
     #[must_use]

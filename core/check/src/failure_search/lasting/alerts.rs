@@ -57,6 +57,11 @@ pub(super) struct Alerts {
     false_since: SmallMap<(NodeId, AlertKey), Instant>,
 }
 
+/// Returns when a server that has had its role `since` then must warn of a lasting fault.
+fn warnings_due_at(since: Instant, health: &Health) -> Instant {
+    since.max(health.acted_at) + DISK_STALLS + RAISED_WITHIN
+}
+
 impl Alerts {
     /// Returns which alert is false or missing.
     pub(super) fn look(&mut self, world: &World, health: &Health) -> Option<String> {
@@ -107,6 +112,12 @@ impl Alerts {
                     .or_else(|| self.missing_warning(world, health, node))
             })
             .or_else(|| self.unnamed_throttling(world))
+    }
+
+    /// Tells whether all alerts are demanded of some server. False ones are always reported.
+    pub(super) fn is_judging(&self, now: Instant, health: &Health) -> bool {
+        let mut roles = self.roles.values();
+        !self.was_clock_set && roles.any(|(_, since)| now >= warnings_due_at(*since, health))
     }
 
     pub(super) fn observe(&mut self, world: &World, step: &Step) {
@@ -425,8 +436,7 @@ impl Alerts {
     fn missing_warning(&self, world: &World, health: &Health, node: &Node) -> Option<String> {
         let (id, members) = (node.id(), node.replica()?.raft().membership());
         let (leads, since) = *self.roles.get(&id)?;
-        let since = since.max(health.acted_at);
-        if world.now() < since + DISK_STALLS + RAISED_WITHIN
+        if world.now() < warnings_due_at(since, health)
             || members.is_joint()
             || !members.is_voter(id)
         {

@@ -88,6 +88,10 @@ impl CatchUp {
             .find_map(|node| self.follow(world, health, (leader, raft), node))
     }
 
+    pub(super) fn is_judging(&self, now: Instant, health: &Health) -> bool {
+        !self.rounds.is_empty() && now > health.acted_at + START.0
+    }
+
     fn total(&self, upto: Index) -> u64 {
         let known = &self.totals[..self.totals.len().min(upto.0 as usize)];
         known.last().copied().unwrap_or(0)

@@ -13,6 +13,8 @@ pub(super) struct Commits(SmallMap<NodeId, Known>);
 
 #[derive(Clone, Debug, Default)]
 struct Known {
+    /// The server's run. After a restart, it may learn the same commit index again.
+    run: u64,
     commit: Index,
     /// Since when the server has had this commit index. `None` once its disk has been checked.
     since: Option<Instant>,
@@ -23,23 +25,82 @@ struct Known {
 impl Commits {
     /// Reports a server whose disk lacks its commit index for too long.
     pub(super) fn look(&mut self, world: &World, health: &Health) -> Option<String> {
-        health.well.iter().find_map(|(id, well_since)| {
-            let node = world.node(*id);
-            let replica = node.replica().filter(|it| it.level() >= Level::THREE)?;
-            let (commit, known) = (replica.raft().commit(), self.0.get_or_default(*id));
-            if known.commit != commit {
-                *known = Known { commit, since: Some(world.now()), sync: Duration::ZERO };
-            }
-            // Another write may be in progress, with several syncs, so allow the time of four.
-            known.sync = known.sync.max(health.longest_sync(*id));
-let allowed = STORED_WITHIN + times(4, known.sync);
-            let since = known.since.take_if(|since| (*since).max(*well_since).max(health.acted_at) + allowed < world.now())?;
-            let mut disk = node.device().disk().clone();
-            disk.crash(&Survivors::default());
-            let stored = recovered(&disk)?.ok()?.commit;
-            (stored < commit).then(|| {
-                format!("{id} has known since {since} that entry {commit} is committed, and after a power cut it knows of {stored}")
-            })
+        let mut well = health.well.keys();
+        well.find_map(|id| self.look_at(world, health, *id))
+    }
+
+    fn look_at(&mut self, world: &World, health: &Health, id: NodeId) -> Option<String> {
+        let node = world.node(id);
+        let replica = node
+            .replica()
+            .filter(|replica| replica.level() >= Level::THREE)?;
+        let commit = replica.raft().commit();
+        let run = node.runs();
+        let known = self.0.get_or_default(id);
+        if known.commit != commit || known.run != run {
+            *known = Known {
+                run,
+                commit,
+                since: Some(world.now()),
+                sync: Duration::ZERO,
+            };
+        }
+
+        known.sync = known.sync.max(health.longest_sync(id));
+        let since = known.since?;
+        if world.now() <= known.due_at(since.max(*health.well.get(&id)?), health) {
+            return None;
+        }
+        known.since = None;
+
+        let mut disk = node.device().disk().clone();
+        disk.crash(&Survivors::default());
+        let stored = recovered(&disk)?.ok()?.commit;
+        (stored < commit).then(|| {
+            format!("{id} has known since {since} that entry {commit} is committed, and after a power cut it knows of {stored}")
         })
+    }
+
+    pub(super) fn is_judging(&self, now: Instant, health: &Health) -> bool {
+        health.well.iter().any(|(id, well_since)| {
+            let known = self.0.get(id);
+            known.is_some_and(|known| now > known.due_at(*well_since, health))
+        })
+    }
+}
+
+impl Known {
+    /// Returns when the index must be on disk, if the server could store it `since` then. Another
+    /// write may be in progress, with several syncs, so this allows the time of four.
+    fn due_at(&self, since: Instant, health: &Health) -> Instant {
+        since.max(health.acted_at) + STORED_WITHIN + times(4, self.sync)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use flotilla_sim::internal::Scenario;
+    use flotilla_types::internal::with_header;
+
+    #[test]
+    fn the_timer_restarts_with_its_server_although_the_commit_index_stays() {
+        let text = with_header!(
+            "name = 'n'\nend = '9s'\nnodes = 3\nactions = [
+            { at = '700ms', do = 'transfer_leadership', to = 1 },
+            { at = '1100ms', do = 'crash', node = 3 }, { at = '1200ms', do = 'restart', node = 3 }]"
+        );
+        let mut world = World::of(Scenario::parse(text).expect("well-formed").into());
+        let mut health = Health::default();
+        let mut commits = Commits::default();
+
+        let [before, after] = [1_000_000, 1_500_000].map(|micros| {
+            while world.now() < Instant(micros) && world.take_step().is_some() {}
+            health.look(&world);
+            assert_eq!(commits.look(&world, &health), None);
+            commits.0.get_or_default(NodeId(3)).clone()
+        });
+        assert_eq!(before.commit, after.commit);
+        assert_eq!(after.since, Some(world.now()));
     }
 }

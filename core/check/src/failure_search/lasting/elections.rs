@@ -14,8 +14,8 @@ const ELECTION_TIMEOUTS: u64 = 12;
 /// The time allowed for the election that a leadership transfer starts.
 const TAKES_OVER: Duration = Duration::millis(500);
 /// How long a follower's stall may justify a hand-over. After a fault ends, a follower needs up to
-/// 1.5 s to connect and report again, and its leader believes its last report of a stall for 2 s.
-const STALL_COUNTS_FOR: Duration = Duration::millis(3_500);
+/// 1.5 s to connect and report again. Until then, its leader can't know that the stall is over.
+const STALL_COUNTS_FOR: Duration = Duration::millis(1_500);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Elections {
@@ -40,8 +40,19 @@ impl Elections {
             .or(self.missing(world, health))
     }
 
+    /// Tells whether the leader must stay, or the time for a change of leader is running.
+    pub(super) fn is_judging(&self, world: &World, health: &Health) -> bool {
+        let must_stay = self.healthy.is_some_and(|((leader, _), since)| {
+            may_stay(world, health, leader)
+                && has_settled(world, health, since)
+                && self.untried_follower(world, leader).is_none()
+        });
+        let must_change = self.overtaken.or(self.leaderless).is_some();
+        must_stay || (must_change && health.acted_at < world.now())
+    }
+
     fn needless(&mut self, world: &World, health: &Health) -> Option<String> {
-        let (now, raft) = (world.now(), &world.current_scenario().server.raft);
+        let now = world.now();
         if health.acted_at >= now {
             self.tried_for = SmallSet::new();
         }
@@ -49,17 +60,11 @@ impl Elections {
             self.note_stalls(world, leader);
         }
 
-        // Messages of the election before, or of a transfer, may still arrive and depose a new
-        // leader, so it gets time to settle.
-        let settling = times(2, raft.election_timeout_max + raft.transfer_timeout);
-        let has_settled = |since: Instant| {
-            since.max(health.majority_since).max(health.ordered_at) + settling < now
-        };
         if let Some(((leader, term), since)) = self
             .healthy
             .filter(|(leader, _)| may_stay(world, health, leader.0))
         {
-            if has_settled(since)
+            if has_settled(world, health, since)
                 && health.leader != Some((leader, term))
                 && !self.tries_another(world, leader)
             {
@@ -70,7 +75,7 @@ impl Elections {
             // Excuse a hand-over for a stalled follower as soon as it begins, because the stall may
             // no longer count when it ends.
             let own = world.node(leader).replica();
-            if has_settled(since)
+            if has_settled(world, health, since)
                 && own.is_some_and(|it| it.raft().handing_over_to().is_some())
                 && self.tries_another(world, leader)
             {
@@ -84,7 +89,9 @@ impl Elections {
                 .iter()
                 .filter_map(Node::replica)
                 .all(|it| it.term() <= term);
-            if health.leader == Some((leader, term)) && (is_newest || has_settled(since)) {
+            if health.leader == Some((leader, term))
+                && (is_newest || has_settled(world, health, since))
+            {
                 return None;
             }
         }
@@ -110,9 +117,17 @@ impl Elections {
     /// Tells whether a recently stalled follower excuses a change of leader, which each does once.
     /// The stall may be the follower's fault or the leader's, and one hand-over shows which.
     fn tries_another(&mut self, world: &World, leader: NodeId) -> bool {
-        self.stalled_at.iter().any(|(node, at)| {
-            *node != leader && world.now() <= *at + STALL_COUNTS_FOR && self.tried_for.insert(*node)
-        })
+        let follower = self.untried_follower(world, leader);
+        follower.is_some_and(|node| self.tried_for.insert(node))
+    }
+
+    fn untried_follower(&self, world: &World, leader: NodeId) -> Option<NodeId> {
+        let found = self.stalled_at.iter().find(|(node, at)| {
+            **node != leader
+                && world.now() <= **at + STALL_COUNTS_FOR
+                && !self.tried_for.contains(node)
+        });
+        found.map(|(node, _)| *node)
     }
 
     /// Reports a leader that stays although its disk hangs.
@@ -191,6 +206,14 @@ impl Elections {
         (world.now() > since + allowed)
             .then(|| format!("a majority has run since {since}, and has elected no leader"))
     }
+}
+
+/// Tells whether a server that has led `since` then has had time to settle. Before that, messages
+/// of the election before, or of a transfer, may still arrive and depose it.
+fn has_settled(world: &World, health: &Health, since: Instant) -> bool {
+    let raft = &world.current_scenario().server.raft;
+    let settling = times(2, raft.election_timeout_max + raft.transfer_timeout);
+    since.max(health.majority_since).max(health.ordered_at) + settling < world.now()
 }
 
 /// Whether this server is in the healthy majority, and no other one has a faster disk by more than

@@ -13,6 +13,10 @@ use std::sync::Arc;
 /// An upper bound for the size of an entry without its values.
 const HEADER_BYTES: u64 = 400;
 
+/// How long a transfer excuses the cluster while it gets no closer to its end. A leader stops
+/// prolonging one after a stall of 2 s, and then has up to five timeouts of 300 ms left.
+const TRANSFER_STALLS: Duration = Duration::millis(3_500);
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Health {
     /// The size of the largest entry that the scenario's workloads can make, in bytes.
@@ -32,13 +36,22 @@ pub(super) struct Health {
     pub acted_at: Instant,
     /// The time of the latest action that may rightly depose a healthy leader.
     pub ordered_at: Instant,
-    /// Whether a transfer that an action has ordered still lasts. It waits for earlier writes.
-    is_transferring: bool,
+    /// The transfer that an action has ordered, while it excuses the cluster.
+    transfer: Option<Transfer>,
     /// The servers whose log has worked while their snapshot hung. Their logs may outgrow the
     /// bound, because only a leader can hold writes back.
     pub hung_snapshots: SmallSet<NodeId>,
     /// The longest sync of each disk, and when the last such sync ends.
     syncs: SmallMap<NodeId, (Duration, Instant)>,
+}
+
+/// A leadership transfer, which first waits for the writes before it.
+#[derive(Clone, Copy, Debug)]
+struct Transfer {
+    /// The fewest entries that it has had to wait for. `None` until the leader has begun it.
+    uncommitted: Option<u64>,
+    /// When it was ordered, or `uncommitted` last fell.
+    advanced_at: Instant,
 }
 
 /// One direction between two servers.
@@ -188,7 +201,10 @@ impl Health {
                 | Action::Close { .. }
                 | Action::StopWorkload { .. } => {}
                 Action::TransferLeadership { .. } => {
-                    self.is_transferring = true;
+                    self.transfer = Some(Transfer {
+                        uncommitted: None,
+                        advanced_at: now,
+                    });
                     self.disturb_until(now);
                 }
                 // A clock that goes back delays the server's timers by as much, unless an input
@@ -206,19 +222,39 @@ impl Health {
         self.ordered_at = self.ordered_at.max(end);
     }
 
+    /// Excuses the cluster during an ordered transfer, but only while that gets closer to its end.
+    fn follow_transfer(&mut self, world: &World) {
+        let Some(mut transfer) = self.transfer.take() else {
+            return;
+        };
+        let now = world.now();
+        let running = world.nodes().iter().filter_map(Node::replica);
+        let mut rafts = running.map(|replica| replica.raft());
+        if let Some(raft) = rafts.find(|raft| raft.handing_over_to().is_some()) {
+            let uncommitted = raft.log().last().index.since(raft.commit());
+            if transfer
+                .uncommitted
+                .is_none_or(|before| uncommitted < before)
+            {
+                transfer.uncommitted = Some(uncommitted);
+                transfer.advanced_at = now;
+            }
+            if now <= transfer.advanced_at + TRANSFER_STALLS {
+                self.disturb_until(now);
+            }
+        }
+
+        // The order may still wait among the leader's inputs, so keep watching for a transfer until
+        // its timeout.
+        if now <= self.ordered_at + world.current_scenario().server.raft.transfer_timeout {
+            self.transfer = Some(transfer);
+        }
+    }
+
     pub(super) fn look(&mut self, world: &World) {
         let (now, leader) = (world.now(), world.leader());
         self.leader = leader.and_then(|id| Some((id, world.node(id).replica()?.term())));
-        if self.is_transferring {
-            let mut running = world.nodes().iter().filter_map(Node::replica);
-            if running.any(|it| it.raft().handing_over_to().is_some()) {
-                self.disturb_until(now);
-            }
-            // The order may still wait among the leader's inputs, so keep watching for a transfer
-            // until its timeout.
-            self.is_transferring =
-                now <= self.ordered_at + world.current_scenario().server.raft.transfer_timeout;
-        }
+        self.follow_transfer(world);
 
         let well = Vec::from_iter(world.nodes().iter().filter(|it| is_well(it)).map(Node::id));
         update(&mut self.well, &well, now);

@@ -89,6 +89,11 @@ impl Overload {
             .or_else(|| self.still_behind(world))
     }
 
+    pub(super) fn is_judging(&self, now: Instant) -> bool {
+        let latest = self.loads.last();
+        !self.has_fault && latest.is_some_and(|load| now <= load.began + load.duration)
+    }
+
     fn on_action(&mut self, world: &World, action: &Action) {
         let now = world.now();
         match (action, self.loads.last_mut()) {

@@ -30,6 +30,8 @@ pub(super) struct Service {
     disturbed_at: Instant,
     /// The longest that an answer may take, since the oldest open request began.
     allowed: Duration,
+    /// Whether any client has made a request.
+    has_clients: bool,
 }
 
 impl Service {
@@ -39,6 +41,7 @@ impl Service {
             match (event.place, &event.kind) {
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(_))) => {
                     *self.open.get_or_default((now, client)) += 1;
+                    self.has_clients = true;
                 }
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
                     if let Some(open) = self.open.get_mut(&(answered.invoked_at, client)) {
@@ -76,17 +79,26 @@ impl Service {
             return None;
         }
         self.allowed = self.allowed.max(answer_time(world, health));
-        let (since, recovery) = (
-            self.disturbed_at.max(health.majority_since),
-            recovery_time(world, health),
-        );
         waiting.find_map(|(client, server, began, joined)| {
-            let due = began.max(since.max(joined) + recovery) + self.allowed;
+            let due = began.max(self.owed_from(world, health, joined)) + self.allowed;
             (now > due).then(|| {
                 let majority = flotilla_types::words::list(health.majority.keys());
                 format!("{client} at {server} has waited since {began}, and {majority} are healthy. Its answer was due at {due}")
             })
         })
+    }
+
+    /// Returns from when on a server owes answers, if it has `joined` the healthy majority then.
+    fn owed_from(&self, world: &World, health: &Health, joined: Instant) -> Instant {
+        self.disturbed_at.max(health.majority_since).max(joined) + recovery_time(world, health)
+    }
+
+    pub(super) fn is_judging(&self, world: &World, health: &Health) -> bool {
+        let first = health.majority.values().min();
+        self.has_clients
+            && first.is_some_and(|joined| {
+                world.now() > self.owed_from(world, health, *joined) + self.allowed
+            })
     }
 }
 

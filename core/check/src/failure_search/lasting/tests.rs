@@ -114,6 +114,50 @@ fn jobs_that_are_taken_and_reach_no_worker_are_found() {
     );
 }
 
+/// Returns a scenario of three servers, which n1 leads from 1 s on.
+fn led_by_n1(actions: &str, settings: &str) -> Scenario {
+    let text = format!(
+        "{HEADER}\nname = 'n'\nend = '30s'\nnodes = 3\nclients = {{ count = 3, connections = 1 }}
+        actions = [{{ at = '700ms', do = 'transfer_leadership', to = 1 }}, {actions}]\n{settings}"
+    );
+    Scenario::parse(&text).expect("well-formed")
+}
+
+const WORKLOAD: &str = "{ at = '1s', do = 'workload', rate = 2, keys = 3, reads_percent = 0 }";
+
+#[test]
+fn an_endless_transfer_is_found() {
+    let actions = format!(
+        "{WORKLOAD}, {{ at = '2s', do = 'pause', node = 3 }},
+        {{ at = '2s', do = 'transfer_leadership', to = 3 }}"
+    );
+    let are_found = ["300ms", "60s"].map(|timeout| {
+        let scenario = led_by_n1(&actions, &format!("raft.transfer_timeout = '{timeout}'"));
+        let end = scenario.end;
+        failure(scenario, ("Service", end)).is_some()
+    });
+    assert_eq!(are_found, [false, true]);
+}
+
+#[test]
+fn time_without_a_healthy_majority_is_not_judged() {
+    let [early, late] = ["2s", "25s"].map(|at| {
+        let actions = format!(
+            "{WORKLOAD}, {{ at = '{at}', do = 'pause', node = 2 }},
+            {{ at = '{at}', do = 'pause', node = 3 }}"
+        );
+        let mut run = CheckedRun::of_scenario(led_by_n1(&actions, ""), Some(RunMode::Minority));
+        assert_eq!(run.run_to_end(), Verdict::Passed);
+        let time = run.judged_time();
+        let service = time.percentages().find(|(name, _)| *name == "Service");
+        service.expect("the mode has it").1
+    });
+    assert!(
+        early == 0.0 && (55.0..80.0).contains(&late),
+        "{early}, {late}"
+    );
+}
+
 /// Shrinking leads to such runs.
 #[test]
 fn a_cluster_without_a_healthy_majority_owes_nothing() {

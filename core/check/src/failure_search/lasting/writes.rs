@@ -28,6 +28,8 @@ pub(super) struct Writes {
     open: SmallMap<(ClientId, u32), Open>,
     /// When the first write was sent after the last success.
     failing: SmallMap<(NodeId, Size), Instant>,
+    /// The servers at which clients have written.
+    servers: SmallSet<NodeId>,
     silences: SmallMap<NodeId, Silence>,
     /// The servers that have led from outside the healthy majority since the latest action.
     faulty_leaders: SmallSet<NodeId>,
@@ -70,6 +72,7 @@ impl Writes {
                             _ => continue,
                         };
                         open.size = Some(size);
+                        self.servers.insert(server);
                         self.failing
                             .get_or_insert_with((server, size), || step.time);
                     }
@@ -116,12 +119,7 @@ impl Writes {
         }
         let faulty = health.leader.filter(|_| !health.has_healthy_leader());
         self.faulty_leaders.extend(faulty.map(|(leader, _)| leader));
-        // After a change of leader that brought no progress, the next one waits for a minute. So
-        // nothing is demanded under a second faulty leader.
-        if faulty.is_some() && self.faulty_leaders.len() > 1 {
-            return None;
-        }
-        let owed_since = health.majority_since.max(health.acted_at);
+        let owed_since = self.owed_since(health)?;
         self.failing.iter().find_map(|((server, size), first)| {
             let since = owed_since.max(*first).max(*health.majority.get(server)?);
             (now > since + SERVES_WITHIN && self.waits(*server, |it| it == *size)).then(|| {
@@ -133,6 +131,35 @@ impl Writes {
                 format!("no {size} write has succeeded at {server} since {since}, and {majority} are healthy")
             })
         })
+    }
+
+    /// Returns since when the healthy majority must serve. After a change of leader that brought no
+    /// progress, the next one waits for a minute. So nothing is owed under a second faulty leader.
+    fn owed_since(&self, health: &Health) -> Option<Instant> {
+        let is_faulty = health.leader.is_some() && !health.has_healthy_leader();
+        if is_faulty && self.faulty_leaders.len() > 1 {
+            return None;
+        }
+        Some(health.majority_since.max(health.acted_at))
+    }
+
+    pub(super) fn is_judging_service(&self, now: Instant, health: &Health) -> bool {
+        let is_due = self
+            .owed_since(health)
+            .is_some_and(|since| now > since + SERVES_WITHIN);
+        is_due
+            && self
+                .servers
+                .iter()
+                .any(|server| health.majority.contains_key(server))
+    }
+
+    pub(super) fn is_judging_readiness(&self, world: &World, health: &Health) -> bool {
+        world.now() > health.acted_at + SAYS_SO_WITHIN + MAY_SEEM_WELL
+            && self
+                .servers
+                .iter()
+                .any(|server| runs_freely(world.node(*server)))
     }
 
     /// Returns which server hides that its writes wait.
