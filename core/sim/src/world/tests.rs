@@ -10,6 +10,7 @@ mod hanging;
 mod links;
 mod orders;
 mod pauses;
+mod reconciling;
 mod requests;
 mod stalls;
 mod throttled;
