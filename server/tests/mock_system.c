@@ -4,6 +4,7 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -83,9 +84,27 @@ int linkat(int from_folder, const char *from, int to_folder, const char *to, int
     return REAL(linkat)(from_folder, from, to_folder, to, flags);
 }
 
+// All files together are written no faster than MOCK_DISK_BYTES_PER_SECOND.
+static void wait_for_bandwidth(size_t count) {
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static double free_at;
+    double rate = number("MOCK_DISK_BYTES_PER_SECOND");
+    if (rate == 0) return;
+
+    struct timespec time;
+    clock_gettime(CLOCK_MONOTONIC, &time);
+    double now = time.tv_sec + time.tv_nsec / 1e9;
+    pthread_mutex_lock(&lock);
+    free_at = (free_at > now ? free_at : now) + count / rate;
+    double wait = free_at - now;
+    pthread_mutex_unlock(&lock);
+    usleep(wait * 1e6);
+}
+
 ssize_t write(int file, const void *bytes, size_t count) {
     char link[32], path[4096] = {0};
     snprintf(link, sizeof link, "/proc/self/fd/%d", file);
     if (readlink(link, path, sizeof path - 1) > 0) wait_for_file(path);
+    if (path[0] == '/' && file != STDERR_FILENO) wait_for_bandwidth(count);
     return REAL(write)(file, bytes, count);
 }

@@ -15,6 +15,7 @@ pub mod judge;
 pub mod lasting;
 pub mod load;
 pub mod lock;
+pub mod mock_system;
 mod ports;
 pub mod relay;
 pub mod sentinel;

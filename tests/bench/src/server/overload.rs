@@ -1,23 +1,26 @@
-//! More and more clients fill the links or the processor of three servers behind relays.
+//! More and more clients fill the links or the processor of three servers behind relays. The mixed
+//! loads show what happens to cheap commands beside costly ones, or while disks stall.
 //!
 //! Each write is a transaction that also appends its name to a list. In the end, that list shows
 //! which writes were lost, doubled, or applied without a reply.
+
+mod load;
 
 use anyhow::{Result, bail, ensure};
 use clap::{Parser, ValueEnum};
 use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{Cluster, PATIENCE, built_server, wait_for};
+use flotilla_soak::mock_system;
 use flotilla_soak::relay::{Link, Relay};
+use load::{BITS_PER_SECOND, Group, Load, UNLIMITED, VALUE_BYTES};
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-use std::{io, thread};
+use std::{fs, io, thread};
 
-const VALUE_BYTES: usize = 500_000;
-const BITS_PER_SECOND: u64 = 20_000_000;
-/// The links have this bandwidth before and after the load.
-const UNLIMITED: u64 = u64::MAX;
-const SCRIPT: &str = "for i = 1, tonumber(ARGV[1]) do end return redis.call('INCR', 'runs')";
+const DISK_STALL: Duration = Duration::from_millis(1_200);
+const BETWEEN_STALLS: Duration = Duration::from_secs(2);
+const SLOW_DISK_BYTES_PER_SECOND: u64 = 5_000_000;
 
 #[derive(Parser)]
 struct Options {
@@ -25,7 +28,7 @@ struct Options {
     #[arg(
         long,
         value_delimiter = ',',
-        default_value = "requests,replies,scripts"
+        default_value = "requests,replies,scripts,replies-and-cheap,one-slow-script"
     )]
     loads: Vec<Load>,
     /// How many clients write
@@ -49,16 +52,6 @@ struct Options {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Load {
-    /// SET of 500 kB
-    Requests,
-    /// LPOP of 500 kB
-    Replies,
-    /// EVAL of a long loop
-    Scripts,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Role {
     Leader,
     Follower,
@@ -75,98 +68,158 @@ enum Outcome {
 struct Write {
     name: String,
     outcome: Outcome,
+    sent_at: Instant,
     ended_at: Instant,
 }
 
 pub fn run() -> Result<()> {
     let options = Options::parse_from(std::env::args().skip(1));
     println!(
-        "| load | at | clients | successes/s | refused | uncertain | applied without a reply | lost | doubled | new terms |"
+        "| load | at | clients | successes/s | p50 ms | p99 ms | refused | uncertain | applied without a reply | lost | doubled | new terms |"
     );
-    println!("|---|---|--:|--:|--:|--:|--:|--:|--:|--:|");
+    println!("|---|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
     for &load in &options.loads {
         // The leader's replies cross no link.
-        let is_slow = |role: &&Role| (load, **role) != (Load::Replies, Role::Leader);
+        let is_slow = |role: &&Role| !load.pops() || **role != Role::Leader;
         for &role in options.at.iter().filter(is_slow) {
             for &clients in &options.clients {
-                let cells = measure(&options, load, role, clients)?;
-                let names = format!("{load:?} | {role:?}").to_lowercase();
-                println!("| {names} | {clients} | {cells} |");
+                for cells in measure(&options, load, role, clients)? {
+                    println!("| {} | {} | {cells} |", name_of(&load), name_of(&role));
+                }
             }
         }
     }
     Ok(())
 }
 
-/// Runs one load on a new cluster, and returns the figures of its row.
-fn measure(options: &Options, load: Load, role: Role, clients: u32) -> Result<String> {
+fn name_of(value: &impl ValueEnum) -> String {
+    let value = value.to_possible_value().expect("no value is hidden");
+    value.get_name().into()
+}
+
+/// Runs one load on a new cluster, and returns a row of figures for each group of clients.
+fn measure(options: &Options, load: Load, role: Role, clients: u32) -> Result<Vec<String>> {
     let place = super::place()?;
     let program = options.program.clone().map_or_else(built_server, Ok)?;
     let mut cluster = Cluster::new(&program, place.path(), 3, &[])?;
-    let relays = start_behind_relays(&mut cluster)?;
-
-    let value = "x".repeat(VALUE_BYTES);
-    let turns = options.turns.to_string();
-    let command = match load {
-        Load::Requests => vec!["SET", "value", &value],
-        Load::Replies => vec!["LPOP", "jobs"],
-        Load::Scripts => vec!["EVAL", SCRIPT, "0", &turns],
+    let stall_marker = place.path().join("stalled");
+    let disk = match load {
+        Load::DiskStalls => Some(format!("MOCK_DISK_HANGS='{}'", stall_marker.display())),
+        Load::SlowDisks => Some(format!(
+            "MOCK_DISK_BYTES_PER_SECOND={SLOW_DISK_BYTES_PER_SECOND}"
+        )),
+        _ => None,
     };
-    if load == Load::Replies {
+    let relays = start_behind_relays(&mut cluster, place.path(), disk)?;
+    if load.pops() {
         let carried = options.seconds * BITS_PER_SECOND / 8 / VALUE_BYTES as u64;
-        push_jobs(&cluster, &value, 2 * carried + u64::from(clients))?;
+        push_jobs(
+            &cluster,
+            &"x".repeat(VALUE_BYTES),
+            2 * carried + u64::from(clients),
+        )?;
     }
 
     let leader = cluster.wait_for_leader()?;
     let first_term = term(&cluster)?;
     let mut ports = cluster.ports().to_vec();
     ports.rotate_left(leader - usize::from(role == Role::Leader));
-    set_bandwidth(&relays, BITS_PER_SECOND);
+    set_links(&relays, load.link());
+
+    let groups = load.groups(clients, options.turns);
     let lasts = Duration::from_secs(options.seconds);
     let end = Instant::now() + lasts;
-    let writes = thread::scope(|scope| -> Result<Vec<Write>> {
-        let (ports, command) = (&ports, &command);
-        let spawn = |client| scope.spawn(move || write_until(end, client, ports, command));
-        let threads = Vec::from_iter((0..clients).map(spawn));
+    let writes = thread::scope(|scope| -> Result<Vec<Vec<Write>>> {
+        let threads = groups
+            .iter()
+            .map(|group| scope.spawn(|| run_group(end, group, &ports)));
+        let threads = Vec::from_iter(threads);
+        if load == Load::DiskStalls {
+            scope.spawn(|| stall_disks(end, &stall_marker).expect("the directory is writable"));
+        }
         if options.kill {
             thread::sleep(lasts / 2);
             cluster.kill(leader)?;
         }
-        let mut writes = Vec::new();
-        for thread in threads {
-            writes.extend(thread.join().expect("it does not panic")?);
-        }
-        Ok(writes)
+        threads
+            .into_iter()
+            .map(|thread| thread.join().expect("it does not panic"))
+            .collect()
     })?;
 
-    set_bandwidth(&relays, UNLIMITED);
-    let in_time = writes
-        .iter()
-        .filter(|it| it.outcome == Outcome::Succeeded && it.ended_at <= end);
-    let rate = in_time.count() as f64 / lasts.as_secs_f64();
-    let errors = errors(&cluster, &writes)?;
-    Ok(format!(
-        "{rate:.1} | {errors} | {}",
-        term(&cluster)? - first_term
-    ))
+    set_links(&relays, UNLIMITED);
+    let new_terms = term(&cluster)? - first_term;
+    let rows = groups.iter().zip(&writes).map(|(group, writes)| {
+        let Group { clients, name, .. } = group;
+        let speed = speed(writes, end, lasts);
+        let errors = errors(&cluster, writes)?;
+        Ok(format!(
+            "{clients} {name} | {speed} | {errors} | {new_terms}"
+        ))
+    });
+    rows.collect()
 }
 
-fn start_behind_relays(cluster: &mut Cluster) -> Result<Vec<Relay>> {
+/// Formats the rate of the successes up to `end`, and the p50 and p99 latency of all successes.
+fn speed(writes: &[Write], end: Instant, lasts: Duration) -> String {
+    let successes = writes
+        .iter()
+        .filter(|write| write.outcome == Outcome::Succeeded);
+    let in_time = successes.clone().filter(|write| write.ended_at <= end);
+    let rate = in_time.count() as f64 / lasts.as_secs_f64();
+
+    let mut latencies = Vec::from_iter(successes.map(|write| write.ended_at - write.sent_at));
+    latencies.sort();
+    let [p50, p99] = [50, 99].map(|percent| {
+        let latency = latencies.get(latencies.len() * percent / 100);
+        latency.map_or("-".into(), |latency| latency.as_millis().to_string())
+    });
+    format!("{rate:.1} | {p50} | {p99}")
+}
+
+/// Starts the servers. With `disk`, a variable of [`mock_system`], they get a mock disk.
+fn start_behind_relays(
+    cluster: &mut Cluster,
+    place: &Path,
+    disk: Option<String>,
+) -> Result<Vec<Relay>> {
+    let mut export = None;
+    if let Some(variable) = disk {
+        let library = mock_system::compile(place)?;
+        export = Some(format!(
+            "export LD_PRELOAD='{}' {variable}",
+            library.display()
+        ));
+    }
+
     let mut relays = Vec::new();
     for node in cluster.nodes() {
         let relay = Relay::listen(cluster.peer_port(node), 3)?;
-        cluster.start_with(node, &["--set", &relay.setting()])?;
+        let setting = relay.setting();
+        match &export {
+            Some(export) => {
+                cluster.start_after(node, &format!("{export}; set -- \"$@\" --set '{setting}'"))?
+            }
+            None => cluster.start_with(node, &["--set", &setting])?,
+        }
         relays.push(relay);
     }
     cluster.wait_until_whole()?;
     Ok(relays)
 }
 
-fn set_bandwidth(relays: &[Relay], bits_per_second: u64) {
-    let link = Link {
-        bits_per_second,
-        round_trip: Duration::ZERO,
-    };
+/// Stalls all disks again and again. No sync returns while the file `marker` exists.
+fn stall_disks(end: Instant, marker: &Path) -> io::Result<()> {
+    while Instant::now() + BETWEEN_STALLS + DISK_STALL < end {
+        thread::sleep(BETWEEN_STALLS);
+        fs::write(marker, "")?;
+        thread::sleep(DISK_STALL);
+        fs::remove_file(marker)?;
+    }
+    Ok(())
+}
+
+fn set_links(relays: &[Relay], link: Link) {
     for relay in relays {
         (1..=3).for_each(|from| relay.route_from(from).set_link(link));
     }
@@ -187,13 +240,29 @@ fn term(cluster: &Cluster) -> Result<u64> {
     })
 }
 
+/// Runs each client of the group in a thread, and returns all their writes.
+fn run_group(end: Instant, group: &Group, ports: &[u16]) -> Result<Vec<Write>> {
+    thread::scope(|scope| {
+        let spawn = |client| scope.spawn(move || write_until(end, client, ports, group));
+        let mut writes = Vec::new();
+        for thread in Vec::from_iter((0..group.clients).map(spawn)) {
+            writes.extend(thread.join().expect("it does not panic")?);
+        }
+        Ok(writes)
+    })
+}
+
 /// Sends one write after the other to the first port, and to the second if that server is killed.
-fn write_until(end: Instant, number: u32, ports: &[u16], command: &[&str]) -> Result<Vec<Write>> {
+fn write_until(end: Instant, number: u32, ports: &[u16], group: &Group) -> Result<Vec<Write>> {
     let mut client = Client::connect(ports[0], PATIENCE)?;
+    let command = Vec::from_iter(group.command.iter().map(String::as_str));
+    thread::sleep(group.spread * number / group.clients);
+
     let mut writes = Vec::new();
     while Instant::now() < end {
-        let name = format!("{number}:{}", writes.len());
-        let outcome = match transaction(&mut client, command, &name) {
+        let name = format!("{}:{number}:{}", group.name, writes.len());
+        let sent_at = Instant::now();
+        let outcome = match transaction(&mut client, &command, &name) {
             // A follower that has become the leader soon empties the list of jobs.
             Ok(Reply::Array(replies)) if replies.contains(&Reply::Nil) => break,
             Ok(Reply::Array(replies)) if !matches!(replies[..], [Reply::Error(_), ..]) => {
@@ -210,8 +279,10 @@ fn write_until(end: Instant, number: u32, ports: &[u16], command: &[&str]) -> Re
         writes.push(Write {
             name,
             outcome,
+            sent_at,
             ended_at: Instant::now(),
         });
+        thread::sleep(group.pause);
     }
     Ok(writes)
 }
@@ -254,7 +325,10 @@ fn errors(cluster: &Cluster, writes: &[Write]) -> Result<String> {
         with(Outcome::Succeeded)
             .filter(|it| !is_applied(it))
             .count(),
-        copies.values().filter(|count| **count > 1).count(),
+        writes
+            .iter()
+            .filter(|write| copies.get(write.name.as_bytes()) > Some(&1))
+            .count(),
     ];
     Ok(counts.map(|count| count.to_string()).join(" | "))
 }

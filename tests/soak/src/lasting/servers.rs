@@ -4,7 +4,7 @@ use super::case::{Case, Fault};
 use crate::cluster::{Cluster, built_server, free_ports};
 use crate::relay::{Passes, Relay, Route};
 use crate::usage::Usage;
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use std::fs;
 use std::io::{self, Write};
 use std::path::PathBuf;
@@ -32,20 +32,14 @@ pub struct Servers {
     rounds: u64,
     /// The lengths of the logs when the fault began.
     logged: [usize; 3],
+    mock: PathBuf,
     place: TempDir,
 }
 
 impl Servers {
     pub fn new(set: &[String]) -> Result<Servers> {
         let place = tempfile::tempdir()?;
-        let source = concat!(
-            env!("CARGO_MANIFEST_DIR"),
-            "/../../server/tests/mock_system.c"
-        );
-        let mut cc = Command::new("cc");
-        cc.args(["-shared", "-fPIC", source, "-ldl", "-o"]);
-        let status = cc.arg(place.path().join("mock.so")).status();
-        ensure!(status.context("can't run cc")?.success(), "cc failed");
+        let mock = crate::mock_system::compile(place.path())?;
         let limits = [
             &*format!("maxmemory={MAXMEMORY}"),
             &*format!("maxmemory-clients={MAXMEMORY_CLIENTS}"),
@@ -59,6 +53,7 @@ impl Servers {
             set: set.into(),
             rounds: 0,
             logged: [0; 3],
+            mock,
             place,
         })
     }
@@ -108,7 +103,7 @@ impl Servers {
             let flags = String::from_iter(set.iter().map(|one| format!(" --set '{one}'")));
             let commands = format!(
                 "export LD_PRELOAD='{}' MOCK_DISK_HANGS='{}' MOCK_BLOCKED='{}'; set -- \"$@\"{flags}",
-                self.place.path().join("mock.so").display(),
+                self.mock.display(),
                 self.hangs(node).display(),
                 self.blocked(node).display(),
             );
