@@ -164,6 +164,7 @@ fn pick<T: Copy>(rng: &mut Rng, all: &[T]) -> T {
     all[rng.below(all.len() as u64) as usize]
 }
 
+#[expect(clippy::disallowed_methods, reason = "a test takes no arguments")]
 fn seeds() -> Range<u64> {
     let given = std::env::var("FLOTILLA_LOAD_SEEDS");
     0..given.map_or(12, |count| count.parse().expect("a number of seeds"))
