@@ -123,8 +123,13 @@ impl Pace {
             // Their bytes show their cost in advance, so they need a smaller margin.
             Lane::Small | Lane::Large => self.standing_delay.times(2),
             Lane::Untried | Lane::Unclear | Lane::Cheap => threefold,
-            // Here, even a single slow reply may be due to the operation itself.
-            Lane::Costly => threefold.max(self.latest_delay.unwrap_or_default()),
+            // Here, even a single slow reply may be due to the operation itself. It may also be a
+            // stall, so its margin ends at half of the timeout.
+            Lane::Costly => {
+                let latest = self.latest_delay.unwrap_or_default();
+                let with_margin = latest.times(3).min(Duration(self.request_timeout.0 / 2));
+                threefold.max(latest).max(with_margin)
+            }
         }
     }
 
