@@ -4,7 +4,11 @@
 //! takes logarithmic time, also while a snapshot or a transaction has a clone. No result depends on
 //! the shape of a tree, which differs between servers. An item's *rank* is its position, from 0.
 //! What Redis's commands mean is not known here.
+//!
+//! Small hashes and sets keep the order of Redis's compact [encodings](encoding) instead. As in
+//! Redis, they are searched linearly.
 
+mod encoding;
 mod groups;
 mod item;
 mod packed;
@@ -13,6 +17,7 @@ mod records;
 mod tests;
 mod tree;
 
+pub use encoding::{Encoding, MAX_LISTPACK_MEMBERS};
 pub use groups::{Consumer, ConsumerId, Group, GroupMut, Pending};
 pub use item::{Item, ItemRef, StreamId};
 pub(crate) use tree::Leaves;
@@ -73,8 +78,9 @@ impl Kind {
 #[derive(Clone, Debug)]
 pub struct Collection {
     kind: Kind,
+    encoding: Encoding,
     /// The items: a list's in list order, a stream's by id, and the others' by the hash of the
-    /// name.
+    /// name, unless the encoding gives them another order.
     items: Tree,
     /// The members of a sorted set again, by score; or the [records] of a stream, which hold its
     /// consumer groups and counters.
@@ -94,6 +100,7 @@ impl Collection {
     pub const fn new(kind: Kind) -> Collection {
         Collection {
             kind,
+            encoding: Encoding::General,
             items: Tree::new(),
             second: Tree::new(),
             last_id: StreamId::MIN,
@@ -201,7 +208,7 @@ impl Collection {
     /// Looks up an item by name. It does not work for lists.
     #[must_use]
     pub fn find(&self, name: &[u8]) -> Option<&Item> {
-        place(&self.items, self.order(name), name).1.map(Slot::item)
+        self.locate(self.order(name), name).1.map(Slot::item)
     }
 
     /// Returns the rank of a member of a sorted set.
@@ -233,16 +240,25 @@ impl Collection {
     /// Returns the items from this [cursor](Item::cursor) on. An item keeps its cursor, and several
     /// may have the same one.
     pub fn scan(&self, cursor: u64) -> impl Iterator<Item = &Item> {
-        // The closure says which items with exactly this cursor to skip: none.
-        let (first, _) = self.items.search(cursor, &|_| false);
-        self.items.items(first..self.len())
+        let mut reordered = Vec::new();
+        let mut first = self.len();
+        if self.has_compact_order() {
+            reordered = self.sorted_by_hash();
+            reordered.retain(|item| item.cursor() >= cursor);
+        } else {
+            // The closure says which items with exactly this cursor to skip: none.
+            (first, _) = self.items.search(cursor, &|_| false);
+        }
+        reordered
+            .into_iter()
+            .chain(self.items.items(first..self.len()))
     }
 
     /// Sets a field of a hash, or with an empty value adds to a set. Returns whether the name is
     /// new.
     pub fn put(&mut self, name: &[u8], value: &[u8]) -> bool {
         let item = Item::new(self.order(name), name, value);
-        let (rank, known) = place(&self.items, item.order, name);
+        let (mut rank, known) = self.locate(item.order, name);
         let (is_new, scored) = (
             known.is_none(),
             (self.kind == Kind::SortedSet).then(|| item.by_score()),
@@ -250,6 +266,10 @@ impl Collection {
         if !is_new && self.kind == Kind::Set {
             return false;
         }
+        if self.encoding == Encoding::Intset {
+            rank = self.rank_in_intset(name).unwrap_or(rank);
+        }
+
         (self.bytes, self.changes) = (self.bytes + item.len(), self.changes + 1);
         if is_new {
             self.insert_item(rank, item);
@@ -261,6 +281,8 @@ impl Collection {
             let (rank, _) = place(&self.second, item.order, name);
             self.second.insert(rank, item);
         }
+
+        self.widen_encoding(name, value);
         is_new
     }
 
@@ -290,7 +312,7 @@ impl Collection {
 
     /// Removes an item by name, and returns whether it was there. It does not work for lists.
     pub fn remove(&mut self, name: &[u8]) -> bool {
-        let (rank, Some(_)) = place(&self.items, self.order(name), name) else {
+        let (rank, Some(_)) = self.locate(self.order(name), name) else {
             return false;
         };
         self.remove_from_items(rank);
@@ -367,13 +389,14 @@ impl Collection {
             Kind::Stream => name.len() == 16 && StreamId::named(name) <= self.last_id,
         };
         let before = self.len();
+        let encoding = self.encoding;
         match self.kind {
             _ if !is_possible => {}
             Kind::List => self.insert(before, name),
             _ => drop(self.put(name, value)),
         }
         self.changes = 0;
-        self.len() > before
+        self.len() > before && self.encoding == encoding
     }
 }
 
@@ -387,6 +410,7 @@ fn place<'a>(tree: &'a Tree, order: u64, name: &[u8]) -> (usize, Option<Slot<'a>
 impl PartialEq for Collection {
     fn eq(&self, other: &Collection) -> bool {
         (self.kind, self.last_id) == (other.kind, other.last_id)
+            && self.encoding == other.encoding
             && self.read_all().eq(other.read_all())
             && self.records(0).eq(other.records(0))
     }
@@ -399,6 +423,9 @@ impl Hash for Collection {
     fn hash<H: Hasher>(&self, state: &mut H) {
         state.write(self.kind.name().as_bytes());
         state.write(&self.last_id.name());
+        if self.encoding.is_compact() {
+            state.write_u8(self.encoding as u8);
+        }
         for item in self.read_all() {
             state.write_u64(item.name().len() as u64);
             state.write(item.name());

@@ -125,6 +125,9 @@ impl FrozenContents {
             if let Some(collection) = entry.collection() {
                 let (kind, last_id) = (collection.kind().name(), collection.last_id().name());
                 self.rows.add(b'c', &[], &[kind.as_bytes(), &last_id]);
+                if collection.encoding().is_compact() {
+                    self.rows.add(b'e', &[collection.encoding() as u64], &[]);
+                }
                 return Place::Items(id, 0);
             }
             if self.rows.work >= until {

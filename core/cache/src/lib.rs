@@ -110,6 +110,7 @@ pub use text::text;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::cluster_settings::{known_at, later_policy, level_of_list, with_policy_of};
+    pub use crate::collection::{Encoding, MAX_LISTPACK_MEMBERS};
     pub use crate::config::HIGHEST_TTL_MAX;
     pub use crate::log_command::{LogCommand, Raise, StampedCommand};
     pub use crate::policy::EvictionPolicy;

@@ -14,7 +14,7 @@
 mod collections;
 mod former;
 
-use super::collection::{Collection, Kind, StreamId};
+use super::collection::{Collection, Encoding, Kind, StreamId};
 use super::command::{EntryId, SessionId};
 use super::config::Config;
 use super::eviction::{Cursor, Eviction, Kept, Remnant};
@@ -123,6 +123,8 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
         #[serde(serialize_with = "as_bytes")]
         value: &'a [u8],
     },
+    /// The encoding of a compact collection, from level 7 on. It precedes the items.
+    Encoding(Encoding),
 }
 
 #[derive(Serialize, Deserialize)]
@@ -284,6 +286,9 @@ impl SnapshotWriter {
                     };
                     encode(&row, &mut self.rest);
                     if let Some(collection) = known.collection() {
+                        if collection.encoding().is_compact() {
+                            encode(&Row::Encoding(collection.encoding()), &mut self.rest);
+                        }
                         (self.items, next) = (ItemWriter::new(collection), Place::Items(entry));
                         break;
                     }
@@ -495,6 +500,7 @@ impl SnapshotReader {
             Row::Key { .. }
             | Row::KeyIn { .. }
             | Row::Collection { .. }
+            | Row::Encoding(_)
             | Row::Item { .. }
             | Row::Record { .. } => Stage::Key,
             Row::Commands { .. } => Stage::Commands,
@@ -513,8 +519,11 @@ impl SnapshotReader {
                 Stage::Key | Stage::Remnant | Stage::Script | Stage::Subscription
             );
         let begun = stage == Stage::Head || self.stage >= Stage::Head;
-        let is_expected =
-            self.open.is_some() == matches!(row, Row::Item { .. } | Row::Record { .. });
+        let is_expected = self.open.is_some()
+            == matches!(
+                row,
+                Row::Encoding(_) | Row::Item { .. } | Row::Record { .. }
+            );
         if !rest.is_empty() || !begun || !is_expected || !(stage > self.stage || again) {
             return None;
         }
@@ -592,6 +601,11 @@ impl SnapshotReader {
                     && database < DATABASES
                     && key.value.is_empty()
                     && self.close_key()
+            }
+            Row::Encoding(encoding) => {
+                let open = self.open.as_mut();
+                state.level >= Level::SEVEN
+                    && open.is_some_and(|open| open.collection.restore_encoding(encoding))
             }
             Row::Item { name, value } => {
                 let open = self.open.as_mut();

@@ -1,10 +1,15 @@
 //! Unions, intersections and differences of sets and sorted sets.
+//!
+//! The order of a compact set depends on how it was built: its members stay sorted until the first
+//! one that is not an integer. So from level 7 on, results are built in the same steps as in Redis.
 
-use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float};
+use crate::arguments::{Error, Options, Outcome, at_least, counted_keys, float, number};
 use crate::members::{FIND_WORK, reply, score};
 use crate::sets;
 use bytes::Bytes;
+use flotilla_cache::internal::Encoding;
 use flotilla_cache::{Collection, Item, Keyspace, Kind, Refusal};
+use flotilla_types::Level;
 
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Combination {
@@ -119,52 +124,118 @@ impl<'a> Sources<'a> {
         self.all.sort_by_key(|(set, _)| set.len());
     }
 
-    fn combine(mut self, combination: Combination) -> Result<Collection, Refusal> {
-        let mut result = Collection::new(self.kind);
+    /// Tells whether the result is a set whose order follows Redis.
+    fn keeps_order(&self) -> bool {
+        self.kind == Kind::Set && self.keyspace.level() >= Level::SEVEN
+    }
+
+    /// Creates an empty result that lists members of the first source in that source's order.
+    fn empty_like_first(&self) -> Collection {
+        match self.kind {
+            Kind::Set => Collection::with_encoding(Kind::Set, self.all[0].0.encoding()),
+            kind => Collection::new(kind),
+        }
+    }
+
+    fn combine(self, combination: Combination) -> Result<Collection, Refusal> {
         match combination {
-            Combination::Union => {
-                self.sort();
-                for (set, weight) in &self.all {
-                    for member in set.iter() {
-                        let own = or_zero(member.score() * weight);
-                        let known = result.find(member.name()).map(Item::score);
-                        let score = known.map_or(own, |known| (self.aggregate)(known, own));
-                        self.put(&mut result, member, score)?;
-                    }
+            Combination::Union => self.union(),
+            Combination::Intersection => self.intersection(),
+            Combination::Difference => self.difference(),
+        }
+    }
+
+    fn union(mut self) -> Result<Collection, Refusal> {
+        if !self.keeps_order() {
+            self.sort();
+        }
+
+        let mut result = self.keyspace.new_collection(self.kind);
+        for (set, weight) in &self.all {
+            for member in set.iter() {
+                let own = or_zero(member.score() * weight);
+                let known = result.find(member.name()).map(Item::score);
+                let score = known.map_or(own, |known| (self.aggregate)(known, own));
+                self.put(&mut result, member, score)?;
+            }
+        }
+        Ok(result)
+    }
+
+    fn intersection(mut self) -> Result<Collection, Refusal> {
+        self.sort();
+        let mut result = self.empty_like_first();
+        for member in self.all[0].0.iter() {
+            if let Some(score) = self.common(member)? {
+                self.put(&mut result, member, score)?;
+            }
+        }
+        Ok(result)
+    }
+
+    /// Tells whether Redis would build a difference from the remaining members alone. If the other
+    /// sets are many and small, it copies the whole first set instead, and removes their members.
+    fn redis_filters_first(&self) -> bool {
+        let lengths = self.all.iter().map(|(set, _)| set.len() as u64);
+        let existing = lengths.clone().filter(|len| *len > 0).count() as u64;
+        existing * self.all[0].0.len() as u64 / 2 <= lengths.sum()
+    }
+
+    fn difference(self) -> Result<Collection, Refusal> {
+        let filters = self.keeps_order() && self.redis_filters_first();
+        let mut result = if filters {
+            self.empty_like_first()
+        } else {
+            self.keyspace.new_collection(self.kind)
+        };
+        for member in self.all[0].0.iter() {
+            self.put(&mut result, member, member.score())?;
+        }
+
+        for (set, _) in &self.all[1..] {
+            let smaller = if set.len() < result.len() {
+                *set
+            } else {
+                &result
+            };
+            // The clone is cheap, and lets the loop remove from `result` while it iterates.
+            for member in smaller.clone().iter() {
+                if self.find(set, member)?.is_some() {
+                    result.remove(member.name());
                 }
             }
-            Combination::Intersection => {
-                self.sort();
-                for member in self.all[0].0.iter() {
-                    if let Some(score) = self.common(member)? {
-                        self.put(&mut result, member, score)?;
-                    }
-                }
-            }
-            Combination::Difference => {
-                for member in self.all[0].0.iter() {
-                    self.put(&mut result, member, member.score())?;
-                }
-                for (set, _) in &self.all[1..] {
-                    let smaller = if set.len() < result.len() {
-                        *set
-                    } else {
-                        &result
-                    };
-                    // The clone is cheap, and lets the loop remove from `result` while it iterates.
-                    for member in smaller.clone().iter() {
-                        if self.find(set, member)?.is_some() {
-                            result.remove(member.name());
-                        }
-                    }
-                }
-            }
+        }
+
+        if filters {
+            result = result.reencoded(Encoding::Intset);
         }
         Ok(result)
     }
 }
 
-fn store(keyspace: &mut Keyspace<'_>, key: &[u8], result: Collection) -> Outcome {
+/// Gives a result the most compact encoding that holds it, whatever its sources had.
+fn compacted(result: &Collection) -> Collection {
+    if result.kind() == Kind::Set && result.iter().all(|member| number(member.name()).is_some()) {
+        result.reencoded(Encoding::Intset)
+    } else {
+        result.reencoded(Encoding::Listpack)
+    }
+}
+
+fn store(
+    keyspace: &mut Keyspace<'_>,
+    key: &[u8],
+    mut result: Collection,
+    how: Combination,
+) -> Outcome {
+    let is_compacted = match result.kind() {
+        Kind::Set => how == Combination::Intersection,
+        _ => !result.encoding().is_compact(),
+    };
+    if is_compacted && keyspace.level() >= Level::SEVEN {
+        result = compacted(&result);
+    }
+
     let len = result.len();
     keyspace.set_collection(key, result, None)?;
     Ok(len.into())
@@ -179,7 +250,7 @@ pub(crate) fn sets(keyspace: &Keyspace<'_>, keys: &[Bytes], how: Combination) ->
 
 pub(crate) fn store_sets(keyspace: &mut Keyspace<'_>, keys: &[Bytes], how: Combination) -> Outcome {
     let result = Sources::new(keyspace, &keys[1..], Kind::Set)?.combine(how)?;
-    store(keyspace, &keys[0], result)
+    store(keyspace, &keys[0], result, how)
 }
 
 pub(crate) fn sorted(keyspace: &Keyspace<'_>, args: &[Bytes], how: Combination) -> Outcome {
@@ -200,7 +271,7 @@ pub(crate) fn store_sorted(
         return Err(Error::syntax());
     };
     let result = sources.combine(how)?;
-    store(keyspace, &args[0], result)
+    store(keyspace, &args[0], result, how)
 }
 
 /// Runs SINTERCARD or ZINTERCARD.

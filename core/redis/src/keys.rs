@@ -5,7 +5,8 @@ use crate::interpreter::check_found;
 use crate::pattern::matches_with_work;
 use crate::value::Value;
 use bytes::Bytes;
-use flotilla_cache::{Entry, EntryId, Keyspace, Kind, Refusal};
+use flotilla_cache::internal::Encoding;
+use flotilla_cache::{Collection, Entry, EntryId, Keyspace, Kind, Refusal};
 use flotilla_types::Level;
 
 pub(crate) fn del(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
@@ -78,8 +79,14 @@ pub(crate) fn object(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     keyspace.peek(&args[1]).map_or(Ok(Value::Nil), describe)
 }
 
-/// Names the encoding of Redis that holds any value of this type, whatever its size.
+/// Names a collection's compact encoding, or else the encoding of Redis that holds any value of
+/// this type, whatever its size.
 fn encoding(entry: &Entry) -> &'static str {
+    match entry.collection().map(Collection::encoding) {
+        Some(Encoding::Listpack) => return "listpack",
+        Some(Encoding::Intset) => return "intset",
+        Some(Encoding::General) | None => {}
+    }
     match entry.type_name() {
         "string" => "raw",
         "hash" | "set" => "hashtable",
@@ -377,7 +384,7 @@ mod tests {
             SET k 1 => OK
             ZADD z 1 ann => 1
             OBJECT ENCODING k => "raw"
-            OBJECT encoding z => "skiplist"
+            OBJECT encoding z => "listpack"
             OBJECT REFCOUNT z => 1
             OBJECT FREQ k => ERR An LFU maxmemory policy is not selected, access frequency not tracked.…
             OBJECT IDLETIME k => ERR An LFU maxmemory policy is selected, idle time not tracked.…

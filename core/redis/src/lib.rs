@@ -25,6 +25,8 @@ mod command;
 mod decimal;
 mod describe;
 mod double;
+#[cfg(test)]
+mod encoding_tests;
 mod engine;
 mod expiry;
 mod full_cache;

@@ -171,12 +171,23 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
         let mut items = (count..0).map_while(|_| random_item(keyspace, all));
         return reply(keyspace, &mut items, second);
     }
-    let ranks = random_ranks(keyspace, count as u64, all.len())?;
+    let mut ranks = random_ranks(keyspace, count as u64, all.len())?;
+    // Redis lists a whole sorted set from its highest score down.
+    if kind == Kind::SortedSet && all.encoding().is_compact() && ranks.len() == all.len() {
+        ranks.reverse();
+    }
     let mut items = ranks.into_iter().filter_map(|rank| all.get(rank));
     reply(keyspace, &mut items, second)
 }
 
-/// Runs HSCAN, SSCAN or ZSCAN. The order of items never changes, so none is missed or repeated.
+/// Returns what an item counts towards the size limit of a scan's page. It allows 64 bytes for
+/// headers and a score, and doubles the sum, which leaves half of the limit for the cursor.
+fn page_bytes(item: &Item) -> usize {
+    2 * (item.name().len() + item.value().len() + 64)
+}
+
+/// Runs HSCAN, SSCAN or ZSCAN. A compact collection comes in one page and in its own order, as in
+/// Redis. Other scans follow the hashes of the names, so no item is missed or repeated.
 pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
     let from = cursor(keyspace.level(), &args[1])?;
     // A cursor below 2^32 would look truncated, so clients get it with `CURSORS` added.
@@ -192,13 +203,20 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
         ..
     } = ScanOptions::read(keyspace, options, Some(kind))?;
 
+    let is_one_page = from == 0
+        && all.encoding().is_compact()
+        && all.iter().map(page_bytes).sum::<usize>() as u64 <= keyspace.limits().found_bytes;
+    let items: &mut dyn Iterator<Item = &Item> = if is_one_page {
+        &mut all.iter()
+    } else {
+        &mut all.scan(from)
+    };
+    let obeys_count = !is_one_page && all.len() > SMALL;
+
     let (mut found, mut bytes, mut next, mut last) = (Vec::new(), 0, 0, None);
-    for (item, passed) in all.scan(from).zip(0..) {
-        // Allow 64 bytes for an item's headers and score. Count it twice, so that the items take
-        // only half of the size limit, which leaves room for the cursor.
-        bytes += 2 * (item.name().len() + item.value().len() + 64);
-        let is_full =
-            (passed >= count && all.len() > SMALL) || check_found(keyspace, bytes).is_err();
+    for (item, passed) in items.zip(0..) {
+        bytes += page_bytes(item);
+        let is_full = (obeys_count && passed >= count) || check_found(keyspace, bytes).is_err();
         // Items with the same cursor must share a page, because no cursor points between them.
         if is_full && last.is_some_and(|last| last != item.cursor()) {
             next = item.cursor();

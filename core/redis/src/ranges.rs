@@ -168,7 +168,7 @@ pub(crate) fn zrangestore(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcom
         return Err(Error::syntax());
     }
     let (set, ranks) = query.select(keyspace, &args[1..])?;
-    let mut result = Collection::new(SortedSet);
+    let mut result = keyspace.new_collection(SortedSet);
     for member in set.items(ranks.clone()) {
         keyspace.count_bytes(member.name().len());
         keyspace.charge(FIND_WORK)?;

@@ -191,7 +191,9 @@ fn call(
 
     keyspace.all_or_nothing(|keyspace| {
         let mut context = Context::new(keyspace, access, declared)?;
+        context.keyspace.is_in_script = true;
         let reply = engine.run(&script, &mut context);
+        context.keyspace.is_in_script = false;
         // The engine reports every stop as too much work, so check first for a full cache.
         context.room.check_running(context.keyspace)?;
         let reply = reply.map_err(|error| context.error(error))?;

@@ -1,9 +1,10 @@
-//! Sets: members without an order. `combine.rs` has their unions, intersections and differences.
+//! Sets: distinct members. `combine.rs` has their unions, intersections and differences.
 
 use crate::arguments::{Error, Outcome, at_least};
 use crate::members::{FIND_WORK, growth, listed, name, random_ranks, remove, remove_ranks};
 use crate::value::Value;
 use bytes::Bytes;
+use flotilla_cache::internal::Encoding;
 use flotilla_cache::{Collection, Keyspace, Kind::Set};
 
 pub(crate) fn sadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -49,10 +50,14 @@ pub(crate) fn spop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     };
     let set = keyspace.collection(&args[0], Set)?;
     let ranks = random_ranks(keyspace, count.unwrap_or(1), set.len())?;
-    let mut members = ranks.iter().filter_map(|rank| set.get(*rank)).map(name);
+    let mut popped = ranks.iter().filter_map(|rank| set.get(*rank)).map(name);
     let reply = match count {
-        Some(_) => Value::Set(listed(keyspace, &mut members)?),
-        None => members.next().unwrap_or(Value::Nil),
+        // Redis lists a whole set as SUNION does.
+        Some(_) if set.encoding().is_compact() && ranks.len() == set.len() => {
+            members(keyspace, &set.reencoded(Encoding::Intset))?
+        }
+        Some(_) => Value::Set(listed(keyspace, &mut popped)?),
+        None => popped.next().unwrap_or(Value::Nil),
     };
     remove_ranks(keyspace, &args[0], Set, &mut ranks.into_iter()).and(Ok(reply))
 }

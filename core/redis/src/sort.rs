@@ -170,6 +170,14 @@ impl<'a> Sorting<'a> {
                 .collect());
         }
 
+        // Redis leaves a set in its own order, whatever DESC says, unless the result could be
+        // stored.
+        let may_be_stored = self.destination.is_some() || keyspace.is_in_script;
+        if matches!(self.by, Pattern::Nothing) && all.encoding().is_compact() && !may_be_stored {
+            keyspace.charge(PASS_WORK * (end - start) as u64)?;
+            return Ok(all.read(start..end).map(ItemRef::name).collect());
+        }
+
         let rounds = all.len().max(1).ilog2() + 1;
         keyspace.charge(COMPARE_WORK * u64::from(rounds) * all.len() as u64)?;
         let mut weighted = Vec::with_capacity(all.len());

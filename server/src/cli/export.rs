@@ -5,6 +5,7 @@ mod listpack;
 mod rdb;
 
 pub use listpack::Trailers;
+pub use rdb::Version;
 
 use super::files::{Unfinished, check_output, kind_of};
 use super::import::{Key, now_ms};
@@ -32,6 +33,9 @@ pub struct Export {
     /// Which releases will load the file. The command asks for this if it makes a difference.
     #[arg(long)]
     trailers: Option<Trailers>,
+    /// The version of the file's format. By default, the lowest that keeps the order of small sets.
+    #[arg(long, value_name = "VERSION")]
+    rdb_version: Option<Version>,
     #[command(flatten)]
     target: Target,
 }
@@ -55,8 +59,12 @@ impl Export {
             }
             None => fetch_backup(&self.target, &self.file)?.1,
         };
+
+        let version = self
+            .rdb_version
+            .unwrap_or_else(|| Version::needed_for(&saved.cache));
         let mut new = Unfinished::create(&self.file)?;
-        let keys = write(&saved, now_ms(), self.trailers, &mut new.file)
+        let keys = write(&saved, now_ms(), self.trailers, version, &mut new.file)
             .with_context(|| format!("can't write {name}"))?;
         new.finish()?;
         print(&format!(
@@ -65,6 +73,11 @@ impl Export {
             saved.entry,
             saved.cache.len() - keys
         ));
+        if version == Version::Eleven && self.rdb_version.is_none() {
+            print(
+                "To keep the order of its sets, it needs Redis 7.2 or later. For Redis 7.0, pass --rdb-version 10.\n",
+            );
+        }
         Ok(())
     }
 }
@@ -74,9 +87,10 @@ pub fn write(
     saved: &Saved,
     now_ms: i64,
     trailers: Option<Trailers>,
+    version: Version,
     file: &mut dyn Write,
 ) -> Result<usize> {
-    let (cache, mut writer) = (&saved.cache, rdb::Writer::new(file, trailers)?);
+    let (cache, mut writer) = (&saved.cache, rdb::Writer::new(file, trailers, version)?);
     let (mut progress, mut keys) = (Progress::new(), 0_usize);
     for (_, entry) in cache.iter() {
         let key = Key {

@@ -1,7 +1,7 @@
 //! The program's readers of files, for the fuzz targets in `tests/src/fuzz`. They are no part of
 //! the released interface.
 
-use super::export::{self, Trailers};
+use super::export::{self, Trailers, Version};
 use super::import::{Found, rdb};
 use crate::operators::backup;
 use anyhow::Result;
@@ -28,6 +28,6 @@ pub fn backup(file: &[u8]) -> Result<Saved> {
 pub fn export(saved: &Saved) -> Result<(Vec<u8>, usize)> {
     let mut file = Vec::new();
     // Export as of time 0, so that the result does not depend on the clock.
-    let keys = export::write(saved, 0, Some(Trailers::Short), &mut file)?;
+    let keys = export::write(saved, 0, Some(Trailers::Short), Version::Eleven, &mut file)?;
     Ok((file, keys))
 }

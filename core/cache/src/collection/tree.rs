@@ -135,6 +135,26 @@ impl Tree {
         }
     }
 
+    /// Finds the rank of an item in an unsorted tree, by a linear search.
+    pub(super) fn position(&self, order: u64, name: &[u8]) -> Option<usize> {
+        match &self.node {
+            Node::Leaf(items) => items
+                .iter()
+                .position(|item| item.order == order && item.name() == name),
+            Node::Packed(packed) => (0..packed.len()).find(|at| packed.read(*at).name == name),
+            Node::Branch(children) => {
+                let mut first = 0;
+                for child in children {
+                    if let Some(rank) = child.position(order, name) {
+                        return Some(first + rank);
+                    }
+                    first += child.len;
+                }
+                None
+            }
+        }
+    }
+
     pub(super) fn insert(&mut self, rank: usize, item: Item) {
         self.insert_and_pack(rank, item, None);
     }

@@ -37,6 +37,7 @@ pub(super) fn read(row: &[u8], keys: usize) -> Option<(Row<'_>, &[u8])> {
         | Row::Script { .. }
         | Row::Subscription { .. }
         | Row::Collection { .. }
+        | Row::Encoding(_)
         | Row::Item { .. }
         | Row::Record { .. } => {
             return None;

@@ -63,6 +63,9 @@ pub struct Keyspace<'a> {
     notices: Vec<Notice>,
     compiled: Compiled,
     refusal: Cell<Option<Refusal>>,
+    /// Whether a script is calling the present command.
+    #[doc(hidden)]
+    pub is_in_script: bool,
 }
 
 enum Access<'a> {
@@ -98,6 +101,7 @@ impl<'a> Keyspace<'a> {
             notices: Vec::new(),
             compiled: Compiled::default(),
             refusal: Cell::new(None),
+            is_in_script: false,
         }
     }
 

@@ -1,11 +1,11 @@
-//! Packs entries of a stream into a node, as `import/rdb/packed.rs` unpacks them. No other type
-//! needs a listpack.
+//! Packs a node of a stream, or a small set, as `import/rdb/packed.rs` unpacks them.
 
 use crate::cli::import::rdb::packed::{END, SAME_FIELDS};
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use clap::ValueEnum;
-use flotilla_cache::{ItemRef, StreamId};
+use flotilla_cache::{Collection, ItemRef, StreamId};
+use flotilla_redis::number;
 
 /// An element is followed by its length. For three lengths, releases disagree on how many bytes
 /// that takes, and misread each other's files (<https://github.com/redis/redis/pull/15151>).
@@ -28,11 +28,7 @@ struct Listpack {
 
 /// Encodes one or more entries as a node. Each is stored by how it differs from the first.
 pub fn node(entries: &[ItemRef<'_>], trailers: Option<Trailers>) -> Result<Vec<u8>> {
-    let mut pack = Listpack {
-        bytes: vec![0; HEAD_BYTES],
-        elements: 0,
-        trailers,
-    };
+    let mut pack = Listpack::new(trailers);
     // The node's header has the counts of entries, the first entry's field names, and a final 0.
     let names: Vec<Bytes> = entries[0].fields().into_iter().step_by(2).collect();
     let deleted = 0;
@@ -45,7 +41,27 @@ pub fn node(entries: &[ItemRef<'_>], trailers: Option<Trailers>) -> Result<Vec<u
     pack.finish()
 }
 
+/// Encodes the members of a compact set, in their order.
+pub fn set(set: &Collection) -> Result<Vec<u8>> {
+    let mut pack = Listpack::new(None);
+    for member in set.iter() {
+        match number(member.name()) {
+            Some(integer) => pack.integers(&[integer]),
+            None => pack.string(member.name())?,
+        }
+    }
+    pack.finish()
+}
+
 impl Listpack {
+    fn new(trailers: Option<Trailers>) -> Listpack {
+        Listpack {
+            bytes: vec![0; HEAD_BYTES],
+            elements: 0,
+            trailers,
+        }
+    }
+
     fn entry(&mut self, entry: ItemRef<'_>, first: StreamId, names: &[Bytes]) -> Result<()> {
         let (id, words, before) = (entry.id(), entry.fields(), self.elements);
         ensure!(

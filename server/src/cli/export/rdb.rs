@@ -1,16 +1,51 @@
 //! Writes an RDB file, as `import/rdb.rs` reads it. Each type has its plainest encoding: Redis
-//! packs small values as it loads them.
+//! packs small values as it loads them. Only a set whose order that would change is packed here.
 
 use super::listpack::{self, Trailers};
 use crate::cli::import::Key;
 use crate::cli::import::rdb::{CHECKSUM, code};
 use anyhow::{Result, bail};
+use clap::ValueEnum;
 use crc::{Digest, Table};
-use flotilla_cache::{Collection, Entry, Group, ItemRef, Kind, StreamId};
+use flotilla_cache::{Cache, Collection, Entry, Group, ItemRef, Kind, StreamId};
+use flotilla_redis::number;
 use std::io::{BufWriter, Write};
 
-/// The version of Redis 7.0: the first with the counts from which a consumer group knows its lag.
-const MAGIC: &[u8] = b"REDIS0010";
+/// A version of the RDB format. 10 is the first with the counts from which a consumer group knows
+/// its lag.
+#[derive(Clone, Copy, PartialEq, ValueEnum)]
+pub enum Version {
+    /// For Redis 7.0 and later. Loading sorts the integers at the start of a small set.
+    #[value(name = "10")]
+    Ten = 10,
+    /// For Redis 7.2 and later, and Valkey. Every small set keeps its order.
+    #[value(name = "11")]
+    Eleven = 11,
+}
+
+impl Version {
+    /// Returns the lowest version that preserves the order of all collections.
+    pub fn needed_for(cache: &Cache) -> Version {
+        if cache.iter().any(|(_, entry)| needs_listpack(entry)) {
+            Version::Eleven
+        } else {
+            Version::Ten
+        }
+    }
+}
+
+/// Tells whether the value is a compact set that begins with unsorted integers. Redis would sort
+/// them if it loaded the members one by one.
+fn needs_listpack(entry: &Entry) -> bool {
+    entry.collection().is_some_and(|set| {
+        set.kind() == Kind::Set
+            && set.encoding().is_compact()
+            && !set
+                .iter()
+                .map_while(|member| number(member.name()))
+                .is_sorted()
+    })
+}
 
 /// Redis's defaults for a node of a stream.
 const NODE_ENTRIES: usize = 100;
@@ -20,18 +55,25 @@ pub struct Writer<'a> {
     file: BufWriter<&'a mut dyn Write>,
     checksum: Digest<'static, u64, Table<16>>,
     trailers: Option<Trailers>,
+    version: Version,
     database: Option<u64>,
 }
 
 impl<'a> Writer<'a> {
-    pub fn new(file: &'a mut dyn Write, trailers: Option<Trailers>) -> Result<Writer<'a>> {
+    pub fn new(
+        file: &'a mut dyn Write,
+        trailers: Option<Trailers>,
+        version: Version,
+    ) -> Result<Writer<'a>> {
         let mut writer = Writer {
             file: BufWriter::new(file),
             checksum: CHECKSUM.digest(),
             trailers,
+            version,
             database: None,
         };
-        writer.bytes(MAGIC).map(|()| writer)
+        writer.bytes(format!("REDIS{:04}", version as u8).as_bytes())?;
+        Ok(writer)
     }
 
     pub fn key(&mut self, key: &Key, entry: &Entry) -> Result<()> {
@@ -44,10 +86,12 @@ impl<'a> Writer<'a> {
             self.bytes(&at.to_le_bytes())?;
         }
 
+        let is_packed = self.version == Version::Eleven && needs_listpack(entry);
         // The numbers are the `RDB_TYPE_*` constants in Redis's `rdb.h`.
         self.bytes(&[match entry.collection().map(Collection::kind) {
             None => 0,
             Some(Kind::List) => 1,
+            Some(Kind::Set) if is_packed => 20,
             Some(Kind::Set) => 2,
             Some(Kind::Hash) => 4,
             Some(Kind::SortedSet) => 5,
@@ -57,6 +101,7 @@ impl<'a> Writer<'a> {
         self.string(&key.name)?;
         match entry.collection() {
             None => self.string(entry.value()),
+            Some(set) if is_packed => self.string(&listpack::set(set)?),
             Some(stream) if stream.kind() == Kind::Stream => self.stream(stream),
             Some(collection) => self.counted(collection.read_all(), |writer, item| {
                 writer.string(item.name())?;

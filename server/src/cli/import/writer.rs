@@ -11,7 +11,8 @@ use crate::cli::progress::Progress;
 use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
 use flotilla_cache::DATABASES;
-use flotilla_redis::Value;
+use flotilla_cache::internal::MAX_LISTPACK_MEMBERS;
+use flotilla_redis::{Value, number};
 
 /// A batch is sent once it has this many keys, or this many bytes.
 const TOGETHER: usize = 500;
@@ -72,6 +73,22 @@ impl Open {
             Some((last, all)) if *last == name && takes_many => all.extend(arguments),
             _ => self.piece.push((name, arguments)),
         }
+    }
+
+    /// Keeps the order of a small set that begins with unsorted integers, which SADD would sort. A
+    /// set that has ever had another member keeps its insertion order, so this adds one briefly.
+    fn preserve_set_order(&mut self) {
+        let [("SADD", members)] = &self.piece[..] else {
+            return;
+        };
+        let leading_integers = members.iter().map_while(|member| number(member));
+        if members.len() > MAX_LISTPACK_MEMBERS || leading_integers.is_sorted() {
+            return;
+        }
+
+        let placeholder = Bytes::from("placeholder");
+        let add = ("SADD", vec![placeholder.clone(), members[0].clone()]);
+        self.piece.splice(..0, [add, ("SREM", vec![placeholder])]);
     }
 
     fn take_piece(&mut self, key: &Bytes) -> Vec<Command> {
@@ -277,6 +294,7 @@ impl Writer {
         };
         let name = open.key.name.clone();
         let mut commands = vec![command("DEL", [&name])];
+        open.preserve_set_order();
         commands.extend(open.take_piece(&name));
         commands.extend(open.key.expires.map(|_| open.expiry()));
         self.queue(open, transaction(commands))

@@ -2,11 +2,11 @@
 //! `WrongType` for any other.
 
 use super::{Keyspace, WRITE_WORK};
-use crate::collection::EMPTY;
+use crate::collection::{EMPTY, Encoding};
 use crate::state::entries::NewValue;
 use crate::store::Apart;
 use crate::{Collection, Entry, Kind, Notice, Refusal};
-use flotilla_types::CalendarTime;
+use flotilla_types::{CalendarTime, Level};
 
 /// The work for an item that is added, changed or removed.
 const CHANGE_WORK: u64 = 30;
@@ -27,6 +27,17 @@ impl Keyspace<'_> {
             .map_or(Ok(&EMPTY), |entry| entry.as_collection(kind))
     }
 
+    /// Creates an empty collection, which is compact from level 7 on.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn new_collection(&self, kind: Kind) -> Collection {
+        if self.level() >= Level::SEVEN {
+            Collection::with_encoding(kind, Encoding::initial(kind))
+        } else {
+            Collection::new(kind)
+        }
+    }
+
     /// Changes a collection in place, or a new one if the key is absent. It grows by at most
     /// `growth` of its [size](Kind::size). The key keeps its expiry, and goes with its last item.
     /// After a refusal, nothing has changed.
@@ -38,7 +49,7 @@ impl Keyspace<'_> {
         change: &mut dyn FnMut(&mut Collection),
     ) -> Result<(), Refusal> {
         let Some((id, entry)) = self.find(key) else {
-            let mut new = Collection::new(kind);
+            let mut new = self.new_collection(kind);
             change(&mut new);
             return self.set_collection(key, new, None);
         };

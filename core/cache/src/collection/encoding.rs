@@ -1,0 +1,173 @@
+//! The order of small hashes, sets and sorted sets.
+//!
+//! Redis stores a small collection in a *compact* encoding, which determines the order of its
+//! replies, and programs rely on that order. From level 7 on, collections follow the same rules,
+//! with the default thresholds of Redis 7.2. Only the order is imitated, not the memory layout.
+//!
+//! A collection that outgrows its encoding never returns to it. So the encoding can't be inferred
+//! from the contents: it is replicated state, and part of snapshots and digests.
+
+use super::packed::Slot;
+use super::tree::Tree;
+use super::{Collection, Item, Kind, place};
+use serde::{Deserialize, Serialize};
+
+/// The most fields of a compact hash, and the most members of an intset.
+const MAX_COMPACT_ITEMS: usize = 512;
+/// The most members of a set or sorted set in the listpack encoding.
+pub const MAX_LISTPACK_MEMBERS: usize = 128;
+/// The longest field, value or member of a compact collection.
+const MAX_COMPACT_BYTES: usize = 64;
+
+/// How a collection orders its items. Snapshots and digests store the variant's position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Encoding {
+    /// For any size. Hashes and sets are listed by the hashes of their names.
+    General,
+    /// Hashes and sets are listed in insertion order, and sorted sets are scanned by score.
+    Listpack,
+    /// A set of integers, in ascending order.
+    Intset,
+}
+
+impl Encoding {
+    /// Returns the encoding in which Redis starts a collection.
+    pub(crate) fn initial(kind: Kind) -> Encoding {
+        match kind {
+            Kind::Hash | Kind::SortedSet => Encoding::Listpack,
+            Kind::Set => Encoding::Intset,
+            Kind::List | Kind::Stream => Encoding::General,
+        }
+    }
+
+    #[must_use]
+    pub fn is_compact(self) -> bool {
+        self != Encoding::General
+    }
+}
+
+/// Parses a member of an intset. Other spellings of an integer, such as `+1` and `01`, are strings.
+fn integer(member: &[u8]) -> Option<i64> {
+    match member {
+        [b'0'] | [b'1'..=b'9', ..] | [b'-', b'1'..=b'9', ..] => {
+            str::from_utf8(member).ok()?.parse().ok()
+        }
+        _ => None,
+    }
+}
+
+impl Collection {
+    /// Creates an empty collection. The encoding must be one that its kind can have.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_encoding(kind: Kind, encoding: Encoding) -> Collection {
+        Collection {
+            encoding,
+            ..Collection::new(kind)
+        }
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn encoding(&self) -> Encoding {
+        self.encoding
+    }
+
+    /// Returns the result of adding the items, in order, to an empty collection with this encoding.
+    /// It takes bounded time, because a large collection would end up unchanged.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reencoded(&self, encoding: Encoding) -> Collection {
+        if self.len() > MAX_COMPACT_ITEMS
+            || !self.iter().all(|item| is_short(item.name(), item.value()))
+        {
+            return self.clone();
+        }
+
+        let mut copy = Collection::with_encoding(self.kind, encoding);
+        for item in self.iter() {
+            copy.put(item.name(), item.value());
+        }
+        copy.changes = self.changes;
+        copy
+    }
+
+    /// Sets the encoding that a snapshot names before the items. Returns false if it is impossible.
+    pub(crate) fn restore_encoding(&mut self, encoding: Encoding) -> bool {
+        let suits_kind = match encoding {
+            Encoding::General => false,
+            Encoding::Listpack => Encoding::initial(self.kind).is_compact(),
+            Encoding::Intset => self.kind == Kind::Set,
+        };
+        self.encoding = encoding;
+        suits_kind && self.is_empty()
+    }
+
+    /// Tells whether `items` is in the order of a compact encoding, and so can't be bisected by
+    /// hash. A sorted set never needs that, because its second tree has its order.
+    pub(super) fn has_compact_order(&self) -> bool {
+        self.encoding.is_compact() && self.kind != Kind::SortedSet
+    }
+
+    /// Returns the rank that an item has or would have in `items`, and the item if it is there. In
+    /// a compact order, the rank of an absent item is the end.
+    pub(super) fn locate(&self, order: u64, name: &[u8]) -> (usize, Option<Slot<'_>>) {
+        if !self.has_compact_order() {
+            return place(&self.items, order, name);
+        }
+        match self.items.position(order, name) {
+            Some(rank) => (rank, self.items.slot(rank)),
+            None => (self.len(), None),
+        }
+    }
+
+    /// Returns the rank of a new member of an intset, or `None` if it is not an integer.
+    pub(super) fn rank_in_intset(&self, member: &[u8]) -> Option<usize> {
+        let number = integer(member)?;
+        let mut ranks = 0..self.len();
+        while !ranks.is_empty() {
+            let middle = ranks.start.midpoint(ranks.end);
+            if integer(self.get(middle)?.name())? < number {
+                ranks.start = middle + 1;
+            } else {
+                ranks.end = middle;
+            }
+        }
+        Some(ranks.start)
+    }
+
+    /// Moves on to the next encoding if the item that was just written doesn't fit the present one.
+    pub(super) fn widen_encoding(&mut self, name: &[u8], value: &[u8]) {
+        if self.encoding == Encoding::Intset && integer(name).is_none() {
+            self.encoding = Encoding::Listpack;
+        }
+        let max_items = match (self.encoding, self.kind) {
+            (Encoding::General, _) => return,
+            (Encoding::Intset, _) | (Encoding::Listpack, Kind::Hash) => MAX_COMPACT_ITEMS,
+            (Encoding::Listpack, _) => MAX_LISTPACK_MEMBERS,
+        };
+        if self.len() <= max_items && is_short(name, value) {
+            return;
+        }
+
+        if self.has_compact_order() {
+            let mut sorted = Tree::new();
+            for item in self.sorted_by_hash() {
+                sorted.insert(sorted.len(), item.clone());
+            }
+            self.items = sorted;
+        }
+        self.encoding = Encoding::General;
+    }
+
+    /// Lists the items in the order of the general encoding.
+    pub(super) fn sorted_by_hash(&self) -> Vec<&Item> {
+        let mut items = Vec::from_iter(self.iter());
+        items.sort_unstable_by_key(|item| (item.order, item.name()));
+        items
+    }
+}
+
+fn is_short(name: &[u8], value: &[u8]) -> bool {
+    name.len().max(value.len()) <= MAX_COMPACT_BYTES
+}
