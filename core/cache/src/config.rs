@@ -9,8 +9,7 @@ use super::store::DATABASES;
 use bytes::Bytes;
 use core::ops::RangeInclusive;
 use flotilla_types::{ConfigError, Settings};
-pub(crate) use table::level_needed;
-pub use table::{AddedConfig, Config, HIGHEST_TTL_MAX};
+pub use table::{AddedConfig, Config, HIGHEST_TTL_MAX, level_needed};
 
 /// The bytes allowed for options, in a command that has the longest key and the longest value.
 const OPTION_BYTES: u64 = 64;

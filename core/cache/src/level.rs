@@ -4,7 +4,7 @@
 use super::cluster_settings::ClusterSettings;
 use super::codec::Command;
 use super::command::{Expiry, Operation};
-use super::config::Config;
+use super::config::{Config, level_needed};
 use super::policy::PolicyKind;
 use super::query::Query;
 use super::refusal::Refusal;
@@ -179,8 +179,8 @@ impl Command {
 }
 
 impl Operation {
-    /// Returns the lowest level whose servers can all decode the operation. The table of Redis
-    /// commands may demand a higher one.
+    /// Returns the lowest level whose servers can all decode the operation, and know its settings.
+    /// The table of Redis commands may demand a higher one.
     #[must_use]
     pub fn level(&self) -> Level {
         match self {
@@ -188,11 +188,18 @@ impl Operation {
                 all.iter().map(Operation::level).max().unwrap_or_default()
             }
             Operation::Read(query) => query.level(),
+            // The settings of level 3 don't count, because level 2 refuses them in the log.
+            Operation::Configure(changes) => {
+                let needed = changes.iter().filter_map(|(name, _)| level_needed(name));
+                needed
+                    .filter(|level| *level > Level::THREE)
+                    .max()
+                    .unwrap_or(Level::TWO)
+            }
             Operation::Redis(_)
             | Operation::Unchanged { .. }
             | Operation::Subscriptions(_)
             | Operation::ExpireAt { .. }
-            | Operation::Configure(_)
             | Operation::RaiseLevel
             | Operation::PutWhen {
                 expiry: Expiry::At(_),

@@ -37,6 +37,7 @@
 //! | Hashes, lists, sets, sorted sets, streams | `collection.rs` |
 //! | Rollback and WATCH | `state/undo.rs`, `store/undo.rs`, `state/watch.rs` |
 //! | Scripts, Pub/Sub, waking blocked clients | `scripts.rs`, `subscriptions.rs`, `notice.rs` |
+//! | Keyspace notifications | `notification.rs`, `state/output.rs` |
 //! | Eviction, and the model that scores keys | `policy.rs`, `eviction/`, `model/` |
 //! | Replicated settings and levels | `config/table.rs`, `cluster_settings.rs`, `level.rs` |
 //! | Snapshots, and the digest that servers compare | `snapshot.rs`, `frozen.rs` |
@@ -60,6 +61,7 @@ mod mutants;
 pub mod naive;
 mod nesting;
 mod notice;
+mod notification;
 mod policy;
 mod query;
 mod redis_command;
@@ -93,6 +95,7 @@ pub use frozen::FrozenContents;
 pub use key_index::HashSecret;
 pub use level::{Calendar, Founding, NamedSettings, Restarted};
 pub use notice::Notice;
+pub use notification::{Notification, NotifyFlags};
 pub use policy::PolicyKind;
 pub use query::{Description, Found, Query, VersionedValue};
 pub use refusal::Refusal;
@@ -111,8 +114,9 @@ pub use text::text;
 pub mod internal {
     pub use crate::cluster_settings::{known_at, later_policy, level_of_list, with_policy_of};
     pub use crate::collection::{Encoding, MAX_LISTPACK_MEMBERS};
-    pub use crate::config::HIGHEST_TTL_MAX;
+    pub use crate::config::{HIGHEST_TTL_MAX, level_needed};
     pub use crate::log_command::{LogCommand, Raise, StampedCommand};
+    pub use crate::notification::KeyEvent;
     pub use crate::policy::EvictionPolicy;
     pub use crate::state::{Applied, Applier, RemovalReason, Removed};
 }

@@ -2,6 +2,7 @@
 //! published messages.
 
 use super::command::{EntryId, SessionId};
+use super::notification::Notification;
 use super::subscriptions::{Scope, SubscriptionChange};
 use bytes::Bytes;
 
@@ -32,4 +33,8 @@ pub enum Notice {
     Skipped,
     /// Two databases have exchanged their keys, so any wait may end.
     Swapped,
+    /// A key has had an event that the setting `notify_keyspace_events` selects.
+    Keyspace(Notification),
+    /// An entry had too many keyspace notifications, so some are missing at this point.
+    NotificationsDropped,
 }

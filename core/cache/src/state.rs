@@ -134,17 +134,6 @@ const MAX_READS: u32 = 4;
 /// How many items of deleted collections one call of `free_garbage` frees.
 const FREED_PER_STEP: u64 = 8_192;
 
-impl Applied {
-    fn none() -> Applied {
-        Applied {
-            answer: Answer::Advanced,
-            execution: Execution::Done,
-            removed: Vec::new(),
-            sessions_expired: Vec::new(),
-        }
-    }
-}
-
 impl Cache {
     #[must_use]
     pub fn new(config: Config) -> Cache {
@@ -191,7 +180,7 @@ impl Cache {
     ) -> Applied {
         // A new leader's stamp may be earlier, but log time never goes back.
         self.state.time = self.state.time.max(stamped.time);
-        let mut out = Applied::none();
+        let mut out = Output::new(core::mem::take(applier.notices));
         self.expire(&mut out);
 
         // Count the reads that bypassed the log, so that all servers evict the same keys.
@@ -202,7 +191,7 @@ impl Cache {
         }
 
         let now = (self.state.time, index.0);
-        out.answer = match &stamped.command {
+        let answer = match &stamped.command {
             LogCommand::OpenSession => {
                 while let Some(silent) = self.state.sessions.make_room(&self.config) {
                     out.sessions_expired.push(silent);
@@ -212,7 +201,7 @@ impl Cache {
             LogCommand::KeepAlive(session) => self.keep_alive(*session, index),
             LogCommand::CloseSession(session) => {
                 self.state.sessions.close(*session);
-                self.state.end_subscriptions(*session, applier.notices);
+                self.state.end_subscriptions(*session, &mut out.notices);
                 Answer::SessionClosed
             }
             LogCommand::Apply(apply) => self.apply_once(index, apply, applier, &mut out),
@@ -240,9 +229,16 @@ impl Cache {
         // units, so items are freed faster than they can be added.
         self.state.store.garbage.free(applier.work / 8);
         for session in &out.sessions_expired {
-            self.state.end_subscriptions(*session, applier.notices);
+            self.state.end_subscriptions(*session, &mut out.notices);
         }
-        out
+
+        *applier.notices = out.notices;
+        Applied {
+            answer,
+            execution: out.execution,
+            removed: out.removed,
+            sessions_expired: out.sessions_expired,
+        }
     }
 
     /// Frees a part of the large collections that were removed. It changes no result.
@@ -254,7 +250,7 @@ impl Cache {
 
     /// Removes expired keys and sessions, at most `expired_per_entry`, so that no step takes too
     /// long.
-    fn expire(&mut self, out: &mut Applied) {
+    fn expire(&mut self, out: &mut Output) {
         let time = self.state.time;
         for _ in 0..self.config.expired_per_entry {
             if let Some(entry) = self.state.store.first_expired(time) {
@@ -294,7 +290,7 @@ impl Cache {
         index: Index,
         apply: &Apply,
         applier: &mut Applier<'_>,
-        out: &mut Applied,
+        out: &mut Output,
     ) -> Answer {
         let Apply {
             session,
@@ -331,7 +327,7 @@ impl Cache {
                             index,
                             config: &self.config,
                             session,
-                            notices: applier.notices,
+
                             interpreter: applier.interpreter,
                             mutants: applier.mutants,
                             bug: None,
@@ -357,7 +353,7 @@ impl Cache {
     }
 
     /// Evicts the keys that a model chose, except those that were written since.
-    fn evict_chosen(&mut self, chosen: &[Victim], out: &mut Applied) -> Answer {
+    fn evict_chosen(&mut self, chosen: &[Victim], out: &mut Output) -> Answer {
         let before = out.removed.len();
         for Victim { entry, version } in chosen {
             if self
@@ -673,6 +669,7 @@ mod entries;
 mod keyspace;
 mod messages;
 mod operations;
+mod output;
 mod reads;
 mod room;
 mod settings;
@@ -682,6 +679,7 @@ mod watch;
 use keyspace::Compiled;
 pub use keyspace::{Interpreter, Keyspace, MAX_WORK, Replied};
 use operations::Applying;
+use output::Output;
 use room::WhenFull;
 pub(super) use watch::Removals;
 pub use watch::Seen;

@@ -6,6 +6,7 @@
 //! connection is closed.
 
 mod local;
+mod notifications;
 #[cfg(test)]
 mod tests;
 
@@ -38,6 +39,8 @@ pub struct Subscribers<W> {
     is_cut_off: bool,
     questions: Vec<SubscriberTicket>,
     deliveries: Vec<(W, Delivery)>,
+    /// The work for keyspace notifications since the deliveries were last taken.
+    notification_work: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -184,6 +187,7 @@ impl<W: Clone> Subscribers<W> {
             is_cut_off: false,
             questions: Vec::new(),
             deliveries: Vec::new(),
+            notification_work: 0,
         }
     }
 
@@ -265,6 +269,10 @@ impl<W: Clone> Subscribers<W> {
                 }
             }
             Notice::Subscriptions(of, change) => self.on_change(*of, change, session),
+            Notice::Keyspace(notification) => self.notify(notification),
+            Notice::NotificationsDropped => {
+                self.close_notified("one log entry had too many keyspace notifications");
+            }
             Notice::Skipped => {
                 let why = "this server has caught up by a snapshot, and may have skipped messages";
                 let known = BTreeSet::from_iter(self.all.keys().copied());
@@ -358,6 +366,7 @@ impl<W: Clone> Subscribers<W> {
     }
 
     pub fn take_deliveries(&mut self) -> Vec<(W, Delivery)> {
+        self.notification_work = 0;
         std::mem::take(&mut self.deliveries)
     }
 }

@@ -7,6 +7,7 @@ use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::Keyspace;
+use flotilla_cache::internal::KeyEvent;
 
 /// The work charged for reading or writing one field, bit by bit.
 const FIELD_WORK: u64 = 30;
@@ -178,18 +179,30 @@ pub(crate) fn bitfield(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     places.dedup();
     let former = |at: &usize| before.get(*at).copied().unwrap_or(0);
     let mut used = Vec::from_iter(places.iter().map(former));
+
+    // As in Redis, each action counts for the event, even if a later one reverts it.
+    let mut has_event = false;
     let replies = all.iter().map(|(field, action)| {
         let first = places.partition_point(|at| *at < field.places().start);
         let offset = field.offset % 8;
-        Field { offset, ..*field }.apply(*action, &mut used[first..])
+        let field = Field { offset, ..*field };
+        let number = field.get(&used[first..]);
+        let reply = field.apply(*action, &mut used[first..]);
+        let has_written = reply.is_some() && !matches!(action, Action::Get);
+        has_event |= has_written && (len > before.len() || field.get(&used[first..]) != number);
+        reply
     });
     let reply = replies
         .map(|reply| reply.map_or(Value::Nil, |number| Value::Integer(number as i64)))
         .collect();
+
     let parts = places.into_iter().zip(used.chunks(1));
     let changed = Vec::from_iter(parts.filter(|(at, byte)| byte[0] != former(at)));
     if !changed.is_empty() || len > before.len() {
         keyspace.set_parts(&args[0], len, &changed)?;
+    }
+    if has_event {
+        keyspace.notify(KeyEvent::string("setbit"), &args[0]);
     }
     Ok(reply)
 }

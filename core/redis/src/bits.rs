@@ -7,6 +7,7 @@ use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
 use flotilla_cache::Keyspace;
+use flotilla_cache::internal::KeyEvent;
 
 /// Checks that a bit offset fits 32 bits, as in Redis, whose values have at most 512 MiB.
 pub(crate) fn offset(given: Option<i64>) -> Result<u64, Error> {
@@ -50,6 +51,7 @@ pub(crate) fn setbit(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         let mut byte = [before.get(at).copied().unwrap_or(0)];
         set_bit(&mut byte, offset % 8, is_set);
         keyspace.set_parts(&args[0], len, &[(at, &byte)])?;
+        keyspace.notify(KeyEvent::string("setbit"), &args[0]);
     }
     Ok(was_set.into())
 }
@@ -152,8 +154,8 @@ pub(crate) fn bitop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     }
 
     match len {
-        0 => drop(keyspace.delete(destination)),
-        _ => keyspace.set(destination, &result, None)?,
+        0 => drop(keyspace.delete_and_notify(destination)),
+        _ => keyspace.set_and_notify(destination, &result, None)?,
     }
     Ok(len.into())
 }

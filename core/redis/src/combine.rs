@@ -237,7 +237,15 @@ fn store(
     }
 
     let len = result.len();
-    keyspace.set_collection(key, result, None)?;
+    let event = match (result.kind(), how) {
+        (Kind::Set, Combination::Union) => "sunionstore",
+        (Kind::Set, Combination::Intersection) => "sinterstore",
+        (Kind::Set, Combination::Difference) => "sdiffstore",
+        (_, Combination::Union) => "zunionstore",
+        (_, Combination::Intersection) => "zinterstore",
+        (_, Combination::Difference) => "zdiffstore",
+    };
+    keyspace.store_and_notify(key, result, event)?;
     Ok(len.into())
 }
 

@@ -21,6 +21,9 @@ use flotilla_cache::{
 /// The work charged for a group, a consumer or a pending entry that is added, changed or removed.
 const RECORD_WORK: u64 = 100;
 
+/// The keyspace event of any command that creates a consumer.
+const CONSUMER_CREATED: &str = "xgroup-createconsumer";
+
 fn now_ms(keyspace: &Keyspace<'_>) -> u64 {
     keyspace.now().0 / 1_000
 }
@@ -52,20 +55,23 @@ fn group_in<'a>(stream: &'a Collection, key: &[u8], name: &[u8]) -> Result<Group
     })
 }
 
-/// Applies `change` to a group, which may grow by `growth` bytes. Does nothing if the group is
-/// absent.
+/// Applies `change` to a group, which may grow by `growth` bytes, and emits `event`. Does nothing
+/// if the group is absent.
 fn change_group(
     keyspace: &mut Keyspace<'_>,
     key: &[u8],
     name: &[u8],
     growth: u64,
+    event: Option<&'static str>,
     change: &mut dyn FnMut(GroupMut<'_>),
 ) -> Result<(), Refusal> {
     keyspace.count_bytes(name.len());
-    keyspace.change(key, Stream, growth, &mut |stream| {
-        if let Some(group) = stream.group_mut(name) {
-            change(group);
-        }
+    keyspace.change_with_events(key, Stream, growth, &mut |stream| {
+        let Some(group) = stream.group_mut(name) else {
+            return &[];
+        };
+        change(group);
+        event.as_slice()
     })
 }
 
@@ -145,8 +151,9 @@ fn create(
     }
 
     check_name(keyspace, name)?;
-    keyspace.change(key, Stream, Group::size(name), &mut |stream| {
-        stream.put_group(name, last, read)
+    keyspace.change_with_events(key, Stream, Group::size(name), &mut |stream| {
+        stream.put_group(name, last, read);
+        &["xgroup-create"]
     })?;
     Ok(Value::OK)
 }
@@ -166,9 +173,14 @@ fn set_id(
         b"+" => StreamId::MAX,
         _ => id(last, 0)?,
     };
-    change_group(keyspace, key, name, 0, &mut |mut group| {
-        group.set_position(last, read)
-    })?;
+    change_group(
+        keyspace,
+        key,
+        name,
+        0,
+        Some("xgroup-setid"),
+        &mut |mut group| group.set_position(last, read),
+    )?;
     Ok(Value::OK)
 }
 
@@ -182,7 +194,14 @@ fn destroy(keyspace: &mut Keyspace<'_>, key: &[u8], name: &[u8]) -> Outcome {
         return Ok(false.into());
     };
     keyspace.charge(2 * FIND_WORK * record_count(group))?;
-    change_group(keyspace, key, name, 0, &mut |group| group.remove())?;
+    change_group(
+        keyspace,
+        key,
+        name,
+        0,
+        Some("xgroup-destroy"),
+        &mut |group| group.remove(),
+    )?;
     Ok(true.into())
 }
 
@@ -205,6 +224,7 @@ fn create_consumer(
         key,
         name,
         Consumer::size(consumer),
+        Some(CONSUMER_CREATED),
         &mut |mut group| {
             group.put_consumer(consumer, now, None);
         },
@@ -219,9 +239,10 @@ fn delete_consumer(
     consumer: &[u8],
 ) -> Outcome {
     let known = group_in(existing(keyspace, key)?, key, name)?.consumer(consumer);
+    let event = known.and(Some("xgroup-delconsumer"));
     let pending = known.map_or(0, |known| known.pending(StreamId::ALL).len());
     keyspace.charge(2 * FIND_WORK * pending as u64)?;
-    change_group(keyspace, key, name, 0, &mut |mut group| {
+    change_group(keyspace, key, name, 0, event, &mut |mut group| {
         group.remove_consumer(consumer)
     })?;
     Ok(pending.into())
@@ -235,7 +256,7 @@ pub(crate) fn xack(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
             .map(|word| id(word, 0))
             .collect::<Result<_, _>>()?;
         keyspace.charge(RECORD_WORK * ids.len() as u64)?;
-        change_group(keyspace, key, name, 0, &mut |mut group| {
+        change_group(keyspace, key, name, 0, None, &mut |mut group| {
             count = ids.iter().filter(|id| group.remove_pending(**id)).count();
         })?;
     }

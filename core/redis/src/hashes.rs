@@ -13,9 +13,14 @@ fn field<'a>(keyspace: &'a Keyspace<'_>, args: &[Bytes]) -> Result<Option<&'a [u
     Ok(hash.find(&args[1]).map(Item::value))
 }
 
-fn set_field(keyspace: &mut Keyspace<'_>, args: &[Bytes], value: &[u8]) -> Result<(), Refusal> {
+fn set_field(
+    keyspace: &mut Keyspace<'_>,
+    args: &[Bytes],
+    value: &[u8],
+    event: &'static str,
+) -> Result<(), Refusal> {
     let growth = Hash.size(1, (args[1].len() + value.len()) as u64);
-    keyspace.change(&args[0], Hash, growth, &mut |hash| {
+    keyspace.change_and_notify(&args[0], Hash, growth, event, &mut |hash| {
         hash.put(&args[1], value);
     })
 }
@@ -23,7 +28,7 @@ fn set_field(keyspace: &mut Keyspace<'_>, args: &[Bytes], value: &[u8]) -> Resul
 pub(crate) fn hset(keyspace: &mut Keyspace<'_>, args: &[Bytes], command: &str) -> Outcome {
     let (pairs, mut added) = (pairs(&args[1..], command)?, 0_usize);
     let growth = growth(Hash, pairs.len(), &args[1..]);
-    keyspace.change(&args[0], Hash, growth, &mut |hash| {
+    keyspace.change_and_notify(&args[0], Hash, growth, "hset", &mut |hash| {
         let new = pairs.iter().filter(|[field, value]| hash.put(field, value));
         added = new.count();
     })?;
@@ -33,7 +38,7 @@ pub(crate) fn hset(keyspace: &mut Keyspace<'_>, args: &[Bytes], command: &str) -
 pub(crate) fn hsetnx(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let is_new = field(keyspace, args)?.is_none();
     if is_new {
-        set_field(keyspace, args, &args[2])?;
+        set_field(keyspace, args, &args[2], "hset")?;
     }
     Ok(is_new.into())
 }
@@ -70,7 +75,12 @@ pub(crate) fn hincrby(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let value = value.ok_or_else(|| Error::new("hash value is not an integer"))?;
     let sum = value.checked_add(by);
     let sum = sum.ok_or(Refusal::Overflow { value, by })?;
-    set_field(keyspace, args, itoa::Buffer::new().format(sum).as_bytes())?;
+    set_field(
+        keyspace,
+        args,
+        itoa::Buffer::new().format(sum).as_bytes(),
+        "hincrby",
+    )?;
     Ok(sum.into())
 }
 
@@ -81,7 +91,7 @@ pub(crate) fn hincrbyfloat(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outco
         before.map_err(|_| Error::new("hash value is not a float"))?,
         by,
     )?;
-    set_field(keyspace, args, sum.as_bytes())?;
+    set_field(keyspace, args, sum.as_bytes(), "hincrbyfloat")?;
     Ok(Value::text(sum))
 }
 

@@ -9,6 +9,7 @@ mod sketch;
 use crate::arguments::{Error, Outcome};
 use crate::value::Value;
 use bytes::Bytes;
+use flotilla_cache::internal::KeyEvent;
 use flotilla_cache::{Entry, Keyspace};
 use sketch::{Changes, INDEX_BITS, REGISTERS, Sketch, dense};
 
@@ -145,6 +146,7 @@ pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         })?;
         if has_changed {
             keyspace.set_parts(&args[0], len, &changes.parts())?;
+            keyspace.notify(KeyEvent::string("pfadd"), &args[0]);
         }
         return Ok(has_changed.into());
     }
@@ -153,6 +155,7 @@ pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         add(keyspace, elements, |index, rank| sketch.raise(index, rank))? || known.is_none();
     if has_changed {
         keyspace.set_value(&args[0], &sketch.encode())?;
+        keyspace.notify(KeyEvent::string("pfadd"), &args[0]);
     }
     Ok(has_changed.into())
 }
@@ -174,6 +177,7 @@ pub(crate) fn pfmerge(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
         sketch.raise(index, value);
     }
     keyspace.set_value(&keys[0], &sketch.encode())?;
+    keyspace.notify(KeyEvent::string("pfadd"), &keys[0]);
     Ok(Value::OK)
 }
 

@@ -5,14 +5,14 @@ use crate::interpreter::check_found;
 use crate::pattern::matches_with_work;
 use crate::value::Value;
 use bytes::Bytes;
-use flotilla_cache::internal::Encoding;
+use flotilla_cache::internal::{Encoding, KeyEvent};
 use flotilla_cache::{Collection, Entry, EntryId, Keyspace, Kind, Refusal};
 use flotilla_types::Level;
 
 pub(crate) fn del(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
     Ok(keys
         .iter()
-        .filter(|key| keyspace.delete(key))
+        .filter(|key| keyspace.delete_and_notify(key))
         .count()
         .into())
 }
@@ -138,6 +138,7 @@ fn transfer(
     let (entry, expires) = (entry.clone(), keyspace.expiry(entry));
     keyspace.select(to.0);
     let is_free = existing == Existing::IsReplaced || keyspace.before_write(to.1).is_none();
+    let replaced = keyspace.entry_id(to.1);
     // Delete the source first, so that its memory is free for the destination.
     let written = is_free.then(|| {
         keyspace.all_or_nothing(|keyspace| {
@@ -154,8 +155,28 @@ fn transfer(
         })
     });
 
+    if written == Some(Ok(())) {
+        // Redis deletes a destination first, so one that was overwritten here is new as well.
+        if replaced.is_some() && replaced == keyspace.entry_id(to.1) {
+            keyspace.notify(KeyEvent::NEW, to.1);
+        }
+        notify_transfer(keyspace, (from, key), to, source);
+    }
     keyspace.select(from);
     Ok(written.transpose()?.is_some())
+}
+
+/// Emits the events of COPY, RENAME or MOVE. It leaves the destination's database selected.
+fn notify_transfer(keyspace: &mut Keyspace<'_>, from: Name<'_>, to: Name<'_>, source: Source) {
+    let events: &[_] = match source {
+        Source::Stays => &[("copy_to", to)],
+        Source::Goes if from.0 == to.0 => &[("rename_from", from), ("rename_to", to)],
+        Source::Goes => &[("move_from", from), ("move_to", to)],
+    };
+    for &(event, (database, key)) in events {
+        keyspace.select(database);
+        keyspace.notify(KeyEvent::generic(event), key);
+    }
 }
 
 fn renamed(keyspace: &mut Keyspace<'_>, args: &[Bytes], existing: Existing) -> Result<bool, Error> {

@@ -43,6 +43,8 @@ mod lists;
 mod long_string_tests;
 mod members;
 mod messages;
+#[cfg(test)]
+mod notification_tests;
 mod numbers;
 mod pattern;
 #[cfg(test)]
@@ -82,4 +84,5 @@ pub use value::{Value, Version};
 pub mod internal {
     pub use crate::levels::ALL_COMMANDS;
     pub use crate::line::is_config_set;
+    pub use crate::pattern::matches_with_work;
 }

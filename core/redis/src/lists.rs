@@ -45,6 +45,20 @@ impl End {
         })
     }
 
+    fn push_event(self) -> &'static str {
+        match self {
+            End::Left => "lpush",
+            End::Right => "rpush",
+        }
+    }
+
+    fn pop_event(self) -> &'static str {
+        match self {
+            End::Left => "lpop",
+            End::Right => "rpop",
+        }
+    }
+
     fn push(self, list: &mut Collection, element: &[u8]) {
         // The empty range at this end starts at 0 or at the length, which is where to insert.
         list.insert(self.ranks(0, list.len()).start, element);
@@ -56,7 +70,7 @@ pub(crate) const ENDS: [&str; 2] = ["LEFT", "RIGHT"];
 pub(crate) fn push(keyspace: &mut Keyspace<'_>, args: &[Bytes], end: End) -> Outcome {
     let (elements, mut len) = (&args[1..], 0);
     let growth = growth(List, elements.len(), elements);
-    keyspace.change(&args[0], List, growth, &mut |list| {
+    keyspace.change_and_notify(&args[0], List, growth, end.push_event(), &mut |list| {
         elements.iter().for_each(|element| end.push(list, element));
         len = list.len();
     })?;
@@ -77,7 +91,7 @@ fn name(element: ItemRef<'_>) -> Value {
 /// Pops one element, or returns `None` if the key is absent.
 fn take(keyspace: &mut Keyspace<'_>, key: &[u8], end: End) -> Result<Option<Value>, Refusal> {
     let mut element = None;
-    keyspace.change(key, List, 0, &mut |list| {
+    keyspace.change_and_notify(key, List, 0, end.pop_event(), &mut |list| {
         let rank = end.ranks(1, list.len()).start;
         element = list.read_at(rank).map(name);
         list.remove_at(rank);
@@ -95,7 +109,7 @@ fn take_many(keyspace: &mut Keyspace<'_>, key: &[u8], end: End, count: u64) -> O
         keyspace,
         &mut end.first(list.read(ranks.clone())).map(name),
     )?);
-    remove_ranks(keyspace, key, List, &mut ranks).and(Ok(elements))
+    remove_ranks(keyspace, key, List, end.pop_event(), &mut ranks).and(Ok(elements))
 }
 
 pub(crate) fn pop(keyspace: &mut Keyspace<'_>, args: &[Bytes], end: End) -> Outcome {
@@ -140,14 +154,16 @@ pub(crate) fn lmove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     };
     let element = Bytes::copy_from_slice(element.name());
     if source == destination {
-        keyspace.change(source, List, 0, &mut |list| {
+        let events = [to.push_event(), from.pop_event()];
+        keyspace.change_with_events(source, List, 0, &mut |list| {
             list.remove_at(from.ranks(1, list.len()).start);
             to.push(list, &element);
+            &events
         })?;
     } else {
         // Push before popping, because only the push can be refused.
         let growth = List.size(1, element.len() as u64);
-        keyspace.change(destination, List, growth, &mut |list| {
+        keyspace.change_and_notify(destination, List, growth, to.push_event(), &mut |list| {
             to.push(list, &element)
         })?;
         take(keyspace, source, from)?;
@@ -168,10 +184,10 @@ pub(crate) fn ltrim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let kept = ranks(start, stop, len);
     if kept.len() == len {
         // Nothing is removed, but WATCH must still see a write, as in Redis.
-        keyspace.change(&args[0], List, 0, &mut Collection::touch)?;
+        keyspace.change_and_notify(&args[0], List, 0, "ltrim", &mut Collection::touch)?;
     } else {
         let mut others = (0..kept.start).chain(kept.end..len);
-        remove_ranks(keyspace, &args[0], List, &mut others)?;
+        remove_ranks(keyspace, &args[0], List, "ltrim", &mut others)?;
     }
     Ok(Value::OK)
 }
@@ -196,7 +212,7 @@ pub(crate) fn lset(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         return Err(Error::new("no such key"));
     }
     let rank = rank(list, &args[1])?.ok_or_else(|| Error::new("index out of range"))?;
-    keyspace.change(&args[0], List, args[2].len() as u64, &mut |list| {
+    keyspace.change_and_notify(&args[0], List, args[2].len() as u64, "lset", &mut |list| {
         list.remove_at(rank);
         list.insert(rank, &args[2]);
     })?;
@@ -244,9 +260,13 @@ pub(crate) fn linsert(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let Some(pivot) = pivot.first() else {
         return Ok(Value::Integer(if len == 0 { 0 } else { -1 }));
     };
-    keyspace.change(&args[0], List, growth(List, 1, &args[3..]), &mut |list| {
-        list.insert(pivot + usize::from(is_after), &args[3])
-    })?;
+    keyspace.change_and_notify(
+        &args[0],
+        List,
+        growth(List, 1, &args[3..]),
+        "linsert",
+        &mut |list| list.insert(pivot + usize::from(is_after), &args[3]),
+    )?;
     Ok((len + 1).into())
 }
 
@@ -256,8 +276,8 @@ pub(crate) fn lrem(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let found = search(keyspace, list, &args[2], end, (limit(count), u64::MAX))?;
     let mut ascending = found.into_iter();
     match end {
-        End::Left => remove_ranks(keyspace, &args[0], List, &mut ascending),
-        End::Right => remove_ranks(keyspace, &args[0], List, &mut ascending.rev()),
+        End::Left => remove_ranks(keyspace, &args[0], List, "lrem", &mut ascending),
+        End::Right => remove_ranks(keyspace, &args[0], List, "lrem", &mut ascending.rev()),
     }
 }
 

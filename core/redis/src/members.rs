@@ -96,10 +96,15 @@ pub(crate) fn find_all(
 }
 
 /// Removes the items that are named after the key, and counts those that existed.
-pub(crate) fn remove(keyspace: &mut Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
+pub(crate) fn remove(
+    keyspace: &mut Keyspace<'_>,
+    args: &[Bytes],
+    kind: Kind,
+    event: &'static str,
+) -> Outcome {
     let (names, mut removed) = (&args[1..], 0_usize);
     keyspace.charge(FIND_WORK * names.len() as u64)?;
-    keyspace.change(&args[0], kind, 0, &mut |all| {
+    keyspace.change_and_notify(&args[0], kind, 0, event, &mut |all| {
         removed = names.iter().filter(|name| all.remove(name)).count();
     })?;
     Ok(removed.into())
@@ -110,12 +115,13 @@ pub(crate) fn remove_ranks(
     keyspace: &mut Keyspace<'_>,
     key: &[u8],
     kind: Kind,
+    event: &'static str,
     ranks: &mut dyn Iterator<Item = usize>,
 ) -> Outcome {
     let (_, most) = ranks.size_hint();
     keyspace.charge(FIND_WORK * most.unwrap_or(0) as u64)?;
     let mut removed = 0;
-    keyspace.change(key, kind, 0, &mut |all| {
+    keyspace.change_and_notify(key, kind, 0, event, &mut |all| {
         for rank in &mut *ranks {
             all.remove_at(rank - removed);
             removed += 1;
@@ -203,8 +209,7 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
         ..
     } = ScanOptions::read(keyspace, options, Some(kind))?;
 
-    let is_one_page = from == 0
-        && all.encoding().is_compact()
+    let is_one_page = all.encoding().is_compact()
         && all.iter().map(page_bytes).sum::<usize>() as u64 <= keyspace.limits().found_bytes;
     let items: &mut dyn Iterator<Item = &Item> = if is_one_page {
         &mut all.iter()

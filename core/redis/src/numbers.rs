@@ -4,6 +4,7 @@ use crate::arguments::{Error, Outcome, integer};
 use crate::decimal::Decimal;
 use crate::value::Value;
 use bytes::Bytes;
+use flotilla_cache::internal::KeyEvent;
 use flotilla_cache::{Entry, Keyspace, Refusal};
 
 pub(crate) fn add(keyspace: &mut Keyspace<'_>, key: &[u8], by: i64) -> Outcome {
@@ -14,6 +15,7 @@ pub(crate) fn add(keyspace: &mut Keyspace<'_>, key: &[u8], by: i64) -> Outcome {
         .checked_add(by)
         .ok_or(Refusal::Overflow { value, by })?;
     keyspace.set_value(key, itoa::Buffer::new().format(sum).as_bytes())?;
+    keyspace.notify(KeyEvent::INCRBY, key);
     Ok(sum.into())
 }
 
@@ -50,6 +52,7 @@ pub(crate) fn incrbyfloat(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcom
     let before = keyspace.string(&args[0])?.map_or(&b"0"[..], Entry::value);
     let sum = sum(decimal(before)?, decimal(&args[1])?)?;
     keyspace.set_value(&args[0], sum.as_bytes())?;
+    keyspace.notify(KeyEvent::string("incrbyfloat"), &args[0]);
     Ok(Value::text(sum))
 }
 

@@ -14,7 +14,8 @@ pub fn matches(pattern: &[u8], text: &[u8]) -> bool {
 /// Returns whether the text matches, and the work done. It gives up after [`MAX_WORK`]. After a
 /// mismatch it only goes back to the last `*`, so it takes no longer than the product of both
 /// lengths.
-pub(crate) fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
+#[must_use]
+pub fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
     if pattern == b"*" || text.is_empty() {
         return (matches!(pattern, b"*" | b""), 0);
     }

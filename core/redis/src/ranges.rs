@@ -174,7 +174,7 @@ pub(crate) fn zrangestore(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcom
         keyspace.charge(FIND_WORK)?;
         result.put_score(member.name(), member.score());
     }
-    keyspace.set_collection(&args[0], result, None)?;
+    keyspace.store_and_notify(&args[0], result, "zrangestore")?;
     Ok(ranks.len().into())
 }
 
@@ -184,7 +184,12 @@ pub(crate) fn count(keyspace: &Keyspace<'_>, args: &[Bytes], by: By) -> Outcome 
 
 pub(crate) fn remove(keyspace: &mut Keyspace<'_>, args: &[Bytes], by: By) -> Outcome {
     let (_, mut ranks) = select(keyspace, args, by, End::Left)?;
-    remove_ranks(keyspace, &args[0], SortedSet, &mut ranks)
+    let event = match by {
+        By::Rank => "zremrangebyrank",
+        By::Score => "zremrangebyscore",
+        By::Name => "zremrangebylex",
+    };
+    remove_ranks(keyspace, &args[0], SortedSet, event, &mut ranks)
 }
 
 #[cfg(test)]

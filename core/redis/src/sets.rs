@@ -6,12 +6,13 @@ use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::internal::Encoding;
 use flotilla_cache::{Collection, Keyspace, Kind::Set};
+use flotilla_types::Level;
 
 pub(crate) fn sadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let (members, mut added) = (&args[1..], 0_usize);
     keyspace.charge(FIND_WORK * members.len() as u64)?;
     let growth = growth(Set, members.len(), members);
-    keyspace.change(&args[0], Set, growth, &mut |set| {
+    keyspace.change_and_notify(&args[0], Set, growth, "sadd", &mut |set| {
         added = members.iter().filter(|member| set.put(member, &[])).count();
     })?;
     Ok(added.into())
@@ -34,12 +35,23 @@ pub(crate) fn smove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         keyspace.collection(destination, Set)?;
     }
     let is_member = set.find(member).is_some();
-    if is_member && source != destination {
+    if !is_member || source == destination {
+        return Ok(is_member.into());
+    }
+
+    let removal = [source.clone(), member.clone()];
+    if keyspace.level() >= Level::SEVEN {
+        // Remove first, because Redis emits the events in that order.
+        keyspace.all_or_nothing(|keyspace| {
+            remove(keyspace, &removal, Set, "srem")?;
+            sadd(keyspace, &args[1..])
+        })?;
+    } else {
         // Add before removing, so that a refusal never loses the member.
         sadd(keyspace, &args[1..])?;
-        remove(keyspace, &[source.clone(), member.clone()], Set)?;
+        remove(keyspace, &removal, Set, "srem")?;
     }
-    Ok(is_member.into())
+    Ok(true.into())
 }
 
 pub(crate) fn spop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -59,7 +71,7 @@ pub(crate) fn spop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         Some(_) => Value::Set(listed(keyspace, &mut popped)?),
         None => popped.next().unwrap_or(Value::Nil),
     };
-    remove_ranks(keyspace, &args[0], Set, &mut ranks.into_iter()).and(Ok(reply))
+    remove_ranks(keyspace, &args[0], Set, "spop", &mut ranks.into_iter()).and(Ok(reply))
 }
 
 #[cfg(test)]

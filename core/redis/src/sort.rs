@@ -266,7 +266,7 @@ pub(crate) fn sort(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         list.insert(list.len(), value);
     }
     let len = list.len();
-    keyspace.set_collection(&args[destination], list, None)?;
+    keyspace.store_and_notify(&args[destination], list, "sortstore")?;
     Ok(len.into())
 }
 

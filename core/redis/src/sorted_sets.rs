@@ -85,7 +85,9 @@ impl Adding {
         let bytes = pairs.iter().map(|(_, member)| member.len() as u64 + 8);
         let (growth, mut counted, mut last) =
             (SortedSet.size(pairs.len(), bytes.sum()), 0_usize, None);
-        keyspace.change(&args[0], SortedSet, growth, &mut |set| {
+        let event = if self.increments { "zincr" } else { "zadd" };
+
+        keyspace.change_and_notify(&args[0], SortedSet, growth, event, &mut |set| {
             for (given, member) in &pairs {
                 let before = set.find(member).map(Item::score);
                 last = self.score(before, *given);
@@ -156,7 +158,11 @@ fn take(
     let members = end.first(set.items(ranks.clone()));
     let score = score(keyspace);
     let taken = listed(keyspace, &mut members.flat_map(|it| [name(it), score(it)]))?;
-    remove_ranks(keyspace, key, SortedSet, &mut ranks).and(Ok(taken))
+    let event = match end {
+        End::Left => "zpopmin",
+        End::Right => "zpopmax",
+    };
+    remove_ranks(keyspace, key, SortedSet, event, &mut ranks).and(Ok(taken))
 }
 
 pub(crate) fn pop(keyspace: &mut Keyspace<'_>, args: &[Bytes], end: End) -> Outcome {

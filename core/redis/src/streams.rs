@@ -190,7 +190,7 @@ pub(crate) fn xtrim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
             let count = trimming.count(keyspace.collection(&args[0], Stream)?);
             let level = keyspace.level();
             keyspace.charge(FIND_WORK * count as u64)?;
-            keyspace.change(&args[0], Stream, 0, &mut |stream| {
+            keyspace.change_and_notify(&args[0], Stream, 0, "xtrim", &mut |stream| {
                 trim(stream, count, level)
             })?;
             Ok(count.into())
@@ -237,9 +237,15 @@ pub(crate) fn xadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     keyspace.charge(FIND_WORK * trimming.count(stream) as u64)?;
     let level = keyspace.level();
     let growth = growth(Stream, 1, fields) + WORD_BYTES * fields.len() as u64;
-    keyspace.change(&args[0], Stream, growth, &mut |stream| {
+    keyspace.change_with_events(&args[0], Stream, growth, &mut |stream| {
         stream.put_entry(id, fields);
-        trim(stream, trimming.count(stream), level);
+        let trimmed = trimming.count(stream);
+        trim(stream, trimmed, level);
+        if trimmed > 0 {
+            &["xadd", "xtrim"]
+        } else {
+            &["xadd"]
+        }
     })?;
     Ok(id_text(id))
 }
@@ -252,7 +258,7 @@ pub(crate) fn xdel(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         }
     }
     keyspace.charge(FIND_WORK * ids.len() as u64)?;
-    keyspace.change(&args[0], Stream, 0, &mut |stream| {
+    keyspace.change_and_notify(&args[0], Stream, 0, "xdel", &mut |stream| {
         let added = stream.entries_added();
         ids.retain(|id| stream.remove(&id.name()));
         if let Some(highest) = ids.iter().max().filter(|_| level >= Level::THREE) {
@@ -298,9 +304,10 @@ pub(crate) fn xsetid(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         ));
     }
 
-    keyspace.change(&args[0], Stream, 0, &mut |stream| {
+    keyspace.change_with_events(&args[0], Stream, 0, &mut |stream| {
         stream.set_last_id(last);
         stream.set_history(added, deleted.unwrap_or(stream.max_deleted_id()));
+        &["xsetid"]
     })?;
     Ok(Value::OK)
 }

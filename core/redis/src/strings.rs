@@ -4,6 +4,7 @@ use crate::arguments::{Error, Options, Outcome, integer, places};
 use crate::expiry::{self, Scale};
 use crate::value::Value;
 use bytes::Bytes;
+use flotilla_cache::internal::KeyEvent;
 use flotilla_cache::{Entry, Keyspace, Refusal};
 
 /// Returns a key's string. A long one is shared with the cache, and not copied.
@@ -110,8 +111,11 @@ pub(crate) fn set(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         return Ok(before.unwrap_or(Value::Nil));
     }
     match lifetime {
-        Lifetime::Keyword => keyspace.set_value(key, new)?,
-        Lifetime::Unnamed | Lifetime::Time(..) => keyspace.set(key, new, expires)?,
+        Lifetime::Keyword => {
+            keyspace.set_value(key, new)?;
+            keyspace.notify(KeyEvent::SET, key);
+        }
+        Lifetime::Unnamed | Lifetime::Time(..) => keyspace.set_and_notify(key, new, expires)?,
     }
     Ok(before.unwrap_or(Value::OK))
 }
@@ -141,19 +145,19 @@ pub(crate) fn setex(
     command: &str,
 ) -> Outcome {
     let expires = scale.positive_time(keyspace, &args[1], command)?;
-    keyspace.set(&args[0], &args[2], Some(expires))?;
+    keyspace.set_and_notify(&args[0], &args[2], Some(expires))?;
     Ok(Value::OK)
 }
 
 pub(crate) fn getset(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let before = value(keyspace, &args[0])?;
-    keyspace.set(&args[0], &args[1], None)?;
+    keyspace.set_and_notify(&args[0], &args[1], None)?;
     Ok(before.into())
 }
 
 pub(crate) fn getdel(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let before = value(keyspace, &args[0])?;
-    keyspace.delete(&args[0]);
+    keyspace.delete_and_notify(&args[0]);
     Ok(before.into())
 }
 
@@ -184,6 +188,7 @@ pub(crate) fn append(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let offset = bytes(keyspace, &args[0])?.len();
     let len = offset + args[1].len();
     keyspace.set_parts(&args[0], len, &[(offset, &args[1])])?;
+    keyspace.notify(KeyEvent::APPEND, &args[0]);
     Ok(len.into())
 }
 
@@ -197,6 +202,7 @@ pub(crate) fn setrange(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     }
     let len = padded_len(keyspace, before, offset + part.len() as u64)?;
     keyspace.set_parts(key, len, &[(offset as usize, part)])?;
+    keyspace.notify(KeyEvent::string("setrange"), key);
     Ok(len.into())
 }
 

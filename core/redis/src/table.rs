@@ -130,7 +130,7 @@ pub static COMMANDS: &[Command] = table! {
             "key offset bit", "Sets one bit, and returns the former one";
     }
     Hash {
-        "hdel"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| members::remove(keyspace, args, Hash)),
+        "hdel"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| members::remove(keyspace, args, Hash, "hdel")),
             "key field ...", "Deletes fields";
         "hexists"      3 ONE         [Fast]        2 => Read(hashes::hexists),
             "key field", "Says whether a field exists";
@@ -236,7 +236,7 @@ pub static COMMANDS: &[Command] = table! {
             "key [count]", "Takes random members";
         "srandmember" -2 ONE         [Varies]      2 => Read(|keyspace, args| members::random(keyspace, args, Set)),
             "key [number]", "Returns random members";
-        "srem"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| members::remove(keyspace, args, Set)),
+        "srem"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| members::remove(keyspace, args, Set, "srem")),
             "key member ...", "Removes members";
         "sscan"       -3 ONE         [Varies]      2 => Read(|keyspace, args| members::scan(keyspace, args, Set)),
             "key cursor [MATCH pattern] [COUNT count]", "Lists members page by page";
@@ -292,7 +292,7 @@ pub static COMMANDS: &[Command] = table! {
             "destination key <start stop|min max BYSCORE|min-name max-name BYLEX> [REV] [LIMIT offset number]", "Stores the result of ZRANGE";
         "zrank"       -3 ONE         [Fast]        2 => Read(|keyspace, args| sorted_sets::rank(keyspace, args, Left)),
             "key member [WITHSCORE]", "Returns the rank of a member, from the lowest score";
-        "zrem"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| members::remove(keyspace, args, SortedSet)),
+        "zrem"        -3 ONE         [Fast Plain]  2 => Write(|keyspace, args| members::remove(keyspace, args, SortedSet, "zrem")),
             "key member ...", "Removes members";
         "zremrangebylex" 4 ONE         []            2 => Write(|keyspace, args| ranges::remove(keyspace, args, By::Name)),
             "key min-name max-name", "Removes the members between two names, if all scores are equal";

@@ -4,8 +4,8 @@ use crate::{
     Script, ScriptContext, ScriptEngine, ScriptError, Value, Version, execute, split_line,
 };
 use flotilla_cache::{
-    Answer, Apply, Cache, Command, Config, Founding, Operation, RedisCommand, Sequence, SessionId,
-    StampedCommand,
+    Answer, Apply, Cache, Command, Config, Founding, Notice, Operation, RedisCommand, Sequence,
+    SessionId, StampedCommand,
 };
 use flotilla_types::{CalendarTime, Duration, Index, Level, LogTime};
 
@@ -45,6 +45,8 @@ pub(crate) struct Tester {
     database: u8,
     /// The work of the latest entry.
     pub(crate) work: u64,
+    /// The notices of the latest entry.
+    pub(crate) notices: Vec<Notice>,
 }
 
 impl Tester {
@@ -59,6 +61,7 @@ impl Tester {
             time: LogTime::ZERO,
             database: 0,
             work: 0,
+            notices: Vec::new(),
         };
         tester.raise(level);
         tester.index += 1;
@@ -87,10 +90,12 @@ impl Tester {
             time: self.time,
             ..StampedCommand::without_stamp(command)
         };
-        let (applied, work) = self.cache.apply_with(
+        self.notices.clear();
+        let (applied, work) = self.cache.apply_with_notices(
             Index(self.index),
             &stamped,
             Some(&|keyspace, command| execute(keyspace, command, Some(&Calls))),
+            &mut self.notices,
         );
         self.work = work;
         applied.answer

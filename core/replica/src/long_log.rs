@@ -64,9 +64,9 @@ impl Replica {
                 if self.shared.failed.is_none() {
                     self.apply(now, &entry, out);
                     self.note_applied(&entry);
+                    self.notices.all.clear();
                 }
             }
-            self.notices.all.clear();
         }
 
         self.shared.output.level = level;

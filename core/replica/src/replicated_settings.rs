@@ -12,7 +12,7 @@ use super::event::Event;
 use super::founding::Founded;
 use super::io::Effects;
 use super::server::Replica;
-use flotilla_cache::internal::{LogCommand, known_at, with_policy_of};
+use flotilla_cache::internal::{LogCommand, known_at, level_of_list, with_policy_of};
 use flotilla_cache::{AddedConfig, NamedSettings, Restarted};
 use flotilla_types::{Instant, Level, NodeId};
 
@@ -70,9 +70,9 @@ impl Founded {
             // The earlier list may be from a lower level, which must not count as an edit. So add
             // the defaults of the settings that it lacks, and spell the new policy as it would.
             let mut before = self.settings_of(*node).clone();
-            if !are_overridden(&before) {
-                before.extend(AddedConfig::default().named());
-            }
+            let mut lacking = AddedConfig::default().named();
+            lacking.retain(|(name, _)| before.iter().all(|(known, _)| known != name));
+            before.extend(lacking);
             let as_before = match is_marked(&before) {
                 true => settings.clone(),
                 false => with_policy_of(Level::THREE, settings.clone()),
@@ -100,11 +100,13 @@ impl Replica {
         let founded = self.shared.founded.as_ref();
 
         // Leave out the lists that were made for a lower level than the cluster's: they lack the
-        // overrides or the mark, so their values would look like edits.
+        // overrides, the mark or later settings, so their values would look like edits.
         let has_overrides = self.shared.overrides.apply_at(self.level());
         let said = self.status.settings(self.shared.member.node);
         let expected = (has_overrides, self.level() >= Level::FOUR);
         let said = said.filter(|(_, it)| (are_overridden(it), is_marked(it)) == expected);
+        let has_later = has_overrides && self.level() >= Level::SEVEN;
+        let said = said.filter(|(_, list)| (level_of_list(list) >= Level::SEVEN) == has_later);
 
         let changes = founded.and_then(|it| it.changes(said, &voters));
         if let Some(restarted) = changes {
@@ -171,6 +173,15 @@ mod tests {
             }
         }
         agreed
+    }
+
+    /// The default would undo a CONFIG SET that has followed the raise.
+    #[test]
+    fn a_raised_level_does_not_set_its_new_settings_to_their_defaults() {
+        assert_eq!(
+            changes(&[(Level::SIX, "lru"), (Level::SEVEN, "lru")]),
+            ["lru"]
+        );
     }
 
     #[test]

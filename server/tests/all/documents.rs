@@ -45,7 +45,10 @@ fn every_setting_is_documented() -> Result<()> {
             [about, name] => format!("| `{}` | {about} |\n", name.trim_end_matches(" =")),
             [about, range, setting] => {
                 let (name, default) = setting.split_once(" = ").expect("it has a default");
-                let default = default.trim_matches('"');
+                let default = match default.trim_matches('"') {
+                    "" => default,
+                    unquoted => unquoted,
+                };
                 let [default, range] = match range.strip_suffix(" bytes") {
                     Some(range) => [default, range].map(with_units),
                     None => [default, range].map(String::from),

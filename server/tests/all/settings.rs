@@ -66,8 +66,8 @@ fn a_wrong_setting_is_refused_and_changes_nothing() -> Result<()> {
         ("maxmemory-policy allkeys-mru", "volatile-ttl, volatile-lru"),
         ("raft.pre_vote false", "can't be set while the cluster runs"),
         (
-            "notify-keyspace-events KEA",
-            "has no keyspace notifications",
+            "notify-keyspace-events KEAm",
+            "key-miss events are not supported",
         ),
         ("hz 100", "has no setting `hz`"),
         ("timeout 5 maxmemory 1gb", "in a command of its own"),

@@ -82,6 +82,7 @@ fn for_new_cluster(about: &str) -> String {
         (" Needs level 2.", ""),
         (" It needs level 2.", ""),
         (" It needs level 3.", ""),
+        (" It needs level 7.", ""),
         (" It applies from level 2 on.", ""),
         (" More than 65,536 need level 3.", ""),
         (" at level 2.", "."),
@@ -98,10 +99,12 @@ fn every_setting_of_a_scenario_is_documented() {
     let row = |setting: &Setting| {
         let typed = |plain: &str| match setting.kind {
             SettingKind::Bytes => units::typed(setting.kind, plain),
+            _ if plain.is_empty() => r#""""#.into(),
             _ => plain.into(),
         };
         let accepted = match setting.kind {
             SettingKind::Switch => "`true`, `false`".into(),
+            SettingKind::Choice if setting.choices.is_empty() => setting.unit.into(),
             SettingKind::Choice => format!("`{}`", setting.choices.join("`, `")),
             SettingKind::Bytes => format!("{} to {}", typed(&setting.low), typed(&setting.high)),
             _ => format!("{} to {} {}", setting.low, setting.high, setting.unit),

@@ -3,7 +3,7 @@
 //! The rows are those of [`settings!`]. Lists of settings are stored in this order, so a new row
 //! goes last, under a level that no release has. Below that level, a setting has its default.
 
-use crate::{MAX_WORK, PolicyKind};
+use crate::{MAX_WORK, NotifyFlags, PolicyKind};
 use flotilla_types::{Duration, Level, settings};
 
 /// The highest value of [`Config::ttl_max`], which is 100 years. From level 6 on, it means no
@@ -34,7 +34,8 @@ macro_rules! cache_settings {
         }
 
         /// The level that a setting of [`AddedConfig`] needs. `None` for any other name.
-        pub(crate) fn level_needed(name: &str) -> Option<Level> {
+        #[must_use]
+        pub fn level_needed(name: &str) -> Option<Level> {
             match name {
                 $($(stringify!($field) => Some($level),)*)*
                 _ => None,
@@ -97,5 +98,11 @@ cache_settings! {
         /// Whether the learned policy lets a model score single keys, as it does with `model.url`.
         /// Otherwise it chooses the parameters of S3-FIFO. It needs level 3.
         model_scores: bool = true;
+    }
+    Level::SEVEN {
+        /// Which keyspace notifications are published, in the letters of Redis: `Ex` for expired
+        /// keys, or `KEA` for all writes. Empty means none. It needs level 7.
+        notify_keyspace_events: NotifyFlags = NotifyFlags::NONE,
+            in NotifyFlags::NONE..=NotifyFlags::NONE, "letters of KEAg$lshzxetdn";
     }
 }

@@ -1,7 +1,8 @@
 //! Finds, writes and removes entries, and keeps versions, sizes, expiry and eviction in step.
 
 use super::room::{Size, WhenFull};
-use super::{Applied, RemovalReason, Removed, State};
+use super::{Output, RemovalReason, Removed, State};
+use crate::notification::KeyEvent;
 use crate::store::{Apart, Content, Entry, LONG_BYTES, Patch, key_hash};
 use crate::{Answer, Collection, Config, EntryId, Kind, Query, Refusal, TimeToLive};
 use bytes::Bytes;
@@ -123,7 +124,7 @@ impl State {
         &mut self,
         place: Place<'_>,
         content: Content<'_>,
-        out: &mut Applied,
+        out: &mut Output,
     ) -> Result<(), Refusal> {
         let (string, version, expires) = content;
         let value = NewValue::String(string.into());
@@ -137,7 +138,7 @@ impl State {
         value: NewValue<'_>,
         (version, expires): (u64, Option<LogTime>),
         when_full: WhenFull,
-        out: &mut Applied,
+        out: &mut Output,
     ) -> Result<(), Refusal> {
         let given = place.key.len() as u64 + value.size();
         let (more, own) = match place.former {
@@ -191,6 +192,7 @@ impl State {
             entry.apart = entry.apart.or(apart);
             let is_new = self.store.insert(id, entry);
             debug_assert!(is_new, "{id} or its key was there already");
+            self.notify(KeyEvent::NEW, place.database, place.key, out);
         }
         Ok(())
     }
@@ -228,14 +230,14 @@ impl State {
 
     /// Changes a collection in place. See [`Keyspace::change`](super::Keyspace::change). Returns
     /// the number of changes. Room is made afterwards, because the policy may evict this very key.
-    pub(super) fn change(
+    pub(super) fn change<'e>(
         &mut self,
         id: EntryId,
         version: u64,
         growth: u64,
         when_full: WhenFull,
-        change: &mut dyn FnMut(&mut Collection),
-        out: &mut Applied,
+        change: &mut dyn FnMut(&mut Collection) -> &'e [&'static str],
+        out: &mut Output,
     ) -> Result<u64, Refusal> {
         if growth > 0 {
             let more = Size {
@@ -247,12 +249,18 @@ impl State {
         }
 
         let (mut changes, mut exists) = (0, true);
+        let mut events = None;
         let (entry, before) = self.store.update(id, |entry| {
             let Some(Apart::Collection(collection)) = entry.apart.as_mut().map(Arc::make_mut)
             else {
                 unreachable!("{id} has a collection");
             };
-            change(collection);
+            let kind = collection.kind();
+            events = Some(
+                change(collection)
+                    .iter()
+                    .map(move |name| KeyEvent::of(kind, name)),
+            );
             (changes, exists) = (
                 core::mem::take(&mut collection.changes),
                 collection.exists(),
@@ -268,7 +276,11 @@ impl State {
         entry.position = self.eviction.access(id, entry.known());
         self.store.written += growth + COPIED_BYTES;
 
+        for event in events.into_iter().flatten() {
+            self.notify_entry(event, id, out);
+        }
         if !exists {
+            self.notify_entry(KeyEvent::DEL, id, out);
             self.remove(id);
         } else if after > before && !when_full.defers {
             self.make_room(Size::default(), Some(id), out);
@@ -277,7 +289,7 @@ impl State {
     }
 
     /// Deletes a key. Returns whether the key existed.
-    pub(super) fn delete(&mut self, database: u8, key: &[u8], out: &mut Applied) -> bool {
+    pub(super) fn delete(&mut self, database: u8, key: &[u8], out: &mut Output) -> bool {
         let known = self.store.find(database, key);
         let known = known.map(|(entry, cached)| (entry, cached.is_expired(self.time)));
         match known {
@@ -293,11 +305,17 @@ impl State {
         &mut self,
         entry: EntryId,
         why: RemovalReason,
-        out: &mut Applied,
+        out: &mut Output,
     ) {
         if let Some(gone) = self.remove(entry) {
             let (size, key) = (gone.size(), Bytes::copy_from_slice(gone.key()));
             out.removed.push(Removed { key, size, why });
+            let event = match why {
+                RemovalReason::Expired => KeyEvent::EXPIRED,
+                RemovalReason::Evicted(_) | RemovalReason::EvictedByModel => KeyEvent::EVICTED,
+            };
+            self.notify(event, gone.database(), gone.key(), out);
+
             let kind = gone.collection().map(Collection::kind);
             let is_queue = matches!(kind, Some(Kind::List | Kind::Stream));
             self.store.evicted_queues += u64::from(is_queue && gone.expires.is_none());
@@ -313,10 +331,21 @@ impl State {
         Some(gone)
     }
 
-    pub(super) fn touch(&mut self, key: &Bytes, expires: Option<LogTime>) -> Answer {
-        let Some((id, _)) = self.live(key) else {
+    pub(super) fn touch(
+        &mut self,
+        key: &Bytes,
+        expires: Option<LogTime>,
+        out: &mut Output,
+    ) -> Answer {
+        let Some((id, before)) = self.live(key) else {
             return Answer::Touched { existed: false };
         };
+        if expires.is_some() {
+            self.notify(KeyEvent::EXPIRE, 0, key, out);
+        } else if before.expires.is_some() {
+            self.notify(KeyEvent::PERSIST, 0, key, out);
+        }
+
         let (entry, _) = self.store.update(id, |cached| cached.expires = expires);
         entry.count_write(id, &mut self.eviction);
         Answer::Touched { existed: true }

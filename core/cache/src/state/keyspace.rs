@@ -4,6 +4,7 @@
 mod atomic;
 mod collections;
 mod databases;
+mod notifications;
 mod strings;
 
 pub(super) use atomic::Compiled;
@@ -11,7 +12,8 @@ pub(super) use atomic::Compiled;
 use super::entries::NewValue;
 use super::operations::{Applying, Executed};
 use super::room::WhenFull;
-use super::{Applied, Cache, State};
+use super::{Cache, Output, State};
+use crate::notification::KeyEvent;
 use crate::policy::EvictionPolicy;
 use crate::store::Entry;
 use crate::{
@@ -60,7 +62,6 @@ pub struct Keyspace<'a> {
     used: RefCell<Vec<EntryId>>,
     misses: Cell<u64>,
     when_full: WhenFull,
-    notices: Vec<Notice>,
     compiled: Compiled,
     refusal: Cell<Option<Refusal>>,
     /// Whether a script is calling the present command.
@@ -70,7 +71,7 @@ pub struct Keyspace<'a> {
 
 enum Access<'a> {
     Read(&'a State),
-    Write(&'a mut State, &'a mut Applied, Index),
+    Write(&'a mut State, &'a mut Output, Index),
 }
 
 /// What Redis commands outside the log have found.
@@ -98,7 +99,6 @@ impl<'a> Keyspace<'a> {
             used: RefCell::default(),
             misses: Cell::new(0),
             when_full: WhenFull::default(),
-            notices: Vec::new(),
             compiled: Compiled::default(),
             refusal: Cell::new(None),
             is_in_script: false,
@@ -301,11 +301,16 @@ impl<'a> Keyspace<'a> {
 
 /// Methods for writing. Only commands in the log may change the state.
 impl Keyspace<'_> {
-    fn writable(&mut self) -> (&mut State, &mut Applied, Index) {
+    fn writable(&mut self) -> (&mut State, &mut Output, Index) {
         match &mut self.access {
             Access::Write(state, out, index) => (state, out, *index),
             Access::Read(_) => unreachable!("commands outside the log only read"),
         }
+    }
+
+    fn push_notice(&mut self, notice: Notice) {
+        let (_, out, _) = self.writable();
+        out.notices.push(notice);
     }
 
     /// Selects a database, which must be below [`DATABASES`](crate::DATABASES).
@@ -357,7 +362,7 @@ impl Keyspace<'_> {
         self.write(key, value, |before| before)
     }
 
-    /// Sets all keys, without an expiry, or none.
+    /// Sets all keys, without an expiry, or none. Each has the event `set`.
     pub fn set_all(&mut self, pairs: &[[Bytes; 2]]) -> Result<(), Refusal> {
         let may_fail = |[key, value]: &[Bytes; 2]| {
             self.check_sizes(key, value.len()).is_err()
@@ -366,7 +371,7 @@ impl Keyspace<'_> {
         let set = |keyspace: &mut Keyspace<'_>| {
             pairs
                 .iter()
-                .try_for_each(|[key, value]| keyspace.set(key, value, None))
+                .try_for_each(|[key, value]| keyspace.set_and_notify(key, value, None))
         };
         match pairs.iter().any(may_fail) {
             true => self.all_or_nothing(set),
@@ -397,11 +402,11 @@ impl Keyspace<'_> {
     }
 
     /// Sets or removes the expiry of a key, if it exists. A time in the past deletes the key. WATCH
-    /// notices the change.
+    /// notices the change, and the key has the event `expire`, `persist` or `del`.
     pub fn set_expiry(&mut self, key: &[u8], expires: Option<CalendarTime>) {
         let expires = self.log_time(expires);
         if expires.is_some_and(|expires| expires <= self.now) {
-            self.delete(key);
+            self.delete_and_notify(key);
         } else if let Some((id, _)) = self.find(key) {
             self.count(WRITE_WORK);
             let (state, _, index) = self.writable();
@@ -409,6 +414,12 @@ impl Keyspace<'_> {
                 (entry.version, entry.expires) = (index.0, expires)
             });
             entry.count_write(id, &mut state.eviction);
+            let event = if expires.is_some() {
+                KeyEvent::EXPIRE
+            } else {
+                KeyEvent::PERSIST
+            };
+            self.notify(event, key);
         }
     }
 
@@ -438,7 +449,7 @@ impl Keyspace<'_> {
         patterns: Vec<Bytes>,
         message: &Bytes,
     ) {
-        self.notices.push(Notice::Published {
+        self.push_notice(Notice::Published {
             scope,
             channel: channel.clone(),
             patterns,
@@ -460,7 +471,7 @@ impl State {
         &mut self,
         applying: &mut Applying<'_>,
         command: &RedisCommand,
-        out: &mut Applied,
+        out: &mut Output,
     ) -> Executed {
         let interpreter = applying.interpreter.ok_or(Refusal::NoInterpreter)?;
         // From the first Redis command on, remember removed keys for WATCH.
@@ -480,12 +491,11 @@ impl State {
         keyspace.select(command.database);
         keyspace.work_left.set(applying.work_limit - applying.work);
         keyspace.charge(LOOKUP_WORK)?;
-        keyspace.notices = core::mem::take(applying.notices);
         keyspace.compiled = core::mem::take(&mut applying.compiled);
         keyspace.when_full = applying.when_full;
 
         let reply = interpreter(&mut keyspace, command);
-        (*applying.notices, applying.compiled) = (keyspace.notices, keyspace.compiled);
+        applying.compiled = keyspace.compiled;
         let when_full = keyspace.when_full;
         applying.work = applying.work_limit - keyspace.work_left.get();
 

@@ -1,7 +1,7 @@
 //! Changes the subscriptions, and ends them with their sessions.
 
 use super::operations::{Applying, Executed};
-use super::{Cache, State};
+use super::{Cache, Output, State};
 use crate::{Answer, Notice, SessionId, SubscriptionChange, Subscriptions};
 
 /// The [work](super::MAX_WORK) to add or remove one subscription.
@@ -12,13 +12,14 @@ impl State {
         &mut self,
         applying: &mut Applying<'_>,
         change: &SubscriptionChange,
+        out: &mut Output,
     ) -> Executed {
         let limit = self.limits.added.subscriptions;
         let work =
             SUBSCRIPTION_WORK * self.subscriptions.change(applying.session, change, limit)? as u64;
         applying.work = (applying.work + work).min(applying.work_limit);
         let notice = Notice::Subscriptions(applying.session, change.clone());
-        applying.notices.push(notice);
+        out.notices.push(notice);
         Ok(Answer::Configured)
     }
 

@@ -4,11 +4,12 @@
 use super::entries::NewValue;
 use super::keyspace::{Compiled, Interpreter, STEP_WORK};
 use super::room::{Size, WhenFull};
-use super::{Applied, State};
+use super::{Output, State};
+use crate::notification::KeyEvent;
 use crate::store::{Entry, Patch};
-use crate::{Answer, Condition, Config, Expiry, Notice, Operation, Refusal, SessionId};
+use crate::{Answer, Condition, Config, Expiry, Operation, Refusal, SessionId};
 use bytes::Bytes;
-use flotilla_types::{Index, KnownBug, Level, Mutants};
+use flotilla_types::{Index, KnownBug, Level, LogTime, Mutants};
 
 /// The answer to an operation. `Err` means that it failed, and so fails its batch as a whole.
 pub(super) type Executed = Result<Answer, Answer>;
@@ -21,7 +22,6 @@ pub(super) struct Applying<'a> {
     pub(super) index: Index,
     pub(super) config: &'a Config,
     pub(super) session: SessionId,
-    pub(super) notices: &'a mut Vec<Notice>,
     pub(super) interpreter: Option<Interpreter<'a>>,
     pub(super) mutants: Mutants,
     /// See [`Applier::bug`](super::Applier::bug).
@@ -41,7 +41,7 @@ impl State {
         &mut self,
         applying: &mut Applying<'_>,
         operation: &Operation,
-        out: &mut Applied,
+        out: &mut Output,
     ) -> Executed {
         let (index, config) = (applying.index, applying.config);
         match operation {
@@ -49,13 +49,18 @@ impl State {
                 let expires = self.expiry(*ttl);
                 let (place, _) = self.place(0, key);
                 self.write(place, (value, index.0, expires), out)?;
+                self.notify_put(key, expires, out);
                 Ok(Answer::Written { version: index.0 })
             }
-            Operation::Delete { key } => Ok(Answer::Deleted {
-                existed: self.delete(0, key, out),
-            }),
+            Operation::Delete { key } => {
+                let existed = self.delete(0, key, out);
+                if existed {
+                    self.notify(KeyEvent::DEL, 0, key, out);
+                }
+                Ok(Answer::Deleted { existed })
+            }
             Operation::Redis(command) => self.interpret(applying, command, out),
-            Operation::Subscriptions(change) => self.change_subscriptions(applying, change),
+            Operation::Subscriptions(change) => self.change_subscriptions(applying, change, out),
             Operation::Unchanged {
                 database,
                 key,
@@ -73,10 +78,10 @@ impl State {
                 self.record_uses(query);
                 Ok(Answer::Found(found))
             }
-            Operation::Touch { key, ttl } => Ok(self.touch(key, self.expiry(*ttl))),
+            Operation::Touch { key, ttl } => Ok(self.touch(key, self.expiry(*ttl), out)),
             Operation::ExpireAt { key, at } => {
                 let expires = self.expiry_at(*at, config)?;
-                Ok(self.touch(key, Some(expires)))
+                Ok(self.touch(key, Some(expires), out))
             }
             Operation::RaiseLevel => Ok(Answer::Configured),
             Operation::Configure(_) => Err(Answer::Refused(Refusal::BatchInBatch)),
@@ -93,6 +98,7 @@ impl State {
                 }
                 let expires = self.expiry(*ttl);
                 self.write(place, (value, index.0, expires), out)?;
+                self.notify_put(key, expires, out);
                 Ok(Answer::Written { version: index.0 })
             }
             Operation::Increment { key, by } => self.increment(index, (key, *by), out),
@@ -121,6 +127,12 @@ impl State {
                     Expiry::At(at) => Some(self.expiry_at(*at, config)?),
                 };
                 self.write(place, (value, index.0, expires), out)?;
+                let new_expiry = if *expiry == Expiry::Kept {
+                    None
+                } else {
+                    expires
+                };
+                self.notify_put(key, new_expiry, out);
                 Ok(Answer::Written { version: index.0 })
             }
             Operation::Expect { key, version } => {
@@ -134,7 +146,15 @@ impl State {
         }
     }
 
-    fn increment(&mut self, index: Index, (key, by): (&Bytes, i64), out: &mut Applied) -> Executed {
+    /// Emits the events of SET for a typed write.
+    fn notify_put(&self, key: &[u8], new_expiry: Option<LogTime>, out: &mut Output) {
+        self.notify(KeyEvent::SET, 0, key, out);
+        if new_expiry.is_some() {
+            self.notify(KeyEvent::EXPIRE, 0, key, out);
+        }
+    }
+
+    fn increment(&mut self, index: Index, (key, by): (&Bytes, i64), out: &mut Output) -> Executed {
         let (place, cached) = self.place(0, key);
         let cached = cached.map(Entry::as_string).transpose()?;
         let expires = cached.and_then(|cached| cached.expires);
@@ -146,6 +166,7 @@ impl State {
         };
         let (text, version) = (value.to_string(), index.0);
         self.write(place, (text.as_bytes(), version, expires), out)?;
+        self.notify(KeyEvent::INCRBY, 0, key, out);
         Ok(Answer::Counted { value, version })
     }
 
@@ -153,7 +174,7 @@ impl State {
         &mut self,
         (index, config): (Index, &Config),
         (key, value): (&Bytes, &Bytes),
-        out: &mut Applied,
+        out: &mut Output,
     ) -> Executed {
         let (place, cached) = self.place(0, key);
         let cached = cached.map(Entry::as_string).transpose()?;
@@ -169,6 +190,7 @@ impl State {
         };
         let (value, version) = (NewValue::patched(cached, patch), index.0);
         self.write_value(place, value, (version, expires), WhenFull::default(), out)?;
+        self.notify(KeyEvent::APPEND, 0, key, out);
         let bytes = given;
         Ok(Answer::Appended { bytes, version })
     }
@@ -180,7 +202,7 @@ impl State {
         &mut self,
         applying: &mut Applying<'_>,
         operations: &[Operation],
-        out: &mut Applied,
+        out: &mut Output,
     ) -> Executed {
         let expects = |operation: &&Operation| matches!(operation, Operation::Expect { .. });
         // Leading `Expect`s and the first operation after them fail before anything has changed.
@@ -192,7 +214,7 @@ impl State {
             .any(|one| matches!(one, Operation::Redis(_)));
         let may_undo = has_commands || later.any(|operation| self.may_fail(operation));
         let savepoint = may_undo.then(|| self.begin_changes());
-        let (removed, notices) = (out.removed.len(), applying.notices.len());
+        let mark = out.mark();
 
         self.prefetch(operations);
         let mut answers = Vec::with_capacity(operations.len());
@@ -225,8 +247,7 @@ impl State {
                         None => {}
                     }
                     if undoes {
-                        out.removed.truncate(removed);
-                        applying.notices.truncate(notices);
+                        out.roll_back(mark);
                     }
                     self.end_deferral(core::mem::take(&mut applying.when_full), written, out);
                     let answer = Box::new(answer);
@@ -245,7 +266,7 @@ impl State {
 
     /// Does the evictions that a script or a transaction has put off. `written` is the value of
     /// `Store::written` at its start.
-    pub(super) fn end_deferral(&mut self, when_full: WhenFull, written: u64, out: &mut Applied) {
+    pub(super) fn end_deferral(&mut self, when_full: WhenFull, written: u64, out: &mut Output) {
         if when_full.defers && (self.level < Level::FOUR || self.store.written > written) {
             self.make_room(Size::default(), None, out);
         }
@@ -275,7 +296,7 @@ impl State {
         &mut self,
         applying: &mut Applying<'_>,
         operation: &Operation,
-        out: &mut Applied,
+        out: &mut Output,
     ) -> Answer {
         applying.work_limit = applying.work + self.limits.added.work_units;
         match applying.config.rejection(operation) {
@@ -291,7 +312,7 @@ impl State {
         &mut self,
         applying: &mut Applying<'_>,
         operations: &[Operation],
-        out: &mut Applied,
+        out: &mut Output,
     ) -> Answer {
         self.prefetch(operations);
         let mut answers = Vec::with_capacity(operations.len());

@@ -4,7 +4,7 @@
 //! overhead by a fixed formula. A policy that *refuses* (`noeviction`, `volatile-…`) may not evict
 //! every key, so it can reject a write.
 
-use super::{Applied, Cache, RemovalReason, State};
+use super::{Cache, Output, RemovalReason, State};
 use crate::command::EntryId;
 use crate::policy::EvictionPolicy;
 use crate::refusal::Refusal;
@@ -206,12 +206,7 @@ impl State {
 
     /// Evicts until `more` fits, or the policy allows no further eviction. Expired keys go first.
     /// Returns whether any key had to go.
-    pub(super) fn make_room(
-        &mut self,
-        more: Size,
-        own: Option<EntryId>,
-        out: &mut Applied,
-    ) -> bool {
+    pub(super) fn make_room(&mut self, more: Size, own: Option<EntryId>, out: &mut Output) -> bool {
         let before = out.removed.len();
         while !self.fits(self.size(more, Size::default()))
             && let Some((entry, why)) = self.next_to_remove(more, own)

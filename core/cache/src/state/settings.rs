@@ -2,7 +2,7 @@
 //! would refuse stay in the cache.
 
 use super::room::{Limits, Size};
-use super::{Applied, Cache, State};
+use super::{Cache, Output, State};
 use crate::eviction::Parameters;
 use crate::policy::EvictionPolicy;
 use crate::{Answer, Calendar, ClusterSettings, Config, Configure, Founding, PolicyKind};
@@ -73,7 +73,7 @@ impl Cache {
         }
     }
 
-    pub(super) fn configure(&mut self, change: Configure, out: &mut Applied) -> Answer {
+    pub(super) fn configure(&mut self, change: Configure, out: &mut Output) -> Answer {
         match Config::configure_refusal(&change) {
             Some(refusal) => Answer::Refused(refusal),
             None => self.change_limits(change.policy.map(Into::into), change.capacity, out),
@@ -84,7 +84,7 @@ impl Cache {
         &mut self,
         policy: Option<EvictionPolicy>,
         capacity: Option<u64>,
-        out: &mut Applied,
+        out: &mut Output,
     ) -> Answer {
         let is_outdated = self.parameters().is_some() != self.wants_parameters();
         if let Some(policy) = policy.or(is_outdated.then_some(self.config.policy.into())) {
@@ -104,7 +104,7 @@ impl Cache {
 
     /// Applies a founding entry. It raises the level, and the first one also sets the calendar and
     /// the settings.
-    pub(super) fn found(&mut self, founding: &Founding, out: &mut Applied) -> Answer {
+    pub(super) fn found(&mut self, founding: &Founding, out: &mut Output) -> Answer {
         self.state.level = self.state.level.max(founding.level).max(Level::TWO);
         if self.state.calendar.is_some() {
             return Answer::Configured;
@@ -124,7 +124,7 @@ impl Cache {
     pub(super) fn change_settings(
         &mut self,
         changes: &[(String, String)],
-        out: &mut Applied,
+        out: &mut Output,
     ) -> Answer {
         let maxmemory = self.config.maxmemory;
         let settings = match self.settings().with(self.level(), changes) {

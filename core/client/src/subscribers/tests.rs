@@ -249,3 +249,48 @@ fn a_change_beyond_a_limit_changes_nothing() {
     );
     assert_eq!(server.cluster.write("PUBLISH 0:0 x"), "2");
 }
+
+fn with_notifications() -> Server {
+    let mut server = Server::new();
+    let setting = ("notify_keyspace_events".into(), "KEA".into());
+    let request = server.cluster.request(Operation::Configure(vec![setting]));
+    server.cluster.apply(request);
+    server
+        .ask(1, "SUBSCRIBE __keyevent@0__:set")
+        .ask(2, "PSUBSCRIBE *space*")
+        .ask(3, "PSUBSCRIBE news:*")
+        .deliveries();
+    server
+}
+
+#[test]
+fn a_repeated_request_notifies_once() {
+    let mut server = with_notifications();
+    let request = server.cluster.request(Operation::Redis(command("SET k v")));
+    server.cluster.apply(request.clone());
+    server.cluster.apply(request);
+    assert_eq!(
+        server.deliveries(),
+        [
+            "2: [pmessage *space* __keyspace@0__:k set]",
+            "1: [message __keyevent@0__:set k]"
+        ]
+    );
+}
+
+#[test]
+fn only_subscribers_that_could_miss_a_notification_are_closed() {
+    let mut server = with_notifications();
+    server.cluster.notices.push(Notice::NotificationsDropped);
+    assert_eq!(server.deliveries(), ["1: closed", "2: closed"]);
+
+    // One notification costs between 200 and 400 units here.
+    let mut server = with_notifications();
+    server.subscribers.notification_work = flotilla_cache::MAX_WORK - 200;
+    server.cluster.write("MSET a 1 b 2");
+    assert_eq!(server.deliveries()[2..], ["1: closed", "2: closed"]);
+
+    server.ask(4, "SUBSCRIBE __keyspace@0__:a").deliveries();
+    server.cluster.write("DEL a");
+    assert_eq!(server.deliveries(), ["4: [message __keyspace@0__:a del]"]);
+}

@@ -2,7 +2,9 @@
 //! [`Delivery`], and then applies that. So an entry never becomes pending by a command that fails.
 
 use super::lag::History;
-use super::{RECORD_WORK, change_group, check_name, find_group, now_ms, record_count};
+use super::{
+    CONSUMER_CREATED, RECORD_WORK, change_group, check_name, find_group, now_ms, record_count,
+};
 use crate::arguments::{Error, Outcome};
 use crate::interpreter::check_found;
 use crate::members::{FIND_WORK, bulk};
@@ -36,6 +38,8 @@ pub(super) struct Delivery<'a> {
     /// The number of the group's consumers and pending entries afterwards. It is counted only if
     /// the cache has used up its margin above the limits.
     records: Option<u64>,
+    /// The keyspace event, which only a new consumer causes.
+    event: Option<&'static str>,
 }
 
 impl<'a> Delivery<'a> {
@@ -56,11 +60,13 @@ impl<'a> Delivery<'a> {
             given: BTreeMap::new(),
             dropped: Vec::new(),
             growth: 0,
+            event: None,
             records: (keyspace.beyond_excess() > 0).then(|| record_count(group)),
         };
         if known.is_none() {
             check_name(keyspace, consumer)?;
             delivery.add_record(Consumer::size(consumer));
+            delivery.event = Some(CONSUMER_CREATED);
         }
         Ok(delivery)
     }
@@ -81,16 +87,23 @@ impl<'a> Delivery<'a> {
             keyspace.allow_excess();
         }
         let now = now_ms(keyspace);
-        change_group(keyspace, key, group, self.growth, &mut |mut group| {
-            group.set_position(self.last_delivered, self.entries_read);
-            let consumer = group.put_consumer(self.consumer, now, self.active_ms);
-            for (id, deliveries) in &self.given {
-                group.put_pending(*id, consumer, self.delivered_ms, *deliveries);
-            }
-            for id in &self.dropped {
-                group.remove_pending(*id);
-            }
-        })
+        change_group(
+            keyspace,
+            key,
+            group,
+            self.growth,
+            self.event,
+            &mut |mut group| {
+                group.set_position(self.last_delivered, self.entries_read);
+                let consumer = group.put_consumer(self.consumer, now, self.active_ms);
+                for (id, deliveries) in &self.given {
+                    group.put_pending(*id, consumer, self.delivered_ms, *deliveries);
+                }
+                for id in &self.dropped {
+                    group.remove_pending(*id);
+                }
+            },
+        )
     }
 }
 

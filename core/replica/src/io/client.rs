@@ -1,6 +1,6 @@
 //! A client's requests, and a replica's responses.
 
-use flotilla_cache::{Answer, Command, Found, Query, Refusal};
+use flotilla_cache::{Answer, Command, Found, Operation, Query, Refusal};
 use flotilla_raft::Contact;
 use flotilla_redis::internal::ALL_COMMANDS;
 use flotilla_redis::{operation_level, query_level};
@@ -48,10 +48,14 @@ impl RequestBody {
     }
 
     /// Returns the level that the request needs, if that is above `level`. At a level that has all
-    /// commands, none is looked up.
+    /// commands, none is looked up, and only a setting can need a higher one.
     pub(crate) fn level_above(&self, level: Level) -> Option<Level> {
-        let needed = (level < ALL_COMMANDS).then(|| self.level());
-        needed.filter(|needed| *needed > level)
+        let configures = matches!(self, RequestBody::Command(Command::Apply(apply))
+            if matches!(apply.operation, Operation::Configure(_)));
+        if level >= ALL_COMMANDS && !configures {
+            return None;
+        }
+        Some(self.level()).filter(|needed| *needed > level)
     }
 }
 

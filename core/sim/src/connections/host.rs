@@ -18,6 +18,9 @@ pub(super) struct Host {
 
 const LEVEL: &str = "level";
 const TABLE: &str = "cache.";
+/// The setting of keyspace notifications, by its names in Redis and in the cache's table.
+const NOTIFY_IN_REDIS: &str = "notify-keyspace-events";
+const NOTIFY: &str = "notify_keyspace_events";
 
 fn needs_server() -> Error {
     Error::new("this command needs the real server. Start one with \"flotilla dev\"")
@@ -25,12 +28,17 @@ fn needs_server() -> Error {
 
 /// Translates a CONFIG SET into the operation that replicates it.
 fn change(name: &str, value: &str, release: Release) -> Result<Operation, Error> {
-    if let Some(name) = name.strip_prefix(TABLE) {
+    let highest_level = release.highest_level();
+    let of_cache = match name {
+        NOTIFY_IN_REDIS if highest_level >= Level::SEVEN => Some(NOTIFY),
+        _ => name.strip_prefix(TABLE),
+    };
+    if let Some(name) = of_cache {
         let changes = vec![(name.into(), sent_value(release, name, value))];
         flotilla_cache::Config::default().with(&changes)?;
         return Ok(Operation::Configure(changes));
     }
-    let highest_level = release.highest_level();
+
     let level = value.parse().ok().and_then(Level::new);
     match level.filter(|level| name == LEVEL && (Level::TWO..=highest_level).contains(level)) {
         Some(level) => Ok(flotilla_cache::internal::Raise(level).into()),
@@ -72,7 +80,13 @@ impl ConnectionHost for Host {
             let mut patterns = patterns.iter();
             patterns.any(|pattern| matches(&pattern.to_ascii_lowercase(), name.as_bytes()))
         };
-        let all = of_cache.chain([(LEVEL.into(), level.to_string())]);
+        let of_redis = all
+            .iter()
+            .filter(|(name, _)| name == NOTIFY)
+            .map(|(_, value)| (NOTIFY_IN_REDIS.into(), value.clone()));
+        let all = of_cache
+            .chain(of_redis)
+            .chain([(LEVEL.into(), level.to_string())]);
         let asked = all.filter(|(name, _)| is_asked(name));
         Value::Map(
             asked

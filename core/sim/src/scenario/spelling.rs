@@ -117,6 +117,7 @@ pub(super) fn plain_settings(
     let setting = setting.ok_or_else(|| ConfigError::unknown(name, &names))?;
     check_unit(name, setting.name, text)?;
     let plain = match setting.kind {
+        SettingKind::Choice if setting.choices.is_empty() => text.into(),
         SettingKind::Choice => EvictionPolicy::from_typed(text)
             .map_err(|it| unread(&it))?
             .to_string(),

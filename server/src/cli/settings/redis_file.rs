@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 
 /// The settings that carry over, by their names in Redis and here. `bind` and `port` together
 /// become `listen`.
-const CARRIED: [(&str, &str); 7] = [
+const CARRIED: [(&str, &str); 8] = [
     ("maxmemory", "maxmemory"),
     ("maxmemory-policy", "maxmemory-policy"),
     ("maxmemory-clients", "maxmemory-clients"),
     ("maxclients", "maxclients"),
+    ("notify-keyspace-events", "notify-keyspace-events"),
     ("timeout", "timeout"),
     ("tcp-keepalive", "tcp-keepalive"),
     ("proto-max-bulk-len", "cache.value_bytes"),

@@ -46,10 +46,6 @@ const ADVICE: &[(&[&str], &str)] = &[
         "leave it out, because the server always runs in the foreground",
     ),
     (&["databases"], "leave it out, because there are always 16"),
-    (
-        &["notify-keyspace-events"],
-        "Flotilla has no keyspace notifications",
-    ),
     (&["proto-max-bulk-len"], "use `cache.value_bytes`"),
     (
         &["client-output-buffer-limit", "client-query-buffer-limit"],

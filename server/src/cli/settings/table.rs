@@ -109,6 +109,7 @@ server_settings! {
     "level": "The level at which a new cluster starts. Without it, the newest level, 7. Servers of an earlier release need its level, such as 4 for 0.4.0";
     "maxmemory": "Short for cache.maxmemory, with units like 100mb";
     "maxmemory-policy": "Another name for cache.policy. It also accepts the names of Redis's policies";
+    "notify-keyspace-events": "Another name for cache.notify_keyspace_events";
     "maxmemory-clients": "The memory for the commands and replies of all clients, 512mb by default. Above it, the largest client is closed"
         => maxmemory_clients: u64 = 512 << 20, values::client_memory;
     "maxclients": "How many clients may be connected, 10000 by default"

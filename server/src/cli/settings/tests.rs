@@ -199,6 +199,14 @@ fn settings_are_read_as_people_type_them() {
 }
 
 #[test]
+fn a_file_turns_on_keyspace_notifications_by_the_name_in_redis() -> Result<(), SettingsError> {
+    let settings = parsed(&format!("notify-keyspace-events = 'Exe'{FILE}"), &[])?;
+    let cache = settings.cache.of_new_cluster(&settings.core.cache);
+    assert_eq!(cache.added.notify_keyspace_events.to_string(), "xeE");
+    Ok(())
+}
+
+#[test]
 fn beyond_loopback_a_server_needs_tls_and_a_password_or_the_flag() {
     let (anywhere, tls, password) = (
         ("listen", "0.0.0.0:1"),

@@ -6,10 +6,14 @@ use flotilla_types::{Duration, SettingKind, SettingValue};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+/// The only setting whose letters differ by case.
+const NOTIFICATIONS: &str = "cache.notify_keyspace_events";
+
 /// The settings that Redis has too, by their names there and here.
-pub(crate) const REDIS_NAMES: [(&str, &str); 2] = [
+pub(crate) const REDIS_NAMES: [(&str, &str); 3] = [
     ("maxmemory", "cache.maxmemory"),
     ("maxmemory-policy", "cache.policy"),
+    ("notify-keyspace-events", NOTIFICATIONS),
 ];
 
 static KINDS: LazyLock<BTreeMap<String, SettingKind>> = LazyLock::new(|| {
@@ -28,6 +32,7 @@ pub(crate) fn from_redis(name: &str, text: String) -> (&str, String) {
         .find(|(known, _)| *known == name)
         .map_or(name, |(_, own)| own);
     let text = match KINDS.get(own) {
+        _ if own == NOTIFICATIONS => text,
         Some(SettingKind::Bytes) => size(&text).map_or(text, |bytes| bytes.to_string()),
         Some(SettingKind::Ppm) => share(&text).map_or(text, |ppm| ppm.to_string()),
         Some(SettingKind::Count) if own.ends_with("_percent") => text.trim_end_matches('%').into(),

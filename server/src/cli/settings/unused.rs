@@ -2,7 +2,8 @@
 
 use super::{Given, ServerSettings};
 use crate::security::passwords::Right;
-use flotilla_cache::{AddedConfig, PolicyKind};
+use flotilla_cache::PolicyKind;
+use flotilla_cache::internal::level_needed;
 use flotilla_replica::{Config, Consistency};
 use flotilla_types::{Level, Settings as _};
 
@@ -47,10 +48,10 @@ impl Given {
         }
 
         for name in self.texts.keys() {
-            if core.level < Level::THREE
-                && name.strip_prefix("cache.").is_some_and(AddedConfig::has)
+            if let Some(needed) = name.strip_prefix("cache.").and_then(level_needed)
+                && core.level < needed
             {
-                unused(name, "below level 3");
+                unused(name, &format!("below level {needed}"));
             }
         }
 

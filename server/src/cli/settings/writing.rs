@@ -1,6 +1,7 @@
 //! Writes settings as TOML.
 
 use super::{OWN, ServerSettings, described_tables};
+use flotilla_types::SettingKind;
 
 impl ServerSettings {
     /// Formats the settings that every server needs, as a file.
@@ -30,6 +31,7 @@ pub(crate) fn described_defaults() -> String {
         text += &format!("# {about}\n[{table}]\n\n");
         for one in settings {
             let range = match one.choices.is_empty() {
+                true if one.kind == SettingKind::Choice => one.unit.into(),
                 true => format!("{} to {} {}", one.low, one.high, one.unit),
                 false => one.choices.join(", "),
             };

@@ -25,16 +25,17 @@ impl Keyspace<'_> {
         let Access::Write(state, out, _) = &mut self.access else {
             return change(self);
         };
-        let (before, removed) = (state.begin_changes(), out.removed.len());
-        let (used, notices) = (self.used.get_mut().len(), self.notices.len());
+        let before = state.begin_changes();
+        let mark = out.mark();
+        let used = self.used.get_mut().len();
+
         let result = change(self);
         let (state, out, _) = self.writable();
         if result.is_ok() {
             state.keep_changes(before);
         } else {
             state.undo_changes(before);
-            out.removed.truncate(removed);
-            self.notices.truncate(notices);
+            out.roll_back(mark);
             self.used.get_mut().truncate(used);
         }
         result
@@ -87,7 +88,7 @@ impl Keyspace<'_> {
 #[cfg(test)]
 mod tests {
     use super::{Access, Keyspace};
-    use crate::state::Applied;
+    use crate::state::Output;
     use crate::{Cache, Config, Kind};
     use flotilla_types::{CalendarTime, Index, LogTime, Rng};
 
@@ -147,7 +148,7 @@ mod tests {
     }
 
     fn with_keyspace(cache: &mut Cache, index: u64, action: impl FnOnce(&mut Keyspace<'_>)) {
-        let mut out = Applied::none();
+        let mut out = Output::new(Vec::new());
         let access = Access::Write(&mut cache.state, &mut out, Index(index));
         let mut keyspace = Keyspace::new(access, &cache.config, LogTime::ZERO, 0);
         keyspace.work_left.set(u64::MAX);

@@ -3,6 +3,7 @@
 
 use super::{Keyspace, WRITE_WORK};
 use crate::collection::{EMPTY, Encoding};
+use crate::notification::KeyEvent;
 use crate::state::entries::NewValue;
 use crate::store::Apart;
 use crate::{Collection, Entry, Kind, Notice, Refusal};
@@ -48,11 +49,35 @@ impl Keyspace<'_> {
         growth: u64,
         change: &mut dyn FnMut(&mut Collection),
     ) -> Result<(), Refusal> {
+        self.change_with_events(key, kind, growth, &mut |collection| {
+            change(collection);
+            &[]
+        })
+    }
+
+    /// Like [`Keyspace::change`], and emits the events that `change` returns. They precede the
+    /// `del` or `evicted` that the change may cause for the same key.
+    #[doc(hidden)]
+    pub fn change_with_events<'e>(
+        &mut self,
+        key: &[u8],
+        kind: Kind,
+        growth: u64,
+        change: &mut dyn FnMut(&mut Collection) -> &'e [&'static str],
+    ) -> Result<(), Refusal> {
         let Some((id, entry)) = self.find(key) else {
             let mut new = self.new_collection(kind);
-            change(&mut new);
-            return self.set_collection(key, new, None);
+            let events = change(&mut new);
+            let exists = new.exists();
+            self.set_collection(key, new, None)?;
+            if exists {
+                for event in events {
+                    self.notify(KeyEvent::of(kind, event), key);
+                }
+            }
+            return Ok(());
         };
+
         entry.as_collection(kind)?;
         let when_full = self.when_full;
         let (state, out, index) = self.writable();
@@ -64,7 +89,7 @@ impl Keyspace<'_> {
         if growth > 0 && is_awaited(kind) {
             // An existing list or sorted set already had items to pop. Only a stream's readers wait
             // for new entries in a key that is not empty.
-            self.notices.push(Notice::Written {
+            self.push_notice(Notice::Written {
                 entry: id,
                 may_end_waits: kind == Kind::Stream,
             });
@@ -97,7 +122,7 @@ impl Keyspace<'_> {
         if is_awaited(kind)
             && let Some((entry, _)) = self.state().store.find(database, key)
         {
-            self.notices.push(Notice::Written {
+            self.push_notice(Notice::Written {
                 entry,
                 may_end_waits: true,
             });

@@ -1,6 +1,7 @@
 //! Changes whole databases, for FLUSHDB, FLUSHALL and SWAPDB.
 
 use super::{Keyspace, LOOKUP_WORK, PASS_WORK};
+use crate::notification::KeyEvent;
 use crate::state::room::Size;
 use crate::state::watch::REMEMBERED;
 use crate::{EntryId, Notice, Refusal};
@@ -17,12 +18,14 @@ impl Keyspace<'_> {
         // store at once. Otherwise remove them one by one, so that WATCH knows which were there.
         if doomed == all && all > REMEMBERED {
             self.charge(PASS_WORK * REMEMBERED as u64)?;
+            self.notify_expired(database);
             let (state, ..) = self.writable();
             state.store.clear();
             state.eviction.clear();
             state.forget_removals();
         } else if doomed > 0 {
             self.charge(PASS_WORK * all as u64 + LOOKUP_WORK * doomed as u64)?;
+            self.notify_expired(database);
             let (state, ..) = self.writable();
             state.store.expect_many_changes();
             let entries = state.store.entries.iter();
@@ -33,6 +36,20 @@ impl Keyspace<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Emits `expired` for the expired keys that a flush is about to remove. As in Redis, its other
+    /// keys have no event.
+    fn notify_expired(&mut self, database: Option<u8>) {
+        let (state, out, _) = self.writable();
+        if !state.notifies(KeyEvent::EXPIRED) {
+            return;
+        }
+        for id in state.store.expired(state.time) {
+            if database.is_none_or(|flushed| flushed == state.store.entries[id.0].database()) {
+                state.notify_entry(KeyEvent::EXPIRED, id, out);
+            }
+        }
     }
 
     /// Exchanges the keys of two databases, which are below [`DATABASES`](crate::DATABASES). Each
@@ -49,7 +66,7 @@ impl Keyspace<'_> {
         let moved = state.store.swap(databases, index.0);
         state.store.written += Size::of_key(0).memory() * moved.len() as u64;
         state.note_arrivals(&moved);
-        self.notices.push(Notice::Swapped);
+        self.push_notice(Notice::Swapped);
         Ok(())
     }
 }

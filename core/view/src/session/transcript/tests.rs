@@ -226,6 +226,38 @@ fn a_subscriber_gets_messages_until_it_closes() {
 }
 
 #[test]
+fn a_subscriber_learns_of_an_expiry_in_an_idle_cluster() {
+    let mut session = start(&SCENARIO.replace(HEADER, "flotilla = 6\nrelease = '0.7.0'"));
+    let turn_on = "CONFIG SET notify-keyspace-events Ex";
+    type_lines(
+        &mut session,
+        1,
+        &[
+            turn_on,
+            "CONFIG SET level 7",
+            turn_on,
+            "CONFIG GET notify-*",
+            "SUBSCRIBE __keyevent@0__:expired",
+        ],
+    );
+    type_lines(&mut session, 2, &["SET token 1 PX 2000"]);
+    session.run_until(later(&session, 2_100), u64::MAX);
+    expect![[r#"
+        Connected to n1.
+        c1> CONFIG SET notify-keyspace-events Ex | -ERR this needs level 7: upgrade all servers, then raise the cluster's level
+        c1> CONFIG SET level 7 | +OK
+        c1> CONFIG SET notify-keyspace-events Ex | +OK
+        c1> CONFIG GET notify-* | *2 $22 notify-keyspace-events $2 xE
+        c1> SUBSCRIBE __keyevent@0__:expired | *3 $9 subscribe $22 __keyevent@0__:expired :1
+        *3 $7 message $22 __keyevent@0__:expired $5 token
+        c1(subscribed)>"#]]
+    .assert_eq(&text(&session, 1));
+
+    let event = session.transcript(1).last().and_then(|line| line.event);
+    assert!(session.why(event.expect("an entry"), 10).is_some());
+}
+
+#[test]
 fn a_connection_ends_with_its_server() {
     let mut session = start(SCENARIO);
     type_lines(&mut session, 1, &["SELECT 1"]);
