@@ -15,6 +15,7 @@ mod jobs;
 mod lists;
 mod locks;
 mod messages;
+mod notifications;
 mod progress;
 mod scans;
 #[cfg(test)]
@@ -52,6 +53,7 @@ pub(super) struct Applications {
     jobs: jobs::Jobs,
     groups: groups::Groups,
     messages: messages::Messages,
+    notifications: notifications::Notifications,
     scans: scans::Scans,
     next_look: Instant,
     /// The latest look at which a client was not [served](is_served).
@@ -116,6 +118,7 @@ impl Applications {
             named("Sleeping", self.jobs.look(&self.history, now))?;
             named("Sleeping", self.groups.look(&self.history, now))?;
             named("Numbered messages", self.messages.look(&self.history, now))?;
+            named("Notifications", self.notifications.look(&self.history, now))?;
         } else {
             let (history, faulty_at) = (&self.history, &mut self.faulty_at);
             for client in BTreeSet::from_iter(history.open.keys().map(|(client, _)| *client)) {
@@ -151,6 +154,10 @@ impl Applications {
             "Numbered messages",
             self.messages.judge(history, news, is_calm),
         )?;
+        named(
+            "Notifications",
+            self.notifications.judge(history, news, is_calm),
+        )?;
         match *news {
             News::Sent(op) if history[op].topic == Topic::Lists => self.lists.on_sent(&history[op]),
             News::Sent(op) if history[op].topic == Topic::Jobs => self.jobs.on_sent(&history[op]),
@@ -171,6 +178,7 @@ impl Applications {
                     | Topic::Wakeups
                     | Topic::Flags
                     | Topic::Messages
+                    | Topic::Notifications
                     | Topic::Other => {}
                 }
             }

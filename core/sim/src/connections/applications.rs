@@ -12,6 +12,7 @@ mod groups;
 mod jobs;
 mod lists;
 mod long_strings;
+mod notifications;
 mod others;
 mod transfers;
 mod wakeups;
@@ -84,6 +85,8 @@ enum Memory {
     Releasing(String, String),
     /// The words before the cursor of an unfinished scan.
     Scanning(&'static str),
+    /// It has asked to turn on keyspace notifications.
+    Configured,
     Subscribed,
     /// It has read the keys with these numbers.
     Read(Vec<u64>),
@@ -311,6 +314,7 @@ impl Program {
             Application::Groups => groups::turn(draw, replies),
             Application::Workers => jobs::one_after_the_other(draw),
             Application::Messages => others::messages(draw, &memory),
+            Application::Notifications => notifications::turn(draw, &memory, replies),
             Application::Discovery => discovery::turn(draw, &memory, self.uses_sentinel_port),
             Application::Locks => others::locks(draw, memory, replies),
             Application::Scans => others::scans(draw, &memory, replies),

@@ -126,6 +126,8 @@ pub(super) fn applications(
         Application::Messages | Application::Load | Application::Commands => true,
         // This one is not drawn, but added below to each run with the learned policy.
         Application::CacheAside => false,
+        // This one is added below too, because it suits every policy and fault.
+        Application::Notifications => false,
         // These run in the mode `overload`.
         Application::Bulk | Application::LargeReplies | Application::CostlyScripts => false,
         // Only a run without faults promises each worker its share.
@@ -144,10 +146,12 @@ pub(super) fn applications(
     // `wakeups` always runs, because it costs little and needs a fault at the right moment.
     drawn.extend((mode == RunMode::Shipped).then_some(Application::Wakeups));
     let learns = scenario.server.cache.policy == PolicyKind::Learned;
+    let notifies = scenario.server.level >= Level::SEVEN && scenario.seed % 4 >= 2;
     let drawn = all
         .into_iter()
         .filter(|application| drawn.contains(application))
-        .chain(learns.then_some(Application::CacheAside));
+        .chain(learns.then_some(Application::CacheAside))
+        .chain(notifies.then_some(Application::Notifications));
 
     let burst = rng
         .chance(500_000)

@@ -415,6 +415,7 @@ fn work(application: Application) -> &'static str {
         Application::Groups => "reads a stream in a consumer group",
         Application::Discovery => "asks Sentinel for the leader",
         Application::Messages => "publishes and subscribes",
+        Application::Notifications => "writes keys, and listens for their changes",
         Application::Locks => "takes locks",
         Application::Scans => "adds and scans keys",
         Application::Load => "writes without a pause",

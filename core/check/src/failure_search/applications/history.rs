@@ -47,6 +47,7 @@ pub(super) enum Topic {
     Shares,
     Wakeups,
     Messages,
+    Notifications,
     Locks,
     Scans,
     Other,
@@ -55,7 +56,7 @@ pub(super) enum Topic {
 /// The databases in which clients send random commands.
 const RANDOM_DATABASES: [&str; 2] = ["1", "2"];
 
-pub(super) const PREFIXES: [(&str, Topic); 10] = [
+pub(super) const PREFIXES: [(&str, Topic); 11] = [
     ("list:", Topic::Lists),
     ("account:", Topic::Accounts),
     ("flag:", Topic::Flags),
@@ -64,6 +65,7 @@ pub(super) const PREFIXES: [(&str, Topic); 10] = [
     ("shared", Topic::Shares),
     ("once:", Topic::Wakeups),
     ("news", Topic::Messages),
+    ("noted:", Topic::Notifications),
     ("lock:", Topic::Locks),
     ("scan:", Topic::Scans),
 ];
@@ -124,6 +126,13 @@ pub(super) enum News {
         connection: usize,
         text: String,
     },
+    /// A keyspace notification of database 0 has arrived, on either family of channels.
+    Notified {
+        connection: usize,
+        at: Instant,
+        key: String,
+        event: String,
+    },
     /// A connection has closed. `unanswered` is its oldest operation without a reply.
     Closed {
         connection: usize,
@@ -143,6 +152,24 @@ pub(super) struct History {
     pub open: BTreeMap<(ClientId, u32), Connection>,
     connections: usize,
     events: u64,
+}
+
+impl News {
+    fn of_message(connection: usize, at: Instant, message: &Reply) -> News {
+        let mut words = message.texts();
+        let text = words.pop().unwrap_or_default().into();
+        let (key, event) = match words.pop().and_then(|channel| channel.split_once(':')) {
+            Some(("__keyspace@0__", key)) => (key.into(), text),
+            Some(("__keyevent@0__", event)) => (text, event.into()),
+            _ => return News::Message { connection, text },
+        };
+        News::Notified {
+            connection,
+            at,
+            key,
+            event,
+        }
+    }
 }
 
 impl Reply {
@@ -388,10 +415,7 @@ impl History {
                     }
                 }
             }
-            Traffic::Message(bytes) => {
-                let text = Reply::of(bytes).texts().pop().unwrap_or_default().into();
-                vec![News::Message { connection, text }]
-            }
+            Traffic::Message(bytes) => vec![News::of_message(connection, time, &Reply::of(bytes))],
             Traffic::Closed(by) => {
                 let ids = Vec::from_iter(open.pending.iter().flatten().copied());
                 self.open.remove(&key);

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Messages {
+    feed: Feed,
     /// By text: the operation that publishes it, and its place among the calls.
     published: BTreeMap<String, (usize, usize)>,
     /// The operations whose messages a subscriber has got.
@@ -28,25 +29,63 @@ struct Subscriber {
     awaited: BTreeMap<String, bool>,
 }
 
-fn subscribes(call: &Call) -> bool {
-    matches!(
-        (call.name(), call.key()),
-        ("SUBSCRIBE", "news") | ("PSUBSCRIBE", _)
-    )
+/// Which messages are checked.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) enum Feed {
+    /// Those of PUBLISH.
+    #[default]
+    Published,
+    /// The keyspace notifications `set` of the keys `noted:…`. The key serves as the text.
+    SetEvents,
+}
+
+impl Feed {
+    fn is_subscribed_by(self, call: &Call) -> bool {
+        let is_pattern = call.name() == "PSUBSCRIBE";
+        let is_about_keys = call.key().starts_with("__key");
+        match self {
+            Feed::Published => {
+                is_pattern && !is_about_keys || (call.name(), call.key()) == ("SUBSCRIBE", "news")
+            }
+            Feed::SetEvents => is_pattern && is_about_keys,
+        }
+    }
+
+    /// Returns the text of the message that a call causes, if any.
+    fn message_of(self, call: &Call) -> Option<&str> {
+        match (self, call.name()) {
+            (Feed::Published, "PUBLISH") => Some(call.last_word()),
+            (Feed::SetEvents, "SET") if call.key().starts_with("noted:") => Some(call.key()),
+            _ => None,
+        }
+    }
 }
 
 impl Messages {
+    pub(super) fn of(feed: Feed) -> Messages {
+        Messages {
+            feed,
+            ..Messages::default()
+        }
+    }
+
     pub(super) fn judge(&mut self, history: &History, news: &News, is_calm: bool) -> Judged {
         match news {
             News::Sent(op) => {
-                if history[*op].calls.iter().any(subscribes) {
+                if history[*op]
+                    .calls
+                    .iter()
+                    .any(|call| self.feed.is_subscribed_by(call))
+                {
                     self.subscribing.insert(history[*op].connection);
                 }
-                let calls = history[*op].calls.iter().enumerate();
-                for (place, call) in calls.filter(|(_, call)| call.name() == "PUBLISH") {
-                    self.published.insert(call.last_word().into(), (*op, place));
+                for (place, call) in history[*op].calls.iter().enumerate() {
+                    let Some(text) = self.feed.message_of(call) else {
+                        continue;
+                    };
+                    self.published.insert(text.into(), (*op, place));
                     for subscriber in self.subscribers.values_mut() {
-                        subscriber.awaited.insert(call.last_word().into(), false);
+                        subscriber.awaited.insert(text.into(), false);
                     }
                 }
             }
@@ -55,7 +94,7 @@ impl Messages {
                 return self.on_message(history, *connection, text);
             }
             News::Closed { connection, at, .. } => self.end(*connection, *at),
-            News::Unasked(_) => {}
+            News::Notified { .. } | News::Unasked(_) => {}
         }
         Ok(())
     }
@@ -90,14 +129,13 @@ impl Messages {
             ));
         }
         for call in &op.calls {
-            match call.name() {
-                _ if subscribes(call) && op.is_done() => {
+            match (call.name(), self.feed.message_of(call)) {
+                _ if self.feed.is_subscribed_by(call) && op.is_done() => {
                     self.subscribers.entry(op.connection).or_default();
                 }
-                "RESET" => self.end(op.connection, op.sent.time),
-                "PUBLISH" => {
+                ("RESET", _) => self.end(op.connection, op.sent.time),
+                (_, Some(text)) => {
                     self.judge_count(op, call, is_calm)?;
-                    let text = call.last_word();
                     for subscriber in self.subscribers.values_mut() {
                         if !op.is_done() {
                             subscriber.awaited.remove(text);
@@ -114,7 +152,12 @@ impl Messages {
         Ok(())
     }
 
-    fn on_message(&mut self, history: &History, connection: usize, text: &str) -> Judged {
+    pub(super) fn on_message(
+        &mut self,
+        history: &History,
+        connection: usize,
+        text: &str,
+    ) -> Judged {
         let (Some(subscriber), Some(&(op, place))) = (
             self.subscribers.get_mut(&connection),
             self.published.get(text),

@@ -66,6 +66,10 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
     let delivered = format!("{added}, 2 {read} > {job}");
     let done = format!("{delivered}, 2 XACK stream:a g 1-0 > :1");
     let listing = "1 EVAL 'calls: XINFO stream:a; XPENDING; XRANGE' 0 > *3";
+    let noted = "1 PSUBSCRIBE __key* > +OK, 2 SET noted:a x > +OK, 2 SET noted:b x > +OK, {}";
+    let [set_a, set_b, expired_a, expired_b] = ["a +set", "b +set", "a +expired", "b +expired"]
+        .map(|event| format!("1 ! *2 +__keyspace@0__:noted:{event}"));
+    let both_set = noted.replace("{}", &format!("{set_a}, {set_b}, {{}}"));
     #[rustfmt::skip]
     let cases = [
         ("Appends", "1 RPUSH list:a x > :1, 2 LRANGE list:a 0 -1 > {}", "*1 +x", "*2 +x +x"),
@@ -89,6 +93,11 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
         ("Numbered messages", published, "1 ! +a, 1 ! +b", "1 ! +b"),
         ("Numbered messages", published, "1 ! +a", "1 ! +a, 1 ! +a"),
         ("Numbered messages", "1 SUBSCRIBE news > +OK, 2 PUBLISH news a > {}, 1 ! +a", ":1", ":0"),
+        ("Notifications", noted, &set_a, &set_b),
+        ("Notifications", &format!("1 PSUBSCRIBE __key* > +OK, 2 SET noted:a x > {{}}, {set_a}"), "+OK", "-OOM"),
+        ("Notifications", &both_set, &expired_a, &expired_b),
+        ("Notifications", &both_set, &expired_a, &format!("{expired_a}, {expired_a}")),
+        ("Notifications", &format!("{both_set}, {expired_a}, wait"), "1 ! *2 +__keyevent@0__:evicted +noted:b", "2 PING > +PONG"),
         ("Locks", "1 SET lock:200 a NX > +OK, 2 SET lock:200 b NX > {}", "$-1", "+OK"),
         ("Locks", "1 SET lock:200 a NX > +OK, wait, 2 GET lock:200 > {}", "$-1", "+a"),
         ("Locks", "1 SET lock:200 a NX > +OK, 2 GET lock:200 > {}", "+a", "$-1"),
