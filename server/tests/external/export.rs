@@ -4,7 +4,7 @@ use crate::common::contents::{add_collections, assert_same, contents, stream_cou
 use crate::common::import::run_all;
 use crate::common::{Connection, operate, output, program, refused, servers};
 use crate::import::{add_every_encoding, sources};
-use crate::programs::{Redis, note, tools};
+use crate::programs::{Redis, note, redis_server, tools};
 use anyhow::Result;
 use flotilla_types::Level;
 use std::fs;
@@ -99,6 +99,41 @@ fn every_type_goes_to_redis_and_back() -> Result<()> {
                 "{line}"
             );
         }
+    }
+    Ok(())
+}
+
+#[test]
+fn small_collections_keep_their_order_on_the_way_to_redis_and_back() -> Result<()> {
+    let (cluster, place) = servers(1, &[])?;
+    let mut client = Connection::to(cluster.port(1))?;
+    run_all(
+        &mut client,
+        &[
+            "HSET h last 1 tokens 2 burst 3",
+            "SADD s x 300 -1 y 2",
+            "SREM s x",
+        ],
+    )?;
+    let list = r#"EVAL "return {redis.call('hkeys', 'h'), redis.call('smembers', 's')}" 0"#;
+    let expected = r#"[["last" "tokens" "burst"] ["300" "-1" "y" "2"]]"#;
+    let file = place.path().join("dump.rdb");
+    let export = format!("export {}", file.display());
+
+    operate(&cluster, 1, &format!("{export} --rdb-version 10"))?;
+    assert!(fs::read(&file)?.starts_with(b"REDIS0010"));
+    assert!(operate(&cluster, 1, &export)?.contains("needs Redis 7.2"));
+
+    if output(Command::new(redis_server()).arg("--version"))?.contains("v=7.0.") {
+        note("Redis 7.0 has no compact sets of strings, so their order is not compared");
+        return Ok(());
+    }
+    let redis = loading(&redis_server(), place.path())?;
+    assert_eq!(Connection::to(redis.1)?.text(list)?, expected);
+    for source in sources(&redis, place.path())? {
+        run_all(&mut client, &["FLUSHALL"])?;
+        operate(&cluster, 1, &format!("import {source}"))?;
+        assert_eq!(client.text(list)?, expected, "{source}");
     }
     Ok(())
 }

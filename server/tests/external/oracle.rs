@@ -2,6 +2,8 @@
 //! `docs/use/differences.md` lists.
 
 mod draw;
+mod events;
+mod order;
 mod pair;
 mod random;
 mod replies;

@@ -19,7 +19,7 @@ pub fn note(text: &str) {
 
 /// The program that `FLOTILLA_REDIS` names, or the one that `cargo xtask test --all` has installed,
 /// or the system's.
-fn redis_server() -> PathBuf {
+pub fn redis_server() -> PathBuf {
     let installed = tools().join("redis/bin/redis-server");
     let named = std::env::var_os("FLOTILLA_REDIS").map(PathBuf::from);
     named

@@ -68,6 +68,10 @@ pub fn draw(row: &Command, step: u64, rng: &mut Rng) -> Vec<Bytes> {
         "sha1" => sha1_smol::Sha1::from(pick(&SCRIPTS, rng))
             .digest()
             .to_string(),
+        // The order of a set depends on its integers, so it gets more of them.
+        "member" if row.family == Family::Set => random_word(name, rng)
+            .replace('c', "-3")
+            .replace("leader", "12"),
         "username" => pick(&["default", "other"], rng).into(),
         "key" | "value" if rng.chance(50_000) => pick(WRONG, rng).into(),
         "key" if row.name.starts_with("sort") && rng.chance(900_000) => {

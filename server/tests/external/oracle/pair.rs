@@ -1,12 +1,17 @@
 //! Sends each command to Flotilla and to Redis, and keeps their data the same.
 
+use super::events::Events;
 use super::has_word;
-use super::replies::{are_alike, float, is_declared, is_near, with_short_floats};
+use super::order::{is_compact, is_definite, lists_members};
+use super::replies::{
+    are_alike, are_in_same_order, float, is_declared, is_near, with_short_floats,
+};
 use super::versions::Release;
 use crate::common::Connection;
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use flotilla_redis::{Command, Value, find};
+use std::cell::RefCell;
 
 /// One client, with a connection to each.
 pub struct Pair<'a> {
@@ -15,8 +20,17 @@ pub struct Pair<'a> {
     release: &'a Release,
     pub is_in_multi: bool,
     /// The commands since MULTI.
-    queued: Vec<&'static Command>,
+    queued: Vec<Queued>,
+    /// The subscribers, if keyspace notifications are compared too.
+    pub events: Option<&'a RefCell<Events>>,
     is_full: bool,
+}
+
+struct Queued {
+    row: &'static Command,
+    words: Vec<Bytes>,
+    /// How many commands of [`Pair::probe`] follow it in Redis's transaction.
+    probes: usize,
 }
 
 impl Pair<'_> {
@@ -27,6 +41,7 @@ impl Pair<'_> {
             release,
             is_in_multi: false,
             queued: Vec::new(),
+            events: None,
             is_full: false,
         })
     }
@@ -101,7 +116,69 @@ impl Pair<'_> {
     }
 
     pub fn both(&mut self, line: &str) -> Result<()> {
-        self.ours.ask(line).and(self.theirs.ask(line)).map(drop)
+        self.ours.ask(line).and(self.theirs.ask(line))?;
+        self.with_events(Events::compare)
+    }
+
+    /// Runs `action` if keyspace notifications are compared.
+    fn with_events<T: Default>(&self, action: impl FnOnce(&mut Events) -> Result<T>) -> Result<T> {
+        self.events
+            .map_or(Ok(T::default()), |events| action(&mut events.borrow_mut()))
+    }
+
+    pub fn compares_order(&self) -> bool {
+        !self.release.is_other_for("the order of small collections")
+    }
+
+    /// Asks Redis for the encodings of the keys whose members a command lists. It also looks at the
+    /// key of SET, so that Redis reports an expiry in the past at once.
+    fn probe(&mut self, row: &Command, words: &[Bytes]) -> Result<Vec<Value>> {
+        if !lists_members(row) && row.name != "set" {
+            return Ok(Vec::new());
+        }
+        row.keys(words)
+            .map(|key| {
+                self.theirs
+                    .ask_words(&["OBJECT".into(), "ENCODING".into(), key.clone()])
+            })
+            .collect()
+    }
+
+    /// Compares the order of two replies, if all `encodings` of the command's keys are compact.
+    fn check_order(
+        &self,
+        words: &[Bytes],
+        encodings: &[Value],
+        ours: &Value,
+        theirs: &Value,
+    ) -> Result<()> {
+        if let Ok(row) = find(words)
+            && encodings.iter().all(is_compact)
+            && is_definite(row, words, theirs)
+            && self.compares_order()
+        {
+            ensure!(
+                are_in_same_order(row, ours, theirs),
+                "{words:?}: Flotilla lists {ours}, and Redis {theirs}"
+            );
+        }
+        Ok(())
+    }
+
+    /// Compares the replies to EXEC, of which Redis's includes those to the probes.
+    fn is_same_transaction(&mut self, ours: &[Value], mut theirs: &[Value]) -> Result<bool> {
+        let mut is_alike = ours.len() == self.queued.len();
+        let mut floats_differ = false;
+        for (Queued { row, words, probes }, ours) in self.queued.iter().zip(ours) {
+            let Some([theirs, encodings @ ..]) = theirs.split_off(..=*probes) else {
+                return Ok(false);
+            };
+            self.check_order(words, encodings, ours, theirs)?;
+            is_alike &= self.is_alike(Some(row), ours, theirs) || is_near(row, ours, theirs);
+            floats_differ |= ours != theirs && row.name.ends_with("incrbyfloat");
+        }
+        self.settle(floats_differ)?;
+        Ok(is_alike && theirs.is_empty())
     }
 
     /// Sends a command to both, compares the replies, and returns Flotilla's.
@@ -121,21 +198,15 @@ impl Pair<'_> {
                 .map(|()| ours);
         }
         let theirs = self.ask_redis(words, &ours, memory)?;
+        let encodings = match row {
+            Some(row) => self.probe(row, words)?,
+            None => Vec::new(),
+        };
+        self.check_order(words, &encodings, &ours, &theirs)?;
+
         let is_alike = match (name, &ours, &theirs) {
             ("exec", Value::Array(ours), Value::Array(theirs)) => {
-                let mut replies = self.queued.iter().zip(ours.iter().zip(theirs));
-                let is_alike = ours.len() == theirs.len()
-                    && replies.all(|(row, (ours, theirs))| {
-                        self.is_alike(Some(row), ours, theirs) || is_near(row, ours, theirs)
-                    });
-                self.settle(
-                    ours != theirs
-                        && self
-                            .queued
-                            .iter()
-                            .any(|row| row.name.ends_with("incrbyfloat")),
-                )?;
-                is_alike
+                self.is_same_transaction(ours, theirs)?
             }
             ("scan" | "hscan" | "sscan" | "zscan", Value::Array(_), Value::Array(_)) => {
                 scan(&mut self.ours, words)? == scan(&mut self.theirs, words)?
@@ -154,8 +225,15 @@ impl Pair<'_> {
             is_alike,
             "{words:?}: Flotilla says {ours:?}, and Redis {theirs:?}"
         );
+        self.with_events(Events::compare)
+            .with_context(|| format!("{words:?}"))?;
+
         match row {
-            Some(row) if ours == Value::status("QUEUED") => self.queued.push(row),
+            Some(row) if ours == Value::status("QUEUED") => self.queued.push(Queued {
+                row,
+                words: words.to_vec(),
+                probes: encodings.len(),
+            }),
             _ if name == "multi" && ours == Value::OK => self.queued.clear(),
             _ => {}
         }
@@ -172,9 +250,18 @@ impl Pair<'_> {
         };
         self.theirs
             .ask_words(&["COPY".into(), words[1].clone(), "copy".into()])?;
+        self.with_events(Events::take_theirs)?;
+        let encoding = self.theirs.ask("OBJECT ENCODING copy")?;
         let theirs = self
             .theirs
             .ask_words(&[&[words[0].clone(), "copy".into()], &words[2..]].concat())?;
+        self.check_order(words, &[encoding], ours, &theirs)?;
+
+        let key = String::from_utf8_lossy(&words[1]);
+        let of_copy = self.with_events(Events::take_theirs)?;
+        let expected = Vec::from_iter(of_copy.iter().map(|message| message.replace("copy", &key)));
+        self.with_events(|events| events.expect(&expected))?;
+
         self.theirs.ask("DEL copy")?;
         let shape = |reply| (std::mem::discriminant(reply), members(reply).len());
         ensure!(
@@ -190,7 +277,7 @@ impl Pair<'_> {
                 .ask_words(&["SREM".into(), words[1].clone(), member])?;
             ensure!(removed == Value::Integer(1), "{words:?}: {ours:?}");
         }
-        Ok(())
+        self.with_events(Events::take_theirs).map(drop)
     }
 
     /// Makes a key's scores equal, if there is room. Redis leaves open what a range of names
@@ -218,6 +305,8 @@ impl Pair<'_> {
             return self.theirs.ask("DISCARD").map(drop);
         }
         let theirs = self.theirs.ask("EXEC")?;
+        // Flotilla must publish none of these events.
+        self.with_events(Events::take_theirs)?;
         let has_error = matches!(&theirs, Value::Array(all) if all.iter().any(|one| matches!(one, Value::Error(_))));
         // An invalid SELECT ends a transaction before its watched keys are tested.
         ensure!(

@@ -1,6 +1,8 @@
 //! Runs of random commands, from two clients at two servers.
 
 use super::draw::{draw, pick};
+use super::events::Events;
+use super::order::is_compact;
 use super::pair::Pair;
 use super::replies::declared;
 use super::{Oracle, has_word};
@@ -8,6 +10,7 @@ use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use flotilla_redis::{COMMANDS, Command, Family, Flag, Value, blocking};
 use flotilla_types::{Duration, Rng};
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 
 /// The rows that both have, and for which the manual declares no difference.
@@ -68,9 +71,14 @@ fn can_compare(pair: &mut Pair<'_>, row: &Command, words: &[Bytes]) -> Result<bo
         return pair.level_scores(key);
     }
     if by_pattern {
-        // Equal texts have no order, and neither has a set that is not sorted.
+        // Equal texts have no order, and neither has a set that is not compact.
         let kind = pair.theirs.ask_words(&["TYPE".into(), words[1].clone()])?;
-        return Ok(!has_word(words, "ALPHA") && kind != Value::status("set"));
+        let encoding =
+            pair.theirs
+                .ask_words(&["OBJECT".into(), "ENCODING".into(), words[1].clone()])?;
+        let has_order =
+            kind != Value::status("set") || is_compact(&encoding) && pair.compares_order();
+        return Ok(has_order && !has_word(words, "ALPHA"));
     }
     let wait = blocking(words).and_then(Result::ok);
     Ok(wait.is_none_or(|wait| wait.timeout.is_some_and(|time| time <= Duration::millis(5))))
@@ -90,12 +98,26 @@ fn run(
     let mut rows = compared_rows(&oracle)?;
     let weighted = Vec::from_iter(rows.iter().flat_map(|row| vec![*row; weight(row)]));
     let (mut sent, mut succeeded) = (BTreeSet::new(), BTreeSet::new());
+    let events = if oracle.release.is_other_for("keyspace notifications") {
+        None
+    } else {
+        Some(RefCell::new(Events::subscribe(&oracle)?))
+    };
+
     for seed in
         0..std::env::var("FLOTILLA_ORACLE_SEEDS").map_or(Ok(seeds), |seeds| seeds.parse())?
     {
         let (mut rng, mut pairs) = (Rng::new(seed), [oracle.pair(1)?, oracle.pair(2)?]);
+        for pair in &mut pairs {
+            pair.events = events.as_ref();
+        }
         pairs[0].settle(true)?;
         for step in 0..3_000 {
+            if let Some(events) = &events
+                && step % 50 == 0
+            {
+                events.borrow_mut().draw_setting()?;
+            }
             prepare(&mut pairs, step)?;
             let (pair, row) = (
                 &mut pairs[usize::from(rng.chance(300_000))],
@@ -121,6 +143,10 @@ fn run(
             sent.insert(row.name);
             succeeded.extend((!failed && reply != Value::status("QUEUED")).then_some(row.name));
         }
+    }
+
+    if let Some(events) = events {
+        events.into_inner().finish()?;
     }
     rows.retain(|row| sent.contains(row.name) && !succeeded.contains(row.name));
     Ok(rows)

@@ -83,6 +83,23 @@ pub fn are_alike(row: Option<&Command>, ours: &Value, theirs: &Value) -> bool {
     }
 }
 
+/// Tells whether two replies have the same members in the same order.
+pub fn are_in_same_order(row: &Command, ours: &Value, theirs: &Value) -> bool {
+    match (ours, theirs) {
+        (Value::Array(ours), Value::Array(theirs)) => {
+            let mut pairs = ours.iter().zip(theirs);
+            ours.len() == theirs.len()
+                && pairs.all(|(ours, theirs)| are_in_same_order(row, ours, theirs))
+        }
+        _ => {
+            ours == theirs
+                || row.family == Family::SortedSet
+                    && float(ours).is_some()
+                    && is_same_score(ours, theirs)
+        }
+    }
+}
+
 fn flat(map: &Value) -> Value {
     match map {
         Value::Map(pairs) => pairs

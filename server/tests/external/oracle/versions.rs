@@ -53,6 +53,10 @@ impl Release {
         self.note(self.number > CLAIMED, case)
     }
 
+    pub fn is_other_for(&self, case: &'static str) -> bool {
+        self.note(self.number != CLAIMED, case)
+    }
+
     pub fn leaves_out(&self, name: &str, words: &[Bytes]) -> bool {
         let has = |word: &str| has_word(words, word);
         match name {

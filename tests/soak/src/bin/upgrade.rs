@@ -47,6 +47,9 @@ const NEW_COMMANDS: &str = "local seen = { redis.pcall('swapdb', 5, 6), \
     redis.pcall('zrank', 'absent', 'a', 'withscore'), redis.call('command', 'count') } \
     redis.call('set', 'seen', cjson.encode(seen)) return seen[1]";
 
+/// The fields of the small hashes, in the order in which they are written.
+const FIELDS: [&str; 4] = ["last", "tokens", "burst", "rate"];
+
 fn main() -> Result<()> {
     let Cli { old, new, level } = Cli::parse();
     replace(&old, &new, level)?;
@@ -65,6 +68,15 @@ fn raise(cluster: &Cluster, node: usize, level: u8) -> Result<Reply> {
     Ok(cluster.client(node)?.ask(&command)?)
 }
 
+/// Writes a small hash, and returns its fields as the cluster lists them.
+fn write_hash(cluster: &Cluster, key: &str) -> Result<Reply> {
+    let mut client = cluster.client(1)?;
+    for field in FIELDS {
+        ensure!(client.ask(&["HSET", key, field, "1"])? == Reply::Integer(1));
+    }
+    Ok(client.ask(&["HKEYS", key])?)
+}
+
 fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     let newest = Level::NEWEST.number();
     let dir = tempfile::tempdir()?;
@@ -74,6 +86,11 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     let load = Load::start(cluster.ports(), CLIENTS, "upgrade", Clock::start());
     wait_for_entries(&cluster)?;
     let last = usize::from(SERVERS);
+    // Each hash must keep its order to the end. Level 1 has no hashes.
+    let mut hashes = Vec::new();
+    if old_level > 1 {
+        hashes.push(("older-hash", write_hash(&cluster, "older-hash")?));
+    }
 
     for node in cluster.nodes() {
         restart(&mut cluster, &load, node, new)?;
@@ -114,9 +131,21 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     }
 
     ensure!(cluster.client(1)?.ask(&["EVAL", NEW_COMMANDS, "0"])? == ok());
+    let listed = write_hash(&cluster, "newer-hash")?;
+    let as_written = FIELDS.map(|field| Reply::Bulk(field.into()));
+    ensure!(
+        listed == Reply::Array(as_written.into()),
+        "a new hash lists {listed:?}"
+    );
+    hashes.push(("newer-hash", listed));
+
     for node in cluster.nodes() {
         restart(&mut cluster, &load, node, new)?;
         ensure!(cluster.info(node, "raft_level") == Some(newest.to_string()));
+        for (key, expected) in &hashes {
+            let listed = cluster.client(node)?.ask(&["HKEYS", key])?;
+            ensure!(listed == *expected, "n{node} lists {key} as {listed:?}");
+        }
         ensure!(
             !cluster.log(node)?.contains("differs"),
             "{}",
@@ -129,6 +158,7 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
         "the token has {left:?}"
     );
     println!("each server caught up from a snapshot at level {newest}");
+    println!("small hashes have kept their order: {hashes:?}");
 
     let verdict = judge(&load.finish());
     verdict.ensure_linearizable()?;
