@@ -244,7 +244,7 @@ fn a_subscriber_learns_of_an_expiry_in_an_idle_cluster() {
     session.run_until(later(&session, 2_100), u64::MAX);
     expect![[r#"
         Connected to n1.
-        c1> CONFIG SET notify-keyspace-events Ex | -ERR this needs level 7: upgrade all servers, then raise the cluster's level
+        c1> CONFIG SET notify-keyspace-events Ex | -ERR this needs level 7: upgrade all servers, then raise the cluster's level with CONFIG SET level 7
         c1> CONFIG SET level 7 | +OK
         c1> CONFIG SET notify-keyspace-events Ex | +OK
         c1> CONFIG GET notify-* | *2 $22 notify-keyspace-events $2 xE
