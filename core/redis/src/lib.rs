@@ -25,6 +25,8 @@ mod command;
 mod decimal;
 mod describe;
 mod double;
+#[cfg(test)]
+mod encoding_tests;
 mod engine;
 mod expiry;
 mod full_cache;
@@ -41,6 +43,8 @@ mod lists;
 mod long_string_tests;
 mod members;
 mod messages;
+#[cfg(test)]
+mod notification_tests;
 mod numbers;
 mod pattern;
 #[cfg(test)]
@@ -80,4 +84,5 @@ pub use value::{Value, Version};
 pub mod internal {
     pub use crate::levels::ALL_COMMANDS;
     pub use crate::line::is_config_set;
+    pub use crate::pattern::matches_with_work;
 }

@@ -1,16 +1,18 @@
-//! Sets: members without an order. `combine.rs` has their unions, intersections and differences.
+//! Sets: distinct members. `combine.rs` has their unions, intersections and differences.
 
 use crate::arguments::{Error, Outcome, at_least};
 use crate::members::{FIND_WORK, growth, listed, name, random_ranks, remove, remove_ranks};
 use crate::value::Value;
 use bytes::Bytes;
+use flotilla_cache::internal::Encoding;
 use flotilla_cache::{Collection, Keyspace, Kind::Set};
+use flotilla_types::Level;
 
 pub(crate) fn sadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let (members, mut added) = (&args[1..], 0_usize);
     keyspace.charge(FIND_WORK * members.len() as u64)?;
     let growth = growth(Set, members.len(), members);
-    keyspace.change(&args[0], Set, growth, &mut |set| {
+    keyspace.change_and_notify(&args[0], Set, growth, "sadd", &mut |set| {
         added = members.iter().filter(|member| set.put(member, &[])).count();
     })?;
     Ok(added.into())
@@ -33,12 +35,23 @@ pub(crate) fn smove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         keyspace.collection(destination, Set)?;
     }
     let is_member = set.find(member).is_some();
-    if is_member && source != destination {
+    if !is_member || source == destination {
+        return Ok(is_member.into());
+    }
+
+    let removal = [source.clone(), member.clone()];
+    if keyspace.level() >= Level::SEVEN {
+        // Remove first, because Redis emits the events in that order.
+        keyspace.all_or_nothing(|keyspace| {
+            remove(keyspace, &removal, Set, "srem")?;
+            sadd(keyspace, &args[1..])
+        })?;
+    } else {
         // Add before removing, so that a refusal never loses the member.
         sadd(keyspace, &args[1..])?;
-        remove(keyspace, &[source.clone(), member.clone()], Set)?;
+        remove(keyspace, &removal, Set, "srem")?;
     }
-    Ok(is_member.into())
+    Ok(true.into())
 }
 
 pub(crate) fn spop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -49,12 +62,16 @@ pub(crate) fn spop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     };
     let set = keyspace.collection(&args[0], Set)?;
     let ranks = random_ranks(keyspace, count.unwrap_or(1), set.len())?;
-    let mut members = ranks.iter().filter_map(|rank| set.get(*rank)).map(name);
+    let mut popped = ranks.iter().filter_map(|rank| set.get(*rank)).map(name);
     let reply = match count {
-        Some(_) => Value::Set(listed(keyspace, &mut members)?),
-        None => members.next().unwrap_or(Value::Nil),
+        // Redis lists a whole set as SUNION does.
+        Some(_) if set.encoding().is_compact() && ranks.len() == set.len() => {
+            members(keyspace, &set.reencoded(Encoding::Intset))?
+        }
+        Some(_) => Value::Set(listed(keyspace, &mut popped)?),
+        None => popped.next().unwrap_or(Value::Nil),
     };
-    remove_ranks(keyspace, &args[0], Set, &mut ranks.into_iter()).and(Ok(reply))
+    remove_ranks(keyspace, &args[0], Set, "spop", &mut ranks.into_iter()).and(Ok(reply))
 }
 
 #[cfg(test)]

@@ -2,11 +2,12 @@
 //! `WrongType` for any other.
 
 use super::{Keyspace, WRITE_WORK};
-use crate::collection::EMPTY;
+use crate::collection::{EMPTY, Encoding};
+use crate::notification::KeyEvent;
 use crate::state::entries::NewValue;
 use crate::store::Apart;
 use crate::{Collection, Entry, Kind, Notice, Refusal};
-use flotilla_types::CalendarTime;
+use flotilla_types::{CalendarTime, Level};
 
 /// The work for an item that is added, changed or removed.
 const CHANGE_WORK: u64 = 30;
@@ -27,6 +28,17 @@ impl Keyspace<'_> {
             .map_or(Ok(&EMPTY), |entry| entry.as_collection(kind))
     }
 
+    /// Creates an empty collection, which is compact from level 7 on.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn new_collection(&self, kind: Kind) -> Collection {
+        if self.level() >= Level::SEVEN {
+            Collection::with_encoding(kind, Encoding::initial(kind))
+        } else {
+            Collection::new(kind)
+        }
+    }
+
     /// Changes a collection in place, or a new one if the key is absent. It grows by at most
     /// `growth` of its [size](Kind::size). The key keeps its expiry, and goes with its last item.
     /// After a refusal, nothing has changed.
@@ -37,11 +49,35 @@ impl Keyspace<'_> {
         growth: u64,
         change: &mut dyn FnMut(&mut Collection),
     ) -> Result<(), Refusal> {
+        self.change_with_events(key, kind, growth, &mut |collection| {
+            change(collection);
+            &[]
+        })
+    }
+
+    /// Like [`Keyspace::change`], and emits the events that `change` returns. They precede the
+    /// `del` or `evicted` that the change may cause for the same key.
+    #[doc(hidden)]
+    pub fn change_with_events<'e>(
+        &mut self,
+        key: &[u8],
+        kind: Kind,
+        growth: u64,
+        change: &mut dyn FnMut(&mut Collection) -> &'e [&'static str],
+    ) -> Result<(), Refusal> {
         let Some((id, entry)) = self.find(key) else {
-            let mut new = Collection::new(kind);
-            change(&mut new);
-            return self.set_collection(key, new, None);
+            let mut new = self.new_collection(kind);
+            let events = change(&mut new);
+            let exists = new.exists();
+            self.set_collection(key, new, None)?;
+            if exists {
+                for event in events {
+                    self.notify(KeyEvent::of(kind, event), key);
+                }
+            }
+            return Ok(());
         };
+
         entry.as_collection(kind)?;
         let when_full = self.when_full;
         let (state, out, index) = self.writable();
@@ -53,7 +89,7 @@ impl Keyspace<'_> {
         if growth > 0 && is_awaited(kind) {
             // An existing list or sorted set already had items to pop. Only a stream's readers wait
             // for new entries in a key that is not empty.
-            self.notices.push(Notice::Written {
+            self.push_notice(Notice::Written {
                 entry: id,
                 may_end_waits: kind == Kind::Stream,
             });
@@ -86,7 +122,7 @@ impl Keyspace<'_> {
         if is_awaited(kind)
             && let Some((entry, _)) = self.state().store.find(database, key)
         {
-            self.notices.push(Notice::Written {
+            self.push_notice(Notice::Written {
                 entry,
                 may_end_waits: true,
             });
