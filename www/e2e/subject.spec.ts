@@ -125,6 +125,7 @@ test('a chip goes on from the middle of its link, and can be dropped there', asy
 
   await page.keyboard.press('ControlOrMeta+z');
   await expect(page.locator('[data-chip="inFlight"]')).toHaveCount(2);
+  await expect(page.locator('[data-log="1"] .marked')).toContainText('SET pet cat');
   const id = await chips(page).first().getAttribute('data-message');
   const height = async (): Promise<number> => {
     const box = await boxOf(page.locator(`[data-message="${id}"] .reach`));

@@ -70,7 +70,9 @@ export class Keys {
     if (stage !== REPLACED) shown.showStage(stage);
   }
 
-  /** Lists the values of the key with this rank on all running servers: `color: n1 red, n2 blue`. */
+  /**
+   * Lists the values of the key with this rank on all running servers: `color: n1 red, n2 blue`.
+   */
   lineOf(rank: number): string | undefined {
     const row = this.shown.findIndex((key) => key.rank === rank);
     const key = this.shown[row]?.key;

@@ -1,8 +1,8 @@
 <script lang="ts">
 /**
- * Continues a chip's way inside a server. When a step plays, a named entry flies from its server into
- * the log, and from there into the cache. The flights are an overlay, since the stage and the logs
- * are separate drawings.
+ * Continues a chip's way inside a server. When a step plays, a named entry flies from its server
+ * into the log, and from there into the cache. The flights are an overlay, since the stage and the
+ * logs are separate drawings.
  */
 import { untrack } from 'svelte';
 import { prefersReducedMotion } from 'svelte/motion';

@@ -112,7 +112,9 @@ function ruleResults({ session, source }: Page): SearchResult[] {
   }));
 }
 
-/** Returns the result for figure 10 of the Raft paper: the prepared run of the bug that it shows. */
+/**
+ * Returns the result for figure 10 of the Raft paper: the prepared run of the bug that it shows.
+ */
 function figure10Result(page: Page): SearchResult {
   const { session, panel } = page;
   const bug = 'single-step-change';

@@ -56,7 +56,7 @@ async function start({ moves }: Plan): Promise<void> {
   isStarting = true;
   const began = session.shown.time;
   if (await session.actions.actAndExplain(...moves))
-    await story.show(story.steps.findIndex(({ time }) => time != null && time > began));
+    await story.show(story.steps.findIndex(({ time }) => time != null && time >= began));
   isStarting = false;
 }
 </script>

@@ -20,7 +20,9 @@ export class Figure {
     const causes = answer?.causes.flatMap(({ events }) => events);
     return causes?.find(({ id }) => id === event) ?? answer?.event;
   });
-  /** Whether a step's card stands in its panel, because a small screen's stage has no room for it. */
+  /**
+   * Whether a step's card stands in its panel, because a small screen's stage has no room for it.
+   */
   readonly isInPanel: boolean = $derived.by(
     () => this.story.isShown && this.hasPanel && (phone.current || flat.current),
   );

@@ -95,7 +95,9 @@ export class Story implements StepList {
     () =>
       this.#skipped !== undefined || (this.isOpen && this.session.playback.playsTo !== undefined),
   );
-  /** Whether the current step's text is shown, which it is from the start of the motion toward it. */
+  /**
+   * Whether the current step's text is shown, which it is from the start of the motion toward it.
+   */
   readonly showsText: boolean = $derived(this.isReached || this.#isApproached);
   /** Whether the story waits for the answer to the current step's question. */
   readonly asks: boolean = $derived(Boolean(this.current?.step.ask) && !this.showsText);
@@ -112,7 +114,9 @@ export class Story implements StepList {
       ? `${this.present.step.title}.`
       : undefined,
   );
-  /** The step whose subject the drawing shows: the one that is approached, or else the present one. */
+  /**
+   * The step whose subject the drawing shows: the one that is approached, or else the present one.
+   */
   readonly drawn: StoryStepView | undefined = $derived(
     this.#isApproached ? this.current : this.present,
   );
@@ -222,7 +226,9 @@ export class Story implements StepList {
     await (place < this.steps.length ? this.show(place) : this.openWhatIf());
   }
 
-  /** Plays to the next step, or stops before its question. It first skips any motion in progress. */
+  /**
+   * Plays to the next step, or stops before its question. It first skips any motion in progress.
+   */
   forward(): Promise<void> {
     const earlier = this.#moves;
     this.#moves = this.session.queue.whileBusy(() =>

@@ -165,11 +165,12 @@ export class Subject {
     );
   }
 
-  /** Returns the named entry that has written the value which a server's cache shows in a row. */
+  /** Returns the named entry that has written a row of a server's cache, unless that is stale. */
   writerOf(server: number, row: number): StageEntry | undefined {
     if (this.entries.length === 0) return undefined;
     const cache = this.shown.stage?.caches.find((cache) => cache.server === server);
-    const writtenBy = cache?.values[row]?.writtenBy;
-    return this.entriesAt(server).find(({ index }) => index === writtenBy);
+    const value = cache?.values[row];
+    if (value === undefined || value.state === 'behind') return undefined;
+    return this.entriesAt(server).find(({ index }) => index === value.writtenBy);
   }
 }

@@ -7,6 +7,7 @@ import { CHIP, type ChipShape, MID_LINK } from '../../drawing/chips';
 import {
   directionOnRoute,
   isLost,
+  type Point,
   pointOnRoute,
   type Route,
   termClass,
@@ -23,7 +24,9 @@ const { shown, playback } = page.session;
 /** How long a chip takes to the middle of its link while time stands still, in milliseconds. */
 const DEPARTURE_TIME = 600;
 /** The distance from the chip's edge to its arrow, in pixels. */
-const ARROW_GAP = 10;
+const ARROW_GAP = 8;
+/** The precision of the arrow's place, as a share of the link. */
+const ARROW_STEP = 0.01;
 const TIPS: Record<Chip['state'], string> = {
   unsent: 'It leaves once the disk has stored it. Click to drop or delay it',
   inFlight: 'Click to drop or delay it',
@@ -44,10 +47,16 @@ const at = $derived(pointOnRoute(route, progress));
 const lost = $derived(chip.state === 'lost' || isLost(route, progress));
 /** The transform of the arrow, which stands where the link leaves the chip. */
 const arrow = $derived.by((): string => {
-  const { x, y } = directionOnRoute(route, progress);
-  const toSide = (width / 2 + Math.sign(x) * shift) / Math.abs(x);
-  const toEdge = Math.min(toSide, height / 2 / Math.abs(y));
-  return `rotate(${(Math.atan2(y, x) * 180) / Math.PI}) translate(${toEdge + ARROW_GAP})`;
+  const uncut: Route = { ...route, cut: 1 };
+  const isClear = ({ x, y }: Point): boolean =>
+    Math.abs(x - at.x - shift) > width / 2 + ARROW_GAP ||
+    Math.abs(y - at.y) > height / 2 + ARROW_GAP;
+  let ahead = progress;
+  while (ahead < 1 && !isClear(pointOnRoute(uncut, ahead))) ahead += ARROW_STEP;
+
+  const place = pointOnRoute(uncut, ahead);
+  const { x, y } = directionOnRoute(uncut, ahead);
+  return `translate(${place.x - at.x} ${place.y - at.y}) rotate(${(Math.atan2(y, x) * 180) / Math.PI})`;
 });
 
 /** Opens the message's card. One that is still unsent has a card from the moment it leaves. */

@@ -96,7 +96,7 @@ const cell = $derived({
   {:else if hasFooter}
     <text x={inset} y={height - 7} font-size="12" data-more>{formatCount(hidden, 'more key')}</text>
   {:else if hidden > 0}
-    <text class="over edge" x={inset} y={height + 5} font-size="12" data-more>{hidden} more</text>
+    <text class="over edge" x={inset} y={height + 11} font-size="12" data-more>{hidden} more</text>
   {/if}
 </g>
 

@@ -108,7 +108,9 @@ const isWithoutClients = $derived.by(() => {
   const isAboutServers = (isAboutLogs && story.isOpen) || Boolean(subjects[0]?.recovery);
   return isAboutServers && !subjects.some((named) => named?.clients.length);
 });
-/** The clients to draw. A table of logs and some lessons leave them out, until one has a request. */
+/**
+ * The clients to draw. A table of logs and some lessons leave them out, until one has a request.
+ */
 const clients = $derived.by(() => {
   if (isWithoutClients) return [];
   const explainsLogs = isAboutLogs && page.panel.has('table');

@@ -134,7 +134,7 @@ function rowsOf(node: NodeView): LabeledRow[] {
   const row: Row = {
     kind: 'log',
     bars: [],
-    // Truncated entries differed from the leader's. Compacted ones lie before the log's first entry.
+    // Truncated entries differed from the leader's. Compacted ones lie before the log's start.
     entries: removed.entries.map((group) => ({ ...group, differs: group.last >= node.first })),
     commit: undefined,
     applied: undefined,
