@@ -160,8 +160,7 @@ export class Address {
 
     // Only this effect runs in every frame. It ends when the location is read again.
     $effect(() => {
-      here.time = shown.time;
-      here.step = shown.step;
+      Object.assign(here, locator.moment);
     });
   }
 

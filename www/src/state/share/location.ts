@@ -32,8 +32,14 @@ export class Locator {
   }
 
   get here(): Location {
+    return { ...this.withoutMoment, ...this.moment };
+  }
+
+  /** The moment shown. On the way to a step, it is that step's, whose text is already shown. */
+  get moment(): Pick<Location, 'time' | 'step'> {
     const { time, step } = this.session.shown;
-    return { ...this.withoutMoment, time, step };
+    const ofStep = this.walkthrough.time ?? time;
+    return { time: ofStep, step: ofStep === time ? step : undefined };
   }
 
   /** `here` without its time and step. An effect that reads it doesn't run in every frame. */

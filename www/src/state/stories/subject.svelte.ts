@@ -14,7 +14,7 @@ import type { Story } from './story.svelte';
 
 /** A message that is drawn with its content. */
 export interface Chip extends StepMessage {
-  /** An `unsent` message waits for its sender's disk. */
+  /** An `unsent` message leaves after the moment shown, as a vote that waits for a disk. */
   state: 'unsent' | 'inFlight' | 'lost';
   progress: number;
   /** Whether its step has no time in which it could travel to the middle of its link. */

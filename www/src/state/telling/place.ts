@@ -34,8 +34,13 @@ export class WalkthroughPlace {
     const kind = areOwn ? 'own' : 'actions';
     const numbers = shown.actionNumbers(ids).sort((a, b) => a - b);
     const name = [from === undefined ? kind : `from.${from}`, ...numbers].join('.');
-    const position = this.story.present?.position;
+    const position = this.story.drawn?.position;
     return position ? `${name}_${position}` : name;
+  }
+
+  /** The time of the step that is shown or approached, if any. */
+  get time(): number | undefined {
+    return this.story.drawn?.time ?? undefined;
   }
 
   /** Opens what a name stands for, in a run that was just opened. Returns whether that exists. */

@@ -28,7 +28,7 @@ const ARROW_GAP = 8;
 /** The precision of the arrow's place, as a share of the link. */
 const ARROW_STEP = 0.01;
 const TIPS: Record<Chip['state'], string> = {
-  unsent: 'It leaves once the disk has stored it. Click to drop or delay it',
+  unsent: 'It has not left yet. Click to drop or delay it',
   inFlight: 'Click to drop or delay it',
   lost: 'It is lost',
 };
@@ -154,7 +154,7 @@ tspan,
 .snapshot text {
   fill: var(--on-snapshot);
 }
-/* As in the logs, a dashed outline means that the disk has not stored it yet. */
+/* A message that has not left yet is dashed, like an entry that is not stored yet. */
 .unsent .reach {
   stroke-dasharray: 4 3;
 }
