@@ -141,7 +141,9 @@ fn every_key_can_be_found_and_followed() {
     assert_eq!(at(session, 9_000).find_keys(Some(2), "", 100).more, 221);
     let found = session.find_keys(None, "binary", 5).rows;
     session.show_keys(Some(&found[0].key), None);
-    assert_eq!(session.stage().caches[0].values[0].text, "yes");
+    let stage = session.stage();
+    let row = stage.keys.iter().position(|key| key.rank == 0);
+    assert_eq!(stage.caches[0].values[row.expect("a row")].text, "yes");
 }
 
 #[test]
