@@ -131,6 +131,8 @@ fn compile(sh: &Shell, name: &str, version: &str) -> Result<PathBuf> {
         sh,
         "cargo install --locked --debug --root {root} {name}@{version}"
     )
+    // A program's own manifest may ask for optimized dependencies.
+    .arg("--config=profile.dev.package.'*'.opt-level=0")
     .env("CARGO_PROFILE_DEV_DEBUG", "false")
     .env("CARGO_INCREMENTAL", "0");
     job::run(&format!("Installing {name}"), install)?;
