@@ -301,8 +301,12 @@ export class Session {
     const copy = withoutProxies(changes);
     const wanted = this.playback.target ?? this.shown.time;
     const done = await this.queue.runCommand("Can't use these settings", async () => {
-      const former = (await this.queue.engine.ask('branches')).find(({ shown }) => shown);
-      const first = await this.queue.engine.go({ servers: 0 }, 'configure', copy);
+      // Both requests leave at once, so that a save can't get between them and miss the change.
+      const [branches, first] = await Promise.all([
+        this.queue.engine.ask('branches'),
+        this.queue.engine.go({ servers: 0 }, 'configure', copy),
+      ]);
+      const former = branches.find(({ shown }) => shown);
       if (first.result !== undefined) return { refusal: first.result };
       const [{ playing }, { selected }] = [this.playback, this.shown];
       await this.#showNewRun(first, selected && 'node' in selected ? undefined : selected);
