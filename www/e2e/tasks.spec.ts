@@ -52,7 +52,7 @@ test.describe('on the first visit', () => {
       .getByRole('button', { name: /^n[23] commits/ })
       .first()
       .click();
-    await page.locator('[data-present="committed"]').waitFor();
+    await expect(page.locator('[aria-current="step"] h3')).toContainText('commits');
     await page.getByRole('button', { name: 'Why?', exact: true }).click();
     await expect(panel(page).locator('[data-why]')).toContainText('majority');
     expect(await counted('Say why an entry was committed')).toEqual({ clicks: 3, keys: 0 });
