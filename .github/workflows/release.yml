@@ -76,7 +76,7 @@ jobs:
         with:
           name: page
           path: dist
-      # One at a time, or the server would get the known bugs, which are a feature that the tools switch on.
+      # One at a time, or the server would get the injected bugs, which are a feature that the tools switch on.
       - run: FLOTILLA_PAGE="$PWD/dist" cargo build --release --locked --package flotilla --bin flotilla --target "$TARGET"
       - run: cargo build --release --locked --package flotilla-tools --target "$TARGET"
       - name: Start and pack the binaries

@@ -33,7 +33,7 @@ pub enum Command {
     /// Exit code 0: all passed. 1: a failure was found, or required coverage is missing. 2: wrong
     /// command line.
     Sweep(SweepArgs),
-    /// Try random runs with each known bug until a check catches it
+    /// Try random runs with each injected bug until a check catches it
     ///
     /// Exit code 0: all were caught. 1: some were missed. 2: wrong command line.
     Mutants(MutantsArgs),
@@ -157,7 +157,7 @@ pub struct SweepArgs {
     /// Print only one JSON object at the end
     #[arg(long)]
     pub json: bool,
-    /// A known bug that all servers have; repeat for several
+    /// An injected bug that all servers have; repeat for several
     #[arg(long, value_name = "NAME")]
     pub mutant: Vec<String>,
     /// Where to write the shrunk scenario
@@ -170,7 +170,7 @@ pub struct SweepArgs {
 
 #[derive(Debug, Args)]
 pub struct MutantsArgs {
-    /// Only these known bugs [default: all]
+    /// Only these injected bugs [default: all]
     #[arg(value_name = "NAME", value_parser = known_bug)]
     pub names: Vec<KnownBug>,
     /// Seeds to try with each kind of faults
@@ -384,7 +384,7 @@ fn known_bug(name: &str) -> Result<KnownBug, String> {
     KnownBug::named(name).ok_or_else(|| {
         let all: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
         format!(
-            "there is no known bug `{name}`; choose from {}",
+            "there is no injected bug `{name}`; choose from {}",
             all.join(", ")
         )
     })

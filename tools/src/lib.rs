@@ -1,5 +1,5 @@
 //! Runs simulated clusters from the command line: `sweep` tries seeds until a check fails and
-//! shrinks that run; `mutants` tries seeds until each known bug is caught; `long` runs one cluster
+//! shrinks that run; `mutants` tries seeds until each injected bug is caught; `long` runs one cluster
 //! for days; `run` prints one scenario; `inspect` shows a data directory; `check-history` checks
 //! the answers of any store; `grade` grades the answers to an exercise; `summary` prints the
 //! incidents of a recording; `compare` runs two settings; `logs` answers questions about typed

@@ -1,4 +1,4 @@
-//! `mutants`: how many runs it takes until a check catches each known bug. A known bug, or mutant,
+//! `mutants`: how many runs it takes until a check catches each injected bug. An injected bug, or mutant,
 //! is a deliberate mistake that can be switched on to test the checks.
 
 use crate::cli::MutantsArgs;
@@ -31,7 +31,7 @@ struct Caught {
     named: Option<Named>,
 }
 
-/// The last event before the failure that names the known bug.
+/// The last event before the failure that names the injected bug.
 struct Named {
     caption: String,
     /// How many steps before the failure the event came: 0 if it is in the failing step.
@@ -66,7 +66,7 @@ impl Named {
     }
 }
 
-/// Searches for a failing run for each known bug. Returns false if a known bug was missed, or if no
+/// Searches for a failing run for each injected bug. Returns false if an injected bug was missed, or if no
 /// event of the failed run names it.
 pub fn run(args: &MutantsArgs) -> Result<bool> {
     pool::capture_panics();
@@ -111,7 +111,7 @@ fn jobs(seeds: u64) -> Vec<Job> {
         .collect()
 }
 
-/// The first of these runs that fails with a known bug.
+/// The first of these runs that fails with an injected bug.
 fn search(
     bug: KnownBug,
     jobs: &[Job],

@@ -1,5 +1,5 @@
 //! Bindings for "Show the rule": which rule decided an event, its source, and a branch of the run
-//! in which a known bug ignores that rule.
+//! in which an injected bug ignores that rule.
 
 use crate::{Playground, to_js};
 use flotilla_core::view;
@@ -23,13 +23,13 @@ impl Playground {
         Ok(self.0.branch_with_bug(bug)?)
     }
 
-    /// Finds the last event so far in which this known bug ignored a rule.
+    /// Finds the last event so far in which this injected bug ignored a rule.
     #[wasm_bindgen(js_name = lastIgnored, unchecked_return_type = "EventView | undefined")]
     pub fn last_ignored(&self, bug: &str) -> Result<JsValue, JsError> {
         to_js(&self.0.last_ignored(bug))
     }
 
-    /// Finds the event, nearest to `index`, in which a known bug applied `command` before its
+    /// Finds the event, nearest to `index`, in which an injected bug applied `command` before its
     /// commit.
     #[wasm_bindgen(js_name = appliedEarly, unchecked_return_type = "EventView | undefined")]
     pub fn applied_early(&self, index: f64, command: &str) -> Result<JsValue, JsError> {

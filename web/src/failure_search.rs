@@ -116,7 +116,7 @@ pub fn shrink_to_harm(
     to_js(&harm)
 }
 
-/// Returns the prepared run of a known bug, if it has one.
+/// Returns the prepared run of an injected bug, if it has one.
 #[wasm_bindgen(js_name = preparedHarm, unchecked_return_type = "HarmView | null")]
 pub fn prepared_harm(bug: &str) -> Result<JsValue, JsError> {
     to_js(&view::internal::prepared_harm(bug))

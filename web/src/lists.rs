@@ -47,7 +47,7 @@ pub fn checks() -> Result<JsValue, JsError> {
     to_js(&view::checks())
 }
 
-/// The known bugs.
+/// The injected bugs.
 #[wasm_bindgen(unchecked_return_type = "MutantInfo[]")]
 pub fn mutants() -> Result<JsValue, JsError> {
     to_js(&view::mutants())

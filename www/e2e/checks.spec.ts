@@ -118,9 +118,9 @@ for (const width of [390, 1280]) {
   });
 }
 
-test("a scenario's text offers to turn its known bug off", async ({ page }) => {
+test("a scenario's text offers to turn its injected bug off", async ({ page }) => {
   await open(page, '?scenario=another-life-believed');
-  await expect(status(page)).toHaveText('Known bug is on');
-  await page.getByRole('button', { name: 'Turn the known bug off' }).click();
+  await expect(status(page)).toHaveText('Injected bug is on');
+  await page.getByRole('button', { name: 'Turn the injected bug off' }).click();
   await expect(status(page)).toHaveText('All checks pass');
 });

@@ -306,11 +306,11 @@ test('every scenario runs to its end and meets what it expects', async ({ page }
     }, id);
     await expect(page.locator('[data-met="true"]'), id).not.toHaveCount(0);
     await expect(page.locator('[data-met="false"]'), id).toHaveCount(0);
-    // A known bug fails a check, unless it only stops progress.
+    // An injected bug fails a check, unless it only stops progress.
     const fails = /-believed$|^lost-lock$|^longest-log-wins$/.test(id)
       ? /Check failed/
       : /pass|alert/;
-    const says = id === 'retry-storm' ? /Known bug is on/ : fails;
+    const says = id === 'retry-storm' ? /Injected bug is on/ : fails;
     await expect(status, id).toHaveAccessibleName(says);
   }
 });

@@ -144,7 +144,7 @@ test('Home opens each exercise, and a hidden bug is not named', async ({ page })
   await page.getByLabel('whose log lacks entries').check();
   await expect(task(page)).toContainText('That is the bug');
   await button(page, 'Check failed').click();
-  await expect(panel(page)).not.toContainText('Known bug');
+  await expect(panel(page)).not.toContainText('Injected bug');
 });
 
 test('a student tests the given rule, sees it fail, and hands in another', async ({ page }) => {

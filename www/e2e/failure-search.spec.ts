@@ -1,4 +1,4 @@
-/** Known bugs that are switched on, and failures that a search finds. */
+/** Injected bugs that are switched on, and failures that a search finds. */
 import type { Page } from '@playwright/test';
 import {
   accessibleInBothThemes,
@@ -38,14 +38,14 @@ async function openSearch(page: Page): Promise<void> {
   await expect(panel(page).getByRole('heading', { name: 'Find a failure' })).toBeVisible();
 }
 
-test('a known bug makes a check fail in this scenario, until it is turned off', async ({
+test('an injected bug makes a check fail in this scenario, until it is turned off', async ({
   page,
 }) => {
   await openBugs(page);
   await page.keyboard.type('before their entries are committed');
   await expect(page.locator('[data-mutant]')).toHaveCount(1);
   await bug(page, 'answers-before-commit').getByRole('checkbox').click();
-  await expect(status(page)).toHaveText('Known bug is on');
+  await expect(status(page)).toHaveText('Injected bug is on');
   await expect(panel(page)).toContainText(/fails at 1\.\d{3} s/);
   await page.getByRole('button', { name: 'Show the failure' }).click();
   await expect(status(page)).toHaveText('Check failed');
@@ -54,7 +54,7 @@ test('a known bug makes a check fail in this scenario, until it is turned off', 
   await status(page).click();
   await expect(failsHere(page).first()).toBeVisible();
   await page.getByRole('button', { name: 'Turn off' }).click();
-  await expect(panel(page)).not.toContainText('Known bug is on');
+  await expect(panel(page)).not.toContainText('Injected bug is on');
   await page.keyboard.press('Escape');
   await page.keyboard.press('End');
   await expect.poll(() => time(page)).toBe(4_000_000);
@@ -74,7 +74,7 @@ test('a scenario does not trigger a bug, and its prepared run shows the harm', a
   await expect(failsHere(page)).toHaveAttribute('data-rule', 'Election Safety');
 });
 
-test('a search finds a run that shows a known bug, shrinks it and opens it', async ({ page }) => {
+test('a search finds a run that shows an injected bug, shrinks it and opens it', async ({ page }) => {
   await openBugs(page);
   await page.getByRole('button', { name: 'Find a run that shows expiry-on-local-clock' }).click();
   await found(page);
@@ -129,7 +129,7 @@ test('a search finds a bug that was added', async ({ page }) => {
   await expect(status(page)).toHaveText('Check failed');
   await status(page).click();
   await expect(failsHere(page).first()).toBeVisible();
-  await expect(panel(page).getByRole('region', { name: 'Known bug' })).toContainText(
+  await expect(panel(page).getByRole('region', { name: 'Injected bug' })).toContainText(
     'A server votes more than once per term',
   );
 });
@@ -140,8 +140,8 @@ for (const width of [390, 1280]) {
     await openBugs(page);
     await bug(page, 'answers-before-commit').getByRole('checkbox').click();
     await expect(page.getByRole('button', { name: 'Show the failure' })).toBeVisible();
-    await accessibleInBothThemes(page, 'known bugs');
-    await fits(page, 'known bugs');
+    await accessibleInBothThemes(page, 'injected bugs');
+    await fits(page, 'injected bugs');
     await panel(page).getByRole('button', { name: 'Close' }).click();
     await openSearch(page);
     await panel(page).getByRole('textbox', { name: 'First seed' }).fill('0');

@@ -61,7 +61,7 @@ const FUNCTIONS: Record<string, string> = {
   invariants: 'Checks and alerts',
   expectations: 'Checks and alerts',
   alerts: 'Checks and alerts',
-  'turn off bug': 'Known bugs',
+  'turn off bug': 'Injected bugs',
   'test my rule': 'Write a rule',
   // Servers.
   n2: 'Select n2',
@@ -109,8 +109,8 @@ const FUNCTIONS: Record<string, string> = {
   'space-time': 'Show Sequence',
   contradictions: 'Show Requests',
   'lesson timers': 'Electing a leader',
-  'votes twice': 'Known bug: votes twice',
-  bugs: 'Known bugs',
+  'votes twice': 'Injected bug: votes twice',
+  bugs: 'Injected bugs',
   shrink: 'Find a failure',
 };
 

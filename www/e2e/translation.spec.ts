@@ -98,7 +98,7 @@ test('a translated story stays true, and so does the next one', async ({ page, o
   await expect(page.locator('[data-status]')).toHaveText('«Check failed»');
   await page.evaluate(() => document.dispatchEvent(new Event('show-original')));
   await goTo(page, 0);
-  await expect(page.locator('[data-status]')).toHaveText('Known bug is on');
+  await expect(page.locator('[data-status]')).toHaveText('Injected bug is on');
 });
 
 test('a translated lesson stays true, and its sentences are whole', async ({ page, original }) => {

@@ -66,7 +66,7 @@ Usage: cargo xtask COMMAND
 
   run FILE        Run a scenario file and print what happens
   sweep           Try random runs until a check fails, then shrink that run
-  mutants         Try random runs with each known bug until a check catches it
+  mutants         Try random runs with each injected bug until a check catches it
   long            Run one cluster for days of simulated time
   soak            Kill, pause and wipe real servers under load, and check every answer.
                   With --lasting: faults that last, such as a disk that hangs

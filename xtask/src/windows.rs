@@ -61,7 +61,7 @@ fn build(sh: &Shell, target: &Path) -> Result<PathBuf> {
     }
     // Use `quick` without optimization, because the profile `dev` takes time to optimize the core.
     let flags = ["--locked", "--profile", "quick", "--target", TARGET];
-    // One at a time, or the server would get the known bugs, which are a feature that the tools
+    // One at a time, or the server would get the injected bugs, which are a feature that the tools
     // switch on.
     for package in ["flotilla", "flotilla-tools"] {
         let build = cmd!(

@@ -42,7 +42,7 @@
 //! | Replicated settings and levels | `config/table.rs`, `cluster_settings.rs`, `level.rs` |
 //! | Snapshots, and the digest that servers compare | `snapshot.rs`, `frozen.rs` |
 //! | Encoding of commands | `codec.rs`, `nesting.rs`, `redis_command.rs` |
-//! | A reference implementation, and known bugs | `naive.rs`, `mutants.rs` |
+//! | A reference implementation, and injected bugs | `naive.rs`, `mutants.rs` |
 //! | The interface of earlier releases | `released.rs` |
 
 mod candidate;

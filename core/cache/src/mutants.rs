@@ -1,4 +1,4 @@
-//! How known bugs (see [`KnownBug`](flotilla_types::KnownBug)) corrupt the cache. None of this
+//! How injected bugs (see [`KnownBug`](flotilla_types::KnownBug)) corrupt the cache. None of this
 //! comes from the log.
 
 use super::command::{Sequence, SessionId};

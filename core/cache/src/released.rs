@@ -116,7 +116,7 @@ impl Cache {
         self.apply_with_bugs(index, stamped, interpreter, notices, Mutants::default())
     }
 
-    /// Like [`Cache::apply_with_notices`], on a server that has these known bugs.
+    /// Like [`Cache::apply_with_notices`], on a server that has these injected bugs.
     pub fn apply_with_bugs(
         &mut self,
         index: Index,

@@ -242,7 +242,7 @@ impl Sessions {
         }
     }
 
-    /// Forgets that a request was applied. Only a known bug calls this.
+    /// Forgets that a request was applied. Only an injected bug calls this.
     pub(super) fn forget_answer(&mut self, id: SessionId, sequence: Sequence) -> bool {
         let Some(session) = self.open.get_mut(id.0) else {
             return false;

@@ -83,7 +83,7 @@ pub struct Applier<'a> {
 }
 
 impl<'a> Applier<'a> {
-    /// Creates an applier without known bugs.
+    /// Creates an applier without injected bugs.
     pub fn new(interpreter: Option<Interpreter<'a>>, notices: &'a mut Vec<Notice>) -> Applier<'a> {
         Applier {
             interpreter,

@@ -161,7 +161,7 @@ const KEPT: &str = with_header!(
     expect = { equal = true, keys = 60 }"
 );
 
-/// Only a known bug makes this check fail.
+/// Only an injected bug makes this check fail.
 #[test]
 fn a_log_that_is_never_compacted_fails_within_bounds() {
     let broken = |text: &str| unexpected(run(text).world(), run(text).observer());

@@ -239,7 +239,7 @@ open! {
             matched: Index,
             last: Index,
         },
-        /// A known bug made the server do something wrong.
+        /// An injected bug made the server do something wrong.
         KnownBug {
             mutant: KnownBug,
             effect: BugEffect,

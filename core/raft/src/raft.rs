@@ -81,7 +81,7 @@ pub struct Raft {
     pub(crate) incoming: Option<IncomingSnapshot>,
     /// The time of the latest input.
     pub(crate) latest: Instant,
-    /// The known bugs and readers' rules that are on. A real server has none.
+    /// The injected bugs and readers' rules that are on. A real server has none.
     #[serde(skip)]
     pub(crate) mutants: Mutants,
     /// See [`Raft::set_founding_command`].
@@ -186,7 +186,7 @@ impl Raft {
     /// Frees the memory of old entries beyond `memory_bytes`. The host has applied everything up to
     /// `applied`, and reads these entries from its disk if a follower needs them.
     pub fn unload_log(&mut self, applied: Index) {
-        // Some known bugs replace committed entries.
+        // Some injected bugs replace committed entries.
         if self.has_no_mutants() {
             let stored = self.durability.durable_last().min(applied);
             self.log.unload(stored, self.config.memory_bytes);

@@ -25,7 +25,7 @@ released! {
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
     pub enum Event from open::Event;
 
-    /// What a server did wrong because of a known bug, with the numbers.
+    /// What a server did wrong because of an injected bug, with the numbers.
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
     pub enum BugEffect from open::BugEffect;
 

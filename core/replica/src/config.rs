@@ -159,7 +159,7 @@ pub struct Member {
     /// The first voters of a new cluster, including this server. Empty for a server that joins a
     /// cluster later. The members on the disk take precedence.
     pub voters: Vec<NodeId>,
-    /// The known bugs that it has, in builds that contain them.
+    /// The injected bugs that it has, in builds that contain them.
     pub mutants: Mutants,
     /// Whether the server keeps snapshots only in files, and none in memory. Its host then reads
     /// what a follower needs: see

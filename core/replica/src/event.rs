@@ -100,7 +100,7 @@ open! {
             /// The lowest incarnation that the cluster still accepts.
             by: Incarnation,
         },
-        /// A known bug: the server starts from a snapshot without checking its owner.
+        /// An injected bug: the server starts from a snapshot without checking its owner.
         ForeignSnapshotTrusted {
             mutant: KnownBug,
             /// The last entry that the snapshot covers.
@@ -157,7 +157,7 @@ open! {
         CommittedConflict {
             error: flotilla_raft::CommittedConflict,
         },
-        /// A known bug made the server do something wrong.
+        /// An injected bug made the server do something wrong.
         KnownBug {
             mutant: KnownBug,
             effect: BugEffect,
@@ -277,7 +277,7 @@ pub enum ReadObstacle {
 }
 
 open! {
-    /// What a server did wrong because of a known bug, beside those of consensus
+    /// What a server did wrong because of an injected bug, beside those of consensus
     /// ([`flotilla_raft::BugEffect`]).
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
     pub enum BugEffect {

@@ -197,7 +197,7 @@ impl Shared {
         )
     }
 
-    /// Tells whether the checks of this file are on. They are off with known bugs, which would not
+    /// Tells whether the checks of this file are on. They are off with injected bugs, which would not
     /// show if the server refused what they lead to.
     fn has_guards(&self) -> bool {
         !self.member.mutants.any()

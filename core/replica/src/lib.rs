@@ -17,7 +17,7 @@
 //! - **A leader gives up leadership** in `progress.rs` if it stalls, and in `shutdown.rs`.
 //!
 //! Skip `released/`, which converts to the types of earlier releases, and `mutants.rs`, which has
-//! the known bugs that a reader can switch on.
+//! the injected bugs that a reader can switch on.
 //!
 //! # The parts
 //!

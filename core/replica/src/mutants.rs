@@ -1,4 +1,4 @@
-//! The code of known bugs that a person can switch on (see [`KnownBug`]).
+//! The code of injected bugs that a person can switch on (see [`KnownBug`]).
 
 use super::codec;
 use super::config::{Config, Member};
@@ -73,7 +73,7 @@ pub(super) fn remove_syncs(out: &mut Effects) {
     }
 }
 
-/// Returns the event for one of the two known bugs that are in the cache.
+/// Returns the event for one of the two injected bugs that are in the cache.
 pub(super) fn of_cache(mutant: KnownBug, index: Index) -> Event {
     let effect = match mutant {
         KnownBug::WatchIsBlind => BugEffect::WatchIgnored { index },
@@ -115,7 +115,7 @@ impl Replica {
         }
     }
 
-    /// The last entry to apply: the commit index, or the end of the log with the known bug.
+    /// The last entry to apply: the commit index, or the end of the log with the injected bug.
     pub(super) fn applies_up_to(&self, out: &mut Effects) -> Index {
         let leads = matches!(self.shared.raft.role(), Role::Leader(_));
         let mutant = KnownBug::AnswersBeforeCommit;
@@ -130,7 +130,7 @@ impl Replica {
         self.shared.raft.commit()
     }
 
-    /// Lets the known bugs change a command, or forget that it ran, before it is applied.
+    /// Lets the injected bugs change a command, or forget that it ran, before it is applied.
     pub(super) fn with_mutants(
         &mut self,
         now: Instant,
@@ -172,7 +172,7 @@ impl Replica {
         stamped
     }
 
-    /// The next read whose entry is applied. With the known bug, one entry may be missing.
+    /// The next read whose entry is applied. With the injected bug, one entry may be missing.
     pub(super) fn next_answerable(&mut self, out: &mut Effects) -> Option<(RequestOrigin, Query)> {
         let applied = self.shared.applied.index;
         let mutant = KnownBug::ReadsBeforeApplied;

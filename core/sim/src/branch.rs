@@ -54,7 +54,7 @@ impl Branch {
         Ok(())
     }
 
-    /// Replaces the known bugs and rules, which changes the run from its start.
+    /// Replaces the injected bugs and rules, which changes the run from its start.
     pub fn set_mutants(&mut self, mutants: Mutants) {
         Arc::make_mut(&mut self.scenario).mutants = mutants;
     }

@@ -27,7 +27,7 @@ pub struct LastStart {
     pub disk: SimDisk,
     /// The highest commit index of the running servers: the server has to catch up to it.
     pub cluster_commit: Index,
-    /// With a known bug: the snapshot that the server used without a check, and its cluster.
+    /// With an injected bug: the snapshot that the server used without a check, and its cluster.
     pub trusted: Option<(Position, ClusterId)>,
     pub error: Option<StartError>,
 }

@@ -500,7 +500,7 @@ impl<O: Observer> Timeline<O> {
         }
     }
 
-    /// Returns a branch with other actions, known bugs or settings of Raft. The actions that this
+    /// Returns a branch with other actions, injected bugs or settings of Raft. The actions that this
     /// one lacks count as done by hand.
     pub fn branch_with(&mut self, scenario: Scenario) -> Branch {
         let shown = self.branch();

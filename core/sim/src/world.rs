@@ -209,7 +209,7 @@ impl World {
         Some(step)
     }
 
-    /// Leaves out the events that name a known bug from now on. The run and its fingerprint stay
+    /// Leaves out the events that name an injected bug from now on. The run and its fingerprint stay
     /// the same.
     pub fn hide_bugs(&mut self) {
         self.hides_bugs = true;

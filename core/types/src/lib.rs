@@ -9,7 +9,7 @@
 //!   and `pasted.rs` explain bad input.
 //! - Compatibility: `level.rs` says which features a cluster may use, `release.rs` keeps the
 //!   behavior of old scenarios, and `open.rs` lets released types grow.
-//! - Teaching: `mutants.rs` switches known bugs on, and `rules.rs` replaces rules of Raft.
+//! - Teaching: `mutants.rs` switches injected bugs on, and `rules.rs` replaces rules of Raft.
 //! - Files: `files.rs` recognizes the kinds of files that commands read and write.
 //! - Output: `words.rs` formats parts of sentences, and `terminal.rs` escapes untrusted text.
 

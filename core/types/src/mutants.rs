@@ -1,4 +1,4 @@
-//! Known bugs of replicated servers, as switches.
+//! Injected bugs of replicated servers, as switches.
 //!
 //! Tests and the page switch them on (feature `mutants`) to show why a rule exists, and that the
 //! checks notice when it is broken. In other builds [`Mutants::is_on`] is always false, and the
@@ -218,7 +218,7 @@ impl KnownBug {
     }
 }
 
-/// The known bugs that are switched on, and the rules that a reader has replaced.
+/// The injected bugs that are switched on, and the rules that a reader has replaced.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Mutants {
     #[cfg(feature = "mutants")]
@@ -257,7 +257,7 @@ impl Mutants {
         Err(ConfigError::new("mutants", bug.name(), NOT_BUILT_IN))
     }
 
-    /// Returns the same known bugs with these rules.
+    /// Returns the same injected bugs with these rules.
     ///
     /// # Errors
     /// There are rules, and the build lacks the feature `mutants`.
@@ -280,7 +280,7 @@ impl Mutants {
         &Rules::NONE
     }
 
-    /// Tells whether a known bug is on.
+    /// Tells whether an injected bug is on.
     #[must_use]
     #[inline]
     pub fn has_bugs(&self) -> bool {
@@ -290,7 +290,7 @@ impl Mutants {
         false
     }
 
-    /// Tells whether a known bug is on, or a rule is replaced.
+    /// Tells whether an injected bug is on, or a rule is replaced.
     #[must_use]
     #[inline]
     pub fn any(self) -> bool {
@@ -311,7 +311,7 @@ impl Mutants {
         false
     }
 
-    /// Returns the known bugs that are on.
+    /// Returns the injected bugs that are on.
     pub fn bugs(self) -> impl Iterator<Item = KnownBug> {
         let all = KnownBug::ALL.iter().copied();
         all.filter(move |bug| self.is_on(*bug))

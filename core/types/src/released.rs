@@ -5,7 +5,7 @@ use crate::mutants::{self, KnownBug, Mutants, Subject};
 use serde::Serialize;
 
 crate::released! {
-    /// The known bugs that release 0.2.0 has. [`KnownBug`] has all.
+    /// The injected bugs that release 0.2.0 has. [`KnownBug`] has all.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, strum::VariantArray)]
     #[serde(rename_all = "kebab-case")]
     pub enum Mutant from mutants::KnownBug;

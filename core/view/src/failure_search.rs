@@ -18,7 +18,7 @@ use flotilla_sim::{RunMode, ScenarioError, World, bounds};
 use flotilla_types::{ConfigError, Instant, KnownBug, Mutants, Subject};
 use std::sync::Arc;
 
-/// Lists the known bugs that can be switched on.
+/// Lists the injected bugs that can be switched on.
 #[must_use]
 pub fn mutants() -> Vec<MutantInfo> {
     let info = |bug: &KnownBug| MutantInfo {
@@ -85,10 +85,10 @@ pub struct FailureSearch {
 }
 
 impl FailureSearch {
-    /// Starts a search at the seed `first`, with the known bugs `mutants`.
+    /// Starts a search at the seed `first`, with the injected bugs `mutants`.
     ///
     /// # Errors
-    /// An unknown mode or known bug, or a shard or seed that is out of range.
+    /// An unknown mode or injected bug, or a shard or seed that is out of range.
     pub fn new(
         modes: &[String],
         mutants: &[String],

@@ -69,7 +69,7 @@ pub(crate) struct Progress {
     pub time: Instant,
     index: Index,
     pub by_snapshot: bool,
-    /// The request in the entry. With a known bug, servers can apply different entries at one
+    /// The request in the entry. With an injected bug, servers can apply different entries at one
     /// index.
     request: Option<(SessionId, Sequence)>,
 }
@@ -137,7 +137,7 @@ impl Journal {
     }
 
     /// Returns when a server first had an entry in its cache. Returns `None` if it hasn't yet, or
-    /// if a known bug made it apply another request at that index than the first server did.
+    /// if an injected bug made it apply another request at that index than the first server did.
     pub fn reached(&self, node: NodeId, entry: AppliedEntry) -> Option<Progress> {
         let own = self.reached_index(node, entry)?;
         let all = self

@@ -36,7 +36,7 @@ pub fn rule_error(name: &str, text: &str) -> Result<Option<RuleError>, ConfigErr
     }))
 }
 
-/// Returns `mutants` with the rule `name` replaced by `text`. Known bugs and other rules stay.
+/// Returns `mutants` with the rule `name` replaced by `text`. Injected bugs and other rules stay.
 pub(crate) fn with_rule(mutants: Mutants, name: &str, text: &str) -> Result<Mutants, ConfigError> {
     let rules = mutants.rules().with(RuleKind::named(name)?, text);
     let wrong = |error| ConfigError::unread(name, text, format!("an expression ({error})"));

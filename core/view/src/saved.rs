@@ -11,7 +11,7 @@ use std::sync::Arc;
 /// The step limit of a saved test, which keeps it quick to run.
 const MAX_STEPS: u64 = 200_000;
 
-/// Turns a scenario into a test. The test runs at least until `shown`. With a known bug, it expects
+/// Turns a scenario into a test. The test runs at least until `shown`. With an injected bug, it expects
 /// the checks that fail to fail. Without one, a failed check is a bug of Flotilla, and the test
 /// fails until it is fixed.
 ///
@@ -24,7 +24,7 @@ pub(super) fn as_test(scenario: &Scenario, shown: Instant) -> Result<SavedTest, 
     let (world, checker) = run(&scenario)?;
     let broken = failed_checks(&checker);
     scenario.expect = observed_expectations(&world);
-    // With a known bug, the failed checks are the expected result.
+    // With an injected bug, the failed checks are the expected result.
     let has_bugs = scenario.mutants.any();
     if has_bugs {
         scenario.expect.broken.clone_from(&broken);

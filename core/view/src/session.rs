@@ -12,7 +12,7 @@
 //! - `stage.rs` has the keys in the drawing, and `key_history.rs` what happened to one of them.
 //! - `story.rs` has the steps of a scenario's story, and `steps.rs` those of any run.
 //! - `summary.rs` has the run's incidents, and `exercise.rs` a student's task.
-//! - `checks.rs` has checks, clients' requests and known bugs.
+//! - `checks.rs` has checks, clients' requests and injected bugs.
 
 use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};

@@ -269,7 +269,7 @@ fn every_check_known_bug_and_mode_is_documented() {
             cited(it.source())
         )
     };
-    let bugs = table("known bug | what goes wrong", KnownBug::ALL.iter().map(bug));
+    let bugs = table("injected bug | what goes wrong", KnownBug::ALL.iter().map(bug));
     check(page, "the bugs", &bugs);
     let mode = |it: &RunMode| format!("`{}` | {}", it.name(), it.description());
     let modes = table("mode | what happens", RunMode::ALL.iter().map(mode));

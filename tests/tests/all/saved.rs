@@ -11,7 +11,7 @@ fn file(id: &str) -> &'static File {
     files.find(|file| file.id == id).expect("it is there")
 }
 
-/// Saves a correct run and one with a known bug as tests, and runs the saved files.
+/// Saves a correct run and one with an injected bug as tests, and runs the saved files.
 #[test]
 fn a_run_saved_as_a_test_passes_and_has_the_same_history() {
     for id in ["leader-crash", "another-life-believed"] {

@@ -15,7 +15,7 @@ use std::{env, fs};
 
 const SEEDS_FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds");
 
-/// In each line a known bug, and the mode and seed of a run at the newest level that catches it.
+/// In each line an injected bug, and the mode and seed of a run at the newest level that catches it.
 const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds/known-bugs.txt");
 
 /// Returns the bug's stored scenario, if it has one. A run that takes too long to find again is

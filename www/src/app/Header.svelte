@@ -27,7 +27,7 @@ const status = $derived.by(() => {
   if (trace) return traceStatus(trace);
   if (unmetExpectations(session).length > 0) return { says: 'Expectation not met', look: 'bad' };
   if ((session.shown.scenario?.mutants.length ?? 0) > 0 && !lessons.hidesBug) {
-    return { says: 'Known bug is on', look: 'bad' };
+    return { says: 'Injected bug is on', look: 'bad' };
   }
   if (page.rules.anyInRun) return { says: 'Your rule is on', look: 'warn' };
   // Alerts are left out during a recovery or a story, whose steps explain the same trouble in order.

@@ -47,7 +47,7 @@ type Phase = 'idle' | 'hunting' | 'shrinking' | 'found' | 'stopped' | 'failed';
 export class Search {
   phase: Phase = $state('idle');
   options: SearchOptions | undefined = $state.raw();
-  /** The known bug that the search should show; undefined if any failure will do. */
+  /** The injected bug that the search should show; undefined if any failure will do. */
   bug: string | undefined = $state();
   tally: Tally = $state.raw(NOTHING);
   /** Duration of the search, without the shrinking. */

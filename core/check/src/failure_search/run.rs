@@ -79,7 +79,7 @@ open! {
 }
 
 impl CheckedRun {
-    /// The run of a mode and a seed, with known bugs.
+    /// The run of a mode and a seed, with injected bugs.
     #[must_use]
     pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> CheckedRun {
         CheckedRun::at_level(mode, seed, RunMode::level_of(seed), mutants)

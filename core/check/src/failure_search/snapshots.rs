@@ -52,7 +52,7 @@ impl Snapshots {
                 Event::SnapshotAbandoned { covers } => drop(self.sources.remove(&(node, *covers))),
                 Event::SnapshotTaken { covers, .. } => {
                     let replica = world.node(node).replica()?;
-                    // Skip runs with known bugs below level 3. Their seeds are there to test other
+                    // Skip runs with injected bugs below level 3. Their seeds are there to test other
                     // checks, so this one must not fail first.
                     if replica.level() >= Level::THREE || !world.current_scenario().mutants.any() {
                         let source = Source::of(replica, covers.index)?;

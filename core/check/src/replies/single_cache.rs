@@ -1,4 +1,4 @@
-//! The reference for the replies to Redis commands: one cache without known bugs, which applies
+//! The reference for the replies to Redis commands: one cache without injected bugs, which applies
 //! each entry as soon as any server has.
 
 use super::contradiction::Wrong;

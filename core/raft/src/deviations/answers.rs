@@ -1,7 +1,7 @@
 //! The one call through which a handler passes each rule's answer.
 //!
 //! For the rule `x`, the function `deviate_x` gets Raft's answer, and returns it unchanged unless a
-//! known bug or a reader's rule is on. If both are, the reader's rule has the last word.
+//! injected bug or a reader's rule is on. If both are, the reader's rule has the last word.
 
 use crate::internal::{BugEffect, Event, Output};
 use crate::quorum::majority;
@@ -16,7 +16,7 @@ use std::sync::Arc;
 pub(crate) enum Verdict<Why> {
     Yes,
     No(Why),
-    /// A known bug or a reader's rule has decided, so Raft's reason must not be reported.
+    /// An injected bug or a reader's rule has decided, so Raft's reason must not be reported.
     Overruled {
         is_yes: bool,
         /// What the handler reports instead, unless the deviation is reported already.
@@ -90,7 +90,7 @@ impl Raft {
 
         if let Some(decision) = by_reader {
             let is_yes = out.report_decision(decision);
-            // If a known bug would have granted the vote as well, both are reported.
+            // If an injected bug would have granted the vote as well, both are reported.
             let event = by_bugs
                 .ok()
                 .flatten()

@@ -1,4 +1,4 @@
-//! What a server reports when a known bug has made it break a rule. The page explains each effect.
+//! What a server reports when an injected bug has made it break a rule. The page explains each effect.
 
 use crate::internal::{Event, Output};
 use crate::{AppendRefusal, VoteRefusal};
@@ -7,7 +7,7 @@ use flotilla_types::{Index, KnownBug, NodeId, Position, Term};
 use serde::Serialize;
 
 open! {
-    /// What a server did wrong because of a known bug, with the numbers.
+    /// What a server did wrong because of an injected bug, with the numbers.
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
     pub enum BugEffect {
         PreVoted {

@@ -1,4 +1,4 @@
-//! The known bugs: mistakes that the playground and the tests can switch on (see [`KnownBug`]).
+//! The injected bugs: mistakes that the playground and the tests can switch on (see [`KnownBug`]).
 //!
 //! No bug stands inside a rule. Those that change a rule's answer are reached through `answers.rs`.
 //! The others change what a server stores or sends, so a handler calls them at that place. Without
@@ -17,14 +17,14 @@ use crate::{
 use flotilla_types::{Duration, Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 
 impl Raft {
-    /// Switches known bugs and readers' rules on.
+    /// Switches injected bugs and readers' rules on.
     #[must_use]
     pub fn with_mutants(mut self, mutants: Mutants) -> Raft {
         self.mutants = mutants;
         self
     }
 
-    /// Replaces the settings and the known bugs of a server that was decoded, or that a simulation
+    /// Replaces the settings and the injected bugs of a server that was decoded, or that a simulation
     /// takes over. Running timers keep their ends.
     pub fn configure(&mut self, config: std::sync::Arc<crate::Config>, mutants: Mutants) {
         self.config = config;
@@ -85,7 +85,7 @@ impl Raft {
 
 /// Elections.
 impl Raft {
-    /// Judges a refused request again without each reason that a known bug ignores. If the vote is
+    /// Judges a refused request again without each reason that an injected bug ignores. If the vote is
     /// granted only for that, returns the event that names the first such bug.
     pub(crate) fn bug_voting(
         &self,
@@ -125,7 +125,7 @@ impl Raft {
         }))
     }
 
-    /// The known bug that makes this server vote despite `why`.
+    /// The injected bug that makes this server vote despite `why`.
     pub(super) fn bug_ignoring(&self, why: &VoteRefusal) -> Option<KnownBug> {
         let restarted = StickinessReason::Restarted;
         let bugs: &[KnownBug] = match why {

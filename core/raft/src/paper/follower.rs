@@ -147,7 +147,7 @@ impl Raft {
             self.commit
         );
 
-        // Only a known bug or a reader's rule can make the commit index go back here.
+        // Only an injected bug or a reader's rule can make the commit index go back here.
         let before = first.index.prev().unwrap_or(Index::ZERO);
         self.commit = self.commit.min(before);
 
@@ -194,7 +194,7 @@ impl Raft {
             Fit::Matches | Fit::BelowBase | Fit::Missing => None,
         });
 
-        // With a known bug the server carries on, so that the checks can show the harm.
+        // With an injected bug the server carries on, so that the checks can show the harm.
         conflict.filter(|_| !self.mutants.has_bugs())
     }
 

@@ -114,7 +114,7 @@ impl Raft {
         }
 
         // A round that is in flight began before this read, and proves nothing about it. So the
-        // read waits for the next round, unless a known bug is on.
+        // read waits for the next round, unless an injected bug is on.
         if let Some(readers) = self.bug_joining_round(out) {
             return readers.push(reader);
         }

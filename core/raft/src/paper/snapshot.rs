@@ -232,7 +232,7 @@ impl Raft {
         self.log = Log::new(covers, self.bug_keeping_suffix(covers.index, out));
         self.memberships = Memberships::from_log(Arc::clone(&snapshot.membership), &self.log);
 
-        // Only a known bug leaves entries here.
+        // Only an injected bug leaves entries here.
         if !self.log.is_empty() {
             return (InstalledLog::SuffixKept { last }, Persist::Snapshot(covers));
         }

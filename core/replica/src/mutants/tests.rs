@@ -1,4 +1,4 @@
-//! Each test sends the same requests to a correct server and to one with a known bug.
+//! Each test sends the same requests to a correct server and to one with an injected bug.
 
 use crate::internal::Input;
 use crate::test_bench::TestBench;

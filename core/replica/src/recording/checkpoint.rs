@@ -93,7 +93,7 @@ impl Replica {
             .map(|number| WriteId { queue, number })
     }
 
-    /// Replaces the settings and the known bugs, for a simulation that takes over a recorded
+    /// Replaces the settings and the injected bugs, for a simulation that takes over a recorded
     /// server. The cache and the log's files keep their settings.
     pub fn configure(&mut self, config: Arc<Config>, mutants: Mutants) {
         self.shared

@@ -37,7 +37,7 @@ released! {
         open::Event::ContentsDiffer { server, index } => Event::ServerDiffers { server, index },
     }
 
-    /// What a server did wrong because of a known bug, beside those of consensus
+    /// What a server did wrong because of an injected bug, beside those of consensus
     /// ([`flotilla_raft::BugEffect`]).
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
     pub enum BugEffect from open::BugEffect;

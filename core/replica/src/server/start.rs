@@ -69,7 +69,7 @@ impl Replica {
             .as_ref()
             .map_or(Position::ZERO, |snapshot| snapshot.covers);
 
-        // Report what recovery found. Two known bugs ignore it.
+        // Report what recovery found. Two injected bugs ignore it.
         let mut incarnation = recovered.identity.incarnation;
         let mutant = KnownBug::RecoveryClampsCommit;
         if member.mutants.is_on(mutant) {

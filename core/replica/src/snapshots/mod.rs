@@ -150,7 +150,7 @@ impl Snapshots {
 
     /// Begins to write a snapshot. Consensus drops old entries once it is durable.
     pub(crate) fn take(&mut self, shared: &mut Shared, why: SnapshotReason, out: &mut Effects) {
-        // Only the known bug `AnswersBeforeCommit` applies entries before they are committed.
+        // Only the injected bug `AnswersBeforeCommit` applies entries before they are committed.
         let early = shared.applied.index > shared.raft.commit();
         if shared.applied.index <= self.taken_at || self.queue.is_busy() || early {
             return;

@@ -113,7 +113,7 @@ pub struct FaultyRun {
 }
 
 impl FaultyRun {
-    /// Draws a run from the seed. All servers have the known bugs `mutants`. Most seeds give a
+    /// Draws a run from the seed. All servers have the injected bugs `mutants`. Most seeds give a
     /// cluster of the newest level.
     #[must_use]
     pub fn in_mode(mode: RunMode, seed: u64, mutants: Mutants) -> FaultyRun {

@@ -12,7 +12,7 @@ use flotilla_types::{Level, NodeId};
 use std::sync::Arc;
 
 impl World {
-    /// Ends the replay. Servers get the settings and known bugs of the scenario, and a changed
+    /// Ends the replay. Servers get the settings and injected bugs of the scenario, and a changed
     /// election timeout also moves running timers.
     pub(crate) fn take_over(&mut self) {
         let now = self.now();

@@ -16,7 +16,7 @@ released! {
     pub struct Scenario from open::Scenario;
     to_open { release: Release::V0_3, bootstrap: false, overrides: Default::default(), sites: Default::default(), logs: None }
 
-    /// The same story with other settings or known bugs.
+    /// The same story with other settings or injected bugs.
     #[derive(Clone, Debug, PartialEq, Eq)]
     #[non_exhaustive]
     pub struct WhatIf from open::WhatIf;
@@ -187,7 +187,7 @@ impl Exercise {
 }
 
 impl Task {
-    /// Returns the known bug that a student is to find.
+    /// Returns the injected bug that a student is to find.
     #[must_use]
     pub fn hidden_bug(&self, scenario: &Scenario) -> Option<&'static str> {
         self.bug_to_find(&scenario.to_open())

@@ -35,7 +35,7 @@ described! {
         /// The actions that a student may add, by their `do`.
         pub allow: Vec<String> = Vec::new(),
         pub actions_at_most: Option<u64> = None,
-        /// Known bugs to choose from. One of them is on, and the page doesn't say which.
+        /// Injected bugs to choose from. One of them is on, and the page doesn't say which.
         pub bugs: Vec<String> = Vec::new(),
         /// The rule that a student has to write.
         pub rule: Option<String> = None,
@@ -247,7 +247,7 @@ impl Task {
         }
         let bugs: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
         for bug in &self.bugs {
-            check_name("bugs", bug, "a known bug", &bugs)?;
+            check_name("bugs", bug, "an injected bug", &bugs)?;
         }
         if !self.bugs.is_empty() && self.bug_to_find(scenario).is_none() {
             let accepted = "a list with the one bug that `mutants` switches on";

@@ -31,7 +31,7 @@ open! {
         /// How many servers, from the first on, start as voters; all if `None`. The others learn of
         /// the cluster from its leader.
         pub voters: Option<u32>,
-        /// The known bugs of all servers, and the rules that a reader has replaced.
+        /// The injected bugs of all servers, and the rules that a reader has replaced.
         pub mutants: Mutants,
         /// The settings that all servers share.
         pub server: flotilla_replica::Config,
@@ -120,7 +120,7 @@ described! {
         /// At least this many entries were requests that had been applied before. Their clients got
         /// the first answer.
         pub repeated_at_least: Option<u64> = None,
-        /// Exactly these checks fail. For scenarios that show a known bug.
+        /// Exactly these checks fail. For scenarios that show an injected bug.
         pub broken: Vec<String> = Vec::new(),
     }
 }

@@ -55,7 +55,7 @@ pub(super) const OUTSIDE: [(&str, &str, FieldKind); 12] = [
     ("voters", "How many servers, from the first on, start as voters.", FieldKind::Count),
     ("bootstrap", "Whether the first voters still have `--bootstrap`.", FieldKind::Switch),
     ("logs", "The logs at the start: a line for each server, and a term for each entry. Elections are then as in the paper, with timers held.", FieldKind::Text),
-    ("mutants", "The known bugs that are on.", FieldKind::Texts),
+    ("mutants", "The injected bugs that are on.", FieldKind::Texts),
     ("actions", "What happens, and when.", FieldKind::Operations),
 ];
 

@@ -1,7 +1,7 @@
 //! A Boolean expression over integers, with which a user replaces a rule of Raft. It has no loops
 //! and no calls.
 //!
-//! It is stored as tokens ("words") of one byte each, so that it is `Copy`, like the known bugs.
+//! It is stored as tokens ("words") of one byte each, so that it is `Copy`, like the injected bugs.
 //! One parser both checks and evaluates it. The parser never short-circuits, so an expression that
 //! was accepted once can't fail later.
 

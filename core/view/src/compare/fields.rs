@@ -129,8 +129,8 @@ fn of_servers(scenario: &Scenario) -> [CompareField; 2] {
             scenario.nodes.to_string(),
         )
         .with_choices(counts),
-        CompareField::new(BUGS, "Known bug", "A mistake that all servers make.", on)
-            .with_choices([(NONE, "no known bug".into())].into_iter().chain(bugs)),
+        CompareField::new(BUGS, "Injected bug", "A mistake that all servers make.", on)
+            .with_choices([(NONE, "no injected bug".into())].into_iter().chain(bugs)),
     ]
 }
 

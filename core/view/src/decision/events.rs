@@ -14,7 +14,7 @@ use flotilla_types::{Index, Instant, KnownBug, Mutants, NodeId, Position, Term};
 
 const PRE_VOTE: &str = "This is about a pre-vote: a trial election by the same rules, which changes no term and binds nobody.";
 const FOREIGN: &str = "The terms are equal, but the entries are from two foundings of the cluster. A step after this rule treats that as a conflict.";
-const LONG_LEASE: &str = "A known bug gives this rule a later end of the lease than is safe.";
+const LONG_LEASE: &str = "An injected bug gives this rule a later end of the lease than is safe.";
 const FORMER_WAIT: &str =
     "This run behaves as release 0.3.0 did, which began this wait again after every late timer.";
 const FORMER_PIECES: &str = "This run behaves as release 0.3.0 did, whose leaders repeated the pieces of a snapshot after each pause in the answers.";
@@ -317,7 +317,7 @@ impl Server<'_> {
         })
     }
 
-    /// Returns the rule's answer that a known bug has ignored. `None` for a bug that is about no
+    /// Returns the rule's answer that an injected bug has ignored. `None` for a bug that is about no
     /// rule.
     fn known_bug(&self, bug: KnownBug, effect: &BugEffect) -> Option<DecisionView> {
         let right = match effect {

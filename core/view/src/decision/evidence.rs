@@ -142,7 +142,7 @@ impl Decider<'_> {
         })
     }
 
-    /// Builds the card for a comparison whose result a known bug has ignored.
+    /// Builds the card for a comparison whose result an injected bug has ignored.
     fn despite_rule(&self, effect: &BugEffect) -> Option<Evidence> {
         let (compared, verdict) = match effect {
             BugEffect::Voted {

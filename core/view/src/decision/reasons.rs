@@ -4,7 +4,7 @@ use crate::model::DecisionView;
 use flotilla_types::KnownBug;
 
 /// Declares the reasons of each function in the `rules.rs` of `raft` and `storage`, in order. Each
-/// has the name that its lines have in the code, and the known bug that does without them.
+/// has the name that its lines have in the code, and the injected bug that does without them.
 macro_rules! reasons {
     ($($rule:ident { $($reason:ident: $name:literal $(, $bug:ident)?;)+ })+) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]

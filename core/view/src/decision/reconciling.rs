@@ -95,7 +95,7 @@ impl Start<'_> {
         )
     }
 
-    /// Explains a snapshot that a known bug has used, if it is from another cluster.
+    /// Explains a snapshot that an injected bug has used, if it is from another cluster.
     fn trusted(&self, bug: KnownBug, covers: Position, cluster: ClusterId) -> Option<Compared> {
         let mut compared = self.owner(Identity { cluster, ..self.me }, Some(covers.index.0));
         compared.decision = compared.decision.ignored_by(bug);
@@ -209,7 +209,7 @@ impl Start<'_> {
         let file = snapshot.map_or("log".into(), |last| format!("snapshot to {last}"));
 
         let mut decision = reason.with(format!("the {file} is from {writer}, I am {me}"));
-        // Offer no known bug for a log file, because the bug skips this rule only for snapshots.
+        // Offer no injected bug for a log file, because the bug skips this rule only for snapshots.
         decision.bug.take_if(|_| snapshot.is_none());
         self.compared(
             decision,

@@ -137,7 +137,7 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
                 Some(format!("Its log now ends at {}.", entry(*last))),
             )
         }
-        // Equal terms mean that the entries matched the leader's. Only a known bug removes such
+        // Equal terms mean that the entries matched the leader's. Only an injected bug removes such
         // entries, so no rule is cited.
         Event::LogTruncated { first, last, term } if first.term == *term => {
             let removed = entries(first.index, last.index);

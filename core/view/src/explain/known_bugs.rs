@@ -1,4 +1,4 @@
-//! Captions for the effects of known bugs: deliberate mistakes that a scenario can switch on. Other
+//! Captions for the effects of injected bugs: deliberate mistakes that a scenario can switch on. Other
 //! runs don't have these events.
 
 use super::consensus::refusal;
@@ -205,7 +205,7 @@ pub(super) fn replica(
 /// Adds the bug's description to a caption. An effect that happens `often` is only a detail, or it
 /// would drown out the other events.
 fn explain(mutant: KnownBug, caption: String, often: bool) -> Explanation {
-    let reason = Some(format!("This is the known bug. {}", mutant.description()));
+    let reason = Some(format!("This is the injected bug. {}", mutant.description()));
     match often {
         true => detail("known-bug", caption, reason),
         false => story("known-bug", caption, reason),

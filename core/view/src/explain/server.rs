@@ -229,7 +229,7 @@ SnapshotReason::ServerDiffers => format!("A server whose data differs needs it. 
             cluster,
         } => story(
             "known-bug",
-            format!("{node} trusts the snapshot on its disk. This is the known bug."),
+            format!("{node} trusts the snapshot on its disk. This is the injected bug."),
             Some(format!(
                 "The snapshot covers everything up to {}, and is from cluster {cluster}.",
                 entry(*covers)

@@ -93,7 +93,7 @@ actions = [{ at = "1ms", do = "align_timers" }]
     );
 }
 
-/// The known bug acts in the step in which the check fails, and an event there says how.
+/// The injected bug acts in the step in which the check fails, and an event there says how.
 #[test]
 fn a_second_vote_in_a_term_is_named_where_it_is_given() {
     let scenario = with_header!(

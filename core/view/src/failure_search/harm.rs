@@ -1,4 +1,4 @@
-//! Finds a run that shows the harm of a known bug: a broken guarantee, and not just the first check
+//! Finds a run that shows the harm of an injected bug: a broken guarantee, and not just the first check
 //! that notices the bug. The run is a prepared one, or a random one that continues after its first
 //! failed check.
 
@@ -20,7 +20,7 @@ use flotilla_sim::{FaultyRun, ScenarioError};
 use flotilla_types::{Instant, KnownBug};
 use std::collections::BTreeSet;
 
-/// Returns the prepared run of the known bug with this name, if it has one.
+/// Returns the prepared run of the injected bug with this name, if it has one.
 #[must_use]
 pub fn prepared_harm(bug: &str) -> Option<HarmView> {
     let mut scenario = prepared::scenario(KnownBug::named(bug)?)?;

@@ -65,7 +65,7 @@ fn reference(world: &World) -> Option<&Raft> {
     running.map(Replica::raft).max_by_key(rank)
 }
 
-/// Returns a row for the cache while it still holds another cluster's snapshot, which a known bug
+/// Returns a row for the cache while it still holds another cluster's snapshot, which an injected bug
 /// has trusted.
 fn foreign_cache(world: &World, node: &Node, replica: &Replica) -> Option<LogRow> {
     let start = node.last_start()?;

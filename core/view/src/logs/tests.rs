@@ -203,7 +203,7 @@ fn on_a_branch_that_trusts_the_snapshot_every_entry_is_skipped() {
     expect![[r#"
         n3 finds one log file and a snapshot to entry 1012.
         n3 doesn't notice that a snapshot belongs to another cluster.
-        n3 trusts the snapshot. This is the known bug.
+        n3 trusts the snapshot. This is the injected bug.
         n3 stores the new entries and applies none of them.
     "#]]
     .assert_eq(&captions);

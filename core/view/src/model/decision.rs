@@ -14,7 +14,7 @@ border! {
         pub reason: String,
         /// The deciding numbers, in a few words.
         pub numbers: String,
-        /// The known bug that skips these lines.
+        /// The injected bug that skips these lines.
         pub bug: Option<String>,
         /// Whether that bug has skipped them here.
         pub is_ignored: bool,

@@ -1,10 +1,10 @@
-//! The search for failures: known bugs, kinds of faults, progress and results.
+//! The search for failures: injected bugs, kinds of faults, progress and results.
 
 use super::{ViolationView, border};
 use serde::{Deserialize, Serialize};
 
 border! {
-    /// A known bug that can be switched on.
+    /// An injected bug that can be switched on.
     pub struct MutantInfo {
         /// Its name in scenario files.
         pub name: String,
@@ -85,7 +85,7 @@ border! {
         pub found: FailureView,
     }
 
-    /// The run that shows a known bug.
+    /// The run that shows an injected bug.
     pub struct HarmView {
         /// The run up to the harm that clients see, or else up to its first failed check. A
         /// prepared run has no mode.

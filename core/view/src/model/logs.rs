@@ -119,7 +119,7 @@ border! {
         Stored,
         /// In memory only.
         Unstored,
-        /// Committed, but never applied, because a known bug has filled the cache from another
+        /// Committed, but never applied, because an injected bug has filled the cache from another
         /// cluster's snapshot.
         Skipped,
         /// They should be on the disk, but are damaged or gone.

@@ -16,7 +16,7 @@ border! {
         pub phases: Vec<RecoveryPhase>,
         /// Whether the last phase has ended by the moment shown.
         pub is_over: bool,
-        /// Whether the server trusted a snapshot without a check, which is a known bug. None if
+        /// Whether the server trusted a snapshot without a check, which is an injected bug. None if
         /// there is no snapshot to trust.
         pub trusted: Option<bool>,
         /// The recovery case that handled the most serious difference.

@@ -25,7 +25,7 @@ border! {
         pub nodes: u32,
         /// The actions of the scenario and those done by hand, sorted by time.
         pub actions: Vec<ActionView>,
-        /// The known bugs that are on.
+        /// The injected bugs that are on.
         pub mutants: Vec<String>,
         /// What changed when the file was read, in sentences; empty if nothing did.
         pub notice: String,
@@ -73,7 +73,7 @@ border! {
         pub toml: String,
         pub end: u64,
         pub steps: u64,
-        /// Checks that fail although no known bug is on: the test fails until the bug is fixed.
+        /// Checks that fail although no injected bug is on: the test fails until the bug is fixed.
         pub fails: Vec<String>,
         pub expectations: Vec<Expectation>,
     }

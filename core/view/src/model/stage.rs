@@ -114,7 +114,7 @@ border! {
         Behind,
         /// A check has failed, and no entry that is still to come explains the difference.
         Wrong,
-        /// With a known bug, the server has applied it before its entry is committed.
+        /// With an injected bug, the server has applied it before its entry is committed.
         Uncommitted,
     }
 

@@ -103,7 +103,7 @@ pub(super) fn started(
     (phase(caption, text, rows), aside_rows)
 }
 
-/// Describes a start in which a known bug trusts a snapshot without checking it.
+/// Describes a start in which an injected bug trusts a snapshot without checking it.
 pub(super) fn trusted(
     recovered: &Recovered,
     (covers, cluster): (Position, ClusterId),
@@ -127,7 +127,7 @@ pub(super) fn trusted(
         format!("It believes that it has applied every entry to {last}, so it will skip them all.")
     };
 
-    let caption = format!("{node} trusts the snapshot. This is the known bug.");
+    let caption = format!("{node} trusts the snapshot. This is the injected bug.");
     let text = vec![
         format!("It fills its cache from the snapshot to entry {last}."),
         consequence,

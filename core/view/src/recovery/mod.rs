@@ -48,7 +48,7 @@ struct Found {
     identity: Identity,
     /// The most serious outcome among the findings.
     outcome: Outcome,
-    /// Whether the known bug `RecoveryIgnoresIdentity` has used a snapshot unchecked. `None` if it
+    /// Whether the injected bug `RecoveryIgnoresIdentity` has used a snapshot unchecked. `None` if it
     /// has not, and would make no difference here.
     trusted: Option<bool>,
     case: DecisionView,
@@ -75,7 +75,7 @@ pub(crate) fn key_event(step: &Step) -> Option<&SimEvent> {
 }
 
 /// Returns the server whose recovery is a key event of this step; `world` is the state after it.
-/// The known bug trusts every snapshot, but that matters only if a check would have found
+/// The injected bug trusts every snapshot, but that matters only if a check would have found
 /// something.
 pub(crate) fn key_server(world: &World, step: &Step) -> Option<NodeId> {
     let Place::Node(id) = key_event(step)?.place else {
@@ -150,7 +150,7 @@ impl Recovery {
 
 impl Found {
     /// Repeats the recovery of `disk` and describes it, unless it is ordinary. `trusted` is the
-    /// snapshot that the known bug has used.
+    /// snapshot that the injected bug has used.
     fn on(
         disk: &dyn Disk,
         identity: Identity,
@@ -207,7 +207,7 @@ impl Found {
             },
             identity,
             outcome,
-            // The known bug matters where a check would have held the vote or found foreign data.
+            // The injected bug matters where a check would have held the vote or found foreign data.
             trusted: (trusted.is_some() || can_trust && matters_to_trust(&differences))
                 .then_some(trusted.is_some()),
             phases: [read, compare, decide],
@@ -357,7 +357,7 @@ fn deciding_rule(
         Err(error) => start.refusal(error),
     };
     match compared {
-        // Leave out the known bug, because the page's steps of a recovery already offer it.
+        // Leave out the injected bug, because the page's steps of a recovery already offer it.
         Some(it) => DecisionView {
             bug: None,
             ..it.decision

@@ -1,7 +1,7 @@
 //! Branches of a run: after an action in the past, the former history can still be opened.
 //!
 //! A branch stores the scenario that reproduces its history, not the history itself. Other settings
-//! or another scenario give a branch with an [`Origin`] of its own. Another seed or known bug
+//! or another scenario give a branch with an [`Origin`] of its own. Another seed or injected bug
 //! starts a run without branches. A saved file has only the current branch.
 
 use super::Session;

@@ -1,5 +1,5 @@
 //! The session's methods for the checks at the moment shown, for the history of clients' requests,
-//! and for switching on known bugs and readers' rules.
+//! and for switching on injected bugs and readers' rules.
 
 use super::commands::redis_keys;
 use super::{CheckedRun, Session};
@@ -61,12 +61,12 @@ pub(crate) fn violation(violation: &flotilla_check::internal::Violation) -> Viol
 }
 
 impl Session {
-    /// Starts the scenario again with exactly these known bugs; its seed and actions stay.
+    /// Starts the scenario again with exactly these injected bugs; its seed and actions stay.
     ///
     /// # Errors
     /// A name is unknown. The run then stays as it is.
     pub fn set_mutants(&mut self, names: &[String]) -> Result<(), ConfigError> {
-        self.check_not_fixed("the choice of known bugs")?;
+        self.check_not_fixed("the choice of injected bugs")?;
         let mut scenario = Scenario::clone(self.timeline.world().current_scenario());
         scenario.mutants = Mutants::named(names)?.with_rules(*scenario.mutants.rules())?;
         self.restart(scenario);

@@ -1,4 +1,4 @@
-//! Finds the rule that decided an event, and opens a branch on which a known bug skips that rule.
+//! Finds the rule that decided an event, and opens a branch on which an injected bug skips that rule.
 
 use super::{Session, event_log, views};
 use crate::decision;
@@ -7,7 +7,7 @@ use flotilla_replica::internal::{BugEffect, Event};
 use flotilla_sim::internal::SimEventKind;
 use flotilla_types::{ConfigError, Instant, Mutants};
 
-/// How many steps the search for a known bug's effect goes back. It is limited because the page
+/// How many steps the search for an injected bug's effect goes back. It is limited because the page
 /// waits for it.
 const MAX_STEPS_BACK: u64 = 20_000;
 
@@ -45,7 +45,7 @@ impl Session {
         self.exercise.as_ref().is_some_and(|it| it.hides_rules())
     }
 
-    /// Continues on a branch that has this known bug too. The branch differs from time 0 on;
+    /// Continues on a branch that has this injected bug too. The branch differs from time 0 on;
     /// otherwise this is like [`Session::remove_action`].
     ///
     /// # Errors
@@ -61,14 +61,14 @@ impl Session {
         bugs: impl Iterator<Item = &'a str>,
         name: &str,
     ) -> Result<String, ConfigError> {
-        self.check_not_fixed("the choice of known bugs")?;
+        self.check_not_fixed("the choice of injected bugs")?;
         let bugs = Mutants::named(&Vec::from_iter(bugs.map(String::from)))?;
         let mut branch = self.timeline.branch();
         branch.set_mutants(bugs.with_rules(*branch.scenario().mutants.rules())?);
         Ok(self.change_to(&branch, Instant::ZERO, name))
     }
 
-    /// Finds the last event up to the moment shown in which this known bug ignored a rule.
+    /// Finds the last event up to the moment shown in which this injected bug ignored a rule.
     #[must_use]
     pub fn last_ignored(&self, bug: &str) -> Option<EventView> {
         let shown = self.timeline.world().steps();
@@ -89,7 +89,7 @@ impl Session {
         found
     }
 
-    /// Finds the event, up to the moment shown, in which a known bug applied `command` before its
+    /// Finds the event, up to the moment shown, in which an injected bug applied `command` before its
     /// commit. The bug can move the command to another index, so this returns the match that is
     /// nearest to `index`.
     #[doc(hidden)]

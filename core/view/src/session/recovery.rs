@@ -75,12 +75,12 @@ impl Session {
         node.and_then(|node| Some(self.logs.recovery(node)?.is_over(node))) != Some(false)
     }
 
-    /// Switches to a branch with or without the known bug by which servers trust a snapshot
+    /// Switches to a branch with or without the injected bug by which servers trust a snapshot
     /// unchecked. The branch differs from time 0 on; otherwise this is like
     /// [`Session::remove_action`].
     ///
     /// # Errors
-    /// This build has no known bugs.
+    /// This build has no injected bugs.
     pub fn trust_snapshots(&mut self, trust: bool) -> Result<String, ConfigError> {
         let bug = KnownBug::RecoveryIgnoresIdentity;
         let on = self.timeline.world().current_scenario().mutants.bugs();

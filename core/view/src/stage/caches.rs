@@ -15,12 +15,12 @@ use flotilla_types::{Duration, Instant, LogTime};
 /// A value counts as new for about as long as a message takes.
 const NEW_FOR: Duration = Duration::millis(10);
 
-/// Tells whether the cache is ahead of the log, which only a known bug allows.
+/// Tells whether the cache is ahead of the log, which only an injected bug allows.
 fn skips_entries(replica: &Replica) -> bool {
     replica.applied().index > replica.raft().log().last().index
 }
 
-/// Tells whether the server has applied an uncommitted entry of its log, which only a known bug
+/// Tells whether the server has applied an uncommitted entry of its log, which only an injected bug
 /// allows.
 fn is_early(replica: &Replica) -> bool {
     replica.applied().index > replica.raft().commit() && !skips_entries(replica)

@@ -511,9 +511,9 @@ const COMMANDS: readonly Command[] = [
   panelCommand('make-exercise', 'Make an exercise', ClipboardList, {
     keywords: 'teacher homework assignment task questions grade',
   }),
-  panelCommand('bugs', 'Known bugs', Bug, {
+  panelCommand('bugs', 'Injected bugs', Bug, {
     key: 'B',
-    keywords: 'mutants break raft mistakes turn off',
+    keywords: 'known bugs mutants break raft mistakes turn off',
   }),
   panelCommand('rule', 'Write a rule', PencilLine, {
     keywords: 'test my own vote append commit expression',

@@ -1,4 +1,4 @@
-/** Find anything: commands, servers, clients, events, settings, lessons, scenarios, rules and known bugs. */
+/** Find anything: commands, servers, clients, events, settings, lessons, scenarios, rules and injected bugs. */
 import Activity from '@lucide/svelte/icons/activity';
 import BookOpen from '@lucide/svelte/icons/book-open';
 import Bug from '@lucide/svelte/icons/bug';
@@ -220,7 +220,7 @@ function allResults(page: Page): SearchResult[] {
   }));
 
   const bugs = session.catalogue.mutants.map((one) => ({
-    name: `Known bug: ${one.name.replaceAll('-', ' ')}`,
+    name: `Injected bug: ${one.name.replaceAll('-', ' ')}`,
     icon: Bug,
     keywords: one.description,
     run: () => panel.open('bugs'),

@@ -16,7 +16,7 @@ import type {
 export interface SearchOptions {
   /** The names of the kinds of faults to search with. */
   modes: string[];
-  /** Names of the known bugs that are on. */
+  /** Names of the injected bugs that are on. */
   mutants: string[];
   firstSeed: number;
 }
@@ -30,7 +30,7 @@ interface Compared {
 export type Task =
   /** Searches the share of the runs that falls to worker `index` out of `count`. */
   | ({ do: 'search'; index: number; count: number } & SearchOptions)
-  /** Looks for the prepared run of a known bug. */
+  /** Looks for the prepared run of an injected bug. */
   | { do: 'prepared'; bug: string }
   /** Shrinks a failing run. With `toHarm`, the run first goes on to a broken guarantee or a wrong answer. */
   | { do: 'shrink'; found: FailureView; maxRuns: number; toHarm: boolean }

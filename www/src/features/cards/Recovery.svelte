@@ -58,7 +58,7 @@ const worst = $derived(
   {:else}
     <li class="soft">
       {steps?.trusted
-        ? `n${node.id} trusted its snapshot without a check. This is the known bug.`
+        ? `n${node.id} trusted its snapshot without a check. This is the injected bug.`
         : `n${node.id} has not started from its disk yet. Crash it, then restart it.`}
     </li>
   {/each}

@@ -56,7 +56,7 @@ const ofGroups = $derived(VERB_GROUPS.filter(isAllowed).flatMap(({ verbs }) => v
 /** The kinds of actions (verbs) that the solution uses and no allowed group has. They are allowed too. */
 const alsoNeeded = $derived(choices.verbs.filter((verb) => !ofGroups.includes(verb)));
 
-/** The known bugs that students choose from: if exactly one is on, all that share its subject. */
+/** The injected bugs that students choose from: if exactly one is on, all that share its subject. */
 const bugs = $derived.by(() => {
   const [on, ...more] = session.shown.scenario?.mutants ?? [];
   const subject = session.catalogue.subjects.find(({ mutants }) =>
@@ -195,7 +195,7 @@ async function submit(event: SubmitEvent): Promise<void> {
           <Option
             checked={draft.hidesBug}
             onchange={(on) => (draft.hidesBug = on)}
-            text="Hide the known bug: students make a check fail, and name the bug"
+            text="Hide the injected bug: students make a check fail, and name the bug"
           />
         {/if}
         <Option

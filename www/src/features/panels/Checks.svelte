@@ -76,9 +76,9 @@ function showRequests({ time, step }: ViolationView): void {
     </section>
   {/if}
   {#if bugs.length > 0}
-    <section class="note" aria-label="Known bug">
+    <section class="note" aria-label="Injected bug">
       <div class="row">
-        <b class="grow">Known bug is on</b>
+        <b class="grow">Injected bug is on</b>
         <button class="quiet" onclick={() => void session.setMutants([])}>Turn off</button>
       </div>
       {#each bugs as bug (bug.name)}

@@ -1,5 +1,5 @@
 <script lang="ts">
-/** The panel Find a failure, which chooses faults and known bugs, and searches random runs for a failed check. */
+/** The panel Find a failure, which chooses faults and injected bugs, and searches random runs for a failed check. */
 import { SvelteSet } from 'svelte/reactivity';
 import type { FailureView } from '../../engine/core';
 import { getPage } from '../../state/context';
@@ -44,7 +44,7 @@ $effect(() => {
 <PanelBody label="Find a failure">
   <p class="soft">
     Runs random clusters with random faults until a check fails. Then it shrinks that run and opens
-    it. Without a known bug, no check should fail.
+    it. Without an injected bug, no check should fail.
   </p>
   <fieldset>
     <legend>Faults</legend>
@@ -64,7 +64,7 @@ $effect(() => {
     {/each}
   </fieldset>
   <fieldset>
-    <legend>Known bugs</legend>
+    <legend>Injected bugs</legend>
     {#each [...bugs] as name (name)}
       <p class="row">
         <span class="grow">{mutants.find((one) => one.name === name)?.description ?? name}</span>

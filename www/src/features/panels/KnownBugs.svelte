@@ -1,5 +1,5 @@
 <script lang="ts">
-/** The panel Known bugs, which switches deliberate mistakes (mutants) on, and finds a run that shows each. */
+/** The panel Injected bugs, which switches deliberate mistakes (mutants) on, and finds a run that shows each. */
 import { onDestroy } from 'svelte';
 import { formatTime } from '../../drawing/words';
 import type { FailureView } from '../../engine/core';
@@ -51,13 +51,13 @@ const open = (found: FailureView): void => {
 const findRun = (name: string): void => search.start(session.catalogue.searchFor(name), open, name);
 </script>
 
-<PanelHeader title="Known bugs" about={on.length > 0 ? `${on.length} on` : ''} />
+<PanelHeader title="Injected bugs" about={on.length > 0 ? `${on.length} on` : ''} />
 <SearchField label="Find a bug" bind:value={find}>
   {#if on.length > 0}
     <button class="quiet" onclick={() => void session.setMutants([])}>Turn off</button>
   {/if}
 </SearchField>
-<PanelBody label="Known bugs">
+<PanelBody label="Injected bugs">
   {#if on.length === 0}
     <p class="soft">
       Well-known mistakes in Raft and in caches. Switch one on to run this scenario with it, or find

@@ -51,7 +51,7 @@ const file = $derived(stem(name));
   {#if made}
     {#if made.fails.length > 0}
       <p class="bad">
-        This test fails until the bug is fixed: no known bug is on, and yet
+        This test fails until the bug is fixed: no injected bug is on, and yet
         {formatCount(made.fails.length, 'check fails', 'checks fail')} ({made.fails.join(', ')}).
       </p>
     {/if}

@@ -50,7 +50,7 @@ function reveal(listing: HTMLElement): () => void {
         <b data-numbers>{decision.numbers}</b>
       {/if}
       {#if row === code.at(-1) && decision?.isIgnored}
-        <b class="alone">the known bug ignores this</b>
+        <b class="alone">the injected bug ignores this</b>
       {/if}
     </div>
   {/each}

@@ -35,7 +35,7 @@ async function quote(name: string, reason: string): Promise<QuotedLine[]> {
   return session.queue.library('quoteRule', file.default, name, reason);
 }
 
-/** Runs again with the known bug. The button goes away, so the panel takes the focus. */
+/** Runs again with the injected bug. The button goes away, so the panel takes the focus. */
 function skip(button: HTMLElement): void {
   button.closest('aside')?.focus();
   void source.skip();
@@ -87,7 +87,7 @@ function write(name: RuleName): void {
       <p role="alert">The source didn't load. Reload the page.</p>
     {/await}
     {#if bug && isBugOn}
-      <p class="small"><b>The known bug:</b> {bug.description}</p>
+      <p class="small"><b>The injected bug:</b> {bug.description}</p>
     {/if}
   </div>
 </PanelBody>

@@ -1,4 +1,4 @@
-/** The core's lists of checks, known bugs (mutants) and kinds of faults. They never change, so they are read once. */
+/** The core's lists of checks, injected bugs (mutants) and kinds of faults. They never change, so they are read once. */
 import type { CheckInfo, ModeInfo, MutantInfo } from '../../engine/core';
 import type { SearchOptions } from '../../engine/search/protocol';
 import type { CommandQueue } from './command-queue.svelte';
@@ -12,7 +12,7 @@ export class Catalogue {
   /** Names of the situations that the failure search counts. */
   coverage: readonly string[] = $state.raw([]);
 
-  /** Known bugs by subject, in the order of the core. */
+  /** Injected bugs by subject, in the order of the core. */
   readonly subjects = $derived(
     [...new Set(this.mutants.map((one) => one.subject))].map((name) => ({
       name,

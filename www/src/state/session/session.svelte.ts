@@ -357,7 +357,7 @@ export class Session {
       this.feedback.left = name;
   }
 
-  /** Runs the same scenario with these known bugs, up to the moment shown. */
+  /** Runs the same scenario with these injected bugs, up to the moment shown. */
   async setMutants(names: readonly string[]): Promise<void> {
     const wanted = this.playback.target ?? this.shown.time;
     const copy = [...names];
@@ -370,8 +370,8 @@ export class Session {
       void this.playback.goTo(wanted);
       this.feedback.notice =
         copy.length === 0
-          ? 'The known bug is off, and the scenario ran again.'
-          : 'The scenario ran again with the known bug.';
+          ? 'The injected bug is off, and the scenario ran again.'
+          : 'The scenario ran again with the injected bug.';
     });
   }
 

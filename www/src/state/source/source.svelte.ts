@@ -1,4 +1,4 @@
-/** The rule whose source is open, and the branch on which a known bug skips it. */
+/** The rule whose source is open, and the branch on which an injected bug skips it. */
 import { untrack } from 'svelte';
 import { withoutPadding } from '../../drawing/words';
 import type { DecisionView, EventView, StageEntry } from '../../engine/core';
@@ -17,7 +17,7 @@ interface Shown {
 
 export class RuleSource {
   shown: Shown = $state.raw({ rule: 'vote' });
-  /** Whether the run is on its way to the same moment with the known bug. */
+  /** Whether the run is on its way to the same moment with the injected bug. */
   isBranching = $state(false);
   /** The scenario file of the run in which the decision was made. */
   #toml = '';
@@ -44,7 +44,7 @@ export class RuleSource {
     this.shown = shown;
   }
 
-  /** Runs again with the known bug, on a branch, and shows where it ignores the rule. */
+  /** Runs again with the injected bug, on a branch, and shows where it ignores the rule. */
   async skip(): Promise<void> {
     const { decision, event } = this.shown;
     if (!decision?.bug || !event || this.isBranching) return;
@@ -64,14 +64,14 @@ export class RuleSource {
 
       if (!(await this.#showIgnored(decision.bug, entry))) {
         const remark = entry
-          ? `The known bug is on from the start, so this run differs. No leader has applied "${withoutPadding(entry.text)}" too early by now.`
-          : 'The known bug is on, but it has skipped no rule in the latest steps.';
+          ? `The injected bug is on from the start, so this run differs. No leader has applied "${withoutPadding(entry.text)}" too early by now.`
+          : 'The injected bug is on, but it has skipped no rule in the latest steps.';
         this.panel.drop('why');
         this.#show({ rule: decision.rule, decision: { ...decision, numbers: '', remark } });
       }
       await branches.refresh();
       feedback.left = left;
-      feedback.notice = 'The known bug is on in this branch.';
+      feedback.notice = 'The injected bug is on in this branch.';
     } finally {
       this.isBranching = false;
     }

@@ -20,7 +20,7 @@ pub(super) fn need_each(episode: &mut Episode) {
     episode.wait(1_000, 1_500);
     give_up_at_paused_server(episode);
     episode.wait(1_000, 1_500);
-    // Servers with a known bug ignore being told that their cache differs, so alter none of theirs.
+    // Servers with an injected bug ignore being told that their cache differs, so alter none of theirs.
     if !episode.world.current_scenario().mutants.any() {
         alter(episode);
     }

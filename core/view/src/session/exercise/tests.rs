@@ -126,8 +126,8 @@ fn a_student_changes_only_what_the_exercise_allows() {
         the action is part of this exercise, but must be one that you added
         the seed is fixed by this exercise, but must be changed in another scenario, such as a new cluster
         the setting is fixed by this exercise, but must be changed in another scenario, such as a new cluster
-        the choice of known bugs is fixed by this exercise, but must be changed in another scenario, such as a new cluster
-        the choice of known bugs is fixed by this exercise, but must be changed in another scenario, such as a new cluster
+        the choice of injected bugs is fixed by this exercise, but must be changed in another scenario, such as a new cluster
+        the choice of injected bugs is fixed by this exercise, but must be changed in another scenario, such as a new cluster
         the rule is fixed by this exercise, but must be changed in another scenario, such as a new cluster
     "#]].assert_eq(&errors.concat());
     assert_eq!(session.toml(), before);
@@ -208,7 +208,7 @@ fn mistakes_in_an_exercise_are_named() {
         exercise.task is 0 bytes long, but must be 1 to 16384 bytes long
         exercise.start is 4s, but must be between 0ms and 3s
         exercise.allow is crush, but must be an action, perhaps crash
-        exercise.bugs is vote-twice, but must be a known bug, perhaps votes-twice
+        exercise.bugs is vote-twice, but must be an injected bug, perhaps votes-twice
         exercise.bugs is "votes-twice", but must be a list with the one bug that `mutants` switches on
         exercise.rule is "votes", but must be vote, append or commit
         can't read the scenario: line 17, column 2: each question must be a table that begins with `[[questions]]`
