@@ -112,7 +112,8 @@ impl ClusterSettings {
     /// Like `named`, but omits the added settings that have their defaults, so that the list is
     /// valid at level 2 too.
     pub(crate) fn stored(&self) -> NamedSettings {
-        let (mut named, defaults) = (self.named(), AddedConfig::default().named());
+        let mut named = self.named();
+        let defaults = AddedConfig::default().named();
         named.retain(|setting| !defaults.contains(setting));
         named
     }

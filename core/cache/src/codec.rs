@@ -130,9 +130,10 @@ impl Parameters {
 
 impl From<Raise> for Operation {
     fn from(Raise(level): Raise) -> Operation {
-        match level > Level::TWO {
-            true => Operation::Configure(vec![(LEVEL_SETTING.into(), level.to_string())]),
-            false => Operation::RaiseLevel,
+        if level > Level::TWO {
+            Operation::Configure(vec![(LEVEL_SETTING.into(), level.to_string())])
+        } else {
+            Operation::RaiseLevel
         }
     }
 }

@@ -259,10 +259,8 @@ impl Collection {
     pub fn put(&mut self, name: &[u8], value: &[u8]) -> bool {
         let item = Item::new(self.order(name), name, value);
         let (mut rank, known) = self.locate(item.order, name);
-        let (is_new, scored) = (
-            known.is_none(),
-            (self.kind == Kind::SortedSet).then(|| item.by_score()),
-        );
+        let is_new = known.is_none();
+        let scored = (self.kind == Kind::SortedSet).then(|| item.by_score());
         if !is_new && self.kind == Kind::Set {
             return false;
         }

@@ -107,7 +107,8 @@ impl Config {
     /// it runs, so each gets the larger of the limits for keys and values.
     fn command_refusal(&self, command: &RedisCommand) -> Option<Refusal> {
         let one_key = self.key_bytes + self.value_bytes + OPTION_BYTES;
-        let (given, limit) = (command.size() as u64, self.batch_bytes.max(one_key));
+        let given = command.size() as u64;
+        let limit = self.batch_bytes.max(one_key);
         let longest = self.key_bytes.max(self.value_bytes);
         if given > longest
             && let Some(word) = command
@@ -125,7 +126,8 @@ impl Config {
     }
 
     fn check_page(&self, limit: u32) -> Option<Refusal> {
-        let (given, limit) = (u64::from(limit), self.page_keys);
+        let given = u64::from(limit);
+        let limit = self.page_keys;
         let accepted = (1..=limit).contains(&given);
         (!accepted).then_some(Refusal::PageSize { given, limit })
     }
@@ -141,24 +143,28 @@ impl Config {
     }
 
     fn check_key(&self, key: &Bytes) -> Option<Refusal> {
-        match key.is_empty() {
-            true => Some(Refusal::KeyEmpty),
-            false => self.check_key_length(key),
+        if key.is_empty() {
+            Some(Refusal::KeyEmpty)
+        } else {
+            self.check_key_length(key)
         }
     }
 
     pub(super) fn check_key_length(&self, key: &[u8]) -> Option<Refusal> {
-        let (given, limit) = (key.len() as u64, self.key_bytes);
+        let given = key.len() as u64;
+        let limit = self.key_bytes;
         (given > limit).then_some(Refusal::KeyTooLong { given, limit })
     }
 
     fn check_value(&self, value: &Bytes) -> Option<Refusal> {
-        let (given, limit) = (value.len() as u64, self.value_bytes);
+        let given = value.len() as u64;
+        let limit = self.value_bytes;
         (given > limit).then_some(Refusal::ValueTooLong { given, limit })
     }
 
     fn check_ttl(&self, ttl: Option<TimeToLive>) -> Option<Refusal> {
-        let (given, limit) = (ttl?.0, self.ttl_max.as_micros());
+        let given = ttl?.0;
+        let limit = self.ttl_max.as_micros();
         match given {
             0 => Some(Refusal::TimeToLiveZero),
             _ if given > limit => Some(Refusal::TimeToLiveTooLong { given, limit }),
@@ -167,7 +173,8 @@ impl Config {
     }
 
     fn check_count(&self, count: usize) -> Option<Refusal> {
-        let (given, limit) = (count as u64, self.batch_operations);
+        let given = count as u64;
+        let limit = self.batch_operations;
         match given {
             0 => Some(Refusal::NothingToDo),
             _ if given > limit => Some(Refusal::TooMany { given, limit }),

@@ -75,7 +75,8 @@ impl FrozenContents {
     /// Captures the cache's contents, without reading them yet.
     #[must_use]
     pub fn of(cache: &Cache) -> FrozenContents {
-        let (state, mut rows) = (&cache.state, Rows::default());
+        let state = &cache.state;
+        let mut rows = Rows::default();
         rows.add(b'h', &[state.time.0, state.entries_created], &[]);
         FrozenContents {
             entries: NumberMap::clone(&state.store.entries),
@@ -118,12 +119,14 @@ impl FrozenContents {
 
     fn read_keys(&mut self, last: EntryId, until: u64) -> Place {
         for (id, entry) in entries_after(&self.entries, last) {
-            let (database, expires) = (entry.database().into(), entry.expires);
+            let database = entry.database().into();
+            let expires = entry.expires;
             let expiry = [expires.is_some().into(), expires.unwrap_or_default().0];
             let numbers = [id.0, database, entry.version, expiry[0], expiry[1]];
             self.rows.add(b'k', &numbers, &[entry.key(), entry.value()]);
             if let Some(collection) = entry.collection() {
-                let (kind, last_id) = (collection.kind().name(), collection.last_id().name());
+                let kind = collection.kind().name();
+                let last_id = collection.last_id().name();
                 self.rows.add(b'c', &[], &[kind.as_bytes(), &last_id]);
                 if collection.encoding().is_compact() {
                     self.rows.add(b'e', &[collection.encoding() as u64], &[]);
@@ -198,7 +201,8 @@ mod tests {
     const SESSION: SessionId = SessionId(1);
 
     fn put(cache: &mut Cache, number: u64, key: &'static str, value: &'static str) {
-        let (key, value) = (key.into(), value.into());
+        let key = key.into();
+        let value = value.into();
         let apply = Command::Apply(Apply {
             session: SESSION,
             sequence: Sequence(number),
@@ -274,7 +278,8 @@ mod tests {
     #[test]
     fn each_part_is_bounded_and_later_writes_do_not_count() {
         let mut cache = filled(HashSecret::default());
-        let (whole, mut frozen) = (digest(&cache), FrozenContents::of(&cache));
+        let whole = digest(&cache);
+        let mut frozen = FrozenContents::of(&cache);
         put(&mut cache, 4, "b", "3");
         set_hash(&mut cache, 0..1, "w");
         let mut parts = 0;

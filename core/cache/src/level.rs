@@ -146,7 +146,8 @@ impl Config {
         if self == other {
             return Vec::new();
         }
-        let (mut named, other) = (self.named(), other.named());
+        let mut named = self.named();
+        let other = other.named();
         named.retain(|setting| !other.contains(setting));
         named
     }

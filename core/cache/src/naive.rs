@@ -259,10 +259,8 @@ impl NaiveCache {
     fn expires_at(&self, at: CalendarTime) -> Result<Option<LogTime>, Stop> {
         let (epoch, ahead) = self.calendar.unwrap_or_default();
         let expires = at.0.saturating_add(ahead).saturating_sub(epoch);
-        let (given, limit) = (
-            expires.saturating_sub(self.time.0),
-            self.settings.config.ttl_max.0,
-        );
+        let given = expires.saturating_sub(self.time.0);
+        let limit = self.settings.config.ttl_max.0;
         if given > limit {
             let refusal = Refusal::TimeToLiveTooLong { given, limit };
             return Err(Stop::NotDone(Answer::Refused(refusal)));
@@ -310,7 +308,8 @@ impl NaiveCache {
             operation,
         } = apply;
         let refuse = |refusal| Ok(Answer::Refused(refusal));
-        let (window, time) = (self.settings.config.answers, self.time);
+        let window = self.settings.config.answers;
+        let time = self.time;
         let Some(known) = self.sessions.get_mut(&session.0) else {
             return refuse(Refusal::SessionExpired { session: *session });
         };
@@ -333,13 +332,12 @@ impl NaiveCache {
             });
         }
         if sequence.0 > forgotten + window {
-            let (sequence, limit) = (*sequence, window);
+            let sequence = *sequence;
+            let limit = window;
             return refuse(Refusal::WindowExceeded { sequence, limit });
         }
-        let (bytes, limit) = (
-            known.answers.values().map(encoded_size).sum(),
-            self.settings.config.answer_bytes,
-        );
+        let bytes = known.answers.values().map(encoded_size).sum();
+        let limit = self.settings.config.answer_bytes;
         if bytes > limit && sequence.0 > forgotten + 1 {
             return refuse(Refusal::AnswersTooLarge { bytes, limit });
         }
@@ -412,10 +410,8 @@ impl NaiveCache {
         cached: VersionedValue,
         evicted: &mut Evicted,
     ) -> Result<Answer, Stop> {
-        let (given, capacity) = (
-            size(key, &cached.value),
-            self.settings.config.capacity_bytes,
-        );
+        let given = size(key, &cached.value);
+        let capacity = self.settings.config.capacity_bytes;
         if given > capacity {
             let refusal = Refusal::LargerThanCache { given, capacity };
             return Err(Stop::NotDone(Answer::Refused(refusal)));
@@ -510,7 +506,8 @@ impl NaiveCache {
                 let expires = before.as_ref().and_then(|cached| cached.expires);
                 let mut whole = before.map_or(Vec::new(), |cached| cached.value.to_vec());
                 whole.extend(value);
-                let (given, limit) = (whole.len() as u64, self.settings.config.value_bytes);
+                let given = whole.len() as u64;
+                let limit = self.settings.config.value_bytes;
                 if given > limit {
                     return refuse(Refusal::ValueTooLong { given, limit });
                 }
@@ -543,9 +540,10 @@ impl NaiveCache {
             }
             Operation::Expect { key, version } => {
                 let current = cached(key).map(|cached| cached.version);
-                match current == *version {
-                    true => Ok(Answer::AsExpected),
-                    false => Err(Stop::NotDone(Answer::NotSwapped { current })),
+                if current == *version {
+                    Ok(Answer::AsExpected)
+                } else {
+                    Err(Stop::NotDone(Answer::NotSwapped { current }))
                 }
             }
             Operation::ExpireAt { key, at } => {
@@ -574,7 +572,8 @@ impl NaiveCache {
     ) -> Result<Answer, Stop> {
         let before = self.keys.clone();
         let mut answers = Vec::new();
-        let (mut found, limit) = (0, self.settings.config.found_bytes);
+        let mut found = 0;
+        let limit = self.settings.config.found_bytes;
         for (operation, at) in operations.iter().zip(0..) {
             let mut done = self.execute(index, operation, evicted);
             if let Ok(Answer::Found(what)) = &done {
@@ -603,7 +602,8 @@ impl NaiveCache {
         operations: &[Operation],
         evicted: &mut Evicted,
     ) -> Result<Answer, Stop> {
-        let (mut answers, mut found) = (Vec::new(), 0);
+        let mut answers = Vec::new();
+        let mut found = 0;
         for operation in operations {
             if found >= self.settings.config.found_bytes {
                 break;
@@ -643,7 +643,8 @@ impl NaiveCache {
             Query::GetMany { keys } => {
                 let values = keys.iter().map(|key| self.keys.get(key).cloned());
                 let values = Found::Values(values.collect());
-                let (found, limit) = (bytes_of(&values), max_bytes);
+                let found = bytes_of(&values);
+                let limit = max_bytes;
                 if found > limit {
                     let refusal = Refusal::FoundTooLarge { found, limit };
                     return Err(Stop::NotDone(Answer::Refused(refusal)));

@@ -69,9 +69,10 @@ impl EvictionPolicy {
     /// Returns the policy that a cluster of this level uses for this one.
     #[must_use]
     pub fn at(self, level: Level) -> EvictionPolicy {
-        match level >= Level::FOUR {
-            true => self,
-            false => self.nearest().into(),
+        if level >= Level::FOUR {
+            self
+        } else {
+            self.nearest().into()
         }
     }
 

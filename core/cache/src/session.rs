@@ -68,7 +68,8 @@ impl Session {
         if sequence.0 - self.forgotten > limit {
             return Lookup::Refused(Refusal::WindowExceeded { sequence, limit });
         }
-        let (bytes, limit) = (self.bytes, config.answer_bytes);
+        let bytes = self.bytes;
+        let limit = config.answer_bytes;
         // The oldest open request is exempt from the limit. Without its answer, the client can't
         // acknowledge the later ones that fill the session, so a refusal would block it for ever.
         let is_first = sequence.0 == self.forgotten + 1;

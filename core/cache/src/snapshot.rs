@@ -231,8 +231,9 @@ impl SnapshotWriter {
         let state = &self.state;
         match &self.place {
             Place::Head => {
-                let (time, capacity, entries_created) =
-                    (state.time, state.capacity, state.entries_created);
+                let time = state.time;
+                let capacity = state.capacity;
+                let entries_created = state.entries_created;
                 let eviction = Box::new(state.eviction.clone());
                 let head = Row::Head {
                     time,

@@ -64,9 +64,10 @@ impl Entry {
         (value, version, expires): Content<'_>,
         position: Position,
     ) -> Entry {
-        let (short, apart) = match value.len() < LONG_BYTES {
-            true => (value, None),
-            false => (&[][..], Some(Apart::String(value.to_vec()).into())),
+        let (short, apart) = if value.len() < LONG_BYTES {
+            (value, None)
+        } else {
+            (&[][..], Some(Apart::String(value.to_vec()).into()))
         };
         let mut bytes = EcoBytes::with_capacity(key.len() + short.len());
         bytes.extend_from_slice(key);
@@ -344,7 +345,8 @@ impl Store {
         change: impl FnOnce(&mut Entry),
     ) -> (&mut Entry, u64) {
         let entry = self.entries.get_mut(id.0).expect("the entry exists");
-        let (former, size) = (entry.expires, entry.size());
+        let former = entry.expires;
+        let size = entry.size();
         change(entry);
         let expires = entry.expires;
         self.bytes = self.bytes - size + entry.size();

@@ -122,7 +122,8 @@ impl Subscriptions {
     /// Returns the sessions that have subscriptions, with their servers.
     #[must_use]
     pub fn sessions(&self) -> Vec<(SessionId, NodeId)> {
-        let (mut all, mut from) = (Vec::new(), Some(0));
+        let mut all = Vec::new();
+        let mut from = Some(0);
         while let Some((key, server)) = from.and_then(|id| self.first_from(owner(SessionId(id), 0)))
         {
             all.push((SessionId(number(key)), NodeId(server as u32)));

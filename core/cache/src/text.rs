@@ -138,9 +138,10 @@ impl Display for Query {
                 after,
                 limit,
             } => {
-                match prefix.is_empty() {
-                    true => f.write_str("list all keys")?,
-                    false => write!(f, "list keys that start with {}", text(prefix))?,
+                if prefix.is_empty() {
+                    f.write_str("list all keys")?
+                } else {
+                    write!(f, "list keys that start with {}", text(prefix))?
                 }
                 if let Some(after) = after {
                     write!(f, " after {}", text(after))?;

@@ -180,7 +180,8 @@ impl<'a> Consumer<'a> {
         self,
         ids: RangeInclusive<StreamId>,
     ) -> impl ExactSizeIterator<Item = Pending<'a>> {
-        let (stream, of_group) = (self.group.stream, self.group.section.pending());
+        let stream = self.group.stream;
+        let of_group = self.group.section.pending();
         let own = stream
             .second
             .items(stream.between(self.section.pending(), ids));
@@ -222,7 +223,8 @@ fn owner(record: &Item) -> Section {
 
 impl GroupMut<'_> {
     pub fn set_position(&mut self, last_delivered: StreamId, entries_read: Option<u64>) {
-        let (id, read) = (last_delivered, entries_read.unwrap_or(ABSENT));
+        let id = last_delivered;
+        let read = entries_read.unwrap_or(ABSENT);
         let numbers = [self.section.0, id.milliseconds, id.sequence, read];
         self.stream.put_record(Section::GROUPS, self.name, numbers);
     }
@@ -253,7 +255,8 @@ impl GroupMut<'_> {
         delivered_ms: u64,
         deliveries: u64,
     ) {
-        let (name, ConsumerId(consumer)) = (id.name(), consumer);
+        let name = id.name();
+        let ConsumerId(consumer) = consumer;
         let numbers = [consumer.0, delivered_ms, deliveries];
         if let Some(former) = self
             .stream

@@ -10,8 +10,11 @@ fn list(len: usize) -> Collection {
 
 #[test]
 fn a_list_agrees_with_a_vector_and_leaves_its_clones_alone() {
-    let (mut rng, mut list, mut naive) = (Rng::new(1), list(0), Vec::new());
-    let (mut clones, mut deepest) = (Vec::new(), 0);
+    let mut rng = Rng::new(1);
+    let mut list = list(0);
+    let mut naive = Vec::new();
+    let mut clones = Vec::new();
+    let mut deepest = 0;
     for step in 0..24_000_u32 {
         let len = naive.len();
         let rank = [0, len, rng.below(len as u64 + 1) as usize][rng.below(3) as usize];
@@ -42,10 +45,12 @@ fn a_list_agrees_with_a_vector_and_leaves_its_clones_alone() {
 #[test]
 fn a_sorted_set_agrees_with_a_sorted_vector() {
     let scores = [f64::NEG_INFINITY, -2.5, -0.0, 0.0, 1e-300, 7.0, f64::MAX];
-    let (mut rng, mut set) = (Rng::new(2), Collection::new(Kind::SortedSet));
+    let mut rng = Rng::new(2);
+    let mut set = Collection::new(Kind::SortedSet);
     let mut naive = BTreeMap::new();
     for _ in 0..20_000 {
-        let (name, score) = (rng.below(3_000).to_string(), scores[rng.below(7) as usize]);
+        let name = rng.below(3_000).to_string();
+        let score = scores[rng.below(7) as usize];
         match rng.below(3) {
             0 => assert_eq!(set.remove(name.as_bytes()), naive.remove(&name).is_some()),
             _ => assert_eq!(
@@ -113,7 +118,8 @@ fn a_packed_stream_finds_and_removes_its_entries() {
 #[test]
 fn a_large_collection_is_freed_in_steps_unless_it_is_shared() {
     let steps = |kept: &mut Option<Collection>| {
-        let (mut garbage, list) = (Leaves::default(), list(100_000));
+        let mut garbage = Leaves::default();
+        let list = list(100_000);
         list.discard(&mut garbage);
         *kept = kept.as_ref().map(|_| list.clone());
         drop(list);

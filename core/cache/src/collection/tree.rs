@@ -58,7 +58,8 @@ impl Tree {
 
     /// Finds the leaf that has this rank, and the rank of its first item.
     fn leaf(&self, rank: usize) -> (Leaf<'_>, usize) {
-        let (mut tree, mut within) = (self, rank);
+        let mut tree = self;
+        let mut within = rank;
         loop {
             match &tree.node {
                 Node::Leaf(items) => return (Leaf::Items(items), rank - within),
@@ -77,7 +78,8 @@ impl Tree {
         &self,
         ranks: Range<usize>,
     ) -> impl DoubleEndedIterator<Item = Slot<'_>> + ExactSizeIterator {
-        let (mut leaf, mut first) = (Leaf::Items(&[]), 0);
+        let mut leaf = Leaf::Items(&[]);
+        let mut first = 0;
         (ranks.start..ranks.end.min(self.len)).map(move |rank| {
             if !(first..first + leaf.len()).contains(&rank) {
                 (leaf, first) = self.leaf(rank);
@@ -100,7 +102,8 @@ impl Tree {
         order: u64,
         is_below: &dyn Fn(ItemRef<'_>) -> bool,
     ) -> (usize, Option<Slot<'_>>) {
-        let (mut tree, mut rank) = (self, 0);
+        let mut tree = self;
+        let mut rank = 0;
         loop {
             match &tree.node {
                 Node::Leaf(items) => {

@@ -117,7 +117,8 @@ impl Usage {
 impl History {
     pub(super) fn insert(&mut self, entry: EntryId, key_hash: u64, size: u64) {
         self.tick += 1;
-        let (tick, burst) = (self.tick, self.burst());
+        let tick = self.tick;
+        let burst = self.burst();
         let past = match self.ghosts.remove(&key_hash) {
             Some(mut past) => {
                 self.ghost_order.remove(&(past.last, key_hash));

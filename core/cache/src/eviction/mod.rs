@@ -208,7 +208,8 @@ impl Eviction {
     /// Returns the next victims if no client used any key, the first one first.
     #[must_use]
     pub fn next_victims<E: Entries + Clone>(&self, entries: &E, count: usize) -> Vec<EntryId> {
-        let (mut active, mut entries) = (self.active.clone(), entries.clone());
+        let mut active = self.active.clone();
+        let mut entries = entries.clone();
         let policy = active.policy();
         let next = std::iter::from_fn(|| {
             let victim = policy.victim(&mut entries)?;
@@ -285,9 +286,10 @@ impl Eviction {
     /// Forgets all entries.
     pub(super) fn clear(&mut self) {
         let had_parameters = self.parameters().is_some();
-        *self = match self.is_volatile_lru() {
-            true => Eviction::volatile_lru(self.capacity),
-            false => Eviction::new(self.kind, self.capacity),
+        *self = if self.is_volatile_lru() {
+            Eviction::volatile_lru(self.capacity)
+        } else {
+            Eviction::new(self.kind, self.capacity)
         };
         if had_parameters {
             self.learn_parameters();

@@ -108,9 +108,10 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
     }
 
     fn shrink_ghosts(&mut self) {
-        let keys = match self.parameters().prefers_small {
-            true => self.size().keys * 9 / 10,
-            false => u64::MAX,
+        let keys = if self.parameters().prefers_small {
+            self.size().keys * 9 / 10
+        } else {
+            u64::MAX
         };
         let at_once = self.learned.into().map_or(u64::MAX, |_| FORGOTTEN_AT_ONCE);
         self.ghosts.shrink((self.ghost_bound(), keys), at_once);
@@ -127,10 +128,8 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
         if !self.parameters().prefers_small {
             return (0, 0);
         }
-        let (own, mean) = (
-            Size::of_key(size).memory(),
-            self.size().memory() / self.size().keys,
-        );
+        let own = Size::of_key(size).memory();
+        let mean = self.size().memory() / self.size().keys;
         // 10/7 is about the root of 2, so the logarithm is rounded to the nearest integer, and not
         // down.
         let doublings =

@@ -198,7 +198,8 @@ impl Shadows {
     /// Uses or inserts the key in every shadow cache, and returns its former state.
     fn use_key(&mut self, key_hash: u64, size: u32) -> Key {
         let before = self.keys.get(&key_hash).copied().unwrap_or_default();
-        let (entry, bytes) = (EntryId(key_hash), u64::from(size));
+        let entry = EntryId(key_hash);
+        let bytes = u64::from(size);
         let positions = core::array::from_fn(|shadow| {
             let policy = &mut self.policies[shadow];
             let Some(position) = before.positions[shadow] else {
@@ -213,10 +214,8 @@ impl Shadows {
 
     /// Evicts from one shadow cache until it fits. Returns whether it evicted anything.
     fn make_room(&mut self, shadow: usize, limits: &Config) -> bool {
-        let (bytes, memory) = (
-            self.share(limits.capacity_bytes),
-            self.share(limits.maxmemory),
-        );
+        let bytes = self.share(limits.capacity_bytes);
+        let memory = self.share(limits.maxmemory);
         let policy = &mut self.policies[shadow];
         let before = policy.size();
         while policy.size().bytes > bytes

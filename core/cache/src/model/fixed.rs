@@ -42,7 +42,8 @@ mod tests {
             assert!(error.abs() < 0.01, "log2({value}) is off by {error}");
         }
         for power in (-8 * ONE..=16 * ONE).step_by(997) {
-            let (ours, true_one) = (float(exp2(power)), float(power).exp2());
+            let ours = float(exp2(power));
+            let true_one = float(power).exp2();
             let error = (ours - true_one).abs();
             assert!(
                 error < 0.01 * true_one + 0.0001,

@@ -23,7 +23,8 @@ fn sample(features: Features, after: Option<u64>) -> Sample {
 
 /// A model after a few thousand samples: what returned comes back soon, the rest seldom.
 fn taught() -> Model {
-    let (mut model, mut rng) = (Model::new(), Rng::new(1));
+    let mut model = Model::new();
+    let mut rng = Rng::new(1);
     for _ in 0..3_000 {
         let returns = rng.below(2) as u32;
         let comes = rng.chance(if returns > 0 { 900_000 } else { 50_000 });
@@ -37,7 +38,8 @@ fn taught() -> Model {
 fn what_comes_back_is_worth_more() {
     let model = taught();
     for recency in [10, 100, 500, 900] {
-        let (comes, stays_away) = (entry(recency, 1, 100), entry(recency, 0, 100));
+        let comes = entry(recency, 1, 100);
+        let stays_away = entry(recency, 0, 100);
         // Ten times the rate is 3.3 octaves; it must have learned at least two of them.
         let difference = model.score(&stays_away) - model.score(&comes);
         assert!(

@@ -51,7 +51,9 @@ impl ItemWriter {
         let Some(item) = self.leaf.get(self.written) else {
             return false;
         };
-        let (section, name, value) = (item.cursor(), item.name(), item.value());
+        let section = item.cursor();
+        let name = item.name();
+        let value = item.value();
         let row = match self.items_left {
             0 => Row::Record {
                 section,

@@ -113,10 +113,12 @@ fn a_restored_cache_evicts_like_the_original() {
 #[test]
 fn a_snapshot_contains_the_state_at_its_start() {
     let mut cache = used(PolicyKind::Lru, 300);
-    let (before, whole) = (cache.clone(), cache.snapshot());
+    let before = cache.clone();
+    let whole = cache.snapshot();
     let longest_row = 300;
     let mut writer = SnapshotWriter::new(&cache);
-    let (mut written, mut index) = (Vec::new(), 300);
+    let mut written = Vec::new();
+    let mut index = 300;
     while let Some(piece) = writer.next_piece(100) {
         assert!(writer.rest.len() <= longest_row, "{}", writer.rest.len());
         written.extend_from_slice(&piece);
@@ -166,7 +168,8 @@ const REMNANT: u8 = 3;
 
 /// The rows of a snapshot, as they are written.
 fn rows(snapshot: &[u8]) -> Vec<Vec<u8>> {
-    let (mut rest, mut rows) = (&snapshot[2..], Vec::new());
+    let mut rest = &snapshot[2..];
+    let mut rows = Vec::new();
     while let Some((len, _)) = rest.split_first_chunk::<4>() {
         let (row, behind) = rest.split_at(4 + u32::from_le_bytes(*len) as usize);
         rows.push(row.to_vec());
@@ -191,7 +194,8 @@ fn missing_repeated_or_misplaced_rows_are_refused() {
             swapped.swap(at, at + 1);
             if let Ok(other) = restore(swapped) {
                 // After its length, a row begins with its kind.
-                let (kind, next) = (rows[at][4], rows[at + 1][4]);
+                let kind = rows[at][4];
+                let next = rows[at + 1][4];
                 let has_no_order = kind == next && [KEY, REMNANT].contains(&kind);
                 assert!(
                     has_no_order && other.iter().eq(cache.iter()),

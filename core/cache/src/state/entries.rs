@@ -41,9 +41,10 @@ impl<'a> NewValue<'a> {
             return NewValue::Patched(Arc::clone(long), patch);
         }
         let string = patch.applied_to(before.map_or(&[], Entry::value));
-        match string.len() < LONG_BYTES {
-            true => NewValue::String(string.into()),
-            false => NewValue::Apart(Apart::String(string).into()),
+        if string.len() < LONG_BYTES {
+            NewValue::String(string.into())
+        } else {
+            NewValue::Apart(Apart::String(string).into())
         }
     }
 
@@ -77,10 +78,12 @@ impl State {
     /// accepted, and the key is gone at once.
     pub(super) fn expiry_at(&self, at: CalendarTime, config: &Config) -> Result<LogTime, Refusal> {
         let expires = self.calendar.unwrap_or_default().log_time(at);
-        let (given, limit) = (expires.since(self.time).0, config.ttl_max.0);
-        match given > limit {
-            true => Err(Refusal::TimeToLiveTooLong { given, limit }),
-            false => Ok(expires),
+        let given = expires.since(self.time).0;
+        let limit = config.ttl_max.0;
+        if given > limit {
+            Err(Refusal::TimeToLiveTooLong { given, limit })
+        } else {
+            Ok(expires)
         }
     }
 
@@ -248,7 +251,8 @@ impl State {
             self.check_room(given, more, Some(id), when_full)?;
         }
 
-        let (mut changes, mut exists) = (0, true);
+        let mut changes = 0;
+        let mut exists = true;
         let mut events = None;
         let (entry, before) = self.store.update(id, |entry| {
             let Some(Apart::Collection(collection)) = entry.apart.as_mut().map(Arc::make_mut)
@@ -308,7 +312,8 @@ impl State {
         out: &mut Output,
     ) {
         if let Some(gone) = self.remove(entry) {
-            let (size, key) = (gone.size(), Bytes::copy_from_slice(gone.key()));
+            let size = gone.size();
+            let key = Bytes::copy_from_slice(gone.key());
             out.removed.push(Removed { key, size, why });
             let event = match why {
                 RemovalReason::Expired => KeyEvent::EXPIRED,

@@ -248,9 +248,10 @@ impl<'a> Keyspace<'a> {
     #[doc(hidden)]
     #[must_use]
     pub fn before_write(&self, key: &[u8]) -> Option<&Entry> {
-        match self.level() >= Level::FOUR {
-            true => self.get(key),
-            false => self.peek(key),
+        if self.level() >= Level::FOUR {
+            self.get(key)
+        } else {
+            self.peek(key)
         }
     }
 
@@ -286,7 +287,8 @@ impl<'a> Keyspace<'a> {
     #[must_use]
     pub fn random_entry(&self) -> Option<&Entry> {
         let all = &self.state().store.entries;
-        let (oldest, youngest) = (all.first()?.0, all.last()?.0);
+        let oldest = all.first()?.0;
+        let youngest = all.last()?.0;
         let draw = || oldest + self.random() % (youngest - oldest + 1);
         // Try 32 random ids, which is fair. If none names a visible key, take the nearest key below
         // a random id, although that favors keys below long gaps, and else the youngest.
@@ -321,10 +323,12 @@ impl Keyspace<'_> {
 
     /// Refuses a value of this length before it is made.
     pub fn check_value(&self, bytes: u64) -> Result<(), Refusal> {
-        let (given, limit) = (bytes, self.config.value_bytes);
-        match given > limit {
-            true => Err(self.refuse(Refusal::ValueTooLong { given, limit })),
-            false => Ok(()),
+        let given = bytes;
+        let limit = self.config.value_bytes;
+        if given > limit {
+            Err(self.refuse(Refusal::ValueTooLong { given, limit }))
+        } else {
+            Ok(())
         }
     }
 
@@ -373,14 +377,13 @@ impl Keyspace<'_> {
                 .iter()
                 .try_for_each(|[key, value]| keyspace.set_and_notify(key, value, None))
         };
-        match pairs.iter().any(may_fail) {
-            true => self.all_or_nothing(set),
-            false => {
-                self.state()
-                    .store
-                    .prefetch(pairs.iter().map(|[key, _]| key));
-                set(self)
-            }
+        if pairs.iter().any(may_fail) {
+            self.all_or_nothing(set)
+        } else {
+            self.state()
+                .store
+                .prefetch(pairs.iter().map(|[key, _]| key));
+            set(self)
         }
     }
 
@@ -392,7 +395,8 @@ impl Keyspace<'_> {
     ) -> Result<(), Refusal> {
         self.count(WRITE_WORK);
         self.count_bytes(key.len() + value.len());
-        let (database, when_full) = (self.database, self.when_full);
+        let database = self.database;
+        let when_full = self.when_full;
         let (state, out, index) = self.writable();
         let (place, before) = state.place(database, key);
         let expires = expiry(before.and_then(|entry| entry.expires));
@@ -460,9 +464,10 @@ impl Keyspace<'_> {
 
 impl State {
     pub(super) fn step_bytes(&self, config: &Config) -> u64 {
-        match self.level >= Level::THREE {
-            true => config.found_bytes.min(STEP_BYTES),
-            false => config.found_bytes,
+        if self.level >= Level::THREE {
+            config.found_bytes.min(STEP_BYTES)
+        } else {
+            config.found_bytes
         }
     }
 
@@ -516,9 +521,10 @@ impl State {
         if !applying.when_full.defers {
             self.end_deferral(when_full, written, out);
         }
-        match reply.starts_with(b"-") {
-            true => Err(Answer::Reply(reply)),
-            false => Ok(Answer::Reply(reply)),
+        if reply.starts_with(b"-") {
+            Err(Answer::Reply(reply))
+        } else {
+            Ok(Answer::Reply(reply))
         }
     }
 }
@@ -557,11 +563,14 @@ impl Cache {
         keyspace.expired_by = expired_by.max(self.state.time);
         keyspace.used.get_mut().reserve(commands.len());
 
-        let (mut replies, mut bytes, mut work) = (Vec::with_capacity(commands.len()), 0, 0);
+        let mut replies = Vec::with_capacity(commands.len());
+        let mut bytes = 0;
+        let mut work = 0;
         for command in commands {
             keyspace.database = command.database;
             keyspace.work_left.set(max_work);
-            let (used, misses) = (keyspace.used.get_mut().len(), keyspace.misses.get());
+            let used = keyspace.used.get_mut().len();
+            let misses = keyspace.misses.get();
             let reply = interpreter(&mut keyspace, command);
             if !command.touches() {
                 keyspace.used.get_mut().truncate(used);

@@ -43,7 +43,8 @@ impl State {
         operation: &Operation,
         out: &mut Output,
     ) -> Executed {
-        let (index, config) = (applying.index, applying.config);
+        let index = applying.index;
+        let config = applying.config;
         match operation {
             Operation::Put { key, value, ttl } => {
                 let expires = self.expiry(*ttl);
@@ -137,9 +138,10 @@ impl State {
             }
             Operation::Expect { key, version } => {
                 let current = self.live(key).map(|(_, cached)| cached.version);
-                match current == *version {
-                    true => Ok(Answer::AsExpected),
-                    false => Err(Answer::NotSwapped { current }),
+                if current == *version {
+                    Ok(Answer::AsExpected)
+                } else {
+                    Err(Answer::NotSwapped { current })
                 }
             }
             Operation::Series(operations) => Ok(self.series(applying, operations, out)),
@@ -164,7 +166,8 @@ impl State {
         let Some(value) = before.checked_add(by) else {
             return Err(Answer::Refused(Refusal::Overflow { value: before, by }));
         };
-        let (text, version) = (value.to_string(), index.0);
+        let text = value.to_string();
+        let version = index.0;
         self.write(place, (text.as_bytes(), version, expires), out)?;
         self.notify(KeyEvent::INCRBY, 0, key, out);
         Ok(Answer::Counted { value, version })
@@ -180,7 +183,8 @@ impl State {
         let cached = cached.map(Entry::as_string).transpose()?;
         let expires = cached.and_then(|cached| cached.expires);
         let before = cached.map_or(&[][..], Entry::value);
-        let (given, limit) = ((before.len() + value.len()) as u64, config.value_bytes);
+        let given = (before.len() + value.len()) as u64;
+        let limit = config.value_bytes;
         if given > limit {
             return Err(Answer::Refused(Refusal::ValueTooLong { given, limit }));
         }
@@ -188,7 +192,8 @@ impl State {
             len: given as usize,
             parts: &[(before.len(), value)],
         };
-        let (value, version) = (NewValue::patched(cached, patch), index.0);
+        let value = NewValue::patched(cached, patch);
+        let version = index.0;
         self.write_value(place, value, (version, expires), WhenFull::default(), out)?;
         self.notify(KeyEvent::APPEND, 0, key, out);
         let bytes = given;
@@ -224,7 +229,8 @@ impl State {
         // As in Redis, a transaction that begins within the limits may finish.
         let exceeds = defers && !self.is_over_limit();
         applying.when_full = WhenFull { exceeds, defers };
-        let (beyond, written) = (self.beyond_excess(), self.store.written);
+        let beyond = self.beyond_excess();
+        let written = self.store.written;
 
         for (operation, at) in operations.iter().zip(0..) {
             let mut done = self.execute(applying, operation, out);

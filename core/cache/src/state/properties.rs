@@ -97,9 +97,10 @@ fn operation(batches: bool) -> BoxedStrategy<Operation> {
     let batch = prop::collection::vec(inner, 1..5).prop_map(Operation::Batch);
     let inner = prop_oneof![3 => single(), 1 => batch.clone()];
     let series = prop::collection::vec(inner, 1..5).prop_map(Operation::Series);
-    match batches {
-        true => prop_oneof![8 => single(), 2 => batch, 1 => series].boxed(),
-        false => single().boxed(),
+    if batches {
+        prop_oneof![8 => single(), 2 => batch, 1 => series].boxed()
+    } else {
+        single().boxed()
     }
 }
 

@@ -25,15 +25,16 @@ impl State {
             Query::GetMany { keys } => {
                 let live = keys.iter().filter_map(|key| self.live(key));
                 let found = live.map(|(_, cached)| cached.value().len() as u64).sum();
-                match found > max_bytes {
-                    true => Err(Refusal::FoundTooLarge {
+                if found > max_bytes {
+                    Err(Refusal::FoundTooLarge {
                         found,
                         limit: max_bytes,
-                    }),
+                    })
+                } else {
                     // As for MGET, a key that holds a collection reads as absent.
-                    false => Ok(Found::Values(
+                    Ok(Found::Values(
                         keys.iter().map(|key| value(key).unwrap_or(None)).collect(),
-                    )),
+                    ))
                 }
             }
             Query::List {
@@ -76,7 +77,9 @@ impl State {
     /// Returns a page of keys in the order of their creation: at most `limit` keys and `max_bytes`
     /// bytes, but at least one entry. Expired keys count as well, so that a page never takes long.
     fn scan(&self, after: EntryId, (limit, max_bytes): (u32, u64)) -> Found {
-        let (mut keys, mut bytes, mut last) = (Vec::new(), 0, after);
+        let mut keys = Vec::new();
+        let mut bytes = 0;
+        let mut last = after;
         for ((entry, known), passed) in entries_after(&self.store.entries, after).zip(0..) {
             if passed == limit || bytes >= max_bytes {
                 let next = Some(last);

@@ -152,7 +152,8 @@ impl State {
     /// Tells whether a policy that refuses can evict enough for `more` to fit, without evicting
     /// `own`.
     fn can_make_room(&self, more: Size, own: Option<EntryId>) -> bool {
-        let (mut freed, mut removable) = (Size::default(), self.removable(own));
+        let mut freed = Size::default();
+        let mut removable = self.removable(own);
         while !self.fits(self.size(more, freed))
             && let Some(entry) = removable.next()
         {

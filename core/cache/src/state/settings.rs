@@ -49,7 +49,8 @@ impl Cache {
     }
 
     fn set_policy(&mut self, policy: EvictionPolicy) {
-        let (nearest, is_volatile_lru) = (policy.nearest(), policy == EvictionPolicy::VolatileLru);
+        let nearest = policy.nearest();
+        let is_volatile_lru = policy == EvictionPolicy::VolatileLru;
         // `noeviction` and `volatile-ttl`, which refuse writes when full, record uses in the queues
         // of S3-FIFO. So a change among these three needs no new queues.
         let keeps_queues = (nearest.refuses() || self.policy().refuses())
@@ -60,7 +61,8 @@ impl Cache {
             self.state.limits.refusing = nearest.refuses().then_some(policy);
         }
         let wants_parameters = self.wants_parameters();
-        let (eviction, entries) = (&mut self.state.eviction, &mut self.state.store.entries);
+        let eviction = &mut self.state.eviction;
+        let entries = &mut self.state.store.entries;
         if wants_parameters {
             if eviction.kind() == PolicyKind::Lru {
                 eviction.switch(PolicyKind::S3Fifo, entries);
@@ -109,7 +111,8 @@ impl Cache {
         if self.state.calendar.is_some() {
             return Answer::Configured;
         }
-        let (epoch, ahead) = (founding.epoch, Duration::ZERO);
+        let epoch = founding.epoch;
+        let ahead = Duration::ZERO;
         self.state.calendar = Some(Calendar { epoch, ahead });
         // Servers may have started with different settings, so rebuild the eviction state of an
         // unused cache from the founding's. It is then equal on all servers.

@@ -122,7 +122,8 @@ fn requests_beyond_the_window_wait_for_acknowledgements() {
         ..Config::default()
     };
     let acknowledging = |sequence, acknowledged, value: &str| {
-        let (key, value) = (text("k"), text(value));
+        let key = text("k");
+        let value = text(value);
         let ttl = None;
         apply(
             1,
@@ -140,7 +141,8 @@ fn requests_beyond_the_window_wait_for_acknowledgements() {
         acknowledging(2, 2, "b"),
     ];
     let (cache, answers) = run(config, &commands);
-    let (sequence, limit) = (Sequence(3), 2);
+    let sequence = Sequence(3);
+    let limit = 2;
     assert_eq!(
         answers[2],
         Answer::Refused(Refusal::WindowExceeded { sequence, limit })
@@ -165,7 +167,8 @@ fn a_key_written_after_its_expiry_gets_a_new_entry_id() {
         ..Config::default()
     };
     let mortal = |sequence, key: &str| {
-        let (key, value) = (text(key), text("v"));
+        let key = text(key);
+        let value = text("v");
         let ttl = Some(TimeToLive(10));
         apply(1, sequence, sequence, Operation::Put { key, value, ttl })
     };

@@ -107,7 +107,8 @@ mod tests {
 
     #[test]
     fn a_string_seldom_moves_while_it_grows_and_an_undo_returns_its_room() {
-        let (mut string, mut moves) = (vec![0; LONG_BYTES], 0);
+        let mut string = vec![0; LONG_BYTES];
+        let mut moves = 0;
         for len in (LONG_BYTES..8 * LONG_BYTES).chain([LONG_BYTES]) {
             let before = string.capacity();
             Patch { len, parts: &[] }.apply(&mut string);

@@ -21,7 +21,8 @@ fn scan_and_loop() -> impl Iterator<Item = (u64, u64)> {
 
 #[test]
 fn the_choice_follows_the_load() {
-    let (mut shadows, mut rng) = (Shadows::new(Parameters::USUAL, 0), Rng::new(1));
+    let mut shadows = Shadows::new(Parameters::USUAL, 0);
+    let mut rng = Rng::new(1);
     request(&mut shadows, 100_000, (0..5_000).map(|key| (key, 100)));
     assert_eq!(shadows.chosen(), Parameters::USUAL);
     let keys = (0..30_000).map(|_| rng.below(600));

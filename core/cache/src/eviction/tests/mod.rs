@@ -350,7 +350,8 @@ fn ghosts_are_bounded() {
         cache.insert(key, 100);
         cache.remove(EntryId(cache.inserted));
     }
-    let (mut cursor, mut remembered) = (Cursor::START, 0);
+    let mut cursor = Cursor::START;
+    let mut remembered = 0;
     while let Some((next, remnant)) = cache.eviction.remnant(cursor) {
         cursor = next;
         remembered += u32::from(matches!(remnant, Remnant::Ghost { .. }));

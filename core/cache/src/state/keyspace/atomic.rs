@@ -137,10 +137,8 @@ mod tests {
             keyspace.delete(&key);
             return keyspace.set_moved(&other, &entry, None).unwrap();
         }
-        let (offset, part) = (
-            4_000 + rng.below(300) as usize,
-            vec![rng.below(256) as u8; 1 << rng.below(10)],
-        );
+        let offset = 4_000 + rng.below(300) as usize;
+        let part = vec![rng.below(256) as u8; 1 << rng.below(10)];
         let len = keyspace.peek(&key).map_or(0, |it| it.value().len());
         keyspace
             .set_parts(&key, len.max(offset + part.len()), &[(offset, &part)])
@@ -158,13 +156,15 @@ mod tests {
 
     #[test]
     fn an_undo_gives_the_state_that_a_clone_has_kept() {
-        let (mut rng, mut evictions) = (Rng::new(1), 0);
+        let mut rng = Rng::new(1);
+        let mut evictions = 0;
         let mut cache = Cache::at_newest_level(Config {
             capacity_bytes: 10_000,
             ..Config::default()
         });
         for index in 1..2_000 {
-            let (fails, mut expected) = (rng.chance(500_000), cache.clone());
+            let fails = rng.chance(500_000);
+            let mut expected = cache.clone();
             // Strings that the clone shares would not change in place.
             for (id, entry) in cache.iter().filter(|_| index % 4 > 0) {
                 let own = entry.apart.as_deref().cloned().map(Into::into);

@@ -113,7 +113,9 @@ impl Keyspace<'_> {
         }
         self.check_sizes(key, 0)?;
         self.count(WRITE_WORK);
-        let (database, when_full, kind) = (self.database, self.when_full, collection.kind());
+        let database = self.database;
+        let when_full = self.when_full;
+        let kind = collection.kind();
         let (state, out, index) = self.writable();
         let (place, _) = state.place(database, key);
         let value = NewValue::Apart(Apart::Collection(collection).into());

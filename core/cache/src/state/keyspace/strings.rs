@@ -28,7 +28,8 @@ impl Keyspace<'_> {
         parts: &[(usize, &[u8])],
     ) -> Result<(), Refusal> {
         self.check_sizes(key, len)?;
-        let (patch, when_full) = (Patch { len, parts }, self.when_full);
+        let patch = Patch { len, parts };
+        let when_full = self.when_full;
         let (place, before) = self.state().place(self.database, key);
         let expires = before.and_then(|entry| entry.expires);
         let long = before.filter(|entry| entry.long_string().is_some());
@@ -49,7 +50,8 @@ impl Keyspace<'_> {
         from: &Entry,
         expires: Option<CalendarTime>,
     ) -> Result<(), Refusal> {
-        let (at, when_full) = (self.log_time(expires), self.when_full);
+        let at = self.log_time(expires);
+        let when_full = self.when_full;
         let Some(long) = from
             .long_string()
             .filter(|_| at.is_none_or(|at| at > self.now))

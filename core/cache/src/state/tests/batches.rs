@@ -21,7 +21,8 @@ fn a_batch_executes_in_order_at_one_version() {
         swap("a", Some(2), "3"),
         delete("none"),
     ];
-    let (value, version) = (2, 2);
+    let value = 2;
+    let version = 2;
     let answers = vec![
         written(2),
         Answer::Counted { value, version },
@@ -124,7 +125,8 @@ fn a_batch_has_its_own_limits() {
         ..Config::default()
     };
     let mut harness = Harness::new(config);
-    let (given, limit) = (3, 2);
+    let given = 3;
+    let limit = 2;
     let cases = [
         (vec![], Refusal::NothingToDo),
         (
@@ -167,7 +169,8 @@ fn the_reads_of_a_batch_share_one_limit() {
         ..Config::default()
     });
     harness.execute(put("a", "12345"));
-    let (found, limit) = (10, 9);
+    let found = 10;
+    let limit = 9;
     let refusal = Refusal::FoundTooLarge { found, limit };
     let twice = Operation::Batch(vec![get("a"), put("b", "x"), get("a")]);
     assert_eq!(harness.execute(twice), not_done(2, refused(refusal)));

@@ -100,7 +100,8 @@ fn a_smaller_capacity_evicts_at_once() {
             capacity: Some(capacity),
         })
     };
-    let (least, most) = (1 << 10, 1 << 40);
+    let least = 1 << 10;
+    let most = 1 << 40;
     for given in [least - 1, most + 1] {
         let refusal = Refusal::CapacityOutOfRange {
             given,
@@ -152,7 +153,8 @@ fn a_chosen_entry_that_has_expired_is_reported_as_expired() {
     let mut harness = Harness::new(config);
     harness.at(10).execute(put_for(Some(5), "a", "v"));
     harness.execute(put_for(Some(5), "b", "v"));
-    let (entry, version) = (EntryId(2), harness.version());
+    let entry = EntryId(2);
+    let version = harness.version();
     let late = harness
         .at(15)
         .command(Command::Evict(vec![Victim { entry, version }]));
@@ -170,7 +172,8 @@ fn every_removal_is_reported() {
         ..Config::default()
     };
     let mut harness = Harness::new(config);
-    let (mut told, mut deleted) = (0, 0);
+    let mut told = 0;
+    let mut deleted = 0;
     for round in 0..400_u64 {
         let key = Bytes::from(vec![b'a' + (round * 7 % 11) as u8]);
         let name = std::str::from_utf8(&key).expect("a letter").to_owned();

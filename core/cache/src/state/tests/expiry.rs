@@ -168,7 +168,8 @@ fn expires_by_reports_only_future_expiries() {
 fn a_time_to_live_is_limited_and_never_overflows() {
     let mut harness = Harness::new(Config::default());
     let limit = harness.cache.config().ttl_max.as_micros();
-    let (zero, given) = (Refusal::TimeToLiveZero, limit + 1);
+    let zero = Refusal::TimeToLiveZero;
+    let given = limit + 1;
     let long = Refusal::TimeToLiveTooLong { given, limit };
     for (ttl, refusal) in [(0, zero), (given, long)] {
         assert_eq!(

@@ -72,7 +72,8 @@ fn append_extends_a_value_up_to_the_limit() {
     let second = harness.execute(append("cd"));
     assert_eq!(second, appended(4, harness.version()));
     assert_eq!(harness.value("k").as_deref(), Some("abcd"));
-    let (given, limit) = (21, 20);
+    let given = 21;
+    let limit = 20;
     let too_long = refused(Refusal::ValueTooLong { given, limit });
     assert_eq!(harness.execute(append(&"x".repeat(17))), too_long);
     assert_eq!(harness.value("k").as_deref(), Some("abcd"));
@@ -148,7 +149,8 @@ fn put_resets_the_expiry_and_increment_keeps_it() {
 
 #[test]
 fn increment_accepts_only_canonical_numbers() {
-    let (least, most) = (i64::MIN.to_string(), i64::MAX.to_string());
+    let least = i64::MIN.to_string();
+    let most = i64::MAX.to_string();
     let overflow = |value, by| refused(Refusal::Overflow { value, by });
     let not = || refused(Refusal::NotANumber);
     let counted = |value| Answer::Counted { value, version: 3 };
@@ -200,7 +202,8 @@ fn increment_counts_an_absent_key_as_zero() {
         Answer::Counted { value: -4, version }
     );
     harness.at(10).execute(put_for(Some(5), "k", "7"));
-    let (value, version) = (1, 4);
+    let value = 1;
+    let version = 4;
     assert_eq!(
         harness.at(15).execute(add("k", 1)),
         Answer::Counted { value, version }

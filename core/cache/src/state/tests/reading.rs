@@ -96,7 +96,8 @@ fn a_read_of_many_keys_that_finds_too_much_is_refused() {
     });
     harness.execute(put("a", "four"));
     harness.execute(put("b", "three"));
-    let (found, limit) = (9, 7);
+    let found = 9;
+    let limit = 7;
     let refusal = Refusal::FoundTooLarge { found, limit };
     assert_eq!(
         harness.execute(get_many(&["a", "b"])),

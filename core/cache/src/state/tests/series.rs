@@ -122,7 +122,9 @@ fn a_description_has_the_time_that_is_left() {
     let keys = vec![bytes("k"), bytes("absent")];
     let query = Query::Describe { keys };
     let known = |left| {
-        let (version, bytes, left) = (2, 4, Some(Duration(left)));
+        let version = 2;
+        let bytes = 4;
+        let left = Some(Duration(left));
         let known = Description {
             version,
             bytes,
@@ -142,7 +144,8 @@ fn a_scan_finds_each_key_that_stays_once() {
         harness.execute(put(key, "x"));
     }
     harness.execute(put_for(Some(1), "gone", "x"));
-    let (mut after, mut found) = (Some(EntryId(0)), Vec::new());
+    let mut after = Some(EntryId(0));
+    let mut found = Vec::new();
     while let Some(from) = after {
         let query = Query::Scan {
             after: from,
