@@ -47,7 +47,9 @@ impl Answers {
             return (0, None);
         }
 
-        let (mut arrived, mut result, mut wrong) = (None, None, None);
+        let mut arrived = None;
+        let mut result = None;
+        let mut wrong = None;
         for SimEvent { place, kind } in &step.events {
             match (place, kind) {
                 (
@@ -110,7 +112,8 @@ impl Answers {
         if is_first && !is_paused && result != Some(client) {
             received.unused += 1;
         }
-        let (unused, given_up) = (received.unused, received.given_up);
+        let unused = received.unused;
+        let given_up = received.given_up;
         // Each request that the client has given up excuses one unused answer.
         let lost = (unused > given_up).then(|| {
             format!(
@@ -197,7 +200,9 @@ mod tests {
     fn observe(change: impl Fn(&mut Step)) -> (u64, Vec<String>) {
         let scenario = Scenario::parse(WRITES).expect("well-formed");
         let mut world = World::of(Arc::new(scenario));
-        let (mut answers, mut compared, mut wrong) = (Answers::default(), 0, Vec::new());
+        let mut answers = Answers::default();
+        let mut compared = 0;
+        let mut wrong = Vec::new();
         while let Some(mut step) = world.take_step().filter(|step| step.time.0 < 4_000_000) {
             change(&mut step);
             let (count, seen) = answers.observe(&world, &step);

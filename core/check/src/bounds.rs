@@ -223,7 +223,10 @@ mod tests {
 
     #[test]
     fn amounts_are_measured_after_they_change() {
-        let (mut bytes, mut sessions, mut trailing, mut files) = (0, 0, 0, 0);
+        let mut bytes = 0;
+        let mut sessions = 0;
+        let mut trailing = 0;
+        let mut files = 0;
         each(GROWING, |world, node, event, found| {
             let replica = world.node(node).replica().expect("nothing stops");
             match event {

@@ -404,7 +404,8 @@ impl Checker {
                     }
                     self.facts(first).request = Some(request);
                     if first != *index {
-                        let (session, number) = (apply.session, apply.sequence.0);
+                        let session = apply.session;
+                        let number = apply.sequence.0;
                         failures.push((
                             Check::ExactlyOnce,
                             vec![node],

@@ -77,7 +77,8 @@ impl Leases {
         if self.clock_beyond_bound {
             return None;
         }
-        let (own, (term, successor)) = (raft.term(), newest?);
+        let own = raft.term();
+        let (term, successor) = newest?;
         if term <= own {
             return Some(Ok(()));
         }

@@ -38,7 +38,8 @@ impl Members {
         committed: impl Fn(Index) -> Option<Term>,
     ) -> Option<Result<(), String>> {
         let log = raft.log();
-        let (on_disk, last) = (log.disk_only(), log.last().index);
+        let on_disk = log.disk_only();
+        let last = log.last().index;
         let mut entries = log
             .range(on_disk, last)
             .filter_map(|entry| match &entry.payload {
@@ -50,7 +51,8 @@ impl Members {
             .or_else(|| self.before(on_disk, committed))?;
         let used = raft.membership();
         let wrong = || {
-            let (node, from) = (raft.id(), raft.membership_index());
+            let node = raft.id();
+            let from = raft.membership_index();
             format!(
                 "{node} uses the members {used:?} of entry {from}, and entry {at} says {expected:?}"
             )
@@ -111,7 +113,8 @@ mod tests {
             .is_some_and(|step| step.time < Instant(5_000_000))
         {}
         let raft = world.node(NodeId(1)).replica().expect("it runs").raft();
-        let (base, term) = (raft.log().base(), Term(1));
+        let base = raft.log().base();
+        let term = Term(1);
         assert!(base.index > raft.membership_index() || base.index > Index(20));
         let committed = |_| Some(term);
         let mut members = Members::default();

@@ -95,7 +95,8 @@ impl Acknowledged {
 
     fn compare_entries(&self, node: NodeId, raft: &Raft) -> Option<Result<(), String>> {
         let known = self.entries.get(&node)?;
-        let (incarnation, end) = (raft.incarnation(), raft.log().last());
+        let incarnation = raft.incarnation();
+        let end = raft.log().last();
         let Acknowledgement { last, .. } = known;
         let wrong = if incarnation != known.incarnation {
             format!("{node} starts as if it had lost data, and no fault touched its disk")

@@ -124,7 +124,8 @@ impl Applications {
             named("Numbered messages", self.messages.look(&self.history, now))?;
             named("Notifications", self.notifications.look(&self.history, now))?;
         } else {
-            let (history, faulty_at) = (&self.history, &mut self.faulty_at);
+            let history = &self.history;
+            let faulty_at = &mut self.faulty_at;
             for client in BTreeSet::from_iter(history.open.keys().map(|(client, _)| *client)) {
                 if !is_served(client) {
                     faulty_at.insert(client, now);
@@ -152,7 +153,8 @@ impl Applications {
     }
 
     fn judge(&mut self, news: &News) -> Result<(), (&'static str, String)> {
-        let (history, is_calm) = (&self.history, self.is_calm);
+        let history = &self.history;
+        let is_calm = self.is_calm;
         named("Replies", progress::judge(history, news, is_calm))?;
         if let News::Ended(op) = *news {
             match history[op].topic {
@@ -166,7 +168,8 @@ impl Applications {
 
     /// Runs the checks of the data itself. Unless the run is calm, they don't depend on timing.
     fn judge_data(&mut self, news: &News) -> Result<(), (&'static str, String)> {
-        let (history, is_calm) = (&self.history, self.is_calm);
+        let history = &self.history;
+        let is_calm = self.is_calm;
         named(
             "Numbered messages",
             self.messages.judge(history, news, is_calm),

@@ -48,7 +48,8 @@ mod tests {
 
     #[test]
     fn a_server_knows_the_time_again_once_it_notices_that_its_clock_was_set() {
-        let (node, at) = (NodeId(1), Instant(1_000_000));
+        let node = NodeId(1);
+        let at = Instant(1_000_000);
         let action = Action::JumpClock {
             node,
             forward: Some(Duration::secs(5)),
@@ -58,7 +59,8 @@ mod tests {
         scenario.server.level = Level::NEWEST;
         scenario.end = Instant(2_000_000);
         scenario.actions = vec![TimedAction { at, action }];
-        let (mut world, mut clocks) = (World::of(Arc::new(scenario)), Clocks::default());
+        let mut world = World::of(Arc::new(scenario));
+        let mut clocks = Clocks::default();
         let mut unknown = 0;
         while let Some(step) = world.take_step().filter(|step| step.time.0 < 2_000_000) {
             clocks.observe(&step);

@@ -155,7 +155,8 @@ impl Contents {
         if !self.is_comparable || replica.applied().index < self.applied {
             return None;
         }
-        let (cache, time) = (replica.cache(), self.naive.time());
+        let cache = replica.cache();
+        let time = self.naive.time();
         let live = cache.iter().filter(|(_, cached)| !cached.is_expired(time));
         let same =
             live.map(|(_, cached)| (Bytes::copy_from_slice(cached.key()), cached.versioned()));
@@ -171,7 +172,8 @@ impl Contents {
         let differs = all
             .into_iter()
             .find(|key| keys.get(*key) != self.naive.keys().get(*key))?;
-        let (found, expected) = (keys.get(differs), self.naive.keys().get(differs));
+        let found = keys.get(differs);
+        let expected = self.naive.keys().get(differs);
         Some(format!(
             "after entry {applied}, {node} has {differs:?} as {found:?}, not {expected:?}"
         ))
@@ -222,7 +224,8 @@ mod tests {
     /// Returns what differs first if only the naive cache gets these settings, after the founding.
     fn difference(settings: NamedSettings) -> Option<String> {
         let scenario = Scenario::parse(APPENDS).expect("well-formed");
-        let (mut contents, end) = (Contents::of(&scenario), Instant(4_000_000));
+        let mut contents = Contents::of(&scenario);
+        let end = Instant(4_000_000);
         let mut world = World::of(Arc::new(scenario));
         let change = Command::Restarted(Restarted::new(Vec::new(), settings).into());
         let mut change = Some(super::StampedCommand::without_stamp(change.into()));

@@ -27,10 +27,8 @@ fn own_key(words: &[Bytes]) -> Option<&Bytes> {
 /// which they may rightly stay until a session expires: those with short sessions, changing members
 /// or lost data.
 pub(super) fn left_subscriptions(world: &World) -> Option<String> {
-    let (scenario, cache) = (
-        world.current_scenario(),
-        world.node(world.leader()?).replica()?.cache(),
-    );
+    let scenario = world.current_scenario();
+    let cache = world.node(world.leader()?).replica()?.cache();
     let mut actions = scenario.actions.iter();
     if cache.config().session_timeout < IDLE_WITHIN
         || scenario.voters.is_some()

@@ -143,13 +143,15 @@ impl Connection {
     fn judge_message(&mut self, bytes: &[u8]) -> Option<String> {
         // The pattern comes before the channel.
         let first = if line(bytes, 2) == "pmessage" { 6 } else { 4 };
-        let (channel, text) = (line(bytes, first), line(bytes, first + 2));
+        let channel = line(bytes, first);
+        let text = line(bytes, first + 2);
         if self.only_sentinel && !text.contains("flotilla") {
             return Some(format!("gets \"{text}\" in {channel} from a Sentinel"));
         }
         let words = (channel == "+switch-master").then(|| Vec::from_iter(text.split(' ')))?;
         // The words are the master's name, its old host and port, and its new host and port.
-        let (old, new) = (*words.get(1)?, *words.get(3)?);
+        let old = *words.get(1)?;
+        let new = *words.get(3)?;
         let known = self.master.replace(new.into())?;
         // The client may already know the new master: after a substitute, a switch is announced
         // even if the leader has stayed the same.
@@ -158,14 +160,16 @@ impl Connection {
     }
 
     fn judge(&mut self, now: Instant, reply: &[u8], server: Server) -> Option<String> {
-        let (command, lasted) = (self.unanswered.pop_front()?, now.since(server.since));
+        let command = self.unanswered.pop_front()?;
+        let lasted = now.since(server.since);
         let is_wrong = match &command[..] {
             b"ROLE" => line(reply, 2) != "sentinel",
             b"SET" | b"PUBLISH" | b"MULTI" => !reply.starts_with(b"-ERR unknown command"),
             _ => false,
         };
         if self.only_sentinel && is_wrong {
-            let (command, reply) = (command.escape_ascii(), reply.escape_ascii());
+            let command = command.escape_ascii();
+            let reply = reply.escape_ascii();
             return Some(format!("gets {reply} for {command} from a Sentinel"));
         }
 
@@ -177,7 +181,8 @@ impl Connection {
                 return Some(format!("stays at a server without a leader for {lasted}"));
             }
             None if lasted > NAMES_OTHER && has_asked => {
-                let (own, found) = (server.substitutes_for?.to_string(), line(reply, 2));
+                let own = server.substitutes_for?.to_string();
+                let found = line(reply, 2);
                 return (found.is_empty() || found == own).then(|| {
                     format!("gets no other member from {own}, which has had no leader for {lasted}")
                 });

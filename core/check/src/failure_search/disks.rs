@@ -150,8 +150,10 @@ mod tests {
             },
         };
         scenario.actions.splice(1..1, damaged.map(flip));
-        let (mut world, mut disks) = (World::of(Arc::new(scenario)), Disks::default());
-        let (mut lacks, mut kept) = (None, Vec::new());
+        let mut world = World::of(Arc::new(scenario));
+        let mut disks = Disks::default();
+        let mut lacks = None;
+        let mut kept = Vec::new();
         while let Some(step) = world.take_step().filter(|step| step.time.0 < 5_000_000) {
             if step.time.0 < 4_000_000 {
                 let replica = world.node(NodeId(1)).replica().expect("it runs");

@@ -110,7 +110,8 @@ impl Expiry {
 
     /// Checks the timestamps of the requests that the server has proposed in this step.
     fn wrong_entry(&mut self, world: &World, replica: &Replica) -> Option<String> {
-        let (id, raft) = (replica.id(), replica.raft());
+        let id = replica.id();
+        let raft = replica.raft();
         let last = raft.log().last().index;
         let before = self.proposed.insert(id, last)?;
         let epoch = replica.cache().calendar()?.epoch;

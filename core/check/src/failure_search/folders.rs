@@ -33,7 +33,8 @@ pub(super) fn observe(
 /// Reports a server whose log files exceed their bound. The log may reach back to the start of the
 /// third newest snapshot, hence the factor 3.
 pub(super) fn too_large(world: &World, node: &Node, entry_bytes: u64) -> Option<String> {
-    let (replica, scenario) = (node.replica()?, world.current_scenario());
+    let replica = node.replica()?;
+    let scenario = world.current_scenario();
     let files = node.device().disk().files().map(|file| file.info);
     let log: u64 = files
         .filter(|file| flotilla_storage::segment_sequence(&file.name).is_some())

@@ -47,7 +47,8 @@ impl Histories {
     }
 
     fn on_installed(&mut self, world: &World, node: NodeId) -> Option<String> {
-        let (before, replica) = (self.applied.remove(&node)?, world.node(node).replica()?);
+        let before = self.applied.remove(&node)?;
+        let replica = world.node(node).replica()?;
         let after = self.known.get(&replica.applied_digest())?;
         let index = first_difference(&before, after).filter(|_| replica.level() > Level::ONE)?;
         Some(format!(
@@ -58,11 +59,9 @@ impl Histories {
     /// Extends the server's history to its applied index, or forgets it if the log lacks the
     /// entries.
     fn follow(&mut self, replica: &Replica) {
-        let (id, digest, applied) = (
-            replica.id(),
-            replica.applied_digest(),
-            replica.applied().index,
-        );
+        let id = replica.id();
+        let digest = replica.applied_digest();
+        let applied = replica.applied().index;
         let before = self.applied.get(&id);
         if before.is_some_and(|history| history.len() as u64 == applied.0) {
             return;

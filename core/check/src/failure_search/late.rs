@@ -169,7 +169,9 @@ impl Late {
     }
 
     fn late_server(&mut self, world: &World, node: &Node) -> Option<String> {
-        let (id, now, raft) = (node.id(), world.now(), node.replica()?.raft());
+        let id = node.id();
+        let now = world.now();
+        let raft = node.replica()?.raft();
         let queue = node.input_queue();
         if queue.is_paused() || queue.slowness() > 1 || queue.waiting() > 0 {
             return None;
@@ -247,7 +249,9 @@ impl Waiting {
     }
 
     fn late(&mut self, world: &World, client: &Client) -> Option<String> {
-        let (id, now, config) = (client.id(), world.now(), &world.current_scenario().clients);
+        let id = client.id();
+        let now = world.now();
+        let config = &world.current_scenario().clients;
         // The simulation takes one step in a microsecond, and many messages may come before the
         // client's turn. So a client whose timer is due is not late yet.
         let is_due = client.deadline().is_some_and(|at| at <= now);
@@ -324,7 +328,8 @@ mod tests {
     /// Who is late if `change` spoils what is known after each step.
     fn observe(change: impl Fn(&World, &mut Late)) -> Option<String> {
         let scenario = Scenario::parse(WRITES).expect("well-formed");
-        let (mut world, mut late) = (World::of(Arc::new(scenario)), Late::default());
+        let mut world = World::of(Arc::new(scenario));
+        let mut late = Late::default();
         while let Some(step) = world
             .take_step()
             .filter(|step| step.time < Instant(5_000_000))

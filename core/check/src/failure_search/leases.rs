@@ -47,7 +47,8 @@ impl Leases {
     }
 
     fn wrong_lease(&self, world: &World, node: &Node, clocks: &Clocks) -> Option<String> {
-        let (id, raft) = (node.id(), node.replica()?.raft());
+        let id = node.id();
+        let raft = node.replica()?.raft();
         let now = node.clock().at(world.now());
         let until = raft.lease_until().filter(|until| now < *until)?;
         if !clocks.are_known_to(id) {

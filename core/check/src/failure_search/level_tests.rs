@@ -185,7 +185,8 @@ fn under_load(tables: &str, actions: &str) -> (World, bool) {
         {{ at = '5s', do = 'workload', for = '20s', rate = 40, keys = 40, value_least = 200, value_most = 200, reads_percent = 0 }}]\n{tables}"
     );
     let scenario = Arc::new(Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}")));
-    let (mut world, mut is_too_large) = (World::of(Arc::clone(&scenario)), false);
+    let mut world = World::of(Arc::clone(&scenario));
+    let mut is_too_large = false;
     while world.next_time().is_some_and(|next| next < scenario.end) {
         world.take_step();
         is_too_large |= world.steps() % 50 == 0
@@ -240,7 +241,8 @@ fn quiet(level: u8, actions: &str) -> Scenario {
 /// to its disk.
 fn quiet_end(level: u8, actions: &str) -> (World, usize) {
     let scenario = Arc::new(quiet(level, actions));
-    let (mut world, mut writes) = (World::of(Arc::clone(&scenario)), 0);
+    let mut world = World::of(Arc::clone(&scenario));
+    let mut writes = 0;
     while let Some(step) = world.take_step().filter(|step| step.time < scenario.end) {
         let of_first = step.events.iter();
         writes += of_first
@@ -316,7 +318,8 @@ fn volatile_lru_holds_where_it_is_asked_for_at_level_4() {
         let cache = world.node(NodeId(3)).replica().unwrap().cache();
         (cache.level().number(), cache.eviction_policy().name())
     };
-    let (raise, ask) = ((1, "level 4"), (2, "cache.policy volatile-lru"));
+    let raise = (1, "level 4");
+    let ask = (2, "cache.policy volatile-lru");
     assert_eq!(policies(4, &[]), (4, "volatile-lru"));
     assert_eq!(
         policies(3, &[(1, "cache.policy lru"), ask]),

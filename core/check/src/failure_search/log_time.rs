@@ -54,7 +54,8 @@ impl LogTimes {
         for event in &step.events {
             match event.kind {
                 SimEventKind::Replica(Event::Started { .. }) => {
-                    let (time, last) = (replica.cache().time(), replica.raft().log().last().index);
+                    let time = replica.cache().time();
+                    let last = replica.raft().log().last().index;
                     let at = now;
                     self.servers.insert(node, Known { time, at, last });
                 }
@@ -93,7 +94,8 @@ impl LogTimes {
     /// Reports a follower that answers with an expired value. The leader may return a key that has
     /// expired since the read arrived, but a follower answers at once.
     fn expired_answer(&self, world: &World, replica: &Replica, step: &Step) -> Option<String> {
-        let (node, known) = (replica.id(), self.servers.get(&replica.id())?);
+        let node = replica.id();
+        let known = self.servers.get(&replica.id())?;
         let time = known.rounded(replica, known.time);
         let found = step.events.iter().find_map(|event| {
             let SimEventKind::Sent {
@@ -142,7 +144,8 @@ impl Known {
         let new = log.range(before.min(self.last), self.last);
         let mut own = new.filter(|entry| leads(replica) && entry.position.term == replica.term());
         own.find_map(|entry| {
-            let (node, index) = (replica.id(), entry.position.index);
+            let node = replica.id();
+            let index = entry.position.index;
             let time = stamp(replica, index)?;
             (time < least || most < time).then(|| {
                 format!("{node} proposes entry {index} at log time {time}, and it is {least}")
@@ -241,7 +244,8 @@ mod tests {
     /// What contradicts the model if it is ahead by `more` from this time on.
     fn observe(from: u64, more: u64) -> Option<String> {
         let scenario = Scenario::parse(EXPIRING).expect("well-formed");
-        let (mut world, mut times) = (World::of(Arc::new(scenario)), LogTimes::default());
+        let mut world = World::of(Arc::new(scenario));
+        let mut times = LogTimes::default();
         let mut spoiled = false;
         while let Some(step) = world
             .take_step()

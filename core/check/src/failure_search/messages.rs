@@ -59,7 +59,8 @@ fn is_handled_at_once(world: &World, message: &Message) -> bool {
 impl Messages {
     /// Returns which server is wrong.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
-        let (mut arrived, mut voted) = (None, None);
+        let mut arrived = None;
+        let mut voted = None;
         for event in &step.events {
             match (event.place, &event.kind) {
                 (_, SimEventKind::ClusterRecreated { .. }) => {
@@ -176,7 +177,8 @@ mod tests {
     /// What is wrong if `change` spoils what is known after each step.
     fn observe(change: impl Fn(&mut Messages, Instant)) -> Option<String> {
         let scenario = Scenario::parse(CUT_OFF).expect("well-formed");
-        let (mut world, mut messages) = (World::of(Arc::new(scenario)), Messages::default());
+        let mut world = World::of(Arc::new(scenario));
+        let mut messages = Messages::default();
         while let Some(step) = world
             .take_step()
             .filter(|step| step.time < Instant(3_000_000))

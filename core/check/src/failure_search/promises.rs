@@ -106,7 +106,8 @@ impl Promises {
             .member(node)
             .filter(|_| self.overwrote.contains(&node))?
             .raft();
-        let (log, index) = (raft.log(), raft.durable_last());
+        let log = raft.log();
+        let index = raft.durable_last();
         if index == log.last().index {
             self.overwrote.remove(&node);
         }
@@ -205,7 +206,8 @@ impl Promise {
 
     /// Describes the part of this promise that the recovered state lacks.
     fn missing_in(self, found: &Recovered) -> Option<String> {
-        let (known, Promise { term, vote, stored }) = (found.hard_state, self);
+        let known = found.hard_state;
+        let Promise { term, vote, stored } = self;
         let matches = |entry: Position| {
             entry.index == stored.index && (entry.term == stored.term || stored.term == Term::ZERO)
         };
@@ -252,7 +254,8 @@ mod tests {
     #[test]
     fn servers_keep_what_they_say() {
         let scenario = Scenario::parse(WRITES).expect("well-formed");
-        let (mut world, mut promises) = (World::of(Arc::new(scenario)), Promises::default());
+        let mut world = World::of(Arc::new(scenario));
+        let mut promises = Promises::default();
         while let Some(step) = world
             .take_step()
             .filter(|step| step.time < Instant(3_000_000))

@@ -73,7 +73,8 @@ mod tests {
     /// Which read is outdated if so many more entries were committed before each.
     fn observe(more: u64) -> Option<String> {
         let scenario = Scenario::parse(READS).expect("well-formed");
-        let (mut world, mut reads) = (World::of(Arc::new(scenario)), Reads::default());
+        let mut world = World::of(Arc::new(scenario));
+        let mut reads = Reads::default();
         while let Some(step) = world
             .take_step()
             .filter(|step| step.time < Instant(3_000_000))

@@ -35,7 +35,8 @@ impl Returns {
     /// Reports a vote or an answer that counts although it should not.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         self.follow_log(world);
-        let (mut wrong, mut arrived) = (None, Vec::new());
+        let mut wrong = None;
+        let mut arrived = Vec::new();
         for event in &step.events {
             match (event.place, &event.kind) {
                 (Place::Node(node), SimEventKind::Sent { message, .. }) => {
@@ -103,7 +104,8 @@ impl Returns {
     /// Reports a server whose vote is restored while it is far behind. `last` is the end of the
     /// leader's log. A server may lack a few entries, or those that are still on their way.
     fn lacks_entries(&self, world: &World, address: Address, last: Index) -> Option<String> {
-        let (node, config) = (address.node, &world.current_scenario().server.raft);
+        let node = address.node;
+        let config = &world.current_scenario().server.raft;
         let raft = world.member(node)?.raft();
         let stored = raft.log().last().index;
         let (_, appended) = self.appended.range(stored.next()..).next()?;

@@ -250,7 +250,8 @@ impl CheckedRun {
     /// Runs the checks that are too slow for the page. Returns the name of the first that fails,
     /// and what it saw.
     fn wrong(&mut self, step: &Step) -> Option<(&'static str, String)> {
-        let (world, checker) = (self.run.world(), &self.checker);
+        let world = self.run.world();
+        let checker = &self.checker;
         if let Some(applications) = &mut self.applications
             && let Err(wrong) = applications.observe(step.time, step.traffic(), |client| {
                 applications::is_served(world, client)

@@ -140,7 +140,8 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
     fn fewer_nodes(&mut self) {
         while self.best.nodes > 1
             && self.try_with(|scenario| {
-                let (gone, clients) = (scenario.nodes, scenario.clients.count);
+                let gone = scenario.nodes;
+                let clients = scenario.clients.count;
                 scenario.nodes -= 1;
                 scenario.voters = scenario.voters.filter(|voters| *voters < gone);
                 let nodes = scenario.nodes;
@@ -238,7 +239,8 @@ fn without(mut action: Action, gone: NodeId) -> Action {
 }
 
 fn is_possible(scenario: &Scenario) -> bool {
-    let (nodes, clients) = (scenario.nodes, scenario.clients.count);
+    let nodes = scenario.nodes;
+    let clients = scenario.clients.count;
     let mut actions = scenario.actions.iter();
     scenario.validate().is_ok()
         && actions.all(|timed| timed.action.validate(nodes, clients).is_ok())

@@ -107,9 +107,10 @@ impl Source {
         let first_level = self.cache.level() == Level::ONE
             || (self.later.iter()).any(|(_, it)| matches!(it.command, LogCommand::Found(_)));
         // From level 2 on, the settings must come from the snapshot.
-        let mut reader = SnapshotReader::new(match first_level {
-            true => self.cache.config().clone(),
-            false => Config::default(),
+        let mut reader = SnapshotReader::new(if first_level {
+            self.cache.config().clone()
+        } else {
+            Config::default()
         });
         for piece in bytes.chunks(PIECE_BYTES) {
             reader.push(piece)?;
@@ -187,7 +188,8 @@ mod tests {
     /// What differs if `change` spoils the source.
     fn observe(change: impl Fn(&mut Source)) -> Option<String> {
         let mut world = World::of(Arc::new(scenario("")));
-        let (mut snapshots, mut is_spoiled) = (Snapshots::default(), false);
+        let mut snapshots = Snapshots::default();
+        let mut is_spoiled = false;
         while let Some(step) = world
             .take_step()
             .filter(|step| step.time < Instant(4_000_000))
@@ -220,7 +222,8 @@ mod tests {
     }
 
     fn persist() -> Operation {
-        let (key, ttl) = ("a".into(), None);
+        let key = "a".into();
+        let ttl = None;
         Operation::Touch { key, ttl }
     }
 

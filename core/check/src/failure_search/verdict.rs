@@ -134,7 +134,8 @@ pub fn reasons_not_idle(world: &World) -> Vec<String> {
     );
     for client in world.clients() {
         if let Some((operation, attempts)) = client.current() {
-            let (id, queued) = (client.id(), client.queued());
+            let id = client.id();
+            let queued = client.queued();
             why.push(format!(
                 "{id} waits for \"{operation}\" (sent {attempts} times, next to {}, {queued} more wait)",
                 client.target()
@@ -173,13 +174,15 @@ fn unfinished(world: &World, node: &Node) -> Vec<String> {
     let metrics = replica.metrics(now);
     let mut why = Vec::new();
     if metrics.proposals + metrics.reads > 0 {
-        let (writes, reads) = (metrics.proposals, metrics.reads);
+        let writes = metrics.proposals;
+        let reads = metrics.reads;
         why.push(format!("{writes} writes and {reads} reads wait"));
     }
     if members.is_joint() || members.wanted.is_some() {
         why.push("a change of members is not complete".into());
     }
-    let (applied, commit) = (replica.applied().index, leader.raft().commit());
+    let applied = replica.applied().index;
+    let commit = leader.raft().commit();
     if applied < commit {
         why.push(format!("it has applied {applied} of {commit}"));
     }

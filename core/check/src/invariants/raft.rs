@@ -262,7 +262,8 @@ impl Checker {
         let Some(replica) = world.node(node).replica() else {
             return;
         };
-        let (index, digest) = (replica.applied().index, replica.applied_digest());
+        let index = replica.applied().index;
+        let digest = replica.applied_digest();
         let known = &mut self.facts(index).applied;
         let Some(first) = *known else {
             *known = Some(digest);
@@ -289,7 +290,8 @@ impl Checker {
         let Some(replica) = world.node(node).replica() else {
             return;
         };
-        let (index, digest) = (replica.applied().index, replica.cache().digest());
+        let index = replica.applied().index;
+        let digest = replica.cache().digest();
         // Before its first entry, a cache has the settings of its server, so caches may differ.
         if index == Index::ZERO && world.current_scenario().server.level > Level::ONE {
             return;

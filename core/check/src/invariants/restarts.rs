@@ -38,7 +38,8 @@ impl Checker {
         let Some(replica) = world.node(node).replica() else {
             return;
         };
-        let (applied, commit) = (replica.applied().index, replica.raft().commit());
+        let applied = replica.applied().index;
+        let commit = replica.raft().commit();
         if applied > Index::ZERO {
             self.count(Check::AppliedIsCommitted);
         }

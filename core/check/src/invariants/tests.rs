@@ -114,7 +114,8 @@ fn failed_checks(checker: &Checker) -> Vec<Check> {
 }
 
 fn leads(term: Term) -> flotilla_raft::internal::Event {
-    let (votes, needed) = (Vec::new(), 2);
+    let votes = Vec::new();
+    let needed = 2;
     flotilla_raft::internal::Event::BecameLeader {
         term,
         votes,
@@ -141,7 +142,8 @@ fn commits(from: Index, to: Index) -> flotilla_raft::internal::Event {
 /// A checker that ignores leases, because a clock was set.
 fn checker_without_leases(world: &World) -> Checker {
     let mut checker = Checker::default();
-    let (from, to) = (Instant(5), Instant(6));
+    let from = Instant(5);
+    let to = Instant(6);
     let set = SimEventKind::ClockSet { from, to };
     show(&mut checker, world, NodeId(1), set);
     checker
@@ -303,7 +305,8 @@ fn logs_with_different_entries_at_one_position_fail() {
 fn a_leader_that_lacks_a_committed_entry_fails() {
     let (world, leader) = world_with_an_unreplicated_entry();
     let [other, _] = followers(&world, leader);
-    let (term, end) = (raft_of(&world, leader).term(), log_end(&world, leader));
+    let term = raft_of(&world, leader).term();
+    let end = log_end(&world, leader);
     let mut checker = checker_without_leases(&world);
     let from = Index(end.index.0 - 1);
     let committed = learns_commit(leader, from, end.index);
@@ -389,7 +392,8 @@ fn different_entries_committed_or_applied_at_one_index_fail() {
     }
     assert_eq!(checker.comparisons(Check::StateMachineSafety), commit.0);
     assert_eq!(failed_checks(&checker), []);
-    let (term, within) = (Term(99), Term(99));
+    let term = Term(99);
+    let within = Term(99);
     let another = Committed { term, within };
     checker.facts(commit).committed = Some(another);
     let committed = learns_commit(leader, Index::ZERO, commit);
@@ -410,7 +414,8 @@ fn applied(index: Index, command: LogCommand, taken: Execution) -> SimEventKind 
 fn states_that_differ_after_an_entry_fail() {
     let world = applied_world(ONE_WRITE);
     let replica = world.node(NodeId(1)).replica().expect("it runs");
-    let (index, digest) = (replica.applied().index, replica.applied_digest());
+    let index = replica.applied().index;
+    let digest = replica.applied_digest();
     let advance = || applied(index, LogCommand::Advance, Execution::Done);
     let entries = digest.entries;
     let effects = digest.effects;
@@ -477,7 +482,8 @@ fn a_request_applied_at_two_indexes_fails() {
 fn a_start_from_a_committed_snapshot_passes() {
     let world = applied_world(ONE_WRITE);
     let raft = raft_of(&world, NodeId(1));
-    let (last, commit) = (raft.log().last(), raft.commit());
+    let last = raft.log().last();
+    let commit = raft.commit();
     let mut checker = Checker::default();
     let started = SimEventKind::Replica(Event::Started { last, commit });
     show(&mut checker, &world, NodeId(1), started);
@@ -488,7 +494,8 @@ fn a_start_from_a_committed_snapshot_passes() {
 #[test]
 fn a_missing_file_fails_unless_a_fault_removed_it() {
     let world = applied_world(ONE_WRITE);
-    let (files_removed, other) = (NodeId(1), NodeId(2));
+    let files_removed = NodeId(1);
+    let other = NodeId(2);
     let file = || "wal".to_string();
     let stopped = || SimEventKind::Stopped {
         error: StopError::Disk(DiskError::NotFound { file: file() }),
@@ -553,7 +560,8 @@ fn ends(
 
 /// A client sends a request, and server 2 answers it.
 fn asks(checker: &mut Checker, world: &World, operation: Operation, result: OperationResult) {
-    let (began, ended) = (world.now(), Instant(world.now().0 + 1));
+    let began = world.now();
+    let ended = Instant(world.now().0 + 1);
     show_at(checker, world, began, vec![begins(operation.clone())]);
     let delivered = SimEventKind::Delivered {
         message: MessageId(1),
@@ -659,7 +667,8 @@ fn undecided_searches_are_counted() {
         let many = (0..24).map(|_| begins(add())).collect();
         let time = Instant(world.now().0 + 10 * given_up);
         show_at(&mut checker, &world, time, many);
-        let (value, version) = (1_000, 70 + given_up);
+        let value = 1_000;
+        let version = 70 + given_up;
         let counted = OperationResult::Applied {
             index: version,
             answer: Answer::Counted { value, version },
@@ -688,7 +697,8 @@ fn a_new_cluster_clears_facts_but_keeps_violations() {
     asks(&mut checker, &world, get("a"), found(Some("never"), 0));
     let wiped = SimEventKind::DiskWiped { files: 1, bytes: 1 };
     show(&mut checker, &world, other, wiped);
-    let (from, to) = (Instant(5), Instant(6));
+    let from = Instant(5);
+    let to = Instant(6);
     show(
         &mut checker,
         &world,
@@ -724,7 +734,8 @@ fn only_the_newest_facts_are_remembered() {
     let mut checker = Checker::default();
     let newest = MAX_FACTS as u64 + 2;
     for n in 1..=newest {
-        let (index, request) = (Index(n), (SessionId(n), Sequence(1)));
+        let index = Index(n);
+        let request = (SessionId(n), Sequence(1));
         let position = Position::new(Term(1), index);
         checker.entries.insert(position, (n, Term(1)));
         checker.requests.insert(request, index);

@@ -120,9 +120,10 @@ impl<'a> Timeline<'a> {
                 }
                 let mut fewer = kept.clone();
                 fewer.retain(|place| some.binary_search(place).is_err());
-                match self.contradict(&fewer) {
-                    true => *kept = fewer,
-                    false => needed.extend(some),
+                if self.contradict(&fewer) {
+                    *kept = fewer;
+                } else {
+                    needed.extend(some)
                 }
             }
             size = size.min(needed.len()) / 2;

@@ -120,7 +120,9 @@ impl<'a, 'v> Search<'a, 'v> {
             }
         }
 
-        let (mut slot_of, mut free, mut slots) = (vec![0; steps.len()], Vec::new(), 0);
+        let mut slot_of = vec![0; steps.len()];
+        let mut free = Vec::new();
+        let mut slots = 0;
         let mut twin = vec![None; steps.len()];
         let mut latest = BTreeMap::new();
         for event in events {

@@ -52,8 +52,11 @@ fn any_order_explains(left: &[&Call], value: &Value) -> bool {
 fn random_history(seed: u64) -> Vec<Call> {
     let mut rng = Rng::new(seed);
     let mut draw = |below: u64| rng.below(below);
-    let (clients, says_little, kinds) = (1 + draw(5), draw(2) == 0, 2 + draw(5));
-    let (mut value, mut now) = (None, 0);
+    let clients = 1 + draw(5);
+    let says_little = draw(2) == 0;
+    let kinds = 2 + draw(5);
+    let mut value = None;
+    let mut now = 0;
     let mut free = vec![0; clients as usize];
     let mut calls = Vec::new();
     for _ in 0..2 + draw(7) {

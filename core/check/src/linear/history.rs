@@ -220,10 +220,12 @@ impl History {
         let (key, call) = open.find(|(_, call)| {
             call.began.time == answered.invoked_at && call.operation == answered.operation
         })?;
-        let (key, mut call) = (*key, Call::clone(call));
+        let key = *key;
+        let mut call = Call::clone(call);
         self.open.remove(&key);
 
-        let (number, answer) = (call.number(), (ended, Arc::clone(answered)));
+        let number = call.number();
+        let answer = (ended, Arc::clone(answered));
         self.record.set_sent_step(number, sent.step);
         let kind = call::classify(&answered.operation, &answered.result);
         let is_given_up = matches!(kind, AnswerKind::OutcomeUnknown);

@@ -133,10 +133,8 @@ impl State {
         let mut keys = touched.keys.iter();
         let mut prefixes = touched.prefixes.iter();
         keys.all(|key| {
-            let (here, there) = (
-                self.keys.get_key_value(*key),
-                other.keys.get_key_value(*key),
-            );
+            let here = self.keys.get_key_value(*key);
+            let there = other.keys.get_key_value(*key);
             here.map(compared) == there.map(compared)
         }) && prefixes.all(|prefix| {
             self.with_prefix(prefix)
@@ -590,9 +588,10 @@ impl State {
         let known =
             |key: &&&[u8]| core::str::from_utf8(key).is_ok_and(|key| self.keys.contains_key(key));
         let unknown = response.iter().filter(|key| !known(key)).count();
-        match unknown > 0 && !self.others_unknown {
-            true => Vec::new(),
-            false => vec![state],
+        if unknown > 0 && !self.others_unknown {
+            Vec::new()
+        } else {
+            vec![state]
         }
     }
 

@@ -241,7 +241,8 @@ impl Search<'_> {
             return None;
         }
         let mut orders = self.apply_next(order, (call, until), concurrent);
-        let (next, other) = (orders.next()?, orders.next());
+        let next = orders.next()?;
+        let other = orders.next();
         let touched = Footprint::of(&call.operation);
         let same = other.is_none() && next.state.agrees_on(&order.state, &touched);
         same.then_some(next)

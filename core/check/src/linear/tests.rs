@@ -470,7 +470,8 @@ fn a_key_must_be_absent_once_it_has_expired_on_the_leaders_clock() {
 /// the key is read.
 #[test]
 fn a_concurrent_touch_may_have_removed_the_expiry() {
-    let (mut script, key) = (Script::default(), "k".to_owned());
+    let mut script = Script::default();
+    let key = "k".to_owned();
     script.led_since = Some(Instant::ZERO);
     assert_eq!(script.run(put("k", "a"), written(1)), None);
     let touch = Operation::Touch {
@@ -656,7 +657,8 @@ fn random_history(seed: u64, spoil: bool) -> RandomHistory {
                     },
                     _,
                 ) => {
-                    let (value, version) = (value + 1, *version);
+                    let value = value + 1;
+                    let version = *version;
                     applied(Answer::Counted { value, version })
                 }
                 (mine, _) => mine.clone(),
@@ -820,7 +822,8 @@ fn follow(random: &RandomHistory) -> (Vec<Contradiction>, History) {
 
 #[test]
 fn the_checker_agrees_with_an_exhaustive_search() {
-    let (mut explained, mut contradicted) = (0, 0);
+    let mut explained = 0;
+    let mut contradicted = 0;
     for seed in 0..6_000 {
         let random = random_history(seed, seed % 3 != 0);
         let (seen, history) = follow(&random);
@@ -871,7 +874,8 @@ fn explains(order: &[&Recorded], keys: &BTreeMap<String, (String, u64)>) -> bool
 /// answers.
 #[test]
 fn the_witness_order_explains_all_answers() {
-    let (mut lost, mut early) = (0, 0);
+    let mut lost = 0;
+    let mut early = 0;
     for seed in 0..3_000 {
         let random = random_history(seed, false);
         let (seen, history) = follow(&random);

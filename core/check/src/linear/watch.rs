@@ -90,7 +90,8 @@ impl Watch {
                     removed.iter().any(|one| one.why != RemovalReason::Expired);
             }
             SimEventKind::ClockDrifts { ppm } => {
-                let (faster, slower) = (*ppm.max(&0), *ppm.min(&0));
+                let faster = *ppm.max(&0);
+                let slower = *ppm.min(&0);
                 let environment = &mut self.environment;
                 environment.fastest_ppm = environment.fastest_ppm.max(faster.unsigned_abs());
                 environment.slowest_ppm = environment.slowest_ppm.max(slower.unsigned_abs());
@@ -280,7 +281,8 @@ mod tests {
                 (fastest, slowest)
             );
         }
-        let (from, to) = (Instant(5), Instant(6));
+        let from = Instant(5);
+        let to = Instant(6);
         see(&mut watch, &world, SimEventKind::ClockSet { from, to });
         assert!(!watch.environment().clocks_set, "there is no leader yet");
         let leads = flotilla_raft::internal::Event::BecameLeader {
@@ -300,7 +302,8 @@ mod tests {
     #[test]
     fn a_leader_knows_log_time_from_its_first_commit_until_its_clock_jumps() {
         let world = world(1_024);
-        let (mut watch, now) = (Watch::default(), world.now());
+        let mut watch = Watch::default();
+        let now = world.now();
         let leads = flotilla_raft::internal::Event::BecameLeader {
             term: Term(1),
             votes: Vec::new(),

@@ -115,7 +115,8 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
     /// `max_runs` runs.
     pub fn new(scenario: Scenario, max_runs: u64, mut fails: F) -> Option<Shrinking<F>> {
         let first = open::Shrinking::new(scenario.into(), max_runs, |it| fails(&scenario_of(it)))?;
-        let (best, runs) = (scenario_of(first.best()), first.runs());
+        let best = scenario_of(first.best());
+        let runs = first.runs();
         Some(Shrinking {
             best,
             fails,

@@ -50,9 +50,10 @@ impl Wrong {
             } => {
                 let writes = writes_before(record, (index, &operation), answered);
                 let named = Vec::from_iter(writes.iter().map(|write| named(write)));
-                let after = match named.is_empty() {
-                    true => String::new(),
-                    false => format!(" after {},", named.join(" and ")),
+                let after = if named.is_empty() {
+                    String::new()
+                } else {
+                    format!(" after {},", named.join(" and "))
                 };
                 let right = Some(reply_text(&right)).filter(|right| *right != got);
                 let right = right.unwrap_or("something else".into());
@@ -105,13 +106,15 @@ fn writes_before<'a>(
 ) -> Vec<&'a Recorded> {
     let wanted = keys(operation);
     let entry_of = |one: &'a Recorded| {
-        let (answered, request) = (answer(one)?, &*one.call.operation);
+        let answered = answer(one)?;
+        let request = &*one.call.operation;
         let (entry, _) = reply(answered).filter(|(entry, _)| *entry <= index)?;
         let written = keys(&request.into());
         // FLUSHALL and scripts write keys that they don't name.
-        let may_share = match written.is_empty() {
-            true => request.redis_command().is_some(),
-            false => wanted.is_empty() || written.iter().any(|key| wanted.contains(key)),
+        let may_share = if written.is_empty() {
+            request.redis_command().is_some()
+        } else {
+            wanted.is_empty() || written.iter().any(|key| wanted.contains(key))
         };
         (may_share && request.writes() && !Arc::ptr_eq(answered, except)).then_some((entry, one))
     };

@@ -77,7 +77,8 @@ impl SingleCache {
                     (index, State::after(cache, (index, &entry.payload), world))
                 }
                 None => {
-                    let (cache, answers) = (furthest.cache().clone(), None);
+                    let cache = furthest.cache().clone();
+                    let answers = None;
                     (applied, State { cache, answers })
                 }
             };
@@ -95,9 +96,10 @@ impl SingleCache {
     ) -> Option<Result<(), Wrong>> {
         let state = self.states.get(&index)?;
         let operation = Operation::from(request);
-        let in_entry = match index > sent_after {
-            true => &state.answers.as_ref()?[..],
-            false => &[],
+        let in_entry = if index > sent_after {
+            &state.answers.as_ref()?[..]
+        } else {
+            &[]
         };
         let is_same = |it: &Operation| *it == operation || shown_operation(it) == *request;
         let mut with_this_answer = in_entry.iter().filter(|(_, it)| it == answer);
@@ -169,7 +171,8 @@ impl State {
     }
 
     fn read(&self, command: &RedisCommand) -> Answer {
-        let (commands, now) = (std::slice::from_ref(command), self.cache.time());
+        let commands = std::slice::from_ref(command);
+        let now = self.cache.time();
         let replied = self.cache.read(commands, now, now, 0, read);
         Answer::Reply(replied.replies[0].concat().into())
     }

@@ -14,7 +14,8 @@ use std::sync::Arc;
 fn checked(text: &str, mut change: impl FnMut(&mut Step)) -> Checker {
     let scenario = Scenario::parse(text).expect("well-formed");
     let end = scenario.end;
-    let (mut world, mut checker) = (World::of(Arc::new(scenario)), Checker::default());
+    let mut world = World::of(Arc::new(scenario));
+    let mut checker = Checker::default();
     while let Some(mut step) = world.take_step().filter(|step| step.time < end) {
         change(&mut step);
         checker.observe(&world, &step);

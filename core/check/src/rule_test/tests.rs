@@ -123,7 +123,8 @@ fn assert_repeats(example: &Counterexample) {
         .expect("the file keeps the rule");
     let said_yes = decided.decision.answer != RuleAnswer::No;
     assert_eq!(rule.holds(&decided.decision.values), said_yes);
-    let (mut world, mut checker) = (World::of(Arc::new(scenario)), Checker::default());
+    let mut world = World::of(Arc::new(scenario));
+    let mut checker = Checker::default();
     let expected = SimEventKind::Replica(Event::Raft(RaftEvent::RuleDiffers(
         decided.decision.clone(),
     )));

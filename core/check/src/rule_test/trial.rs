@@ -74,7 +74,8 @@ pub(super) struct Trial {
 
 impl Trial {
     pub(super) fn replay(scenario: Scenario) -> Outcome {
-        let (mut world, mut trial) = (World::of(Arc::new(scenario)), Trial::default());
+        let mut world = World::of(Arc::new(scenario));
+        let mut trial = Trial::default();
         loop {
             let step = world.take_step();
             if let Some(outcome) = trial.observe(&world, step, true) {

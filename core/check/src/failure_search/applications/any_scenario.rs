@@ -60,9 +60,10 @@ impl ScenarioApplications {
         // Below level 3, a full cache may stop a script between two writes.
         let is_too_old = world.current_scenario().server.level < Level::THREE;
         self.events += step.traffic().count();
-        let goes_on = match is_too_old || self.events > MAX_EVENTS || disturbs(step) {
-            true => Ok(false),
-            false => self.judge(step),
+        let goes_on = if is_too_old || self.events > MAX_EVENTS || disturbs(step) {
+            Ok(false)
+        } else {
+            self.judge(step)
         };
         if goes_on != Ok(true) {
             *self = ScenarioApplications::ended();

@@ -54,7 +54,8 @@ impl Job {
     }
 
     fn judge_delivery(&mut self, history: &History, op: &Op, call: &Call, is_calm: bool) -> Judged {
-        let (name, first) = (&self.name, self.delivered.map(|first| &history[first]));
+        let name = &self.name;
+        let first = self.delivered.map(|first| &history[first]);
         if self
             .acknowledged
             .is_some_and(|ack| history[ack].precedes(op))

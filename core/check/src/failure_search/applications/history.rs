@@ -177,7 +177,8 @@ impl Reply {
     fn read(input: &mut &[u8]) -> Option<Reply> {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         let end = input.windows(2).position(|pair| pair == b"\r\n")?;
-        let (kind, line) = (input[0], text(input.get(1..end)?));
+        let kind = input[0];
+        let line = text(input.get(1..end)?);
         *input = &input[end + 2..];
         Some(match (kind, line.parse::<i64>()) {
             (b'+', _) => Reply::Text(line),
@@ -371,7 +372,8 @@ impl History {
 
     pub fn add(&mut self, time: Instant, event: &ConnectionEvent) -> Vec<News> {
         self.events += 1;
-        let (number, key) = (self.events, (event.client, event.connection));
+        let number = self.events;
+        let key = (event.client, event.connection);
         let now = Moment { number, time };
         if let Traffic::Opened {
             has_stale_reads, ..
@@ -423,7 +425,8 @@ impl History {
                     let op = Arc::make_mut(&mut self.ops[*id]);
                     (op.outcome, op.ended) = (Outcome::Unknown, Some(now));
                 }
-                let (by, unanswered) = (*by, ids.first().copied());
+                let by = *by;
+                let unanswered = ids.first().copied();
                 let ended = ids.into_iter().map(News::Ended);
                 ended
                     .chain([News::Closed {

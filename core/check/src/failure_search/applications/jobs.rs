@@ -89,9 +89,10 @@ impl Jobs {
                 history[job.push]
             ));
         }
-        match op.is_done() && op.calls_of("LRANGE").any(|call| call.key() == TAKEN) {
-            true => self.judge_listing(history, op, &listed, is_calm),
-            false => Ok(()),
+        if op.is_done() && op.calls_of("LRANGE").any(|call| call.key() == TAKEN) {
+            self.judge_listing(history, op, &listed, is_calm)
+        } else {
+            Ok(())
         }
     }
 
@@ -105,7 +106,8 @@ impl Jobs {
     ) -> Judged {
         let mut lost: BTreeMap<&str, usize> = BTreeMap::new();
         for (name, job) in &self.all {
-            let (push, is_moved) = (&history[job.push], job.queue == MOVED);
+            let push = &history[job.push];
+            let is_moved = job.queue == MOVED;
             if listed.contains(&name[..]) || !push.precedes(op) || job.taker.is_some() && !is_moved
             {
                 continue;

@@ -114,11 +114,12 @@ impl Messages {
         let least = self.receivers.get(call.last_word()).copied().unwrap_or(0);
         let recent = self.ended.iter().filter(|at| **at + SOON > op.sent.time);
         let most = (self.subscribing.len() + recent.count()) as i64;
-        match count < least || is_calm && count > most {
-            true => Err(format!(
+        if count < least || is_calm && count > most {
+            Err(format!(
                 "{op} counts {count} subscribers, and there are {least} to {most}"
-            )),
-            false => Ok(()),
+            ))
+        } else {
+            Ok(())
         }
     }
 

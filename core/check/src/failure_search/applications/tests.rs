@@ -13,7 +13,8 @@ use std::collections::BTreeSet;
 /// a message (`1 ! +m`). Returns the check that fails.
 fn failure(history: &str) -> Option<&'static str> {
     let mut checks = Applications::of(Some(RunMode::ShippedCalm))?;
-    let (mut now, mut known) = (Instant::ZERO, BTreeSet::new());
+    let mut now = Instant::ZERO;
+    let mut known = BTreeSet::new();
     let encoded = |reply: &str| format!("{}\r\n", reply.trim().replace(' ', "\r\n")).into();
     history.split(", ").find_map(|part| {
         now = now + Duration::millis(if part == "wait" { 1_000 } else { 1 });
@@ -61,7 +62,8 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
         "2 BLPOP shared 0{{}}{}",
         ", 1 BLPOP shared 0 > +job".repeat(150)
     );
-    let (added, job) = ("1 XADD stream:a * job x > +1-0", "*3 +1-0 +job +x");
+    let added = "1 XADD stream:a * job x > +1-0";
+    let job = "*3 +1-0 +job +x";
     let read = r#"XREADGROUP BLOCK 0 STREAMS stream:a "\x3e""#;
     let delivered = format!("{added}, 2 {read} > {job}");
     let done = format!("{delivered}, 2 XACK stream:a g 1-0 > :1");

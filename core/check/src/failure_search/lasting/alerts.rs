@@ -191,9 +191,10 @@ impl Alerts {
                 }
                 (Place::Node(node), SimEventKind::Throttled { stands, .. }) => {
                     let raft = &world.current_scenario().server.raft;
-                    match *stands >= raft.election_timeout_max + raft.clock_jump_bound {
-                        true => self.throttled.insert(node, now),
-                        false => self.throttled.remove(&node),
+                    if *stands >= raft.election_timeout_max + raft.clock_jump_bound {
+                        self.throttled.insert(node, now)
+                    } else {
+                        self.throttled.remove(&node)
                     };
                 }
                 (Place::Node(node), SimEventKind::ThrottlingStopped) => {
@@ -228,7 +229,8 @@ impl Alerts {
     }
 
     fn follow_lags(&mut self, world: &World) {
-        let (now, limits) = (world.now(), &world.current_scenario().server.alerts);
+        let now = world.now();
+        let limits = &world.current_scenario().server.alerts;
         let raft = |node| world.node(node).replica().map(Replica::raft);
         let since = |follower| {
             let leader = world.leader()?;
@@ -251,7 +253,8 @@ impl Alerts {
     }
 
     fn follow_hindrances(&mut self, world: &World, health: &Health) {
-        let (now, raft) = (world.now(), &world.current_scenario().server.raft);
+        let now = world.now();
+        let raft = &world.current_scenario().server.raft;
         let ids = || world.nodes().iter().map(Node::id);
         let since = |id| {
             let leader = health.leader?;
@@ -293,11 +296,9 @@ impl Alerts {
         replica: &Replica,
         alert: &Alert,
     ) -> Option<&'static str> {
-        let (id, raft, config) = (
-            replica.id(),
-            replica.raft(),
-            &world.current_scenario().server,
-        );
+        let id = replica.id();
+        let raft = replica.raft();
+        let config = &world.current_scenario().server;
         let [committed, newest] = memberships(world)?;
         let hears = |other, within: Duration| {
             self.replicated
@@ -434,7 +435,8 @@ impl Alerts {
     /// Reports a missing alert about a distant voter, or about followers that answer their leader
     /// but can't store or can't reach each other.
     fn missing_warning(&self, world: &World, health: &Health, node: &Node) -> Option<String> {
-        let (id, members) = (node.id(), node.replica()?.raft().membership());
+        let id = node.id();
+        let members = node.replica()?.raft().membership();
         let (leads, since) = *self.roles.get(&id)?;
         if world.now() < warnings_due_at(since, health)
             || members.is_joint()
@@ -488,11 +490,9 @@ impl Alerts {
     /// Reports an alert that `node` should have raised by now. Only a server that is not paused,
     /// slowed or throttled must raise any.
     fn missing(&self, world: &World, node: &Node) -> Option<String> {
-        let (id, raft, config) = (
-            node.id(),
-            node.replica()?.raft(),
-            &world.current_scenario().server,
-        );
+        let id = node.id();
+        let raft = node.replica()?.raft();
+        let config = &world.current_scenario().server;
         let (leads, since) = *self.roles.get(&id)?;
         let lacks = |kind, follower| {
             let mut raised = node.raised_alerts().iter().map(|it| it.alert.key());
@@ -513,14 +513,12 @@ impl Alerts {
 
         // A jump of its clock restarts what a server measures, so the remaining alerts are not
         // demanded once a clock was set.
-        let (members, others) = (
-            raft.membership(),
-            world
-                .nodes()
-                .iter()
-                .map(Node::id)
-                .filter(|other| *other != id),
-        );
+        let members = raft.membership();
+        let others = world
+            .nodes()
+            .iter()
+            .map(Node::id)
+            .filter(|other| *other != id);
         if self.was_clock_set || !members.is_voter(id) {
             return None;
         }

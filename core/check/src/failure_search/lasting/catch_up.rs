@@ -104,10 +104,8 @@ impl CatchUp {
         (leader, raft): ((NodeId, Term), &Raft),
         node: NodeId,
     ) -> Option<String> {
-        let (now, last) = (
-            world.now(),
-            world.node(node).replica()?.raft().durable_last(),
-        );
+        let now = world.now();
+        let last = world.node(node).replica()?.raft().durable_last();
 
         let new = Round {
             leader,
@@ -137,7 +135,8 @@ impl CatchUp {
             + times(START.1, exchange)
             + times(2, time_for(lacking))
             + times(MAX_SNAPSHOTS + 1, time_for(round.snapshot_bytes));
-        let (began, target) = (round.began, round.target);
+        let began = round.began;
+        let target = round.target;
         let wrong = if last >= target {
             // A follower that can't keep up may need any number of snapshots.
             let snapshots = if is_link_fast && round.snapshot_bytes > 0 {
@@ -167,10 +166,8 @@ fn transfer_time(
     (leader, node): (NodeId, NodeId),
     bytes: u64,
 ) -> Duration {
-    let (link, server) = (
-        Link::round_trip(world, leader, node),
-        &world.current_scenario().server,
-    );
+    let link = Link::round_trip(world, leader, node);
+    let server = &world.current_scenario().server;
     let raft = &server.raft;
     // A distant follower gets more appends at once: the usual number for each eighth of an election
     // timeout in its round trip.

@@ -68,7 +68,8 @@ pub(super) struct Link {
 
 impl Link {
     pub(super) fn of(world: &World, from: NodeId, to: NodeId) -> Link {
-        let (scenario, limits) = (world.current_scenario(), world.network().limits(from, to));
+        let scenario = world.current_scenario();
+        let limits = world.network().limits(from, to);
         let sites = scenario
             .sites
             .values()
@@ -88,7 +89,8 @@ impl Link {
 
     /// Combines both directions, with the bandwidth of the slower one.
     pub(super) fn round_trip(world: &World, one: NodeId, other: NodeId) -> Link {
-        let (there, back) = (Link::of(world, one, other), Link::of(world, other, one));
+        let there = Link::of(world, one, other);
+        let back = Link::of(world, other, one);
         Link {
             delay: there.delay + back.delay,
             bandwidth: there.bandwidth.into_iter().chain(back.bandwidth).min(),
@@ -252,7 +254,8 @@ impl Health {
     }
 
     pub(super) fn look(&mut self, world: &World) {
-        let (now, leader) = (world.now(), world.leader());
+        let now = world.now();
+        let leader = world.leader();
         self.leader = leader.and_then(|id| Some((id, world.node(id).replica()?.term())));
         self.follow_transfer(world);
 
@@ -317,10 +320,8 @@ impl Health {
     /// Whether a heartbeat that waits for the largest entry is answered within the shortest
     /// election timeout.
     pub(super) fn are_close(&self, world: &World, one: NodeId, other: NodeId) -> bool {
-        let (link, raft) = (
-            Link::round_trip(world, one, other),
-            &world.current_scenario().server.raft,
-        );
+        let link = Link::round_trip(world, one, other);
+        let raft = &world.current_scenario().server.raft;
         let answered = raft.heartbeat_interval + link.time_for(self.largest_entry) + link.delay;
         !link.is_cut && !link.is_lossy && answered < raft.election_timeout_min
     }

@@ -68,8 +68,10 @@ impl Orders {
         }
 
         let replica = world.node(world.leader()?).replica()?;
-        let (leader, members) = ((replica.id(), replica.term()), replica.raft().membership());
-        let (id, voters) = (replica.id(), goal(members));
+        let leader = (replica.id(), replica.term());
+        let members = replica.raft().membership();
+        let id = replica.id();
+        let voters = goal(members);
         let Some((earlier, before)) = self.before.replace((leader, Arc::clone(members))) else {
             self.asked.push(voters.to_vec());
             return None;

@@ -128,7 +128,8 @@ impl Overload {
     }
 
     fn on_traffic(&mut self, world: &World, event: &ConnectionEvent) -> Option<String> {
-        let (now, client) = (world.now(), event.client);
+        let now = world.now();
+        let client = event.client;
         let Traffic::Reply(reply) = &event.traffic else {
             if matches!(&event.traffic, Traffic::Sent(words) if words[0] == "MULTI" || words[0] == "EVAL")
             {

@@ -107,7 +107,8 @@ impl Account {
             }
         }
         if let Message::SnapshotRequest(piece) = message {
-            let (bytes, none) = (piece.data.len() as u64, piece.offset..piece.offset);
+            let bytes = piece.data.len() as u64;
+            let none = piece.offset..piece.offset;
             let sent = self
                 .snapshots
                 .get_or_insert_with(piece.covers, || none.clone());

@@ -70,7 +70,9 @@ fn parts(apply: &Apply) -> impl Iterator<Item = (Part, &Operation)> {
 impl Writes {
     pub(super) fn begin(&mut self, call: &Arc<Call>) {
         if let Some(digest) = digest(call) {
-            let (number, call, part) = (call.number(), Arc::clone(call), None);
+            let number = call.number();
+            let call = Arc::clone(call);
+            let part = None;
             self.open.insert(number, (call.client, digest));
             self.unapplied.insert(number, Write { call, part });
         }
@@ -244,7 +246,8 @@ impl History {
         let group = Arc::make_mut(self.groups.get_mut(id)?);
         let seen = match call::classify(&call.operation, &result) {
             AnswerKind::Conclusive => {
-                let (operation, invoked_at) = (Arc::clone(&call.operation), call.began.time);
+                let operation = Arc::clone(&call.operation);
+                let invoked_at = call.began.time;
                 let answered = Arc::new(Answered {
                     operation,
                     invoked_at,

@@ -345,7 +345,8 @@ fn footprints_separate_observed_and_changed_keys() {
 #[test]
 fn footprints_meet_in_a_common_key() {
     let meets = |one: &Operation, other: &Operation| {
-        let (one, other) = (Footprint::of(one), Footprint::of(other));
+        let one = Footprint::of(one);
+        let other = Footprint::of(other);
         assert_eq!(one.meets(&other), other.meets(&one));
         one.meets(&other)
     };

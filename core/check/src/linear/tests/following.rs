@@ -47,7 +47,8 @@ fn an_answer_belongs_to_the_call_with_its_invocation_time() {
     let mut script = Script::default();
     assert_eq!(script.run(put("b", "1"), written(1)), None);
     let client = ClientId(9);
-    let (early, late) = (Instant(5_000), Instant(6_000));
+    let early = Instant(5_000);
+    let late = Instant(6_000);
     for (began, key) in [(early, "a"), (early, "b"), (late, "b")] {
         script.history.begin(began, client, get(key).into());
     }
@@ -77,7 +78,8 @@ fn an_answer_belongs_to_the_call_with_its_invocation_time() {
 /// whether the batch took effect, but no client has read it yet.
 fn overwritten(batches: usize) -> Script {
     let mut script = Script::default();
-    let (seen, unseen) = (names('s', batches), names('u', batches));
+    let seen = names('s', batches);
+    let unseen = names('u', batches);
     for (seen, unseen) in seen.iter().zip(&unseen) {
         let both = batch(vec![put(seen, "1"), put(unseen, "1")]);
         assert_eq!(script.run(both, GIVEN_UP), None);
