@@ -160,7 +160,8 @@ impl InFlight {
     /// Begins a pause before the next attempt, with exponential backoff. The random part keeps
     /// clients from returning all at once.
     pub(super) fn pause(&mut self, now: Instant, config: &Config, rng: &mut Rng) {
-        let (min, max) = (config.backoff_min.0, config.backoff_max.0);
+        let min = config.backoff_min.0;
+        let max = config.backoff_max.0;
         let longest = min.saturating_mul(1 << self.pauses.min(20)).min(max);
         let pause = Duration::micros(rng.between(longest / 2, longest).max(1));
         self.pausing = true;

@@ -67,7 +67,8 @@ mod tests {
     use flotilla_types::Index;
 
     fn fitted(outcome: Outcome) -> String {
-        let (client, id) = (ClientId(1), 1);
+        let client = ClientId(1);
+        let id = 1;
         let mut response = Response {
             client,
             id,
@@ -80,7 +81,8 @@ mod tests {
     #[test]
     fn only_the_replies_that_do_not_fit_are_replaced() {
         let of = |(letter, len): (&str, usize)| Bytes::from(letter.repeat(len));
-        let (index, replies) = (Index(1), [("x", 500), ("y", 1_000), ("z", 20)].map(of));
+        let index = Index(1);
+        let replies = [("x", 500), ("y", 1_000), ("z", 20)].map(of);
         let answer = Answer::Series(replies.clone().map(Answer::Reply).into());
         let written = fitted(Outcome::Applied { index, answer });
         let parts = ["xxx", "yyy", "-UNCERTAIN", "at most 1000", "zzz"];

@@ -460,7 +460,8 @@ impl Client {
             if self.in_flight() >= self.config.window as usize {
                 return;
             }
-            let (call, since) = (first.id, first.since);
+            let call = first.id;
+            let since = first.since;
             let purpose = match (&first.call, self.session) {
                 (Call::Read { .. }, _) => None,
                 (Call::Write(_), None) => return self.open_session(now, out),
@@ -561,7 +562,8 @@ impl Client {
                 purpose.timeout(&self.config),
             ),
         };
-        let (client, id) = (self.id, request);
+        let client = self.id;
+        let id = request;
         out.requests.push((to, Request { client, id, body }));
         if let Some(sent) = self.requests.get_mut(&request) {
             sent.sent(to, now, timeout);

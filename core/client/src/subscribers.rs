@@ -119,19 +119,21 @@ impl SubscriberTicket {
 
 impl Subscribing {
     fn change(&self, server: NodeId, subscriber: u64) -> Change {
-        let (scope, names) = (self.scope, self.names.clone());
-        match self.adds {
-            true => Change::Add {
+        let scope = self.scope;
+        let names = self.names.clone();
+        if self.adds {
+            Change::Add {
                 server,
                 subscriber,
                 scope,
                 names,
-            },
-            false => Change::Remove {
+            }
+        } else {
+            Change::Remove {
                 subscriber,
                 scope: Some(scope),
                 names,
-            },
+            }
         }
     }
 }
@@ -426,17 +428,16 @@ impl<W: Clone> Subscribers<W> {
         let Some(own) = self.all.get_mut(&subscriber) else {
             return;
         };
-        let (by_name, mut replies) = (&mut self.by_name[scope as usize], Vec::new());
+        let by_name = &mut self.by_name[scope as usize];
+        let mut replies = Vec::new();
         let names = match names {
             [] => Vec::from_iter(own.names[scope as usize].iter().cloned()),
             // Copy each name, which would otherwise keep its command's buffer from being freed.
             _ => Vec::from_iter(names.iter().map(|name| Bytes::copy_from_slice(name))),
         };
         for name in names {
-            let (held, bytes) = (
-                &mut own.names[scope as usize],
-                SUBSCRIPTION_BYTES + name.len(),
-            );
+            let held = &mut own.names[scope as usize];
+            let bytes = SUBSCRIPTION_BYTES + name.len();
             if adds && held.insert(name.clone()) {
                 own.bytes += bytes;
                 by_name.entry(name.clone()).or_default().insert(subscriber);
@@ -511,7 +512,8 @@ impl<W: Clone> Subscribers<W> {
     /// Queues a change that no connection waits for. It is repeated until the cluster answers, or
     /// this server is cut off.
     fn tidy(&mut self, change: Change) {
-        let (changes, number) = (vec![change], None);
+        let changes = vec![change];
+        let number = None;
         self.questions.push(SubscriberTicket { changes, number });
     }
 }

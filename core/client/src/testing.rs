@@ -73,7 +73,8 @@ impl Cluster {
         let execute = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
             flotilla_redis::execute(keyspace, command, None)
         };
-        let (cache, notices) = (&mut self.cache, &mut self.notices);
+        let cache = &mut self.cache;
+        let notices = &mut self.notices;
         let (applied, _) = cache.apply_with_notices(self.index, &stamped, Some(&execute), notices);
         applied.answer
     }
@@ -92,7 +93,8 @@ impl Cluster {
     }
 
     pub(crate) fn answer(&mut self, asked: Asked) -> Answers {
-        let (now, read) = (self.time, flotilla_redis::read);
+        let now = self.time;
+        let read = flotilla_redis::read;
         Ok(match asked {
             Asked::Write(all) => all
                 .into_iter()

@@ -320,9 +320,10 @@ impl<W> Waits<W> {
             }
             (Purpose::Attempt(_), _) if is_skipped && !wait.has_left => {
                 wait.phase = Phase::Paused;
-                match wait.blocking.pops && wait.blocking.group.is_none() {
-                    true => self.defer(index, Due::Look(number)),
-                    false => self.attempt(number, None),
+                if wait.blocking.pops && wait.blocking.group.is_none() {
+                    self.defer(index, Due::Look(number))
+                } else {
+                    self.attempt(number, None)
                 }
             }
             (Purpose::Attempt(Some(claim)), _) if answers.is_ok() => {
@@ -501,9 +502,10 @@ impl<W> Waits<W> {
         }
         let command = wait.command.clone();
         let after = wait.after;
-        let asked = match wait.blocking.pops {
-            true => Asked::Write(vec![Operation::Redis(command)]),
-            false => Asked::Read(vec![Query::Redis(vec![command])]),
+        let asked = if wait.blocking.pops {
+            Asked::Write(vec![Operation::Redis(command)])
+        } else {
+            Asked::Read(vec![Query::Redis(vec![command])])
         };
         self.ask(number, Purpose::Attempt(claim), asked, after);
     }

@@ -215,7 +215,8 @@ mod tests {
 
     #[test]
     fn long_reads_do_not_share_one_request() {
-        let (now, mut calls) = (Instant::ZERO, calls());
+        let now = Instant::ZERO;
+        let mut calls = calls();
         let words = vec!["SISMEMBER".into(), "k".into(), vec![0; 15 << 20].into()];
         let read = Asked::Read(vec![Query::Redis(vec![RedisCommand::new(words)])]);
         (0..6).for_each(|waiter| calls.ask((now, CalendarTime(0)), read.clone(), waiter));

@@ -443,7 +443,8 @@ mod tests {
 
     #[test]
     fn neither_size_shuts_out_the_other() {
-        let (mut large_first, mut small_first) = (after(&[25]), after(&[25]));
+        let mut large_first = after(&[25]);
+        let mut small_first = after(&[25]);
         fill(&mut large_first, Lane::Large, 100_000);
         assert_eq!(fill(&mut large_first, Lane::Small, 10_000), 40);
         fill(&mut small_first, Lane::Small, 10_000);

@@ -186,7 +186,8 @@ impl<W> Calls<W> {
     /// one of them fails. `queued` keeps the bytes of the queue once they are counted, because it
     /// may hold thousands of pipelines.
     fn share_of_first(&self, lane: Lane, queued: &mut Option<u64>) -> Option<u64> {
-        let (window, queue) = (self.window.as_ref()?, &self.writes[lane as usize]);
+        let window = self.window.as_ref()?;
+        let queue = &self.writes[lane as usize];
         let first = queue.front().filter(|first| first.parts.len() > 1)?;
         let limit = window.byte_limit();
         if window.is_overloaded(lane) {
@@ -259,9 +260,10 @@ impl<W> Calls<W> {
         }
         for queue in Lane::ALL.map(|lane| lane as usize) {
             for question in core::mem::take(&mut self.writes[queue]) {
-                match is_meant(&question.waiter) {
-                    true => self.answer(question.waiter, Ok(Vec::new()), Index::ZERO),
-                    false => self.writes[queue].push_back(question),
+                if is_meant(&question.waiter) {
+                    self.answer(question.waiter, Ok(Vec::new()), Index::ZERO)
+                } else {
+                    self.writes[queue].push_back(question)
                 }
             }
         }
@@ -419,7 +421,8 @@ impl<W> Calls<W> {
     /// Gives each waiter the answers to its operations, whose number stands beside it.
     pub(super) fn written(&mut self, now: Instant, waiters: Vec<(usize, W)>, result: CallResult) {
         let sent = waiters.iter().map(|(count, _)| count).sum::<usize>();
-        let (is_series, is_applied) = (sent > 1, result.is_ok());
+        let is_series = sent > 1;
+        let is_applied = result.is_ok();
         let (answers, index) = match result {
             Err(CallError::Refused(refusal)) if is_series && self.lower_limit(&refusal) => {
                 (Ok(Vec::new()), Index::ZERO)

@@ -186,12 +186,15 @@ impl<H: ConnectionHost> Connection<H> {
 
     fn fail(&mut self, asked: usize, error: &CallError, shared: &mut Shared) {
         self.leaves_at_cut_off = true;
-        let error_of = |question: &CommandQuestion| match question.writes {
-            true => Error::from(error.clone()),
-            // A read that went through the log with writes has changed nothing.
-            false => Error::from(CallError::DeadlineExceeded {
-                may_have_been_applied: false,
-            }),
+        let error_of = |question: &CommandQuestion| {
+            if question.writes {
+                Error::from(error.clone())
+            } else {
+                // A read that went through the log with writes has changed nothing.
+                Error::from(CallError::DeadlineExceeded {
+                    may_have_been_applied: false,
+                })
+            }
         };
         self.fail_first(asked, error_of, shared);
     }

@@ -96,7 +96,8 @@ impl<H: ConnectionHost> Connection<H> {
             return self.block(number, command, blocking, shared);
         }
 
-        let (read, write) = (CommandQuestion::read, CommandQuestion::write);
+        let read = CommandQuestion::read;
+        let write = CommandQuestion::write;
         Ok(match row.run {
             Run::Alone(function) => Begun::Reply(function(&command.words[1..])?),
             Run::Server(own) => self.run_own(number, own, &command.words[1..], shared)?,

@@ -49,10 +49,12 @@ pub(super) struct Copies {
 
 impl Copies {
     pub fn reply(self, copies: u64) -> Value {
-        let (local, replicas) = (copies.min(1) as i64, copies.saturating_sub(1) as i64);
-        match self.names_local {
-            true => Value::Array(vec![local.into(), replicas.into()]),
-            false => replicas.into(),
+        let local = copies.min(1) as i64;
+        let replicas = copies.saturating_sub(1) as i64;
+        if self.names_local {
+            Value::Array(vec![local.into(), replicas.into()])
+        } else {
+            replicas.into()
         }
     }
 }

@@ -66,9 +66,10 @@ impl Announcement {
 
     /// Returns the server's Sentinel address at the same kind of port that the client has asked at.
     fn as_sentinel(&self, only_sentinel: bool) -> Option<(&str, u16)> {
-        match only_sentinel {
-            true => (self.sentinel_address.as_ref()).map(|(host, port)| (&host[..], *port)),
-            false => self.is_sentinel.then_some((&self.host, self.port)),
+        if only_sentinel {
+            (self.sentinel_address.as_ref()).map(|(host, port)| (&host[..], *port))
+        } else {
+            self.is_sentinel.then_some((&self.host, self.port))
         }
     }
 
@@ -163,9 +164,10 @@ impl Sentinel {
             || raft.standing() == Standing::NonMember
             || self.is_leader_unreachable && is_asking
             || replica.metrics(now).leaderless_for.is_some();
-        self.without_leader = match lacks_leader {
-            true => self.without_leader.saturating_add(is_due.into()),
-            false => 0,
+        self.without_leader = if lacks_leader {
+            self.without_leader.saturating_add(is_due.into())
+        } else {
+            0
         };
         self.members = raft.membership().members();
         self.majority = raft.membership().all_voters().len() / 2 + 1;
@@ -200,7 +202,8 @@ impl Sentinel {
             return Vec::new();
         }
 
-        let (name, master) = (&self.name, self.master().map(Announcement::address));
+        let name = &self.name;
+        let master = self.master().map(Announcement::address);
         let old = self.published.take();
         let mut messages = Vec::new();
         let Some(new) = master else {
@@ -378,7 +381,8 @@ impl<H: ConnectionHost> Connections<H> {
     pub fn describe_master(&self) -> Option<String> {
         let sentinel = &self.shared.sentinel;
         let Announcement { host, port, .. } = sentinel.master()?;
-        let (name, count) = (&sentinel.name, sentinel.other_sentinels(true).count() + 1);
+        let name = &sentinel.name;
+        let count = sentinel.other_sentinels(true).count() + 1;
         Some(format!(
             "name={name},status=ok,address={host}:{port},slaves=0,sentinels={count}"
         ))
@@ -386,10 +390,8 @@ impl<H: ConnectionHost> Connections<H> {
 
     pub(super) fn advance_sentinel(&mut self, replica: &Replica) {
         let shared = &mut self.shared;
-        let (closed_before, is_asking) = (
-            shared.sentinel.closes_connections(),
-            !shared.calls.are_idle(),
-        );
+        let closed_before = shared.sentinel.closes_connections();
+        let is_asking = !shared.calls.are_idle();
         shared.sentinel.follow(shared.now, replica, is_asking);
         for (channel, text) in shared.sentinel.take_messages() {
             shared.subscribers.publish_locally(channel, text);

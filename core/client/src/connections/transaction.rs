@@ -94,7 +94,8 @@ impl Transaction {
         level: Level,
     ) -> Result<Value, Error> {
         let queued = self.open.get_or_insert_default();
-        let (given, limit) = ((queued.bytes + command.size()) as u64, MAX_BYTES);
+        let given = (queued.bytes + command.size()) as u64;
+        let limit = MAX_BYTES;
         if given > limit && level >= Level::THREE {
             return Err(Error::refused(
                 Refusal::BatchTooLarge { given, limit },
@@ -158,10 +159,8 @@ mod tests {
     /// To compare each key with all earlier ones would take 45 billion comparisons.
     #[test]
     fn many_keys_are_watched_once_each_and_count_as_memory() {
-        let (mut transaction, keys) = (
-            Transaction::default(),
-            Vec::from_iter((0..300_000).map(|key| format!("{key:06}").into())),
-        );
+        let mut transaction = Transaction::default();
+        let keys = Vec::from_iter((0..300_000).map(|key| format!("{key:06}").into()));
         for version in [1, 2] {
             transaction.watch(0, &keys, vec![Seen::Version(version); keys.len()]);
         }

@@ -27,13 +27,15 @@ pub(super) fn waits(row: &Command, words: &[Bytes]) -> bool {
 /// Limits the number of keys in a wait, or of names in a subscription. The check is here because
 /// this server works on them before the cluster sees the command.
 fn check_count(count: usize, shared: &Shared) -> Result<(), Error> {
-    let (given, limit) = (count as u64, shared.limits.config.batch_operations);
-    match given > limit {
-        true => Err(Error::refused(
+    let given = count as u64;
+    let limit = shared.limits.config.batch_operations;
+    if given > limit {
+        Err(Error::refused(
             Refusal::TooMany { given, limit },
             shared.level,
-        )),
-        false => Ok(()),
+        ))
+    } else {
+        Ok(())
     }
 }
 
@@ -50,7 +52,8 @@ impl<H: ConnectionHost> Connection<H> {
             self.check_in_time(shared)?;
         }
         (self.pause, self.needs_cluster) = (Pause::Blocked(number), true);
-        let (connection, command) = ((self.id.0, self.written), (command, blocking));
+        let connection = (self.id.0, self.written);
+        let command = (command, blocking);
         shared.waits.begin(shared.now, connection, command, self.id);
         if self.has_input_ended {
             self.end_input(shared);
@@ -139,7 +142,8 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     pub(super) fn on_delivery(&mut self, delivery: Delivery, shared: &mut Shared) {
-        let (version, now) = (self.version, shared.now);
+        let version = self.version;
+        let now = shared.now;
         match delivery {
             // Drop a delivery that was in flight when RESET or a close ended the subscriptions.
             _ if self.subscriber.is_none() => {}

@@ -33,13 +33,12 @@ impl Client {
     /// Returns the client's own server, if the next attempt of this request goes there.
     pub(super) fn nearby_for(&self, now: Instant, sent: &InFlight) -> Option<NodeId> {
         let nearby = self.nearby.filter(|it| it.server != self.target)?;
-        let suits = match self.is_connected_without(FormerBehavior::SlowReadsPassedOn) {
-            true => {
-                !sent.was_redirected && self.leader().is_some() && !self.lags(now, nearby, sent)
-            }
+        let suits = if self.is_connected_without(FormerBehavior::SlowReadsPassedOn) {
+            !sent.was_redirected && self.leader().is_some() && !self.lags(now, nearby, sent)
+        } else {
             // Over unreliable links, a slow read may be a lost one. So only the first attempt goes
             // here, and none soon after a timeout. Older releases always did that.
-            false => sent.attempts == 0 && nearby.avoided_until <= now,
+            sent.attempts == 0 && nearby.avoided_until <= now
         };
         let is_read = matches!(sent.purpose, Purpose::Read { server: None, .. });
         (is_read && suits).then_some(nearby.server)

@@ -86,7 +86,8 @@ impl Bench {
     }
 
     fn answer_from(&mut self, from: NodeId, request: &Request, outcome: Outcome) -> Sent {
-        let (client, id) = (request.client, request.id);
+        let client = request.client;
+        let id = request.id;
         let response = Response {
             client,
             id,
@@ -164,7 +165,8 @@ fn command(sent: &(NodeId, Request)) -> &Command {
 }
 
 fn done(version: u64) -> CallResult {
-    let (index, answer) = (Index(9), Answer::Written { version });
+    let index = Index(9);
+    let answer = Answer::Written { version };
     Ok(Reply::Applied { index, answer })
 }
 
@@ -336,7 +338,8 @@ fn a_retry_acknowledges_newer_answers() {
         window: 2,
         ..CONFIG
     });
-    let (first, second) = (bench.put("a"), bench.put("b"));
+    let first = bench.put("a");
+    let second = bench.put("b");
     assert_eq!(numbers(&second[0]), (3, 2));
     bench.written(&first[0]);
     assert_eq!(numbers(&bench.wait()[0]), (3, 3));
@@ -346,7 +349,8 @@ fn a_retry_acknowledges_newer_answers() {
 fn the_client_pauses_if_the_session_holds_too_many_answers() {
     let mut bench = Bench::with_session(CONFIG);
     let first = bench.put("a");
-    let (held, limit) = (9, 5);
+    let held = 9;
+    let limit = 5;
     let refused = Answer::Refused(Refusal::AnswersTooLarge { bytes: held, limit });
     assert!(bench.applied(&first[0], refused).is_empty());
     let again = bench.wait();
@@ -372,7 +376,8 @@ fn a_refusal_ends_a_write_only_if_no_other_copy_can_be_applied() {
     for (to_first, result) in [(None, done(9)), (Some(sent_to(N3)), refused)] {
         let mut bench = Bench::with_session(CONFIG);
         bench.client.doubt_refusals();
-        let (first, second) = (bench.put("a"), bench.wait());
+        let first = bench.put("a");
+        let second = bench.wait();
         bench.answer(&second[0], too_new());
         assert_eq!(bench.results(), []);
         let third = bench.wait();
@@ -393,7 +398,8 @@ fn a_write_never_moves_to_another_session() {
         window: 2,
         ..CONFIG
     });
-    let (first, second) = (bench.put("a"), bench.put("b"));
+    let first = bench.put("a");
+    let second = bench.put("b");
     assert!(bench.applied(&first[0], expired(S1)).is_empty());
     let over = Err(CallError::SessionExpired { session: S1 });
     assert_eq!(bench.results(), [(2, over)]);
@@ -561,7 +567,8 @@ fn a_shut_down_finishes_requests_and_closes_the_session() {
 #[test]
 fn a_large_write_is_repeated_later() {
     for (bytes, timeouts) in [(1 << 20, 1), (16 << 20, 5)] {
-        let (mut bench, value) = (Bench::with_session(CONFIG), vec![0; bytes].into());
+        let mut bench = Bench::with_session(CONFIG);
+        let value = vec![0; bytes].into();
         bench.call(Call::Write(Operation::Append {
             key: "a".into(),
             value,

@@ -51,7 +51,8 @@ impl<W> Subscriber<W> {
 
 impl<W: Clone> Subscribers<W> {
     pub(crate) fn publish_locally(&mut self, channel: &'static str, message: String) {
-        let (channel, message) = (Bytes::from(channel), Bytes::from(message));
+        let channel = Bytes::from(channel);
+        let message = Bytes::from(message);
         self.deliver(Scope::Channel, "message", &[&channel, &message], |_| true);
         let patterns = self.by_name[Scope::Pattern as usize].keys();
         let fits = |it: &&Bytes| matches(it, &channel);

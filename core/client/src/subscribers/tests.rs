@@ -36,10 +36,8 @@ impl Server {
     /// The cluster answers, and this server applies all entries.
     fn settle(&mut self) -> &mut Server {
         loop {
-            let (session, all) = (
-                Some(self.cluster.session),
-                self.cluster.cache.subscriptions(),
-            );
+            let session = Some(self.cluster.session);
+            let all = self.cluster.cache.subscriptions();
             for notice in self.cluster.notices.drain(..) {
                 self.subscribers.on_notice(&notice, session, all);
             }
@@ -145,7 +143,8 @@ fn changes_that_wait_share_an_entry_and_a_refused_one_leaves_the_others_alone() 
 fn a_duplicate_publishes_once_and_an_undone_transaction_never() {
     let mut server = Server::new();
     server.ask(1, "SUBSCRIBE a").deliveries();
-    let (cluster, redis) = (&mut server.cluster, |line| Operation::Redis(command(line)));
+    let cluster = &mut server.cluster;
+    let redis = |line| Operation::Redis(command(line));
     let request = cluster.request(redis("PUBLISH a once"));
     assert_eq!(cluster.apply(request.clone()), cluster.apply(request));
     let undone = Operation::Batch(vec![redis("PUBLISH a never"), redis("INCRBY k x")]);

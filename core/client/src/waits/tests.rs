@@ -36,7 +36,8 @@ impl Server {
     /// Connections count from 1.
     fn begin(&mut self, line: &str) -> &mut Server {
         self.connections += 1;
-        let (id, command) = (self.connections, command(line));
+        let id = self.connections;
+        let command = command(line);
         let blocking = flotilla_redis::blocking(&command.words).expect("it waits");
         let command = (command, blocking.expect("it is right"));
         self.waits.begin(self.now, (id, Index::ZERO), command, id);
@@ -213,10 +214,8 @@ fn all_readers_get_the_entries_after_the_one_that_was_last_at_their_beginning() 
         .begin("XREAD BLOCK 0 STREAMS new s $ $")
         .begin("XREAD BLOCK 0 STREAMS s 5");
     assert_eq!(server.answer().answer().catch_up().ended(), "");
-    let (entries, reply) = (
-        server.cluster.index.next(),
-        r#"[["s" [["6-0" ["f" "v"]]]]]"#,
-    );
+    let entries = server.cluster.index.next();
+    let reply = r#"[["s" [["6-0" ["f" "v"]]]]]"#;
     server.write("XADD s 6 f v").answer();
     assert_eq!(server.ended(), format!("1: {reply}, 2: {reply}"));
     assert_eq!(server.cluster.index, entries);

@@ -66,7 +66,8 @@ mod tests {
 
     /// What n1 of five servers names in eight answers, if it last heard n2 to n5 in these seconds.
     fn names(heard_at: [Option<u64>; 4], asks_every: Duration) -> String {
-        let (mut all, others) = (Substitutes::default(), [2, 3, 4, 5].map(NodeId));
+        let mut all = Substitutes::default();
+        let others = [2, 3, 4, 5].map(NodeId);
         for (member, second) in others.into_iter().zip(heard_at) {
             if let Some(second) = second {
                 all.on_heard(Instant::ZERO + Duration::secs(second), member);

@@ -96,7 +96,8 @@ impl ToyServer {
                 _ => Outcome::Applied { index, answer },
             }
         };
-        let (client, id) = (request.client, request.id);
+        let client = request.client;
+        let id = request.id;
         let response = Response {
             client,
             id,
@@ -148,7 +149,8 @@ fn run(seed: u64, window: u32) -> (BTreeMap<u64, CallResult>, ToyServer) {
         ..CONFIG
     };
     let mut client = Client::new(ClientId(1), config, 3, Rng::new(seed ^ 1));
-    let (mut results, mut called) = (BTreeMap::new(), 0);
+    let mut results = BTreeMap::new();
+    let mut called = 0;
     let mut next_call = Instant::ZERO;
     while results.len() < CALLS as usize || !toy.queue.is_empty() {
         let queued = toy.queue.first_key_value().map(|((at, _), _)| *at);
@@ -169,7 +171,8 @@ fn run(seed: u64, window: u32) -> (BTreeMap<u64, CallResult>, ToyServer) {
             }
         } else if calls.is_some_and(|at| at <= toy.now) {
             called += 1;
-            let (key, by) = (counter(called), 1);
+            let key = counter(called);
+            let by = 1;
             client.call(
                 toy.now,
                 Call::Write(Operation::Increment { key, by }),

@@ -84,9 +84,10 @@ impl OperationLimit {
         }
 
         let fitting = executed.saturating_mul(trip.allowed_delay.0) / expected.0.max(1);
-        match trip.delay > trip.allowed_delay {
-            true => self.limit.set(fitting),
-            false => self.limit.add(fitting.min(MAX_GROWTH * executed)),
+        if trip.delay > trip.allowed_delay {
+            self.limit.set(fitting)
+        } else {
+            self.limit.add(fitting.min(MAX_GROWTH * executed))
         }
     }
 
