@@ -67,9 +67,10 @@ impl FlowPolicy {
 
 impl Raft {
     pub(crate) fn flow_policy(&self) -> FlowPolicy {
-        match self.release.has(FormerBehavior::FixedWindows) {
-            true => FlowPolicy::Fixed,
-            false => FlowPolicy::Measured,
+        if self.release.has(FormerBehavior::FixedWindows) {
+            FlowPolicy::Fixed
+        } else {
+            FlowPolicy::Measured
         }
     }
 

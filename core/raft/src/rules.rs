@@ -86,7 +86,8 @@ pub fn vote(me: &Voter, ask: &Ask) -> Result<(), VoteRefusal> {
     // Its log must be at least as up to date as mine: the later term
     // wins, and in the same term the higher index (§5.4.1).
     if ask.last < me.last {
-        let (candidate_last, own_last) = (ask.last, me.last);
+        let candidate_last = ask.last;
+        let own_last = me.last;
         return Err(LogBehind { candidate_last, own_last });
     }
     // Nothing speaks against the candidate, so I vote for it.

@@ -117,9 +117,10 @@ impl Raft {
 
         let candidate = ask.candidate;
         Ok(ignored.map(|(mutant, despite)| {
-            let effect = match ask.is_pre_vote {
-                true => BugEffect::PreVoted { candidate, despite },
-                false => BugEffect::Voted { candidate, despite },
+            let effect = if ask.is_pre_vote {
+                BugEffect::PreVoted { candidate, despite }
+            } else {
+                BugEffect::Voted { candidate, despite }
             };
             Box::new(Event::KnownBug { mutant, effect })
         }))
@@ -146,9 +147,10 @@ impl Raft {
 
     /// Returns the removed servers that a candidate asks for their votes as well.
     pub(crate) fn bug_asking_removed(&self) -> &[NodeId] {
-        match self.has_mutant(KnownBug::RemovedServersVote) {
-            true => &self.membership().retired,
-            false => &[],
+        if self.has_mutant(KnownBug::RemovedServersVote) {
+            &self.membership().retired
+        } else {
+            &[]
         }
     }
 
@@ -270,9 +272,12 @@ impl Raft {
         let me = self.leading()?;
         let stored = self.counted_copies();
         let counts_unsynced = self.has_mutant(KnownBug::LeaderCountsUnsynced);
-        let counted = |node| match node == self.id && counts_unsynced {
-            true => self.log.last().index,
-            false => stored(node),
+        let counted = |node| {
+            if node == self.id && counts_unsynced {
+                self.log.last().index
+            } else {
+                stored(node)
+            }
         };
         if self.has_mutant(KnownBug::LearnerCounted) {
             let index = self.membership().committed_with_learners(counted);
@@ -294,9 +299,10 @@ impl Raft {
         let first = covered.next();
         let last = self.log.last().index;
         let effect = || BugEffect::SuffixKept { first, last };
-        match last > covered && self.acts(KnownBug::SnapshotKeepsSuffix, effect, out) {
-            true => self.log.range(covered, last).cloned().collect(),
-            false => Vec::new(),
+        if last > covered && self.acts(KnownBug::SnapshotKeepsSuffix, effect, out) {
+            self.log.range(covered, last).cloned().collect()
+        } else {
+            Vec::new()
         }
     }
 
@@ -385,17 +391,19 @@ impl Raft {
         if let Some(bug) = bug.filter(|_| former.is_none()) {
             out.report_bug(bug, BugEffect::LeaseTooLong);
         }
-        match self.has_mutant(KnownBug::LeaseFromReceipt) {
-            true => self.latest,
-            false => sent,
+        if self.has_mutant(KnownBug::LeaseFromReceipt) {
+            self.latest
+        } else {
+            sent
         }
     }
 
     /// Returns how long a lease lasts. The bug leaves no margin for clocks that drift.
     pub(crate) fn bug_ignoring_drift(&self, lasts: Duration) -> Duration {
-        match self.has_mutant(KnownBug::DriftIgnored) {
-            true => self.config.election_timeout_min,
-            false => lasts,
+        if self.has_mutant(KnownBug::DriftIgnored) {
+            self.config.election_timeout_min
+        } else {
+            lasts
         }
     }
 }

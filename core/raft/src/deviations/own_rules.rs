@@ -102,9 +102,10 @@ impl Raft {
         };
 
         let candidate = ask.candidate;
-        let question = match ask.is_pre_vote {
-            true => RuleQuestion::PreVote { candidate },
-            false => RuleQuestion::Vote { candidate },
+        let question = if ask.is_pre_vote {
+            RuleQuestion::PreVote { candidate }
+        } else {
+            RuleQuestion::Vote { candidate }
         };
         let term = if ask.is_pre_vote {
             ask.term.next()

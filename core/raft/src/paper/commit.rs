@@ -52,9 +52,12 @@ impl Raft {
     /// server that may have lost data does not count at all.
     pub(crate) fn counted_copies(&self) -> impl Fn(NodeId) -> Index {
         let on_hold = self.votes_on_hold();
-        move |node| match node == self.id || !on_hold.contains(&node) {
-            true => self.stored_by(node),
-            false => Index::ZERO,
+        move |node| {
+            if node == self.id || !on_hold.contains(&node) {
+                self.stored_by(node)
+            } else {
+                Index::ZERO
+            }
         }
     }
 

@@ -312,10 +312,12 @@ mod tests {
     fn a_log_knows_its_terms_and_what_is_in_memory() {
         let mut rng = Rng::new(1);
         for _ in 0..2_000 {
-            let (mut log, mut model) = (Log::new(Position::ZERO, []), vec![Position::ZERO]);
+            let mut log = Log::new(Position::ZERO, []);
+            let mut model = vec![Position::ZERO];
             let mut disk_only = 0;
             for _ in 0..rng.below(40) {
-                let (first, last) = (model[0].index.0, model[model.len() - 1]);
+                let first = model[0].index.0;
+                let last = model[model.len() - 1];
                 disk_only = disk_only.max(first);
                 match rng.below(10) {
                     0 => {

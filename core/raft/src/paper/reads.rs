@@ -323,9 +323,10 @@ impl Raft {
 
     /// How long a follower waits for a read index, which may travel behind large entries.
     pub(crate) fn read_index_timeout(&self) -> Duration {
-        match self.release.has(FormerBehavior::SlowReadsPassedOn) {
-            true => self.config.election_timeout_max,
-            false => self.config.election_timeout_max.times(5),
+        if self.release.has(FormerBehavior::SlowReadsPassedOn) {
+            self.config.election_timeout_max
+        } else {
+            self.config.election_timeout_max.times(5)
         }
     }
 

@@ -163,9 +163,10 @@ impl Raft {
 
     fn send_heartbeat(&self, follower: &Progress, link: Option<&Link>, out: &mut Output) {
         // A heartbeat would overtake entries that the host still reads, so it must not name them.
-        let next = match link.is_some_and(|link| self.is_reading(follower, link)) {
-            true => follower.matched.next(),
-            false => follower.next,
+        let next = if link.is_some_and(|link| self.is_reading(follower, link)) {
+            follower.matched.next()
+        } else {
+            follower.next
         };
         if next > self.log.base().index {
             let heartbeat = self.append_from(next, 0, 0);

@@ -217,9 +217,10 @@ impl Raft {
         };
         let is_recent = |moved_at| now.since(moved_at) < self.config.election_timeout_min;
         let in_file = !self.sendable_snapshot(transfer.covers).data.has_bytes();
-        match in_file && transfer.moved_at.is_some_and(is_recent) {
-            true => 0,
-            false => transfer.sent,
+        if in_file && transfer.moved_at.is_some_and(is_recent) {
+            0
+        } else {
+            transfer.sent
         }
     }
 

@@ -33,7 +33,8 @@ fn a_majority_is_more_than_half() {
 
 /// Votes are written by voter id: `y` granted, `n` refused, `_` not heard.
 fn result(incoming: &[u32], outgoing: &[u32], votes: &str) -> VoteResult {
-    let (incoming, outgoing) = (nodes(incoming), nodes(outgoing));
+    let incoming = nodes(incoming);
+    let outgoing = nodes(outgoing);
     let voters = Voters {
         incoming: &incoming,
         outgoing: &outgoing,
@@ -123,7 +124,8 @@ fn the_committed_index_of_joint_quorums() {
         (&[1, 2, 3, 4, 5], &[1, 2, 3], &[9, 9, 0, 0, 0], 0),
     ];
     for (incoming, outgoing, matched, expected) in table {
-        let (incoming, outgoing) = (nodes(incoming), nodes(outgoing));
+        let incoming = nodes(incoming);
+        let outgoing = nodes(outgoing);
         let voters = Voters {
             incoming: &incoming,
             outgoing: &outgoing,
@@ -157,7 +159,8 @@ fn naive_result(sets: [&[NodeId]; 2], votes: &[Option<bool>]) -> VoteResult {
     let open: Vec<usize> = (0..votes.len())
         .filter(|place| votes[*place].is_none())
         .collect();
-    let (mut wins, mut losses) = (false, false);
+    let mut wins = false;
+    let mut losses = false;
     for code in 0..1u32 << open.len() {
         let granted = |node: &NodeId| {
             let place = node.0 as usize - 1;
@@ -191,7 +194,8 @@ fn the_arithmetic_agrees_with_naive_counting() {
     };
     let mut cases = 0;
     for pair in 0..16 * 16u32 {
-        let (incoming, outgoing) = (subset(pair / 16), subset(pair % 16));
+        let incoming = subset(pair / 16);
+        let outgoing = subset(pair % 16);
         if incoming.is_empty() {
             continue;
         }
@@ -235,7 +239,8 @@ fn failures_that_a_quorum_tolerates() {
         (&[1, 2, 3, 4, 5], &[1, 2, 3], &[1, 4, 5], None),
     ];
     for (incoming, outgoing, living, expected) in table {
-        let (incoming, outgoing) = (nodes(incoming), nodes(outgoing));
+        let incoming = nodes(incoming);
+        let outgoing = nodes(outgoing);
         let voters = Voters {
             incoming: &incoming,
             outgoing: &outgoing,

@@ -41,7 +41,8 @@ fn a_candidate_of_an_older_term_gets_the_present_term_and_no_vote() {
     for config in [paper_config(), default_config()] {
         let mut cluster = Cluster::configured(&[&[5], &[5], &[5]], config);
         receive(&mut cluster, N1, N2, vote_request(3));
-        let (candidate, own) = (Term(3), Term(5));
+        let candidate = Term(3);
+        let own = Term(5);
         assert_eq!(
             refusals(&cluster, N1),
             [VoteRefusal::StaleTerm { candidate, own }]

@@ -202,10 +202,8 @@ fn a_lease_ends_before_any_follower_may_vote() {
         clock_jump_bound: Duration::ZERO,
         ..Config::default()
     };
-    let (slow, fast) = (
-        1_000_000 - config.clock_drift_ppm,
-        1_000_000 + config.clock_drift_ppm,
-    );
+    let slow = 1_000_000 - config.clock_drift_ppm;
+    let fast = 1_000_000 + config.clock_drift_ppm;
     // In true time, if both begin at the same moment.
     let lease_over = config.lease().0 * 1_000_000 / slow;
     let wait_over = config.election_timeout_min.0 * 1_000_000 / fast;
@@ -298,7 +296,8 @@ fn a_clock_jump_ends_the_lease_but_not_the_stickiness() {
 #[test]
 fn a_throttled_follower_votes_once_it_has_run_for_the_shortest_timeout() {
     let mut cluster = leased();
-    let (timeout, pause) = (default_config().election_timeout_min, Duration::secs(1));
+    let timeout = default_config().election_timeout_min;
+    let pause = Duration::secs(1);
     let mut ran = Duration::ZERO;
     loop {
         cluster.now = cluster.now + pause;

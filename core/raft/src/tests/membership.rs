@@ -21,7 +21,8 @@ fn wanted(voters: &[NodeId], learners: &[NodeId]) -> MembershipChange {
 /// Three voters, of which the first leads, and an empty fourth server.
 fn with_new_server() -> Cluster {
     let mut cluster = Cluster::configured(&[&[], &[], &[]], default_config());
-    let (config, now) = (Arc::new(default_config()), cluster.now);
+    let config = Arc::new(default_config());
+    let now = cluster.now;
     cluster
         .servers
         .push(start(N4, (config, 4), Restored::default(), now));
@@ -179,7 +180,8 @@ fn a_removed_membership_entry_no_longer_counts() {
     replace_n1(&mut cluster);
     let former = Arc::new(Membership::of_voters(&[N1, N2, N3]));
     assert_eq!(*cluster.server(N1).membership(), former);
-    let (index, membership) = (Index(2), former);
+    let index = Index(2);
+    let membership = former;
     let reverted = Event::MembershipReverted { index, membership };
     assert!(cluster.events(N1).contains(&reverted));
 }
@@ -286,7 +288,9 @@ fn the_membership_at_an_index_is_that_of_the_newest_entry_up_to_it() {
         let membership = server.membership_at(Index(index));
         (membership.voters.len(), membership.is_joint())
     };
-    let (before, joint, after) = ((3, false), (2, true), (2, false));
+    let before = (3, false);
+    let joint = (2, true);
+    let after = (2, false);
     assert_eq!(
         [0, 1, 2, 3, 9].map(at_index),
         [before, before, joint, after, after]

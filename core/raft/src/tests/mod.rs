@@ -141,7 +141,8 @@ impl Cluster {
     /// Runs `work` on a server and collects its output.
     fn with(&mut self, id: NodeId, work: impl FnOnce(&mut Raft, Instant, &mut Output)) {
         let mut out = Output::default();
-        let (now, fast) = (self.now, self.fast_disks);
+        let now = self.now;
+        let fast = self.fast_disks;
         let server = self.server(id);
         work(server, now, &mut out);
         if fast {

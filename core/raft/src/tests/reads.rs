@@ -59,7 +59,8 @@ fn a_voter_on_hold_confirms_no_read() {
             } else {
                 Incarnation::FIRST
             };
-            let (node, message) = (*from, message.clone());
+            let node = *from;
+            let message = message.clone();
             cluster.with(N1, |server, now, out| {
                 server.handle_message(now, Address { node, incarnation }, message, out);
             });
@@ -68,7 +69,9 @@ fn a_voter_on_hold_confirms_no_read() {
         let expected: &[_] = if confirmed { &[outcome] } else { &[] };
         assert_eq!(cluster.output(N1).reads, expected, "{speaker} answered");
     }
-    let (reads, index, by) = (1, Index(1), vec![N1, N3]);
+    let reads = 1;
+    let index = Index(1);
+    let by = vec![N1, N3];
     let confirmed = Event::ReadsConfirmed { reads, index, by };
     assert!(cluster.events(N1).contains(&confirmed));
 }

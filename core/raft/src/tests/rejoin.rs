@@ -91,7 +91,8 @@ fn a_server_that_lost_data_neither_votes_nor_starts_elections() {
     assert_eq!(server.incarnation(), SECOND);
     assert_eq!(server.standing(), Standing::VoteOnHold);
     assert_eq!(server.deadline(), None);
-    let (term, last) = (Term(1), at(0, 0));
+    let term = Term(1);
+    let last = at(0, 0);
     let campaign = CampaignType::Transfer;
     let requests = [
         Message::PreVoteRequest(PreVoteRequest { term, last }),
@@ -107,7 +108,8 @@ fn a_server_that_lost_data_neither_votes_nor_starts_elections() {
             server.handle_message(now, N2, request, out);
         });
     }
-    let (candidate, incarnation) = (N2, SECOND);
+    let candidate = N2;
+    let incarnation = SECOND;
     let why = VoteRefusal::VoteOnHold { incarnation };
     for refused in [
         Event::PreVoteRefused {
@@ -143,7 +145,8 @@ fn a_vote_is_on_hold_until_the_new_incarnation_has_caught_up() {
     );
     cluster.isolated.clear();
     heartbeat(&mut cluster, 4);
-    let (address, has_vote) = (from, true);
+    let address = from;
+    let has_vote = true;
     for node in [N1, N2, N3] {
         let server = cluster.server(node);
         assert_eq!(
@@ -167,7 +170,8 @@ fn a_vote_stays_on_hold_when_another_server_has_caught_up() {
     hear(&mut cluster, N1, address(N3, SECOND));
     cluster.isolated = vec![N3];
     heartbeat(&mut cluster, 2);
-    let (address, has_vote) = (address(N3, SECOND), false);
+    let address = address(N3, SECOND);
+    let has_vote = false;
     for node in [N1, N2] {
         let server = cluster.server(node);
         assert_eq!(
@@ -188,7 +192,8 @@ fn a_vote_on_hold_elects_no_leader() {
     for (incarnation, elected) in [(Incarnation::FIRST, true), (SECOND, false)] {
         let mut cluster = Cluster::new(&[&[], &[], &[]]);
         cluster.wake(N1);
-        let (term, granted) = (Term(1), true);
+        let term = Term(1);
+        let granted = true;
         let vote = Message::VoteResponse(VoteResponse { term, granted });
         let voter = address(N3, incarnation);
         cluster.with(N1, |server, now, out| {
@@ -209,7 +214,8 @@ fn three_voters_bear_one_vote_on_hold_but_not_two() {
     hear(&mut cluster, N1, address(N3, SECOND));
     assert_eq!(cluster.server(N1).votes_on_hold(), [N2, N3]);
     assert!(cluster.server(N1).too_many_votes_on_hold());
-    let (on_hold, needed) = (vec![N2, N3], 2);
+    let on_hold = vec![N2, N3];
+    let needed = 2;
     let lost = Event::TooManyVotesOnHold { on_hold, needed };
     assert!(cluster.events(N1).contains(&lost));
     let joining = start(
@@ -225,7 +231,8 @@ fn three_voters_bear_one_vote_on_hold_but_not_two() {
 #[test]
 fn a_follower_that_lost_acknowledged_entries_has_its_vote_on_hold() {
     let mut cluster = leading();
-    let (before, last) = (known(&mut cluster, N3), Index::ZERO);
+    let before = known(&mut cluster, N3);
+    let last = Index::ZERO;
     let matched = known(&mut cluster, N2).matched;
     start_empty(&mut cluster, N2, Incarnation::FIRST);
     cluster.isolated = vec![N3];
@@ -247,7 +254,8 @@ fn a_follower_that_lost_acknowledged_entries_has_its_vote_on_hold() {
     start_empty(&mut cluster, N2, SECOND);
     cluster.isolated.clear();
     heartbeat(&mut cluster, 4);
-    let (address, has_vote) = (address(N2, SECOND), true);
+    let address = address(N2, SECOND);
+    let has_vote = true;
     let membership = cluster.server(N1).membership();
     assert_eq!(
         membership.incarnations,

@@ -360,7 +360,8 @@ fn the_known_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
     cluster.with(N2, |server, now, out| {
         server.handle_durable(now, newest, out)
     });
-    let (leader, term) = (N3, Term(1));
+    let leader = N3;
+    let term = Term(1);
     let effect = BugEffect::OldAnswerSent { leader, term };
     let named = Event::KnownBug { mutant, effect };
     assert!(cluster.events(N2).contains(&named));

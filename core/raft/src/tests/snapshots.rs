@@ -142,7 +142,8 @@ fn pieces_leave_as_fast_as_the_bandwidth_allows() {
 /// A server that is down would use up the bandwidth, because its pieces are repeated.
 #[test]
 fn a_silent_follower_leaves_the_bandwidth_to_others() {
-    let (silent, returned) = (N4, N5);
+    let silent = N4;
+    let returned = N5;
     let config = Config {
         snapshot_bytes_per_second: 1_024,
         ..paper_config()
@@ -207,7 +208,9 @@ fn pieces_are_repeated_only_when_the_answer_to_a_later_heartbeat_lacks_them() {
     cluster.deliver_to(N3);
     cluster.deliver_to(N1);
     assert_eq!(pieces(&cluster), [(1_024, 1_024), (2_048, 952)]);
-    let (follower, sent, received) = (N3, 3_000, 1_024);
+    let follower = N3;
+    let sent = 3_000;
+    let received = 1_024;
     assert!(cluster.events(N1).contains(&Event::SnapshotPiecesLost {
         follower,
         sent,
@@ -395,7 +398,8 @@ fn compaction_leaves_the_trailing_entries() {
         for _ in 0..5 {
             cluster.propose(N1, "x");
         }
-        let (covers, first) = (at(1, 5), Index(first));
+        let covers = at(1, 5);
+        let first = Index(first);
         take_snapshot(&mut cluster, covers, 10);
         assert_eq!(cluster.server(N1).log().first(), first);
         assert_eq!(cluster.server(N1).log().last(), at(1, 6));

@@ -136,7 +136,8 @@ fn a_leader_with_too_many_uncommitted_bytes_is_busy() {
         Ok(()),
         "a single one always fits"
     );
-    let (uncommitted, limit) = (300, 100);
+    let uncommitted = 300;
+    let limit = 100;
     let busy = ProposeRefusal::Busy { uncommitted, limit };
     assert_eq!(propose(&mut cluster, 1), Err(busy));
     cluster.deliver();
