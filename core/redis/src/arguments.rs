@@ -66,7 +66,8 @@ impl From<Refusal> for Error {
             Refusal::NotANumber => Error::new("value is not an integer or out of range"),
             Refusal::Overflow { .. } => Error::new("increment or decrement would overflow"),
             Refusal::TimeToLiveTooLong { given, limit } => {
-                let (given, limit) = (given.div_ceil(1_000_000), limit / 1_000_000);
+                let given = given.div_ceil(1_000_000);
+                let limit = limit / 1_000_000;
                 Error::new(format_args!(
                     "the time to live is {given} seconds, and at most {limit} are accepted"
                 ))

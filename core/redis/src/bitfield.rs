@@ -125,7 +125,9 @@ impl Field {
 }
 
 fn parse(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Result<Vec<(Field, Action)>, Error> {
-    let (mut options, mut overflow, mut all) = (Options(args), Overflow::Wrap, Vec::new());
+    let mut options = Options(args);
+    let mut overflow = Overflow::Wrap;
+    let mut all = Vec::new();
     while let Some(name) = options.name() {
         keyspace.charge(FIELD_WORK)?;
         match &name[..] {
@@ -167,7 +169,8 @@ fn read(value: &[u8], all: &[(Field, Action)]) -> Value {
 }
 
 pub(crate) fn bitfield(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (all, before) = (parse(keyspace, &args[1..])?, bytes(keyspace, &args[0])?);
+    let all = parse(keyspace, &args[1..])?;
+    let before = bytes(keyspace, &args[0])?;
     let Some(len) = needed(&all) else {
         return Ok(read(before, &all));
     };

@@ -25,7 +25,8 @@ pub(crate) fn bit(value: &[u8], offset: u64) -> bool {
 }
 
 pub(crate) fn set_bit(value: &mut [u8], offset: u64, is_set: bool) {
-    let (byte, mask) = (&mut value[(offset / 8) as usize], 0x80 >> (offset % 8));
+    let byte = &mut value[(offset / 8) as usize];
+    let mask = 0x80 >> (offset % 8);
     *byte = if is_set { *byte | mask } else { *byte & !mask };
 }
 
@@ -43,10 +44,12 @@ pub(crate) fn getbit(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn setbit(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (offset, is_set) = (offset(number(&args[1]))?, zero_or_one(&args[2])?);
+    let offset = offset(number(&args[1]))?;
+    let is_set = zero_or_one(&args[2])?;
     let before = bytes(keyspace, &args[0])?;
     let len = padded_len(keyspace, before, offset / 8 + 1)?;
-    let (was_set, at) = (bit(before, offset), (offset / 8) as usize);
+    let was_set = bit(before, offset);
+    let at = (offset / 8) as usize;
     if was_set != is_set || len > before.len() {
         let mut byte = [before.get(at).copied().unwrap_or(0)];
         set_bit(&mut byte, offset % 8, is_set);
@@ -77,10 +80,8 @@ fn masked(value: &[u8], bits: Range<usize>) -> impl Iterator<Item = (usize, u8, 
         bits.end.div_ceil(8)
     };
     places.map(move |at| {
-        let (before, after) = (
-            bits.start.saturating_sub(at * 8),
-            (at * 8 + 8).saturating_sub(bits.end),
-        );
+        let before = bits.start.saturating_sub(at * 8);
+        let after = (at * 8 + 8).saturating_sub(bits.end);
         (at, value[at], (0xff >> before) & (0xff << after))
     })
 }
@@ -125,7 +126,8 @@ pub(crate) fn bitpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn bitop(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (destination, sources) = (&args[1], &args[2..]);
+    let destination = &args[1];
+    let sources = &args[2..];
     let (start, combine): (u8, fn(u8, u8) -> u8) = match &args[0].to_ascii_uppercase()[..] {
         b"AND" => (0xff, |a, b| a & b),
         b"OR" => (0, |a, b| a | b),

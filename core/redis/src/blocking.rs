@@ -30,7 +30,8 @@ pub struct Blocking {
 /// Describes how a command waits, or returns `None` if it never does.
 #[must_use]
 pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
-    let (row, args) = (find(words).ok()?, &words[1..]);
+    let row = find(words).ok()?;
+    let args = &words[1..];
     if !row.flags.contains(&Flag::Blocking) {
         return None;
     }

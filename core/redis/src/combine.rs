@@ -64,7 +64,8 @@ impl<'a> Sources<'a> {
     ) -> Result<(Sources<'a>, bool), Error> {
         let (keys, rest) = counted_keys(args)?;
         let mut sources = Sources::new(keyspace, keys, Kind::SortedSet)?;
-        let (mut options, mut with_scores) = (Options(rest), false);
+        let mut options = Options(rest);
+        let mut with_scores = false;
         while let Some(name) = options.name() {
             match &name[..] {
                 b"WITHSCORES" => with_scores = true,
@@ -290,14 +291,16 @@ pub(crate) fn count_common(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) 
     if let (Kind::SortedSet, Err(refusal)) = (kind, &sources) {
         return Err(refusal.clone().into());
     }
-    let (mut options, mut limit) = (Options(rest), 0);
+    let mut options = Options(rest);
+    let mut limit = 0;
     while let Some(name) = options.name() {
         match &name[..] {
             b"LIMIT" => limit = at_least(0, options.value()?)?,
             _ => return Err(Error::syntax()),
         }
     }
-    let (mut sources, mut count) = (sources?, 0);
+    let mut sources = sources?;
+    let mut count = 0;
     sources.sort();
     for member in sources.all[0].0.iter() {
         sources.charge(member)?;

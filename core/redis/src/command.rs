@@ -148,7 +148,8 @@ pub(crate) fn find_at(level: Level, words: &[Bytes]) -> Result<&'static Command,
 
 /// A hash table with linear probing, from a command's name to its index in [`COMMANDS`].
 static INDEX: [u16; SLOTS] = {
-    let (mut index, mut row) = ([EMPTY; SLOTS], 0);
+    let mut index = [EMPTY; SLOTS];
+    let mut row = 0;
     while row < COMMANDS.len() {
         let mut slot = slot(COMMANDS[row].name.as_bytes());
         while index[slot] != EMPTY {

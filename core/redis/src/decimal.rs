@@ -91,10 +91,8 @@ impl Decimal {
         if magnitude.max(length(sum) + unit) > MAX_MAGNITUDE {
             return None;
         }
-        let (places, zeros) = (
-            (-unit).max(0) as usize,
-            if sum == 0 { 0 } else { unit.max(0) as usize },
-        );
+        let places = (-unit).max(0) as usize;
+        let zeros = if sum == 0 { 0 } else { unit.max(0) as usize };
         let digits = format!(
             "{:0width$}{}",
             sum.abs(),
@@ -119,7 +117,8 @@ fn length(digits: i128) -> i32 {
 fn parts(text: &str, radix: u32, mark: char) -> Option<(i128, i32, i32)> {
     let (mantissa, power) = text.split_once(mark).unwrap_or((text, "0"));
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
-    let (mut digits, mut shift) = (0, -(fraction.len() as i32));
+    let mut digits = 0;
+    let mut shift = -(fraction.len() as i32);
     for digit in whole.chars().chain(fraction.chars()) {
         let digit = i128::from(digit.to_digit(radix)?);
         if length(digits) >= DIGITS {

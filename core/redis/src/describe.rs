@@ -64,10 +64,8 @@ fn info(row: &Command) -> Value {
     };
 
     let has = |flag| row.flags.contains(&flag);
-    let (writes, reads) = (
-        matches!(row.run, Run::Write(_)),
-        matches!(row.run, Run::Read(_)),
-    );
+    let writes = matches!(row.run, Run::Write(_));
+    let reads = matches!(row.run, Run::Read(_));
     let flags = [
         (writes, "write"),
         (reads, "readonly"),

@@ -63,10 +63,8 @@ impl Scale {
             .checked_mul(self.unit_ms)
             .filter(|ms| ms.checked_add((origin / 1_000) as i64).is_some());
         let micros = ms.ok_or_else(|| invalid(command))?.saturating_mul(1_000);
-        let (at, limit) = (
-            CalendarTime(origin.saturating_add_signed(micros)),
-            keyspace.limits().ttl_max.0,
-        );
+        let at = CalendarTime(origin.saturating_add_signed(micros));
+        let limit = keyspace.limits().ttl_max.0;
 
         // Programs write "for ever" as 9999999999 seconds, which is above the setting's range. So
         // from level 6 on, the highest `ttl_max` means no limit.
@@ -106,7 +104,8 @@ pub(crate) fn expire(
     scale: Scale,
     command: &str,
 ) -> Outcome {
-    let (key, mut options) = (&args[0], Options(&args[2..]));
+    let key = &args[0];
+    let mut options = Options(&args[2..]);
     let [mut nx, mut xx, mut gt, mut lt] = [false; 4];
     while let Some(name) = options.name() {
         match &name[..] {

@@ -173,7 +173,8 @@ mod tests {
 
     #[test]
     fn a_transaction_that_begins_within_the_limits_may_finish() {
-        let (mut tester, moved) = (full(Level::NEWEST), "LPOP jobs;SETRANGE done 5000 x");
+        let mut tester = full(Level::NEWEST);
+        let moved = "LPOP jobs;SETRANGE done 5000 x";
         assert!(
             tester
                 .transact("LPOP jobs;SETRANGE a 16000000 x")

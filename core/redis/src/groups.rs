@@ -37,7 +37,8 @@ fn find_group<'a>(
     keyspace.count_bytes(name.len());
     keyspace.charge(FIND_WORK)?;
     let group = stream.group(name).ok_or_else(|| {
-        let (key, name) = (quoted(key), quoted(name));
+        let key = quoted(key);
+        let name = quoted(name);
         Error(format!(
             "NOGROUP No such key '{key}' or consumer group '{name}'"
         ))
@@ -48,7 +49,8 @@ fn find_group<'a>(
 /// Finds a group for XGROUP and XINFO, which have another error for a missing key.
 fn group_in<'a>(stream: &'a Collection, key: &[u8], name: &[u8]) -> Result<Group<'a>, Error> {
     stream.group(name).ok_or_else(|| {
-        let (key, name) = (quoted(key), quoted(name));
+        let key = quoted(key);
+        let name = quoted(name);
         Error(format!(
             "NOGROUP No such consumer group '{name}' for key name '{key}'"
         ))
@@ -77,12 +79,14 @@ fn change_group(
 
 /// Checks the length of the name of a new group or consumer.
 fn check_name(keyspace: &Keyspace<'_>, name: &[u8]) -> Result<(), Error> {
-    let (given, limit) = (name.len() as u64, keyspace.limits().key_bytes);
-    match given > limit {
-        true => Err(Error::new(format_args!(
+    let given = name.len() as u64;
+    let limit = keyspace.limits().key_bytes;
+    if given > limit {
+        Err(Error::new(format_args!(
             "the name of the group or consumer has {given} bytes, and at most {limit} are accepted (cache.key_bytes)"
-        ))),
-        false => Ok(()),
+        )))
+    } else {
+        Ok(())
     }
 }
 
@@ -129,7 +133,9 @@ fn create(
     last: &[u8],
     options: &[Bytes],
 ) -> Outcome {
-    let (mut options, mut makes_stream, mut read) = (Options(options), false, None);
+    let mut options = Options(options);
+    let mut makes_stream = false;
+    let mut read = None;
     while let Some(option) = options.name() {
         match &option[..] {
             b"MKSTREAM" => makes_stream = true,
@@ -138,9 +144,10 @@ fn create(
         }
     }
 
-    let stream = match makes_stream {
-        true => keyspace.collection(key, Stream)?,
-        false => existing(keyspace, key)?,
+    let stream = if makes_stream {
+        keyspace.collection(key, Stream)?
+    } else {
+        existing(keyspace, key)?
     };
     let last = match last {
         b"$" => stream.last_id(),
@@ -211,10 +218,8 @@ fn create_consumer(
     name: &[u8],
     consumer: &[u8],
 ) -> Outcome {
-    let (group, now) = (
-        group_in(existing(keyspace, key)?, key, name)?,
-        now_ms(keyspace),
-    );
+    let group = group_in(existing(keyspace, key)?, key, name)?;
+    let now = now_ms(keyspace);
     if group.consumer(consumer).is_some() {
         return Ok(false.into());
     }
@@ -249,7 +254,9 @@ fn delete_consumer(
 }
 
 pub(crate) fn xack(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (key, name, mut count) = (&args[0], &args[1], 0_usize);
+    let key = &args[0];
+    let name = &args[1];
+    let mut count = 0_usize;
     if keyspace.collection(key, Stream)?.group(name).is_some() {
         let ids: Vec<StreamId> = args[2..]
             .iter()

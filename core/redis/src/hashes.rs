@@ -26,7 +26,8 @@ fn set_field(
 }
 
 pub(crate) fn hset(keyspace: &mut Keyspace<'_>, args: &[Bytes], command: &str) -> Outcome {
-    let (pairs, mut added) = (pairs(&args[1..], command)?, 0_usize);
+    let pairs = pairs(&args[1..], command)?;
+    let mut added = 0_usize;
     let growth = growth(Hash, pairs.len(), &args[1..]);
     keyspace.change_and_notify(&args[0], Hash, growth, "hset", &mut |hash| {
         let new = pairs.iter().filter(|[field, value]| hash.put(field, value));

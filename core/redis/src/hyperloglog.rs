@@ -78,7 +78,8 @@ fn estimate(registers: &[u8]) -> i64 {
     registers
         .iter()
         .for_each(|value| counts[usize::from(*value)] += 1);
-    let (all, counts) = (REGISTERS as f64, counts.map(f64::from));
+    let all = REGISTERS as f64;
+    let counts = counts.map(f64::from);
     let highest = all * tau((all - counts[RANK_BITS + 1]) / all);
     let middle = counts[1..=RANK_BITS]
         .iter()
@@ -101,7 +102,8 @@ fn decode(keyspace: &Keyspace<'_>, value: &[u8]) -> Result<Sketch, Error> {
 /// Returns the highest value of each register, and whether any of the keys is dense.
 fn union(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Result<(Vec<u8>, bool), Error> {
     keyspace.charge(REGISTERS_WORK)?;
-    let (mut registers, mut is_dense) = (vec![0; REGISTERS], false);
+    let mut registers = vec![0; REGISTERS];
+    let mut is_dense = false;
     for key in keys {
         if let Some(entry) = keyspace.string(key)? {
             let sketch = decode(keyspace, entry.value())?;
@@ -134,11 +136,13 @@ fn add(
 }
 
 pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (known, elements) = (keyspace.string(&args[0])?.map(Entry::value), &args[1..]);
+    let known = keyspace.string(&args[0])?.map(Entry::value);
+    let elements = &args[1..];
     if let Some(value) = known
         && let Some(packed) = dense(value)
     {
-        let (len, mut changes) = (value.len(), Changes::default());
+        let len = value.len();
+        let mut changes = Changes::default();
         // Only levels below 5 charge for the whole value here.
         keyspace.count_part(0, len);
         let has_changed = add(keyspace, elements, |index, rank| {
@@ -168,7 +172,8 @@ pub(crate) fn pfcount(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Outcome {
 
 /// Runs PFMERGE, whose destination is also one of the sources.
 pub(crate) fn pfmerge(keyspace: &mut Keyspace<'_>, keys: &[Bytes]) -> Outcome {
-    let ((registers, is_dense), mut sketch) = (union(keyspace, keys)?, Sketch::default());
+    let (registers, is_dense) = union(keyspace, keys)?;
+    let mut sketch = Sketch::default();
     keyspace.charge(2 * REGISTERS_WORK)?;
     if is_dense {
         sketch.make_dense();

@@ -42,9 +42,10 @@ pub fn read_with_scripts(
 ) -> Vec<Bytes> {
     let words = &command.words;
     let outcome = find_at(keyspace.level(), words).and_then(|row| {
-        match is_eval(row) && keyspace.level() >= Level::THREE {
-            true => run(keyspace, row, words, engine),
-            false => run_read(keyspace, row, words),
+        if is_eval(row) && keyspace.level() >= Level::THREE {
+            run(keyspace, row, words, engine)
+        } else {
+            run_read(keyspace, row, words)
         }
     });
     reply(keyspace, outcome).pieces(Version::of(command))
@@ -112,10 +113,8 @@ fn run_read(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Outcome 
 }
 
 fn check_keys(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Result<(), Refusal> {
-    let (given, limit) = (
-        row.keys(words).len() as u64,
-        keyspace.limits().batch_operations,
-    );
+    let given = row.keys(words).len() as u64;
+    let limit = keyspace.limits().batch_operations;
     if given > limit {
         Err(keyspace.refuse(Refusal::TooMany { given, limit }))
     } else {
@@ -125,7 +124,8 @@ fn check_keys(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Result
 
 /// Refuses a reply of more bytes than the setting `found_bytes` allows.
 pub(crate) fn check_found(keyspace: &Keyspace<'_>, bytes: usize) -> Result<(), Refusal> {
-    let (found, limit) = (bytes as u64, keyspace.limits().found_bytes);
+    let found = bytes as u64;
+    let limit = keyspace.limits().found_bytes;
     if found > limit {
         Err(keyspace.refuse(Refusal::FoundTooLarge { found, limit }))
     } else {

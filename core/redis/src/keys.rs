@@ -201,8 +201,9 @@ pub(crate) fn move_key(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn copy(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (mut options, mut to, mut existing) =
-        (Options(&args[2..]), keyspace.database(), Existing::Stays);
+    let mut options = Options(&args[2..]);
+    let mut to = keyspace.database();
+    let mut existing = Existing::Stays;
     while let Some(name) = options.name() {
         match &name[..] {
             b"DB" => to = database(options.value()?)?,
@@ -261,7 +262,8 @@ const MAX_LIST_BYTES: u64 = 64 << 20;
 
 pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let limit = MAX_LIST_BYTES.min(4 * keyspace.limits().found_bytes);
-    let (mut found, mut bytes) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut bytes = 0;
     for entry in keyspace
         .entries(EntryId(u64::MAX))
         .filter_map(|(_, entry)| entry)
@@ -300,7 +302,10 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         wanted,
         ..
     } = ScanOptions::read(keyspace, &args[1..], None)?;
-    let (mut found, mut next, mut room, mut bytes) = (Vec::new(), 0, count * PASSED, 0);
+    let mut found = Vec::new();
+    let mut next = 0;
+    let mut room = count * PASSED;
+    let mut bytes = 0;
     for (id, entry) in keyspace.entries(EntryId(from.unwrap_or(u64::MAX))) {
         let name = entry.map(name);
         bytes += name.as_ref().map_or(0, Value::size);
@@ -445,8 +450,9 @@ mod tests {
 
     #[test]
     fn a_scan_ends_although_keys_are_created_faster_than_it_reads_them() {
-        let (mut tester, mut cursor, mut found) =
-            (Tester::new(Config::default()), "0".to_owned(), 0);
+        let mut tester = Tester::new(Config::default());
+        let mut cursor = "0".to_owned();
+        let mut found = 0;
         (0..35).for_each(|key| drop(tester.ask(&format!("SET old{key} 1"))));
         for page in 0..4 {
             let Value::Array(reply) = tester.ask(&format!("SCAN {cursor}")) else {
@@ -485,7 +491,8 @@ mod tests {
                 .map(|key| command.replace('#', &key.to_string()))
                 .collect::<String>()
         };
-        let (set, created) = ("SET k 1 EX 9 => OK", many("SET old# 1 => OK\n"));
+        let set = "SET k 1 EX 9 => OK";
+        let created = many("SET old# 1 => OK\n");
         let in_other = "select 1\nSET k 1 => OK\nselect 0";
         for (before, meanwhile, expected) in [
             (set, "EXPIRE k 100 => 1", false),

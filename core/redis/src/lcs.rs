@@ -17,7 +17,8 @@ struct Run {
 }
 
 pub(crate) fn lcs(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (mut options, mut min_len) = (Options(&args[2..]), 0);
+    let mut options = Options(&args[2..]);
+    let mut min_len = 0;
     let [mut len, mut idx, mut with_len] = [false; 3];
     while let Some(name) = options.name() {
         match &name[..] {
@@ -80,15 +81,18 @@ fn runs(a: &[u8], b: &[u8]) -> Vec<Run> {
     for (i, in_a) in a.iter().enumerate() {
         for (j, in_b) in b.iter().enumerate() {
             let diagonal = i * width + j;
-            table[diagonal + width + 1] = match in_a == in_b {
-                true => table[diagonal] + 1,
-                false => table[diagonal + 1].max(table[diagonal + width]),
+            table[diagonal + width + 1] = if in_a == in_b {
+                table[diagonal] + 1
+            } else {
+                table[diagonal + 1].max(table[diagonal + width])
             };
         }
     }
 
     // Walk back through the table.
-    let (mut i, mut j, mut runs) = (a.len(), b.len(), Vec::new());
+    let mut i = a.len();
+    let mut j = b.len();
+    let mut runs = Vec::new();
     while i > 0 && j > 0 {
         let same = a[..i]
             .iter()

@@ -34,13 +34,16 @@ pub fn is_config_set(line: &str) -> bool {
 
 /// Builds the line that [`split_line`] splits into these words.
 pub fn join_line<'a>(words: impl Iterator<Item = &'a [u8]>) -> String {
-    let written = |word: &[u8]| match !word.is_empty()
-        && word
-            .iter()
-            .all(|byte| byte.is_ascii_graphic() && !b"\"'".contains(byte))
-    {
-        true => String::from_utf8_lossy(word).into_owned(),
-        false => format!("\"{}\"", word.escape_ascii()),
+    let written = |word: &[u8]| {
+        if !word.is_empty()
+            && word
+                .iter()
+                .all(|byte| byte.is_ascii_graphic() && !b"\"'".contains(byte))
+        {
+            String::from_utf8_lossy(word).into_owned()
+        } else {
+            format!("\"{}\"", word.escape_ascii())
+        }
     };
     Vec::from_iter(words.map(written)).join(" ")
 }

@@ -68,7 +68,8 @@ impl End {
 pub(crate) const ENDS: [&str; 2] = ["LEFT", "RIGHT"];
 
 pub(crate) fn push(keyspace: &mut Keyspace<'_>, args: &[Bytes], end: End) -> Outcome {
-    let (elements, mut len) = (&args[1..], 0);
+    let elements = &args[1..];
+    let mut len = 0;
     let growth = growth(List, elements.len(), elements);
     keyspace.change_and_notify(&args[0], List, growth, end.push_event(), &mut |list| {
         elements.iter().for_each(|element| end.push(list, element));
@@ -147,7 +148,9 @@ pub(crate) fn ends(words: &[Bytes]) -> Result<(End, End), Error> {
 }
 
 pub(crate) fn lmove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (source, destination, (from, to)) = (&args[0], &args[1], ends(&args[2..])?);
+    let source = &args[0];
+    let destination = &args[1];
+    let (from, to) = ends(&args[2..])?;
     let list = keyspace.collection(source, List)?;
     let Some(element) = list.read_at(from.ranks(1, list.len()).start) else {
         return Ok(Value::Nil);
@@ -172,14 +175,16 @@ pub(crate) fn lmove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn lrange(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (start, stop) = (integer(&args[1])?, integer(&args[2])?);
+    let start = integer(&args[1])?;
+    let stop = integer(&args[2])?;
     let list = keyspace.collection(&args[0], List)?;
     let mut elements = list.read(ranks(start, stop, list.len())).map(name);
     Ok(Value::Array(listed(keyspace, &mut elements)?))
 }
 
 pub(crate) fn ltrim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (start, stop) = (integer(&args[1])?, integer(&args[2])?);
+    let start = integer(&args[1])?;
+    let stop = integer(&args[2])?;
     let len = keyspace.collection(&args[0], List)?.len();
     let kept = ranks(start, stop, len);
     if kept.len() == len {
@@ -227,7 +232,8 @@ fn search(
     end: End,
     (count, within): (u64, u64),
 ) -> Result<Vec<usize>, Refusal> {
-    let (ranks, mut found) = (end.ranks(within, list.len()), Vec::new());
+    let ranks = end.ranks(within, list.len());
+    let mut found = Vec::new();
     for (item, rank) in end.first(list.read(ranks.clone()).zip(ranks)) {
         keyspace.count_bytes(element.len().min(item.name().len()));
         keyspace.charge(PASS_WORK)?;
@@ -253,10 +259,8 @@ fn from_end(number: i64) -> (End, u64) {
 pub(crate) fn linsert(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let is_after = End::named(&args[1], ["BEFORE", "AFTER"])? == End::Right;
     let list = keyspace.collection(&args[0], List)?;
-    let (len, pivot) = (
-        list.len(),
-        search(keyspace, list, &args[2], End::Left, (1, u64::MAX))?,
-    );
+    let len = list.len();
+    let pivot = search(keyspace, list, &args[2], End::Left, (1, u64::MAX))?;
     let Some(pivot) = pivot.first() else {
         return Ok(Value::Integer(if len == 0 { 0 } else { -1 }));
     };
@@ -282,7 +286,10 @@ pub(crate) fn lrem(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn lpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (mut options, mut rank, mut count, mut within) = (Options(&args[2..]), 1, None, u64::MAX);
+    let mut options = Options(&args[2..]);
+    let mut rank = 1;
+    let mut count = None;
+    let mut within = u64::MAX;
     while let Some(name) = options.name() {
         match (&name[..], options.value()?) {
             (b"RANK", given) if integer(given)? == 0 => {
@@ -296,7 +303,8 @@ pub(crate) fn lpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
             _ => return Err(Error::syntax()),
         }
     }
-    let ((end, rank), list) = (from_end(rank), keyspace.collection(&args[0], List)?);
+    let (end, rank) = from_end(rank);
+    let list = keyspace.collection(&args[0], List)?;
     let wanted = (rank - 1).saturating_add(count.unwrap_or(1));
     let found = search(keyspace, list, &args[1], end, (wanted, within))?;
     let skipped = (rank - 1).min(found.len() as u64) as usize;

@@ -8,7 +8,8 @@ use flotilla_types::{Fingerprint, Level, LogTime, Rng};
 fn random_line(rng: &mut Rng) -> String {
     let [key, other] = [(); 2].map(|()| rng.below(4));
     let at = [0, 4_085, 9_000, 12_990][rng.below(4) as usize] + rng.below(12);
-    let (bit, number) = (8 * at + rng.below(8), rng.below(2));
+    let bit = 8 * at + rng.below(8);
+    let number = rng.below(2);
     let text = key.to_string().repeat(1 << rng.below(11));
     match rng.below(20) {
         0..3 => format!("SETBIT {key} {bit} {number}"),
@@ -49,8 +50,9 @@ fn random_operation(tester: &Tester, rng: &mut Rng) -> Operation {
 /// The digests of what clients see, and of all that servers count and store. The cache is often
 /// full.
 fn digests(level: Level) -> [u64; 2] {
-    let (mut rng, mut seen, mut counted) =
-        (Rng::new(1), Fingerprint::default(), Fingerprint::default());
+    let mut rng = Rng::new(1);
+    let mut seen = Fingerprint::default();
+    let mut counted = Fingerprint::default();
     for policy in [PolicyKind::Lru, PolicyKind::S3Fifo, PolicyKind::NoEviction] {
         let config = Config {
             policy,
@@ -152,7 +154,8 @@ fn a_reply_keeps_its_bytes_and_only_a_large_one_causes_a_copy() {
         let replied = tester
             .cache
             .read(&read, LogTime::ZERO, LogTime::ZERO, 0, crate::read);
-        let (bytes, before) = (replied.replies[0].concat(), address(&tester));
+        let bytes = replied.replies[0].concat();
+        let before = address(&tester);
         tester.work("BITFIELD k INCRBY u8 0 1");
         assert!(replied.replies[0].concat() == bytes);
         assert_eq!(address(&tester) != before, causes_copy);

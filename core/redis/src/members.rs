@@ -31,9 +31,10 @@ pub(crate) fn value(item: &Item) -> Value {
 
 /// Returns a function that formats a member's score as the cluster's level does.
 pub(crate) fn score(keyspace: &Keyspace<'_>) -> fn(&Item) -> Value {
-    match keyspace.level() >= Level::THREE {
-        true => |item| Value::double_at(Level::THREE, item.score()),
-        false => |item| Value::double(item.score()),
+    if keyspace.level() >= Level::THREE {
+        |item| Value::double_at(Level::THREE, item.score())
+    } else {
+        |item| Value::double(item.score())
     }
 }
 
@@ -42,7 +43,8 @@ pub(crate) fn listed(
     keyspace: &Keyspace<'_>,
     values: &mut dyn Iterator<Item = Value>,
 ) -> Result<Vec<Value>, Refusal> {
-    let (mut all, mut bytes) = (Vec::new(), 0);
+    let mut all = Vec::new();
+    let mut bytes = 0;
     for value in values {
         bytes += value.size();
         check_found(keyspace, bytes)?;
@@ -89,7 +91,8 @@ pub(crate) fn find_all(
     kind: Kind,
     reply: impl Fn(Option<&Item>) -> Value,
 ) -> Outcome {
-    let (all, names) = (keyspace.collection(&args[0], kind)?, &args[1..]);
+    let all = keyspace.collection(&args[0], kind)?;
+    let names = &args[1..];
     keyspace.charge(FIND_WORK * names.len() as u64)?;
     let mut replies = names.iter().map(|name| reply(all.find(name)));
     Ok(Value::Array(listed(keyspace, &mut replies)?))
@@ -102,7 +105,8 @@ pub(crate) fn remove(
     kind: Kind,
     event: &'static str,
 ) -> Outcome {
-    let (names, mut removed) = (&args[1..], 0_usize);
+    let names = &args[1..];
+    let mut removed = 0_usize;
     keyspace.charge(FIND_WORK * names.len() as u64)?;
     keyspace.change_and_notify(&args[0], kind, 0, event, &mut |all| {
         removed = names.iter().filter(|name| all.remove(name)).count();
@@ -142,7 +146,8 @@ pub(crate) fn random_ranks(
     len: usize,
 ) -> Result<Vec<usize>, Refusal> {
     // The map serves as a sorted set, and its values mean nothing.
-    let (len, mut chosen) = (len as u64, NumberMap::<u64>::default());
+    let len = len as u64;
+    let mut chosen = NumberMap::<u64>::default();
     keyspace.charge(2 * FIND_WORK * count.min(len))?;
     for highest in len.saturating_sub(count)..len {
         if chosen
@@ -161,7 +166,8 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
         let all = keyspace.collection(&args[0], kind)?;
         return Ok(random_item(keyspace, all).map_or(Value::Nil, name));
     };
-    let (count, mut options) = (integer(count)?, Options(&args[2..]));
+    let count = integer(count)?;
+    let mut options = Options(&args[2..]);
     let second: Option<fn(&Item) -> Value> = match (options.name().as_deref(), kind, options.0) {
         (None, ..) => None,
         (Some(b"WITHVALUES"), Kind::Hash, []) => Some(value),
@@ -218,7 +224,10 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
     };
     let obeys_count = !is_one_page && all.len() > SMALL;
 
-    let (mut found, mut bytes, mut next, mut last) = (Vec::new(), 0, 0, None);
+    let mut found = Vec::new();
+    let mut bytes = 0;
+    let mut next = 0;
+    let mut last = None;
     for (item, passed) in items.zip(0..) {
         bytes += page_bytes(item);
         let is_full = (obeys_count && passed >= count) || check_found(keyspace, bytes).is_err();
@@ -263,7 +272,9 @@ mod tests {
 
     #[test]
     fn a_scan_finds_each_member_once_while_others_come_and_go() {
-        let (mut tester, mut cursor, mut found) = (with_members(1_000), "0".to_owned(), Vec::new());
+        let mut tester = with_members(1_000);
+        let mut cursor = "0".to_owned();
+        let mut found = Vec::new();
         for page in 0.. {
             let Value::Array(reply) = tester.ask(&format!("SSCAN s {cursor} MATCH [0-9]*")) else {
                 panic!("no page");
@@ -359,7 +370,8 @@ mod tests {
     fn a_snapshot_has_the_collections_of_its_beginning() {
         let mut tester = with_members(3_000);
         tester.check(ALL_TYPES);
-        let (before, mut writer) = (tester.cache.snapshot(), SnapshotWriter::new(&tester.cache));
+        let before = tester.cache.snapshot();
+        let mut writer = SnapshotWriter::new(&tester.cache);
         let mut reader = SnapshotReader::new(Config::default());
         while let Some(piece) = writer.next_piece(1_000) {
             reader.push(&piece).expect("it is whole");
@@ -374,7 +386,8 @@ mod tests {
     fn a_damaged_snapshot_is_refused_or_gives_a_cache_that_works() {
         let mut tester = with_members(2);
         tester.check(ALL_TYPES);
-        let (whole, mut refused) = (tester.cache.snapshot(), 0);
+        let whole = tester.cache.snapshot();
+        let mut refused = 0;
         for (at, flipped) in (0..whole.len()).flat_map(|at| [(at, 1), (at, 0x80)]) {
             let mut bytes = whole.to_vec();
             bytes[at] ^= flipped;

@@ -18,9 +18,12 @@ fn matches(keyspace: &Keyspace<'_>, pattern: &[u8], channel: &[u8]) -> Result<bo
 }
 
 pub(crate) fn publish(keyspace: &mut Keyspace<'_>, args: &[Bytes], scope: Scope) -> Outcome {
-    let (channel, message, all) = (&args[0], &args[1], keyspace.subscriptions());
+    let channel = &args[0];
+    let message = &args[1];
+    let all = keyspace.subscriptions();
     keyspace.check_value(message.len() as u64)?;
-    let (mut receivers, mut patterns) = (all.count(scope, channel), Vec::new());
+    let mut receivers = all.count(scope, channel);
+    let mut patterns = Vec::new();
     if scope == Scope::Channel {
         for (pattern, count) in all.names(Scope::Pattern) {
             if matches(keyspace, &pattern, channel)? {
@@ -41,7 +44,8 @@ pub(crate) fn publish(keyspace: &mut Keyspace<'_>, args: &[Bytes], scope: Scope)
 }
 
 pub(crate) fn pubsub(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (name, all) = (args[0].to_ascii_uppercase(), keyspace.subscriptions());
+    let name = args[0].to_ascii_uppercase();
+    let all = keyspace.subscriptions();
     let (scope, name) = match name.strip_prefix(b"SHARD") {
         Some(rest) => (Scope::Shard, rest),
         None => (Scope::Channel, &name[..]),

@@ -21,7 +21,10 @@ pub fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
     }
     // `place` is in the pattern, and `at` in the text. `star` has both positions after the last
     // `*`.
-    let (mut place, mut at, mut star, mut steps) = (0, 0, None, 0);
+    let mut place = 0;
+    let mut at = 0;
+    let mut star = None;
+    let mut steps = 0;
     while at < text.len() && steps < MAX_WORK * STEPS_PER_WORK {
         let (is_match, len) = first_part(&pattern[place..], text[at]);
         steps += 1 + len as u64;

@@ -38,7 +38,9 @@ fn keys_in_use_outlast_those_that_expire_later() {
         ("volatile-lru", (199, 1, 200)),
         ("volatile-ttl", (0, 200, 1)),
     ] {
-        let (mut tester, mut hits, mut grants) = (cache(Level::NEWEST, policy), 0, 0);
+        let mut tester = cache(Level::NEWEST, policy);
+        let mut hits = 0;
+        let mut grants = 0;
         let mut count = Value::Nil;
         fill(&mut tester, 1_000..1_020);
         for round in 0..200 {

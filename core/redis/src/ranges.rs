@@ -48,11 +48,13 @@ impl Bound<'_> {
             Bound::Last => set.len(),
             Bound::Score(score, is_behind) => set.below_score(score, is_behind),
             Bound::Name(name, is_behind) => {
-                let (mut low, mut high) = (0_usize, set.len());
+                let mut low = 0_usize;
+                let mut high = set.len();
                 while let Some(middle) = set.get(low.midpoint(high)).filter(|_| low < high) {
-                    match middle.name() < name || (is_behind && middle.name() == name) {
-                        true => low = low.midpoint(high) + 1,
-                        false => high = low.midpoint(high),
+                    if middle.name() < name || (is_behind && middle.name() == name) {
+                        low = low.midpoint(high) + 1;
+                    } else {
+                        high = low.midpoint(high);
                     }
                 }
                 low
@@ -69,9 +71,11 @@ fn select<'a>(
     by: By,
     from: End,
 ) -> Result<(&'a Collection, Range<usize>), Error> {
-    let (start, stop) = (&args[1], &args[2]);
+    let start = &args[1];
+    let stop = &args[2];
     if by == By::Rank {
-        let (start, stop) = (integer(start)?, integer(stop)?);
+        let start = integer(start)?;
+        let stop = integer(stop)?;
         let set = keyspace.collection(&args[0], SortedSet)?;
         return Ok((set, part(0..set.len(), ranks(start, stop, set.len()), from)));
     }
@@ -80,10 +84,8 @@ fn select<'a>(
     } else {
         (stop, start)
     };
-    let (min, max) = (
-        Bound::read(min, by, End::Left)?,
-        Bound::read(max, by, End::Right)?,
-    );
+    let min = Bound::read(min, by, End::Left)?;
+    let max = Bound::read(max, by, End::Right)?;
     let set = keyspace.collection(&args[0], SortedSet)?;
     let end = max.rank(set);
     Ok((set, min.rank(set).min(end)..end))
@@ -109,7 +111,9 @@ struct Query {
 impl Query {
     fn read(args: &[Bytes], fixed: Option<(By, End)>) -> Result<Query, Error> {
         let (mut by, mut from) = fixed.unzip();
-        let (mut options, mut with_scores, mut limit) = (Options(&args[3..]), false, (0, -1));
+        let mut options = Options(&args[3..]);
+        let mut with_scores = false;
+        let mut limit = (0, -1);
         while let Some(name) = options.name() {
             match &name[..] {
                 b"WITHSCORES" => with_scores = true,

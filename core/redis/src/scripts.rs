@@ -144,7 +144,8 @@ pub(crate) fn evalsha(
     if args[0].len() != 40 {
         return Err(missing());
     }
-    let (name, args) = (quoted(&args[0]).to_ascii_lowercase(), split(args)?);
+    let name = quoted(&args[0]).to_ascii_lowercase();
+    let args = split(args)?;
     let source = keyspace
         .scripts()
         .get(name.as_bytes())

@@ -46,7 +46,8 @@ pub(crate) fn replicated_info(keyspace: &Keyspace<'_>, asked: &[Bytes]) -> Value
     let mut databases = String::new();
     for (number, count) in keyspace.key_counts().iter().enumerate() {
         if count.keys > 0 {
-            let (keys, expires) = (count.keys, count.expiring);
+            let keys = count.keys;
+            let expires = count.expiring;
             databases += &format!("db{number}:keys={keys},expires={expires},avg_ttl=0\r\n");
         }
     }

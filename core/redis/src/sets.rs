@@ -9,7 +9,8 @@ use flotilla_cache::{Collection, Keyspace, Kind::Set};
 use flotilla_types::Level;
 
 pub(crate) fn sadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (members, mut added) = (&args[1..], 0_usize);
+    let members = &args[1..];
+    let mut added = 0_usize;
     keyspace.charge(FIND_WORK * members.len() as u64)?;
     let growth = growth(Set, members.len(), members);
     keyspace.change_and_notify(&args[0], Set, growth, "sadd", &mut |set| {
@@ -28,7 +29,9 @@ pub(crate) fn sismember(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn smove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (source, destination, member) = (&args[0], &args[1], &args[2]);
+    let source = &args[0];
+    let destination = &args[1];
+    let member = &args[2];
     let set = keyspace.collection(source, Set)?;
     if !set.is_empty() {
         // This only checks the destination's type, which Redis does if the source exists.

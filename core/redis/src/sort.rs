@@ -253,7 +253,8 @@ pub(crate) fn sort(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
             .reply(keyspace, &args[0])
             .inspect(|reply| keyspace.count_bytes(reply.size()));
     };
-    let (mut list, mut bytes) = (Collection::new(Kind::List), 0);
+    let mut list = Collection::new(Kind::List);
+    let mut bytes = 0;
     for value in sorting
         .values(keyspace, &args[0])?
         .map(Option::unwrap_or_default)

@@ -83,8 +83,9 @@ impl Adding {
         keyspace.charge(FIND_WORK * pairs.len() as u64)?;
         // A score takes 8 bytes.
         let bytes = pairs.iter().map(|(_, member)| member.len() as u64 + 8);
-        let (growth, mut counted, mut last) =
-            (SortedSet.size(pairs.len(), bytes.sum()), 0_usize, None);
+        let growth = SortedSet.size(pairs.len(), bytes.sum());
+        let mut counted = 0_usize;
+        let mut last = None;
         let event = if self.increments { "zincr" } else { "zadd" };
 
         keyspace.change_and_notify(&args[0], SortedSet, growth, event, &mut |set| {

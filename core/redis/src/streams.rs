@@ -87,11 +87,10 @@ fn entries(
 pub(crate) fn range(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outcome {
     // XREVRANGE has its upper bound as the first argument after the key.
     let (min, max) = if from == End::Left { (1, 2) } else { (2, 1) };
-    let (min, max) = (
-        bound(&args[min], End::Left)?,
-        bound(&args[max], End::Right)?,
-    );
-    let (mut options, mut count) = (Options(&args[3..]), u64::MAX);
+    let min = bound(&args[min], End::Left)?;
+    let max = bound(&args[max], End::Right)?;
+    let mut options = Options(&args[3..]);
+    let mut count = u64::MAX;
     while let Some(name) = options.name() {
         match &name[..] {
             b"COUNT" => count = integer(options.value()?)?.max(0) as u64,
@@ -129,7 +128,8 @@ struct Trimming {
 impl Trimming {
     /// Parses the options, and also returns the words after them.
     fn read(mut args: &[Bytes]) -> Result<(Trimming, &[Bytes]), Error> {
-        let (mut options, mut read) = (Options(args), Trimming::default());
+        let mut options = Options(args);
+        let mut read = Trimming::default();
         while let Some(name) = options.name() {
             match &name[..] {
                 b"MAXLEN" | b"MINID" if read.threshold.is_none() => {
@@ -251,7 +251,8 @@ pub(crate) fn xadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn xdel(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (mut ids, level) = (Vec::new(), keyspace.level());
+    let mut ids = Vec::new();
+    let level = keyspace.level();
     if keyspace.collection(&args[0], Stream)?.exists() {
         for word in &args[1..] {
             ids.push(id(word, 0)?);
@@ -269,8 +270,10 @@ pub(crate) fn xdel(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn xsetid(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (last, mut options) = (id(&args[1], 0)?, Options(&args[2..]));
-    let (mut added, mut deleted) = (None, None);
+    let last = id(&args[1], 0)?;
+    let mut options = Options(&args[2..]);
+    let mut added = None;
+    let mut deleted = None;
     while let Some(name) = options.name() {
         match &name[..] {
             b"ENTRIESADDED" => added = Some(at_least(0, options.value()?)?),
@@ -281,11 +284,14 @@ pub(crate) fn xsetid(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         }
     }
 
-    let not_below = |other: Option<StreamId>, what: &str| match other > Some(last) {
-        true => Err(Error::new(format_args!(
-            "The ID specified in XSETID is smaller than {what}"
-        ))),
-        false => Ok(()),
+    let not_below = |other: Option<StreamId>, what: &str| {
+        if other > Some(last) {
+            Err(Error::new(format_args!(
+                "The ID specified in XSETID is smaller than {what}"
+            )))
+        } else {
+            Ok(())
+        }
     };
     not_below(deleted, "the provided max_deleted_entry_id")?;
     let stream = existing(keyspace, &args[0])?;
@@ -334,8 +340,11 @@ pub(crate) struct Reading<'a> {
 
 impl Reading<'_> {
     pub(crate) fn of(reader: Reader, args: &[Bytes]) -> Result<Reading<'_>, Error> {
-        let (mut options, mut count, mut timeout) = (Options(args), 0, None);
-        let (mut consumer, mut keeps_pending) = (None, true);
+        let mut options = Options(args);
+        let mut count = 0;
+        let mut timeout = None;
+        let mut consumer = None;
+        let mut keeps_pending = true;
         loop {
             match (options.name().as_deref(), reader) {
                 (Some(b"COUNT"), _) => count = integer(options.value()?)?,
@@ -373,7 +382,9 @@ impl Reading<'_> {
 }
 
 pub(crate) fn xread(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (reading, mut found, mut bytes) = (Reading::of(Reader::Alone, args)?, Vec::new(), 0);
+    let reading = Reading::of(Reader::Alone, args)?;
+    let mut found = Vec::new();
+    let mut bytes = 0;
     for (key, after) in reading.keys.iter().zip(reading.ids) {
         let stream = keyspace.collection(key, Stream)?;
         let after = if after == "$" {

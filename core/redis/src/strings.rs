@@ -46,16 +46,18 @@ pub(crate) fn strlen(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn getrange(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (start, end) = (integer(&args[1])?, integer(&args[2])?);
+    let start = integer(&args[1])?;
+    let end = integer(&args[2])?;
     let value = value(keyspace, &args[0])?
         .filter(|_| start >= 0 || start <= end)
         .unwrap_or_default();
     let places = places(start, end, value.len());
     // Copy a small part instead of sharing it. A reply that shares the value keeps all of it in
     // memory, and makes the next partial write copy it.
-    Ok(Value::Bulk(match places.len() < value.len() / 2 {
-        true => Bytes::copy_from_slice(&value[places]),
-        false => value.slice(places),
+    Ok(Value::Bulk(if places.len() < value.len() / 2 {
+        Bytes::copy_from_slice(&value[places])
+    } else {
+        value.slice(places)
     }))
 }
 
@@ -90,8 +92,12 @@ impl<'a> Lifetime<'a> {
 }
 
 pub(crate) fn set(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (key, new, mut options) = (&args[0], &args[1], Options(&args[2..]));
-    let (mut must_exist, mut gets, mut lifetime) = (None, false, Lifetime::Unnamed);
+    let key = &args[0];
+    let new = &args[1];
+    let mut options = Options(&args[2..]);
+    let mut must_exist = None;
+    let mut gets = false;
+    let mut lifetime = Lifetime::Unnamed;
     while let Some(name) = options.name() {
         match &name[..] {
             b"NX" if must_exist != Some(true) => must_exist = Some(false),
@@ -121,7 +127,9 @@ pub(crate) fn set(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn getex(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (key, mut options, mut lifetime) = (&args[0], Options(&args[1..]), Lifetime::Unnamed);
+    let key = &args[0];
+    let mut options = Options(&args[1..]);
+    let mut lifetime = Lifetime::Unnamed;
     while let Some(name) = options.name() {
         lifetime = lifetime.with(&name, b"PERSIST", &mut options)?;
     }
@@ -193,7 +201,8 @@ pub(crate) fn append(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn setrange(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (key, part) = (&args[0], &args[2]);
+    let key = &args[0];
+    let part = &args[2];
     let offset =
         u64::try_from(integer(&args[1])?).map_err(|_| Error::new("offset is out of range"))?;
     let before = bytes(keyspace, key)?;
@@ -252,7 +261,8 @@ mod tests {
             policy: PolicyKind::NoEviction,
             ..Config::default()
         };
-        let (half, long) = ("x".repeat(600), "k".repeat(257));
+        let half = "x".repeat(600);
+        let long = "k".repeat(257);
         Tester::new(config).check(&format!(
             "
             MSET a {half} b {half} => OOM…

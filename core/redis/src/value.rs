@@ -117,9 +117,10 @@ impl Value {
 
     #[must_use]
     pub fn double_at(level: Level, number: f64) -> Value {
-        match level >= Level::THREE {
-            true => Value::Double(double_text(number)),
-            false => Value::double(number),
+        if level >= Level::THREE {
+            Value::Double(double_text(number))
+        } else {
+            Value::double(number)
         }
     }
 
@@ -176,7 +177,8 @@ impl Value {
         if self.size() < SHARED_BYTES {
             return vec![self.encoded(version)];
         }
-        let (mut pieces, mut out) = (Vec::new(), Vec::new());
+        let mut pieces = Vec::new();
+        let mut out = Vec::new();
         self.encode_pieces(version, &mut pieces, &mut out);
         pieces.push(out.into());
         pieces
@@ -306,7 +308,8 @@ fn string(out: &mut Vec<u8>, kind: u8, bytes: &[u8]) {
 fn decode(input: &mut &[u8], depth: usize) -> Option<Value> {
     let (kind, rest) = input.split_first()?;
     let end = rest.windows(2).position(|pair| pair == b"\r\n")?;
-    let (line, count) = (&rest[..end], number(&rest[..end]));
+    let line = &rest[..end];
+    let count = number(&rest[..end]);
     *input = &rest[end + 2..];
 
     let mut next = || decode(input, depth.checked_sub(1)?);

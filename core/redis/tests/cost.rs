@@ -82,7 +82,8 @@ fn cost(filled: &Tester, case: &str, way: Way) -> [u64; 2] {
     let (lines, fails) = lines
         .strip_suffix(" => error")
         .map_or((lines, false), |lines| (lines, true));
-    let (before, mut work) = (ALLOCATOR.total_allocated(), 0);
+    let before = ALLOCATOR.total_allocated();
+    let mut work = 0;
     let mut ask = |line: &str| {
         let reply = tester.ask(line);
         work += tester.work;
@@ -130,7 +131,8 @@ fn no_command_grows_faster_than_redis_documents() {
             .filter(|row| matches!(row.run, Run::Read(_) | Run::Write(_) | Run::Script(_)))
             .map(|row| row.name),
     );
-    let (mut section, mut wrong) = ("", Vec::new());
+    let mut section = "";
+    let mut wrong = Vec::new();
     let lines = include_str!("cost.txt")
         .lines()
         .filter(|line| !line.is_empty() && !line.starts_with('#'));
@@ -145,14 +147,15 @@ fn no_command_grows_faster_than_redis_documents() {
             wrong.push(format!("the differences from Redis lack {name}"));
         }
         let is_flat = section == "[flat]";
-        let ways = match is_flat && !name.starts_with("EVAL") && name != "SCRIPT" {
-            true => &[
+        let ways = if is_flat && !name.starts_with("EVAL") && name != "SCRIPT" {
+            &[
                 Way::Alone,
                 Way::Script,
                 Way::Transaction,
                 Way::ScriptInUndoneTransaction,
-            ][..],
-            false => &[Way::Alone],
+            ][..]
+        } else {
+            &[Way::Alone]
         };
         for way in ways {
             let [small, large] = caches.each_ref().map(|cache| cost(cache, case, *way));

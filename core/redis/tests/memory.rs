@@ -58,7 +58,8 @@ struct Measured {
 
 impl Measured {
     fn new() -> Measured {
-        let (before, cache) = (ALLOCATOR.allocated(), Cache::new(Config::default()));
+        let before = ALLOCATOR.allocated();
+        let cache = Cache::new(Config::default());
         let mut founding = Founding::new(1, CalendarTime(0), cache.config());
         founding.level = Level::NEWEST;
         let mut measured = Measured {
@@ -119,12 +120,14 @@ impl Measured {
 
 #[test]
 fn every_type_takes_about_what_it_counts_when_it_has_grown_and_when_it_has_shrunk() {
-    let (mut rng, mut worst) = (Rng::new(1), Vec::new());
+    let mut rng = Rng::new(1);
+    let mut worst = Vec::new();
     for (name, add, remove) in TYPES {
         // Keys, the most members of one, and how many of a hundred stay.
         for (keys, longest, kept) in [(600, 32, 0), (300, 64, 20), (150, 128, 45), (6, 3_000, 4)] {
             // Up to 15 bytes, a member needs no allocation.
-            let (mut measured, width) = (Measured::new(), rng.between(8, 21) as usize);
+            let mut measured = Measured::new();
+            let width = rng.between(8, 21) as usize;
             let lengths = Vec::from_iter((0..keys).map(|_| rng.between(longest / 2, longest)));
             for (key, length) in (0..).zip(&lengths) {
                 (1..=*length).for_each(|number| measured.run(add, key, number, width));

@@ -64,7 +64,8 @@ struct Overrides {
 
 impl Overrides {
     fn read(words: &[Bytes], claim: &mut Claim) -> Result<Overrides, Error> {
-        let (mut options, mut read) = (Options(words), Overrides::default());
+        let mut options = Options(words);
+        let mut read = Overrides::default();
         while let Some(name) = options.name() {
             let mut value = |what: &str| {
                 argument(options.value()?, what, "XCLAIM").map(|given| u64::try_from(given).ok())
@@ -102,7 +103,8 @@ pub(crate) fn xclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let mut delivery = Delivery::new(keyspace, group, &args[2])?;
     delivery.last_delivered = group.last_delivered.max(overrides.last_delivered);
     delivery.delivered_ms = overrides.delivered_ms.unwrap_or(claim.now_ms);
-    let (mut claimed, mut bytes) = (Vec::new(), 0);
+    let mut claimed = Vec::new();
+    let mut bytes = 0;
     for id in ids {
         keyspace.charge(2 * FIND_WORK)?;
         let Some(item) = stream.read_entry(id) else {
@@ -142,7 +144,8 @@ pub(crate) fn xclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 
 /// Parses the options of XAUTOCLAIM, and returns its COUNT.
 fn autoclaim_options(words: &[Bytes], claim: &mut Claim) -> Result<u64, Error> {
-    let (mut options, mut count) = (Options(words), 100);
+    let mut options = Options(words);
+    let mut count = 100;
     while let Some(name) = options.name() {
         match &name[..] {
             b"JUSTID" => claim.only_ids = true,
@@ -161,15 +164,15 @@ fn autoclaim_options(words: &[Bytes], claim: &mut Claim) -> Result<u64, Error> {
 
 pub(crate) fn xautoclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let mut claim = Claim::new(keyspace, &args[3], "XAUTOCLAIM")?;
-    let (first, count) = (
-        bound(&args[4], End::Left)?,
-        autoclaim_options(&args[5..], &mut claim)?,
-    );
+    let first = bound(&args[4], End::Left)?;
+    let count = autoclaim_options(&args[5..], &mut claim)?;
 
     let (stream, group) = find_group(keyspace, &args[0], &args[1])?;
     let mut delivery = Delivery::new(keyspace, group, &args[2])?;
-    let (mut claimed, mut dropped, mut page, mut next) =
-        (Vec::new(), Vec::new(), Page::default(), StreamId::MIN);
+    let mut claimed = Vec::new();
+    let mut dropped = Vec::new();
+    let mut page = Page::default();
+    let mut next = StreamId::MIN;
     for (pending, looked) in group.pending(first..=StreamId::MAX).zip(0_u64..) {
         if looked == LOOKS_PER_CLAIM * count || (claimed.len() + dropped.len()) as u64 == count {
             next = pending.id;

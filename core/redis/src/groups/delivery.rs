@@ -156,9 +156,10 @@ impl GroupRead<'_> {
         word: &[u8],
     ) -> Result<Option<StreamId>, Error> {
         find_group(keyspace, key, self.group).map_err(|Error(text)| {
-            match text.starts_with("NOGROUP") {
-                true => Error(text + " in XREADGROUP with GROUP option"),
-                false => Error(text),
+            if text.starts_with("NOGROUP") {
+                Error(text + " in XREADGROUP with GROUP option")
+            } else {
+                Error(text)
             }
         })?;
         match word {
@@ -177,7 +178,8 @@ impl GroupRead<'_> {
     ) -> Result<Vec<Value>, Error> {
         let (stream, group) = find_group(keyspace, key, self.group)?;
         let mut delivery = Delivery::new(keyspace, group, self.consumer)?;
-        let (history, mut entries) = (History::of(stream), Vec::new());
+        let history = History::of(stream);
+        let mut entries = Vec::new();
         // In a full cache, deliver only what is left of `RESERVED_RECORDS`. If nothing is left,
         // still try one entry, so that the client gets an error and not an empty reply.
         let reserve = delivery
@@ -185,7 +187,8 @@ impl GroupRead<'_> {
             .map(|count| RESERVED_RECORDS.saturating_sub(count).max(1));
         let count = reserve.map_or(self.count, |left| self.count.min(left as usize));
         for item in group.undelivered().take(count) {
-            let (id, entry) = (item.id(), entry(item));
+            let id = item.id();
+            let entry = entry(item);
             if !self.page.admits(keyspace, &entry)? {
                 break;
             }
@@ -209,8 +212,8 @@ impl GroupRead<'_> {
         after: StreamId,
     ) -> Result<Vec<Value>, Error> {
         let (stream, group) = find_group(keyspace, key, self.group)?;
-        let (mut delivery, mut entries) =
-            (Delivery::new(keyspace, group, self.consumer)?, Vec::new());
+        let mut delivery = Delivery::new(keyspace, group, self.consumer)?;
+        let mut entries = Vec::new();
         let own = group.consumer(self.consumer).zip(after.next()).into_iter();
         let own = own.flat_map(|(consumer, first)| consumer.pending(first..=StreamId::MAX));
 

@@ -61,7 +61,8 @@ pub(crate) fn xpending(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     };
     let count = usize::try_from(integer(count)?.max(0)).unwrap_or(usize::MAX);
     let ids = bound(min, End::Left)?..=bound(max, End::Right)?;
-    let ((_, group), now) = (find_group(keyspace, &args[0], &args[1])?, now_ms(keyspace));
+    let (_, group) = find_group(keyspace, &args[0], &args[1])?;
+    let now = now_ms(keyspace);
     let (all, work): (&mut dyn Iterator<Item = Pending<'_>>, u64) =
         match consumer.first().map(|name| group.consumer(name)) {
             None => (&mut group.pending(ids), PASS_WORK),
@@ -219,10 +220,8 @@ fn full_group(
     group: Group<'_>,
     count: usize,
 ) -> Outcome {
-    let (mut fields, pending) = (
-        vec![("name", bulk(group.name))],
-        group.pending(StreamId::ALL),
-    );
+    let mut fields = vec![("name", bulk(group.name))];
+    let pending = group.pending(StreamId::ALL);
     let row = |it: Pending<'_>| Ok(pending_row(it, it.delivered_ms));
     let consumer = |it: Consumer<'_>| full_consumer(keyspace, it, count);
     fields.extend(position(stream, group));

@@ -194,7 +194,8 @@ fn a_stream_of_level_2_begins_to_count_with_the_entries_that_it_has() {
 fn no_command_panics_on_the_groups_of_a_damaged_snapshot() {
     let mut tester = with_jobs(3, Config::default());
     tester.check("XREADGROUP GROUP g ann COUNT 2 STREAMS s > => [[…\nPING => PONG");
-    let (whole, mut worked) = (tester.cache.snapshot(), 0);
+    let whole = tester.cache.snapshot();
+    let mut worked = 0;
     let stream = |cache: &Cache| {
         cache
             .get_in(0, b"s")

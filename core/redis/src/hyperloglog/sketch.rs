@@ -54,7 +54,8 @@ fn pack([a, b, c, d]: [u8; 4]) -> [u8; 3] {
 /// Raises register `index`, which is one of the four in `bytes`, to `value`. Returns whether it was
 /// lower.
 fn raise_packed(bytes: &mut [u8; 3], index: u16, value: u8) -> bool {
-    let (mut four, at) = (unpack(*bytes), usize::from(index % 4));
+    let mut four = unpack(*bytes);
+    let at = usize::from(index % 4);
     let is_lower = four[at] < value;
     if is_lower {
         four[at] = value;
@@ -185,14 +186,16 @@ impl Sketch {
 
 /// Decodes sparse registers. Returns `None` unless the runs cover exactly all registers.
 fn decode_runs(mut body: &[u8]) -> Option<Vec<(u16, u8)>> {
-    let (mut set, mut next) = (Vec::new(), 0_u16);
+    let mut set = Vec::new();
+    let mut next = 0_u16;
     while usize::from(next) < REGISTERS {
         let byte = *body.split_off_first()?;
         next += 1 + match byte >> 6 {
             0 => u16::from(byte),
             1 => u16::from_be_bytes([byte & 63, *body.split_off_first()?]),
             _ => {
-                let (more, value) = (u16::from(byte & 3), (byte >> 2 & 31) + 1);
+                let more = u16::from(byte & 3);
+                let value = (byte >> 2 & 31) + 1;
                 set.extend((next..=next + more).map(|index| (index, value)));
                 more
             }
@@ -207,7 +210,8 @@ fn encode_runs(set: &[(u16, u8)], out: &mut Vec<u8>) {
         1..=64 => out.push(count as u8 - 1),
         _ => out.extend((0x4000 | (count - 1)).to_be_bytes()),
     };
-    let (runs, mut next) = (set.chunk_by(|one, other| (one.0 + 1, one.1) == *other), 0);
+    let runs = set.chunk_by(|one, other| (one.0 + 1, one.1) == *other);
+    let mut next = 0;
     for run in runs.flat_map(|run| run.chunks(4)) {
         let (first, value) = run[0];
         zeros(first - next, out);
@@ -224,15 +228,14 @@ mod tests {
     #[test]
     fn every_value_survives_in_long_runs_at_both_ends() {
         for value in 1..=51 {
-            let (mut sketch, mut expected) = (Sketch::default(), vec![0; REGISTERS]);
+            let mut sketch = Sketch::default();
+            let mut expected = vec![0; REGISTERS];
             for index in (0..9).chain([73, 139]).chain(16_379..16_384) {
                 assert!(sketch.raise(index, value) && !sketch.raise(index, value));
                 expected[usize::from(index)] = value;
             }
-            let (decoded, mut found) = (
-                Sketch::decode(&sketch.encode()).unwrap(),
-                vec![0; REGISTERS],
-            );
+            let decoded = Sketch::decode(&sketch.encode()).unwrap();
+            let mut found = vec![0; REGISTERS];
             decoded.merge_into(&mut found);
             assert!(
                 found == expected && decoded.is_dense() == (value > 32),
