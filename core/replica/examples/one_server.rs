@@ -36,7 +36,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut server = Replica::start(Arc::new(Config::default()), member, 1, &disk, start)?;
 
     let request = |id, command| {
-        let (client, body) = (ClientId(1), RequestBody::Command(command));
+        let client = ClientId(1);
+        let body = RequestBody::Command(command);
         Input::Request(Request { client, id, body })
     };
     let mut asked = false;
@@ -59,13 +60,15 @@ fn main() -> Result<(), Box<dyn Error>> {
                     answer: Answer::SessionOpened(session),
                     ..
                 } => {
-                    let (key, value) = ("color".into(), "blue".into());
+                    let key = "color".into();
+                    let value = "blue".into();
                     let operation = Operation::Put {
                         key,
                         value,
                         ttl: None,
                     };
-                    let (sequence, acknowledged) = (Sequence(1), Sequence(1));
+                    let sequence = Sequence(1);
+                    let acknowledged = Sequence(1);
                     let set = Apply {
                         session,
                         sequence,

@@ -52,7 +52,9 @@ impl Host {
     fn ask(&mut self, command: Command) -> Result<Answer, Box<dyn Error>> {
         self.effects.clear();
         self.requests += 1;
-        let (client, id, body) = (ClientId(1), self.requests, RequestBody::Command(command));
+        let client = ClientId(1);
+        let id = self.requests;
+        let body = RequestBody::Command(command);
         self.step(Input::Request(Request { client, id, body }))?;
         loop {
             match self.effects.answers.pop().map(|response| response.outcome) {
@@ -79,7 +81,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         mutants: Mutants::default(),
         snapshots_in_files: false,
     };
-    let (now, mut effects) = (Instant::ZERO, Effects::default());
+    let now = Instant::ZERO;
+    let mut effects = Effects::default();
     let server = Replica::start(config, member, 1, &disk, (now, &mut effects))?;
     let mut host = Host {
         server,

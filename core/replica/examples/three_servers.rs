@@ -27,7 +27,8 @@ fn main() -> Result<(), Box<dyn Error>> {
             snapshots_in_files: false,
         };
         // Each server draws its election timeouts from a seed of its own.
-        let (seed, start) = (u64::from(node.0), (now, &mut effects));
+        let seed = u64::from(node.0);
+        let start = (now, &mut effects);
         let server = Replica::start(Arc::clone(&config), member, seed, &disk, start)?;
         servers.push((server, disk));
     }

@@ -69,9 +69,10 @@ impl Bootstrap {
     /// cluster may the server start as [`Incarnation::FIRST`](flotilla_types::Incarnation::FIRST).
     #[must_use]
     pub fn is_new_cluster(&self) -> Option<bool> {
-        match self.cluster_exists {
-            true => Some(false),
-            false => self.missing.is_empty().then_some(true),
+        if self.cluster_exists {
+            Some(false)
+        } else {
+            self.missing.is_empty().then_some(true)
         }
     }
 }
@@ -157,7 +158,8 @@ mod tests {
 
     #[test]
     fn one_server_with_entries_or_of_the_first_release_shows_that_the_cluster_exists() {
-        let (mut with_entries, mut with_old) = (first_of(3), first_of(3));
+        let mut with_entries = first_of(3);
+        let mut with_old = first_of(3);
         with_entries.on_report(NodeId(2), &report(1));
         with_old.on_first_release();
         for mut bootstrap in [with_entries, with_old] {

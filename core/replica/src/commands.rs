@@ -62,12 +62,13 @@ impl Replica {
         let engine = self.scripts.as_deref();
         // A recording tells the runs of a script apart by their seeds, so the seed also depends on
         // the server and on how far it has applied.
-        let seed = match self.level() >= Level::THREE {
-            true => StableHash::of(now.0)
+        let seed = if self.level() >= Level::THREE {
+            StableHash::of(now.0)
                 .number(self.shared.applied.index.0)
                 .number(self.shared.member.node.0)
-                .finish(),
-            false => now.0,
+                .finish()
+        } else {
+            now.0
         };
 
         let replied = self.shared.cache.read_with_scripts(

@@ -33,9 +33,10 @@ impl WriteTime {
     /// ended.
     fn advance(&mut self, span: Duration, number: Option<u64>) -> bool {
         let has_changed = std::mem::replace(&mut self.number, number) != number;
-        self.lasting = match has_changed {
-            true => Duration::ZERO,
-            false => Duration(self.lasting.0.saturating_add(span.0)),
+        self.lasting = if has_changed {
+            Duration::ZERO
+        } else {
+            Duration(self.lasting.0.saturating_add(span.0))
         };
         has_changed
     }

@@ -164,9 +164,10 @@ impl Replica {
             let cancels = order.add.is_empty()
                 && waiting.iter().all(|node| order.remove.contains(node))
                 && order.remove.iter().all(|node| waiting.contains(node));
-            return match cancels {
-                true => Ok(membership.voters.clone()),
-                false => Err(OrderRefusal::Unfinished { waiting }),
+            return if cancels {
+                Ok(membership.voters.clone())
+            } else {
+                Err(OrderRefusal::Unfinished { waiting })
             };
         }
 
@@ -282,7 +283,8 @@ mod tests {
 
     #[test]
     fn a_change_must_leave_a_majority_that_answers_and_may_vote() {
-        let (mut silent, mut wiped) = (leader(Level::NEWEST), leader(Level::NEWEST));
+        let mut silent = leader(Level::NEWEST);
+        let mut wiped = leader(Level::NEWEST);
         assert_eq!(plan(&silent, &[], &[2]), "n1 and n3");
         silent.only_these_respond(&[2]);
         silent.wait(silent.replica.config().alerts.follower_silence);

@@ -327,9 +327,10 @@ impl Replica {
         let able = self.able_followers(now);
         for node in self.shared.raft.membership().all_voters() {
             let peer = self.waits.peers.get_or_default(node);
-            peer.able_for = match able.contains(&node) {
-                true => peer.able_for + span,
-                false => Duration::ZERO,
+            peer.able_for = if able.contains(&node) {
+                peer.able_for + span
+            } else {
+                Duration::ZERO
             };
         }
         let quorum = self.shared.raft.membership().quorum();

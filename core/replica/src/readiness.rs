@@ -137,9 +137,10 @@ impl Readiness {
     pub fn not_ready(&self, replica: &Replica, now: Instant) -> Option<NotReady> {
         let metrics = replica.metrics(now);
         // A long step looks like a jump of the clock, after which no heartbeat counts as recent.
-        let lacks_leader = match self.judged_at(now) < now {
-            true => replica.raft().leader().is_none(),
-            false => metrics.leader.is_none() || metrics.leaderless_for.is_some(),
+        let lacks_leader = if self.judged_at(now) < now {
+            replica.raft().leader().is_none()
+        } else {
+            metrics.leader.is_none() || metrics.leaderless_for.is_some()
         };
 
         // A leader of release 0.1.0 sends no reports, so at level 1 a follower is ready without
@@ -210,7 +211,8 @@ mod tests {
 
     #[test]
     fn a_follower_is_ready_while_it_has_what_the_leader_committed_some_reports_ago() {
-        let (bench, mut readiness) = (follower(), Readiness::default());
+        let bench = follower();
+        let mut readiness = Readiness::default();
         let mut after = |report| {
             readiness.on_report(&report);
             readiness.not_ready(&bench.replica, bench.now)
@@ -250,7 +252,8 @@ mod tests {
 
     #[test]
     fn a_leader_is_not_ready_while_it_applies_entries_of_earlier_terms() {
-        let (mut bench, readiness) = (follower(), Readiness::default());
+        let mut bench = follower();
+        let readiness = Readiness::default();
         let earlier = bench.replica.shared.applied;
         bench.only_these_respond(&[2, 3]);
         bench.wait(Duration::secs(1));

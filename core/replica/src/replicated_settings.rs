@@ -73,9 +73,10 @@ impl Founded {
             let mut lacking = AddedConfig::default().named();
             lacking.retain(|(name, _)| before.iter().all(|(known, _)| known != name));
             before.extend(lacking);
-            let as_before = match is_marked(&before) {
-                true => settings.clone(),
-                false => with_policy_of(Level::THREE, settings.clone()),
+            let as_before = if is_marked(&before) {
+                settings.clone()
+            } else {
+                with_policy_of(Level::THREE, settings.clone())
             };
 
             // Compare each setting but the mark.
@@ -130,7 +131,8 @@ impl Replica {
             let is_expected =
                 self.shared.overrides.apply_at(self.level()) && as_new.contains(&used);
             if own != used && !is_expected {
-                let ((name, own), (_, used)) = (own, used);
+                let (name, own) = own;
+                let (_, used) = used;
                 out.events.push(Event::SettingDiffers { name, own, used });
             }
         }
@@ -161,7 +163,8 @@ mod tests {
     /// cluster is given.
     fn changes(starts: &[(Level, &str)]) -> Vec<String> {
         let founding = Founding::new(0, CalendarTime(0), &Config::default());
-        let (mut founded, mut agreed) = (Founded::new(Index(1), &founding), Vec::new());
+        let mut founded = Founded::new(Index(1), &founding);
+        let mut agreed = Vec::new();
         for &(level, policy) in starts {
             let policy = [("policy".into(), policy.into())];
             let own = ClusterSettings::default().with(Level::NEWEST, &policy);
@@ -186,8 +189,10 @@ mod tests {
 
     #[test]
     fn an_edited_file_brings_volatile_lru_and_a_raised_level_does_not() {
-        let (three, four) = (Level::THREE, Level::FOUR);
-        let (ttl, lru) = ("volatile-ttl", "volatile-lru");
+        let three = Level::THREE;
+        let four = Level::FOUR;
+        let ttl = "volatile-ttl";
+        let lru = "volatile-lru";
         assert_eq!(changes(&[(three, lru), (four, lru), (four, lru)]), [ttl]);
         assert_eq!(
             changes(&[(three, ttl), (four, ttl), (four, lru)]),

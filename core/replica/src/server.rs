@@ -145,9 +145,10 @@ impl Replica {
 
         if self.shared.superseded.is_none() {
             // First comes the work that may give consensus more to do.
-            match self.shared.release.has(FormerBehavior::StallsByCause) {
-                true => self.hand_over_if_stalled(now, out),
-                false => self.make_way_if_stalled(now, out),
+            if self.shared.release.has(FormerBehavior::StallsByCause) {
+                self.hand_over_if_stalled(now, out)
+            } else {
+                self.make_way_if_stalled(now, out)
             }
             self.release_writes(now, out);
             self.advance_time_if_due(now);
@@ -270,9 +271,10 @@ impl Replica {
         self.waits.on_message(node, &message);
         let from = Address { node, incarnation };
         let Shared { raft, output, .. } = &mut self.shared;
-        match message.is_status() {
-            true => self.on_status(now, from, message, out),
-            false => raft.handle_message(now, from, message, output),
+        if message.is_status() {
+            self.on_status(now, from, message, out)
+        } else {
+            raft.handle_message(now, from, message, output)
         }
     }
 

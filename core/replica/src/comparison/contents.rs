@@ -239,9 +239,10 @@ impl Comparison {
         let is_due = (contents.idle_since).is_some_and(|since| now.since(since) >= pause);
         let begins =
             is_due && !contents.is_reading() && shared.raft.membership().members().len() > 1;
-        begins.then_some(match follows_restore {
-            true => ComparisonReason::SnapshotRestored,
-            false => ComparisonReason::EntriesApplied { pause },
+        begins.then_some(if follows_restore {
+            ComparisonReason::SnapshotRestored
+        } else {
+            ComparisonReason::EntriesApplied { pause }
         })
     }
 }

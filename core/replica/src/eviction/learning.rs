@@ -140,7 +140,8 @@ mod tests {
 
     /// Reads keys of two sizes, and writes each that is absent.
     fn misses(cluster: &mut TestCluster, server: u32, requests: u64) -> u32 {
-        let (mut rng, mut misses) = (Rng::new(requests), 0);
+        let mut rng = Rng::new(requests);
+        let mut misses = 0;
         for _ in 0..requests {
             let key = rng.below(160) as usize;
             if cluster

@@ -35,9 +35,10 @@ impl CacheBound {
         // `maxmemory` counts more for each key, so small keys can reach it first although it is
         // higher. A nearly empty cache says nothing about the size of its keys, so the shares are
         // compared only above 50%.
-        match memory.bytes <= capacity.bytes || memory.percent() > capacity.percent().max(50) {
-            true => memory,
-            false => capacity,
+        if memory.bytes <= capacity.bytes || memory.percent() > capacity.percent().max(50) {
+            memory
+        } else {
+            capacity
         }
     }
 

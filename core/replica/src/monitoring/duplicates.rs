@@ -51,7 +51,8 @@ mod tests {
     #[test]
     fn only_addresses_that_take_turns_are_two_servers() {
         let found = |addresses: &str| {
-            let (mut all, mut now) = (Duplicates::default(), Instant::ZERO);
+            let mut all = Duplicates::default();
+            let mut now = Instant::ZERO;
             for address in addresses.chars() {
                 now.0 += 500_000;
                 all.on_report(now, NodeId(3), &address.to_string());

@@ -114,9 +114,10 @@ impl Monitor {
         }
 
         let others = self.cluster_alerts(replica, now, host).to_vec();
-        self.raised = match host.is_removed {
-            true => Vec::new(),
-            false => self.replica_alerts(replica, now, host.disk),
+        self.raised = if host.is_removed {
+            Vec::new()
+        } else {
+            self.replica_alerts(replica, now, host.disk)
         };
         self.raised.extend(others);
     }

@@ -81,8 +81,10 @@ mod tests {
 
     #[test]
     fn neither_another_clock_nor_a_late_report_changes_the_round_trip() {
-        let (n1, n2) = (NodeId(1), NodeId(2));
-        let (mut one, mut other) = (RoundTrips::default(), RoundTrips::default());
+        let n1 = NodeId(1);
+        let n2 = NodeId(2);
+        let mut one = RoundTrips::default();
+        let mut other = RoundTrips::default();
         let mut now = Instant::ZERO;
         let ahead = |now: Instant| now + Duration::secs(1_000);
         for back in [110, 900, 110, 110, 110, 110, 110, 400] {

@@ -44,7 +44,9 @@ impl Server {
 }
 
 fn ask(bench: &mut TestBench, command: Command) -> Answer {
-    let (client, id, body) = (ClientId(1), 1, RequestBody::Command(command));
+    let client = ClientId(1);
+    let id = 1;
+    let body = RequestBody::Command(command);
     bench.step(Input::Request(Request { client, id, body }));
     match bench.output.answers.pop().map(|response| response.outcome) {
         Some(Outcome::Applied { answer, .. }) => answer,
@@ -101,7 +103,8 @@ fn a_failed_transaction_keeps_its_writes_only_with_the_bug() {
 fn a_transaction_ignores_a_changed_key_only_with_the_bug() {
     let after_exec = |bug| {
         let mut server = Server::new(bug);
-        let (database, keys) = (0, vec!["k".into()]);
+        let database = 0;
+        let keys = vec!["k".into()];
         let watched = server.apply(1, Operation::Read(Query::Watch { database, keys }));
         let Answer::Found(Found::Watched(seen)) = watched else {
             panic!("not watched: {watched:?}")

@@ -332,7 +332,8 @@ mod tests {
         bench.now = bench.now + Duration::millis(100);
         bench.step(Input::Deadline);
 
-        let (shared, deadline) = (bench.replica.shared.clone(), bench.replica.deadline());
+        let shared = bench.replica.shared.clone();
+        let deadline = bench.replica.deadline();
         let bytes = bench.replica.checkpoint().expect("it writes no snapshot");
         let restored =
             Replica::from_checkpoint(shared.config, shared.member, shared.release, &bytes);

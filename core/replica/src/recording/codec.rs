@@ -66,12 +66,13 @@ impl Input {
         let (DiskError::NotFound { file }
         | DiskError::Full { file }
         | DiskError::Failed { file, .. }) = &failed.error;
-        match is_snapshot_file(file) {
-            true => Input::SnapshotUnreadable {
+        if is_snapshot_file(file) {
+            Input::SnapshotUnreadable {
                 covers: failed.first,
                 error: failed.error,
-            },
-            false => Input::ReadFailed(failed),
+            }
+        } else {
+            Input::ReadFailed(failed)
         }
     }
 }
@@ -116,7 +117,8 @@ mod tests {
             error: error.clone(),
         });
         let input = Input::SnapshotUnreadable { covers, error };
-        let (mut bytes, mut released) = (Vec::new(), Vec::new());
+        let mut bytes = Vec::new();
+        let mut released = Vec::new();
         encode(&input, &mut bytes);
         encode(&stored, &mut released);
         assert_eq!(bytes, released);

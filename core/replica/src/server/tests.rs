@@ -53,7 +53,8 @@ fn requests_of_one_step_share_a_write_and_a_message_to_each_follower() {
 fn reads_of_one_step_share_a_round() {
     let mut bench = leader(|_| {});
     let reads = (0..10).map(|id| {
-        let (query, consistency) = (Query::Count, Consistency::Quorum);
+        let query = Query::Count;
+        let consistency = Consistency::Quorum;
         let body = RequestBody::Read { query, consistency };
         let client = ClientId(1);
         Input::Request(Request { client, id, body })
@@ -140,7 +141,9 @@ fn a_leader_refuses_a_command_that_no_server_could_decode() {
         acknowledged: Sequence(1),
         operation,
     });
-    let (client, id, body) = (ClientId(1), 1, RequestBody::Command(command));
+    let client = ClientId(1);
+    let id = 1;
+    let body = RequestBody::Command(command);
     let effects = step(&mut bench, [Input::Request(Request { client, id, body })]);
     let refused = Outcome::Refused(Refusal::BatchInBatch);
     assert_eq!(effects.answers[0].outcome, refused);

@@ -86,9 +86,10 @@ pub(super) fn snapshot_interval(shared: &Shared) -> u64 {
 
 /// Returns after how many entries the next snapshot begins.
 pub(super) fn entries_interval(shared: &Shared) -> u64 {
-    let times = match shared.level() >= Level::THREE {
-        true => snapshot_bytes(&shared.cache) / BYTES_PER_THRESHOLD,
-        false => 1,
+    let times = if shared.level() >= Level::THREE {
+        snapshot_bytes(&shared.cache) / BYTES_PER_THRESHOLD
+    } else {
+        1
     };
     shared.config.snapshot.entries * times.max(1)
 }

@@ -65,9 +65,10 @@ impl Replica {
                 answer,
                 reads,
             };
-            let report = match adds {
-                true => encode(term, &(report, self.addition(now))),
-                false => encode(term, &report),
+            let report = if adds {
+                encode(term, &(report, self.addition(now)))
+            } else {
+                encode(term, &report)
             };
             self.shared
                 .output

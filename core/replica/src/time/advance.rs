@@ -77,9 +77,10 @@ impl Time {
 
         let resolution = shared.config.log_time.resolution.as_micros();
         let rounded = LogTime(due?.0.div_ceil(resolution) * resolution);
-        let at = match self.follows_calendar(shared) {
-            true => now + rounded.since(self.exact_log_time(shared, now)),
-            false => self.log_clock.instant_of(rounded),
+        let at = if self.follows_calendar(shared) {
+            now + rounded.since(self.exact_log_time(shared, now))
+        } else {
+            self.log_clock.instant_of(rounded)
         };
         Some(at.max(self.advance.not_before))
     }

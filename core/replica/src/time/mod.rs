@@ -86,9 +86,10 @@ impl Time {
     /// See [`Replica::log_time`](crate::Replica::log_time).
     pub(crate) fn log_time(&self, shared: &Shared, now: Instant) -> LogTime {
         let stamp = self.stamp_time(shared, now);
-        match self.told_by == Some(Source::Majority) {
-            true => stamp,
-            false => stamp.max(rounded(shared, self.follower.estimate(now))),
+        if self.told_by == Some(Source::Majority) {
+            stamp
+        } else {
+            stamp.max(rounded(shared, self.follower.estimate(now)))
         }
     }
 

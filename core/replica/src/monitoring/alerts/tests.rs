@@ -37,7 +37,8 @@ fn a_member_without_a_leader_raises_an_alert() {
     bench.wait(MS(999));
     assert_eq!(bench.kinds(), []);
     bench.wait(MS(1));
-    let (lasting, limit) = (Duration::secs(1), Duration::secs(1));
+    let lasting = Duration::secs(1);
+    let limit = Duration::secs(1);
     let alert = Alert::NoLeader { lasting, limit };
     assert_eq!(bench.replica.present_alerts(bench.now, None), [alert]);
     assert_eq!(
@@ -213,7 +214,8 @@ fn a_clock_jump_raises_an_alert_for_ten_seconds() {
     let due = bench.replica.deadline().expect("a leader has heartbeats");
     bench.now = due + MS(30);
     bench.step(Input::Deadline);
-    let (jump, ago) = (ClockJump::Forward { late: MS(30) }, Duration::ZERO);
+    let jump = ClockJump::Forward { late: MS(30) };
+    let ago = Duration::ZERO;
     let alert = Alert::ClockJumped { jump, ago };
     assert_eq!(bench.replica.present_alerts(bench.now, None), [alert]);
     bench.wait(MS(9_999));

@@ -65,7 +65,8 @@ fn own(index: u64, keys: u64) -> SnapshotJob {
 
 /// A snapshot that a leader sent in pieces of another size.
 fn received(index: u64, keys: u64) -> SnapshotJob {
-    let (mut encoder, mut data) = (encoder(&cache(keys)), Rope::default());
+    let mut encoder = encoder(&cache(keys));
+    let mut data = Rope::default();
     while let Some(piece) = encoder.next_piece(33) {
         data.push(piece);
     }
@@ -236,7 +237,8 @@ fn a_leaders_snapshot_replaces_a_waiting_own_one() {
 fn each_write_of_a_leaders_snapshot_reads_one_more_piece() {
     let mut queue = DiskQueue::new(false);
     queue.submit(received(5, 40));
-    let (mut before, mut pieces) = (0, 0);
+    let mut before = 0;
+    let mut pieces = 0;
     while let Some((_, Writing::Pieces(job))) = &queue.queue.inflight {
         let Source::Leader { restoration, .. } = &job.source else {
             panic!("it came from a leader");
@@ -251,7 +253,9 @@ fn each_write_of_a_leaders_snapshot_reads_one_more_piece() {
 
 /// The first pieces of a leader's snapshot, and the others.
 fn arriving(index: u64) -> (SnapshotJob, Rope) {
-    let (mut encoder, mut first, mut others) = (encoder(&cache(40)), Rope::default(), Vec::new());
+    let mut encoder = encoder(&cache(40));
+    let mut first = Rope::default();
+    let mut others = Vec::new();
     while let Some(piece) = encoder.next_piece(33) {
         match first.len() {
             0..900 => first.push(piece),

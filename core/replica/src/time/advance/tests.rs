@@ -136,7 +136,8 @@ impl TestBench {
     fn put_in_expired_session(&mut self) {
         let session = SessionId(2);
         let operation = Operation::Delete { key: key() };
-        let (sequence, acknowledged) = (Sequence(2), Sequence(2));
+        let sequence = Sequence(2);
+        let acknowledged = Sequence(2);
         let apply = Apply {
             session,
             sequence,
