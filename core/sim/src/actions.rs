@@ -234,9 +234,10 @@ impl World {
         };
         let is_altered = Arc::make_mut(replica).flip_bit(key.as_bytes());
         let key = key.into();
-        match is_altered {
-            true => self.record(Place::Node(node), SimEventKind::StateAltered { key }),
-            false => self.refuse(ActionRefusal::NoSuchString { node, key }),
+        if is_altered {
+            self.record(Place::Node(node), SimEventKind::StateAltered { key })
+        } else {
+            self.refuse(ActionRefusal::NoSuchString { node, key })
         }
     }
 

@@ -90,7 +90,8 @@ impl Alerts {
         self.raised.retain(|raised| {
             let persists = alerts().any(|new| new.key() == raised.alert.key());
             if !persists {
-                let (alert, lasted) = (raised.alert.key(), now.since(raised.at));
+                let alert = raised.alert.key();
+                let lasted = now.since(raised.at);
                 events.push(SimEventKind::AlertCleared { alert, lasted });
             }
             persists
@@ -112,8 +113,8 @@ impl World {
         let is_uncorrected = self.has(FormerBehavior::UncorrectedAlerts);
         for place in 0..self.nodes.len() {
             let node = &self.nodes[place];
-            let (is_due, hears_reports) =
-                (node.alerts.is_due(now), node.alerts.next_reports <= now);
+            let is_due = node.alerts.is_due(now);
+            let hears_reports = node.alerts.next_reports <= now;
             // A paused server raises no alerts. One that resumes handles its queued inputs first.
             if !(is_due || hears_reports)
                 || node.input_queue.is_paused()
@@ -121,7 +122,8 @@ impl World {
             {
                 continue;
             }
-            let (id, is_replay) = (node.id, self.is_replay());
+            let id = node.id;
+            let is_replay = self.is_replay();
             let is_muted = self.waits_for_held_election(id);
             let news = hears_reports.then(|| (self.reports_to(id), self.host_facts(id)));
             let node = &mut self.nodes[place];
@@ -135,7 +137,8 @@ impl World {
             };
 
             // Alerts are timed by the server's own clock.
-            let (alerts, clock_now) = (&mut node.alerts, node.clock.at(now));
+            let alerts = &mut node.alerts;
+            let clock_now = node.clock.at(now);
             if !std::mem::replace(&mut alerts.has_begun, true) && !is_uncorrected {
                 alerts.monitor = Monitor::new(replica, clock_now);
             }
@@ -144,14 +147,16 @@ impl World {
                 alerts.due = replica
                     .alert_deadline(clock_now)
                     .map(|due| node.clock.when(due));
-                let (disk, capacity) = (node.device.disk(), node.device.disk().capacity().bytes());
+                let disk = node.device.disk();
+                let capacity = node.device.disk().capacity().bytes();
                 let usage = capacity.map(|capacity| DiskUsage {
                     used: disk.used(),
                     capacity,
                 });
-                alerts.of_replica = match is_uncorrected && replica.level() < Level::THREE {
-                    true => replica.present_alerts(clock_now, usage),
-                    false => alerts.monitor.replica_alerts(replica, clock_now, usage),
+                alerts.of_replica = if is_uncorrected && replica.level() < Level::THREE {
+                    replica.present_alerts(clock_now, usage)
+                } else {
+                    alerts.monitor.replica_alerts(replica, clock_now, usage)
                 };
             }
             if let Some((reports, host)) = news {
@@ -177,7 +182,8 @@ impl World {
     pub fn not_ready(&self, id: NodeId) -> Option<NotReady> {
         let node = self.node(id);
         let now = node.clock.at(self.now());
-        let (alerts, replica) = (&node.alerts, node.replica()?);
+        let alerts = &node.alerts;
+        let replica = node.replica()?;
         (alerts.readiness.not_ready(replica, now)).or_else(|| alerts.health().not_ready(replica))
     }
 
@@ -241,7 +247,8 @@ impl World {
                 && !self.network.is_stalled(from.id, to, self.now())
         };
         let report = |from: &Node| {
-            let (replica, mut report) = (from.replica()?, PeerReport::default());
+            let replica = from.replica()?;
+            let mut report = PeerReport::default();
             (report.last, report.commit) =
                 (replica.raft().log().last().index, replica.raft().commit());
             report.leads = replica.raft().leader() == Some(from.id);

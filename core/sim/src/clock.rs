@@ -166,7 +166,8 @@ mod tests {
 
     #[test]
     fn a_clock_jumps_both_ways_but_not_beyond_its_start() {
-        let (mut clock, second) = (Clock::default(), Instant(1_000_000));
+        let mut clock = Clock::default();
+        let second = Instant(1_000_000);
         clock.jump_forward(second, Duration::millis(400));
         assert_eq!(clock.at(second), Instant(1_400_000));
         assert_eq!(clock.when(Instant(1_500_000)), Instant(1_100_000));
@@ -180,7 +181,8 @@ mod tests {
     /// A thousand changes to the same rate lose nothing to rounding.
     #[test]
     fn frequent_changes_add_no_rounding_error() {
-        let (mut often, never) = (drifting(333_333), drifting(333_333));
+        let mut often = drifting(333_333);
+        let never = drifting(333_333);
         for at in 1..1_000 {
             often.set_drift(Instant(at * 7), 333_333);
         }
@@ -191,7 +193,8 @@ mod tests {
     fn changed() -> impl Strategy<Value = (Clock, u64)> {
         let change = (0..10_000_000u64, -MAX..=MAX, 0..3u8, 0..4_000_000_000u64);
         prop::collection::vec(change, 0..8).prop_map(|changes| {
-            let (mut clock, mut now) = (Clock::default(), 0);
+            let mut clock = Clock::default();
+            let mut now = 0;
             for (later, ppm, what, by) in changes {
                 now += later;
                 match what {

@@ -61,7 +61,8 @@ impl Device {
     /// Creates an empty device, with one random stream for latencies and one for crashes.
     #[must_use]
     pub fn new(config: DiskConfig, latencies: Rng, crashes: Rng) -> Device {
-        let (log, snapshot) = (LaneQueue::default(), LaneQueue::default());
+        let log = LaneQueue::default();
+        let snapshot = LaneQueue::default();
         Device {
             disk: SimDisk::new(config.capacity_bytes),
             stored: OnceLock::new(),
@@ -165,7 +166,8 @@ impl Device {
             let Some(write) = queue.writes.first() else {
                 return Progress::Idle;
             };
-            let (id, next) = (write.id, write.ops.get(queue.done));
+            let id = write.id;
+            let next = write.ops.get(queue.done);
             match next {
                 None => {
                     queue.writes.remove(0);
@@ -197,7 +199,8 @@ impl Device {
     pub fn synced(&mut self, lane: DiskQueue) -> Option<(WriteId, DiskError)> {
         let queue = self.lane(lane);
         let write = queue.writes.first()?;
-        let (id, op) = (write.id, write.ops.get(queue.done).cloned()?);
+        let id = write.id;
+        let op = write.ops.get(queue.done).cloned()?;
         queue.done += 1;
         self.disk_mut().execute(op).err().map(|error| (id, error))
     }
@@ -239,7 +242,8 @@ impl Device {
     }
 
     fn draw_survivors(&mut self, unsynced: &Unsynced) -> Survivors {
-        let (config, rng) = (&self.config, &mut self.crashes);
+        let config = &self.config;
+        let rng = &mut self.crashes;
         let appends = unsynced.appends.iter().map(|append| {
             if rng.chance(config.survival_ppm) {
                 append.bytes

@@ -248,7 +248,8 @@ impl Disk for SimDisk {
         let missing = || DiskError::NotFound { file: from.into() };
         let id = self.names.remove(from).ok_or_else(missing)?;
         self.names.insert(to.into(), id);
-        let (from, to) = (from.into(), to.into());
+        let from = from.into();
+        let to = to.into();
         self.changes
             .push_back((NameChange::Renamed { from, to }, id));
         Ok(())

@@ -73,9 +73,10 @@ impl Results {
             let met = digests
                 .iter()
                 .all(|digest| digest.is_some() && *digest == digests[0]);
-            let found = match met {
-                true => "equal",
-                false => "different, or not all members run",
+            let found = if met {
+                "equal"
+            } else {
+                "different, or not all members run"
             };
             self.add("the same cache on every member", met, found);
         }

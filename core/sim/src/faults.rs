@@ -31,7 +31,8 @@ impl World {
     pub(super) fn lose_power(&mut self, id: NodeId, keep: &Keep) {
         let now = self.now();
         let report = self.node_mut(id).lose_power(now, keep);
-        let (bytes, names) = (report.kept, report.names_kept());
+        let bytes = report.kept;
+        let names = report.names_kept();
         let zeros = report.files.iter().map(|file| file.zeros).sum();
         self.record(Place::Node(id), SimEventKind::Crashed { lost: report.lost });
         if bytes + names > 0 {
@@ -99,7 +100,8 @@ impl World {
     /// stay in flight, and servers reject them.
     pub(super) fn recreate_cluster(&mut self, except: &[NodeId]) {
         self.recreations += 1;
-        let (cluster, except) = (self.cluster(), except.to_vec());
+        let cluster = self.cluster();
+        let except = except.to_vec();
         let recreated = SimEventKind::ClusterRecreated {
             cluster,
             except: except.clone(),
@@ -168,7 +170,8 @@ impl World {
             return;
         }
         let disk = self.node_mut(id).device.disk_mut();
-        let (files, bytes) = (disk.files().count() as u64, disk.used());
+        let files = disk.files().count() as u64;
+        let bytes = disk.used();
         disk.wipe();
         self.record(Place::Node(id), SimEventKind::DiskWiped { files, bytes });
     }

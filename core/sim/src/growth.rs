@@ -12,7 +12,8 @@ use flotilla_types::NodeId;
 impl World {
     /// Returns the highest server that the action names, if that has not been added yet.
     pub(super) fn awaited_server(&self, action: &Action) -> Option<NodeId> {
-        let (servers, clients) = (self.nodes.len() as u32, self.clients.len() as u32);
+        let servers = self.nodes.len() as u32;
+        let clients = self.clients.len() as u32;
         // The smallest cluster for which the action is valid ends with that server.
         let needed = (servers..=bounds::NODES).find(|it| action.validate(*it, clients).is_ok())?;
         (needed > servers).then_some(NodeId(needed))

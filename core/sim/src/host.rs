@@ -50,14 +50,16 @@ impl World {
         if self.node(id).replica().is_none() {
             return;
         }
-        match self.node(id).input_queue.is_idle(self.now()) {
-            true => self.step_replica(id, input),
-            false => self.queue_input(id, WaitingInput::Input(Box::new(input))),
+        if self.node(id).input_queue.is_idle(self.now()) {
+            self.step_replica(id, input)
+        } else {
+            self.queue_input(id, WaitingInput::Input(Box::new(input)))
         }
     }
 
     pub(super) fn queue_input(&mut self, id: NodeId, input: WaitingInput) {
-        let (now, since) = (self.now(), self.steps());
+        let now = self.now();
+        let since = self.steps();
         let message = match &input {
             WaitingInput::Message(message) => Some(message.id),
             WaitingInput::Input(_) => None,
@@ -90,7 +92,8 @@ impl World {
         let time = self.now();
         let are_timers_held = self.are_timers_held();
         let node = self.node_mut(id);
-        let (now, calendar) = (node.clock.at(time), node.setup.calendar(time));
+        let now = node.clock.at(time);
+        let calendar = node.setup.calendar(time);
         if are_timers_held {
             node.hold_timer(now);
         }
@@ -111,7 +114,8 @@ impl World {
         }
 
         let failure = replica.failure().cloned();
-        let (ended, superseded) = (replica.has_shut_down(), replica.superseded());
+        let ended = replica.has_shut_down();
+        let superseded = replica.superseded();
         node.note_change();
         node.follow_ordered_timeout(now, &effects.events);
         self.carry_out_effects(id, effects);

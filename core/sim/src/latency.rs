@@ -68,7 +68,9 @@ impl SettingValue for Latency {
                 return Ok(Latency::Constant(text.parse()?));
             };
             let (median, p99) = rest.split_once(", 99th percentile ").unwrap_or((rest, ""));
-            let (min, median, p99) = (min.parse()?, median.parse()?, p99.parse()?);
+            let min = min.parse()?;
+            let median = median.parse()?;
+            let p99 = p99.parse()?;
             Ok(Latency::LongTail { min, median, p99 })
         };
         parts().map_err(|_| FORMAT.into())

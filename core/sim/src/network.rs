@@ -218,7 +218,8 @@ fn servers(from: Address, to: Address) -> Servers {
 impl Network {
     #[must_use]
     pub fn new(config: NetworkConfig, seed: u64) -> Network {
-        let (links, in_flight) = (SmallMap::new(), NumberMap::new());
+        let links = SmallMap::new();
+        let in_flight = NumberMap::new();
         Network {
             config,
             seed,
@@ -362,11 +363,13 @@ impl Network {
         let limited = limited.map(|(from, to)| (self.limits.of(from, to), (from, to)));
         let limits = limited.as_ref().map(|((limits, _), _)| limits);
         let (delay, will_be_lost) = self.config.draw((from, to), limits, &mut link.rng);
-        let (mut begins, mut left) = (now, now);
+        let mut begins = now;
+        let mut left = now;
         if let Some(((limits, route), link)) = limited
             && let Some(bandwidth) = limits.bandwidth
         {
-            let (traffic, bytes) = (payload.traffic(), payload.size());
+            let traffic = payload.traffic();
+            let bytes = payload.size();
             let unsent = Unsent {
                 id,
                 link,
@@ -537,8 +540,10 @@ mod tests {
             ..NetworkConfig::default()
         };
         let mut network = Network::new(config, 5);
-        let (from, to) = (Address::Client(ClientId(1)), Address::Node(NodeId(1)));
-        let (mut newest, mut overtakings) = (Instant::ZERO, 0);
+        let from = Address::Client(ClientId(1));
+        let to = Address::Node(NodeId(1));
+        let mut newest = Instant::ZERO;
+        let mut overtakings = 0;
         for n in 0..100 {
             let body = RequestBody::Read {
                 query: Query::Get { key: Bytes::new() },
@@ -560,7 +565,8 @@ mod tests {
     #[test]
     fn messages_of_one_link_keep_their_order_unless_reordering_is_on() {
         assert_eq!(overtakings(0), 0);
-        let (few, all) = (overtakings(100_000), overtakings(1_000_000));
+        let few = overtakings(100_000);
+        let all = overtakings(1_000_000);
         assert!(0 < few && few < all, "{few}, {all}");
     }
 }

@@ -110,7 +110,8 @@ impl Node {
             stream("disk"),
             stream("disk crashes"),
         );
-        let (status, recovery) = (Status::Down, Vec::new());
+        let status = Status::Down;
+        let recovery = Vec::new();
         Node {
             id,
             status,

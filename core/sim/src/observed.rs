@@ -33,10 +33,8 @@ pub fn observed_expectations(world: &World) -> Expect {
     try_out(&|expect| expect.keys = keys.filter(|keys| *keys > 0));
     try_out(&|expect| expect.values = values(world));
 
-    let (found, absent) = (
-        count_answers(world, |answers| answers.found),
-        count_answers(world, |answers| answers.not_found),
-    );
+    let found = count_answers(world, |answers| answers.found);
+    let absent = count_answers(world, |answers| answers.not_found);
     try_out(&|expect| expect.reads_found = some(found));
     try_out(&|expect| expect.reads_absent = some(absent));
     try_out(&|expect| {

@@ -60,7 +60,8 @@ impl World {
         let is_set = policy_stays && config.cache.set(name, value).is_ok();
         // A valid scenario has no action for which this fails.
         if is_set || set_cache_setting(&mut config.cache, overrides, name, value).is_ok() {
-            let (name, value) = (name.into(), value.into());
+            let name = name.into();
+            let value = value.into();
             self.record(Place::Node(id), SimEventKind::SettingEdited { name, value });
         }
     }

@@ -14,7 +14,8 @@ impl World {
             return self.refuse(ActionRefusal::NoLeader);
         };
 
-        let (id, reports) = (node.id, self.reports_to(node.id));
+        let id = node.id;
+        let reports = self.reports_to(node.id);
         let highest_level = |node| {
             reports
                 .iter()
@@ -25,7 +26,9 @@ impl World {
 
         match replica.plan_change(node.clock.at(self.now()), &order) {
             Ok(change) => {
-                let (add, remove, voters) = (order.add, order.remove, change.voters.clone());
+                let add = order.add;
+                let remove = order.remove;
+                let voters = change.voters.clone();
                 self.record(
                     Place::Node(id),
                     SimEventKind::OrderAccepted {

@@ -72,12 +72,14 @@ impl Playback {
     /// `since`.
     fn notes_since(&self, server: NodeId, since: Instant) -> impl Iterator<Item = Note<'static>> {
         let all = &self.recording.notes;
-        let (mut passed, mut end) = (0, all.len());
+        let mut passed = 0;
+        let mut end = all.len();
         while passed < end {
             let middle = passed.midpoint(end);
-            match all.get(middle).is_some_and(|it| it.place <= self.place) {
-                true => passed = middle + 1,
-                false => end = middle,
+            if all.get(middle).is_some_and(|it| it.place <= self.place) {
+                passed = middle + 1;
+            } else {
+                end = middle;
             }
         }
         (0..passed)
@@ -263,7 +265,8 @@ impl World {
 
     /// Starts a recorded server from its files or its checkpoint.
     fn begin_run(&mut self, timed: &Timed, begin: &Begin) {
-        let (id, now) = (timed.node, self.now());
+        let id = timed.node;
+        let now = self.now();
         self.playback().scripts.add(&begin.step.scripts);
         let scripts = self.playback().scripts.clone();
         let node = self.node_mut(id);
@@ -338,7 +341,8 @@ impl World {
     /// Sends the inputs of a step that no recorded step has sent, such as requests. Returns the
     /// first sender.
     fn send_unrecorded(&mut self, id: NodeId, step: &Step) -> Option<Address> {
-        let (mut first, servers) = (None, 1..=self.nodes.len() as u32);
+        let mut first = None;
+        let servers = 1..=self.nodes.len() as u32;
         for input in &step.inputs {
             let (from, payload) = match input {
                 _ if self.carrier(id, input).is_some() => continue,
@@ -363,7 +367,8 @@ impl World {
     }
 
     fn repeat_step(&mut self, timed: &Timed, step: &Step) -> Cause {
-        let (id, now) = (timed.node, self.now());
+        let id = timed.node;
+        let now = self.now();
         let mut cause = None;
         for input in &step.inputs {
             let own = self.show_input(id, input);
@@ -422,7 +427,8 @@ impl World {
     }
 
     fn show_effects(&mut self, timed: &Timed, step: &Step, mut effects: Effects) {
-        let (id, now) = (timed.node, self.now());
+        let id = timed.node;
+        let now = self.now();
         effects.merge_acknowledgements();
         for event in effects.events {
             self.count_event(id, &event);
@@ -440,7 +446,8 @@ impl World {
             return;
         }
 
-        let (from, servers) = (Address::Node(id), 1..=self.nodes.len() as u32);
+        let from = Address::Node(id);
+        let servers = 1..=self.nodes.len() as u32;
         let mut envelopes = Vec::from_iter(
             effects
                 .messages
@@ -498,7 +505,8 @@ impl World {
         payload: Payload,
         delay: Option<u64>,
     ) {
-        let (kind, sent) = (payload.kind(), (self.now(), self.steps()));
+        let kind = payload.kind();
+        let sent = (self.now(), self.steps());
         let at = self.now() + delay.map_or(LOST_AFTER, |delay| Duration(delay.max(1)));
         let message = self
             .network

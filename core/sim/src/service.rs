@@ -136,7 +136,8 @@ impl ModelService {
     ) -> Option<PendingAnswer> {
         self.asked += 1;
         let drawn = self.config.thinking.draw(&mut self.rng);
-        let (run, id) = (request.run, request.id);
+        let run = request.run;
+        let id = request.id;
         let scores = match self.mode {
             ServiceMode::Silent => return None,
             ServiceMode::Down => Err(ModelError::Unreachable),

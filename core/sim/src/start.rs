@@ -135,7 +135,8 @@ impl World {
         started: Result<Replica, StartError>,
         effects: &Effects,
     ) -> bool {
-        let (id, run) = (identity.node, self.node(identity.node).runs);
+        let id = identity.node;
+        let run = self.node(identity.node).runs;
         self.record(Place::Node(id), SimEventKind::Started { run });
         let findings = effects.events.iter().filter_map(|event| match event {
             Event::Recovery(finding) => Some(finding.clone()),

@@ -50,9 +50,10 @@ impl World {
             return;
         };
         throttle.is_standing = !throttle.is_standing;
-        let lasts = match throttle.is_standing {
-            true => throttle.stands,
-            false => throttle.runs,
+        let lasts = if throttle.is_standing {
+            throttle.stands
+        } else {
+            throttle.runs
         };
         let now = self.now();
         throttle.due = self.schedule_with_key(now + lasts, Due::Throttle(id));

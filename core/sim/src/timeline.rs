@@ -191,7 +191,8 @@ impl<O: Observer> Timeline<O> {
 
     fn add_checkpoint(&mut self) {
         let present = &mut self.present;
-        let (step, cost) = (present.world.steps(), present.replay_cost);
+        let step = present.world.steps();
+        let cost = present.replay_cost;
         self.checkpoints.add(step, cost, || {
             present.world.share_equal_parts();
             present.clone()

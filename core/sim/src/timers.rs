@@ -114,7 +114,8 @@ impl World {
         let mut running = self.running_timers();
         running.sort_by_key(|timer| (timer.fires_at, timer.node));
         let raft = &self.current_scenario().server.raft;
-        let (min, max) = (raft.election_timeout_min, raft.election_timeout_max);
+        let min = raft.election_timeout_min;
+        let max = raft.election_timeout_max;
         let newest = running.iter().map(|timer| timer.set_at).max();
         let first = newest.unwrap_or_default() + min;
         let gap = (max.0 - min.0) / running.len().saturating_sub(1).max(1) as u64;

@@ -286,9 +286,10 @@ impl World {
                     Cause::Boot(node)
                 }
                 Due::Arrival(message) => {
-                    match self.is_replay() {
-                        true => self.end_recorded(message),
-                        false => self.arrive(message),
+                    if self.is_replay() {
+                        self.end_recorded(message)
+                    } else {
+                        self.arrive(message)
                     }
                     Cause::Arrival(message)
                 }

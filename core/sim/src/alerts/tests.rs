@@ -81,10 +81,8 @@ fn one_crash_of_three_puts_the_quorum_at_risk_until_the_server_is_back() {
 fn two_crashes_of_three_leave_a_server_that_knows_of_no_leader() {
     let mut world = world("", "");
     run(&mut world, 1_000);
-    let (leader, last) = (
-        leader(&world),
-        NodeId(world.leader().map_or(1, |id| id.0 % 3 + 1)),
-    );
+    let leader = leader(&world);
+    let last = NodeId(world.leader().map_or(1, |id| id.0 % 3 + 1));
     let other = NodeId(last.0 % 3 + 1);
     act(&mut world, Action::crash(leader));
     act(&mut world, Action::crash(other));
@@ -135,7 +133,8 @@ const ROUGH: &str =
 #[test]
 fn alerts_match_the_server_after_every_step() {
     let mut world = world(STORM, &format!("{ROUGH}\n[alerts]\nfollower_lag = 10"));
-    let (mut rng, mut seen) = (Rng::new(1), 0);
+    let mut rng = Rng::new(1);
+    let mut seen = 0;
     while world.now() < Instant(20_000_000) {
         world.take_step();
         let node = world.node(NodeId(rng.between(1, 3) as u32));
@@ -176,7 +175,8 @@ fn thresholds_change_only_alerts() {
         steps.map(kinds).collect()
     };
     let quick = "[alerts]\nleaderless = \"1ms\"\nfollower_silence = \"1ms\"\nfollower_lag = 1";
-    let (usual, quick) = (course(""), course(quick));
+    let usual = course("");
+    let quick = course(quick);
     assert!(
         usual == quick,
         "of {} and {} steps some differ",
@@ -409,7 +409,8 @@ fn a_leader_that_reports_no_health_excuses_waiting_writes_for_a_minute() {
         .node(NodeId(leader.0 % 3 + 1))
         .replica()
         .expect("it runs");
-    let (mut monitor, mut host) = (super::Monitor::default(), super::HostFacts::default());
+    let mut monitor = super::Monitor::default();
+    let mut host = super::HostFacts::default();
     host.connectivity.writes.are_waiting = true;
     let first_stall = (1..100).find(|second| {
         let now = Instant::ZERO + Duration::secs(*second);

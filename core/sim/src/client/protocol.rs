@@ -62,9 +62,10 @@ impl Behavior {
 
     fn calls(self, client: Client, limits: flotilla_cache::Config) -> Calls<CallId> {
         let calls = Calls::new(client, limits, Consistency::Quorum);
-        match self.is_simpler() {
-            true => calls.as_in_old_scenarios(),
-            false => calls.as_in_server(self.release, self.has_reliable_links),
+        if self.is_simpler() {
+            calls.as_in_old_scenarios()
+        } else {
+            calls.as_in_server(self.release, self.has_reliable_links)
         }
     }
 }
@@ -251,7 +252,8 @@ impl Through {
         }
         // Start the request numbers at random, so that late answers to the former server match
         // none.
-        let (rng, first_request) = (Rng::new(self.rng.below(u64::MAX)), self.rng.below(1 << 52));
+        let rng = Rng::new(self.rng.below(u64::MAX));
+        let first_request = self.rng.below(1 << 52);
         let client = Client::new(id, self.config.for_one_client(), nodes.len() as u32, rng);
         let limits = replica.cache().config().clone();
         self.calls = self

@@ -38,7 +38,8 @@ impl Bench {
     }
 
     fn answer(&mut self, request: &Request, outcome: Outcome) -> Vec<Request> {
-        let (client, id) = (request.client, request.id);
+        let client = request.client;
+        let id = request.id;
         let response = Response {
             client,
             id,
@@ -148,7 +149,8 @@ fn a_miss_is_followed_by_a_write_of_that_key() {
         .operation
         .clone();
     let path = ReadPath::Quorum;
-    let (key, node) = (key.clone(), None);
+    let key = key.clone();
+    let node = None;
     assert_eq!(*read, Operation::Get { key, node, path });
     assert_eq!((bench.client.hits(), bench.client.misses()), (0, 1));
 }

@@ -247,10 +247,8 @@ impl Program {
     /// Decides what the program does now that its timer has fired.
     pub(super) fn wake(&mut self, now: Instant) -> Move {
         self.draw.now = now;
-        let (memory, replies) = (
-            std::mem::take(&mut self.memory),
-            std::mem::take(&mut self.replies),
-        );
+        let memory = std::mem::take(&mut self.memory);
+        let replies = std::mem::take(&mut self.replies);
 
         let turn = if self.awaited > 0 {
             return Move::Close;
@@ -282,7 +280,8 @@ impl Program {
             .map(|patience| now + patience);
         self.wakes_at = gives_up.or(turn.blocks.then_some(self.until));
         (self.memory, self.awaited, self.rest) = (turn.memory, turn.lines.len(), turn.rest);
-        let (lines, ends_input) = (turn.lines, turn.ends_input);
+        let lines = turn.lines;
+        let ends_input = turn.ends_input;
         Move::Send { lines, ends_input }
     }
 

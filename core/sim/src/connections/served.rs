@@ -449,12 +449,13 @@ impl Served {
             };
             serving.connections.open(id, host);
             let server = serving.server;
-            traffic.push(match only_sentinel {
-                true => Traffic::OpenedSentinel { server },
-                false => Traffic::Opened {
+            traffic.push(if only_sentinel {
+                Traffic::OpenedSentinel { server }
+            } else {
+                Traffic::Opened {
                     server,
                     has_stale_reads: self.reads == Consistency::Stale,
-                },
+                }
             });
             Socket {
                 id,

@@ -26,7 +26,8 @@ impl World {
             DiskOp::Append { bytes, .. } => bytes.len() as u64,
             _ => 0,
         });
-        let (name, bytes) = (write.id, appended.sum());
+        let name = write.id;
+        let bytes = appended.sum();
         self.record(
             Place::Node(id),
             SimEventKind::WriteIssued { write: name, bytes },
@@ -127,7 +128,8 @@ impl World {
             return self.refuse(ActionRefusal::DiskDoesNotHang { node });
         }
         (device.hangs, device.hanging_parts) = (false, SmallSet::new());
-        let (run, mut syncs) = (self.node(node).runs, 0);
+        let run = self.node(node).runs;
+        let mut syncs = 0;
         for lane in [DiskQueue::Log, DiskQueue::Snapshot] {
             if std::mem::take(&mut self.node_mut(node).device.lane(lane).is_overdue) {
                 self.schedule(self.now(), Due::Disk { node, run, lane });

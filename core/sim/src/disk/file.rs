@@ -127,7 +127,9 @@ impl File {
     /// Returns what a crash leaves: the durable pieces, and `survive(number)` bytes of each
     /// unsynced piece. A gap before something that survives reads as zeros.
     pub(super) fn crash(&self, mut survive: impl FnMut(u64) -> u64) -> (File, FileCrash) {
-        let (mut left, mut crash, mut missing) = (File::default(), FileCrash::default(), 0u64);
+        let mut left = File::default();
+        let mut crash = FileCrash::default();
+        let mut missing = 0u64;
         for piece in &self.pieces {
             let len = piece.bytes.len() as u64;
             let kept = match piece.state {

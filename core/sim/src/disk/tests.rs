@@ -162,7 +162,8 @@ fn each_change_of_a_name_survives_on_its_own() {
     assert_eq!(listed(&[false, true]), "a b");
     assert_eq!(listed(&[false, false, true]), "");
     assert_eq!(listed(&[true, false, true]), "b.tmp");
-    let (from, to) = ("b.tmp".into(), "b".into());
+    let from = "b.tmp".into();
+    let to = "b".into();
     assert_eq!(disk.unsynced().names[1], NameChange::Renamed { from, to });
     disk.sync_dir().expect("works");
     assert_eq!(listed_names(&after(&disk, &[], &[])), ["b"]);

@@ -29,9 +29,10 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
         RunMode::Shipped | RunMode::ShippedCalm if nodes != 1 && nodes != 4 => 3,
         _ => nodes,
     };
-    let spare = match changes_members {
-        true => rng.below(3) as u32,
-        false => 0,
+    let spare = if changes_members {
+        rng.below(3) as u32
+    } else {
+        0
     };
     let voters = nodes.saturating_sub(spare).max(1);
 
@@ -109,9 +110,10 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
 /// Draws the level, and the ways in which real servers differ from those that the page starts with.
 fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
     if mode == RunMode::Upgrade {
-        let levels = match level > Level::TWO {
-            true => Vec::from_iter((1..=level.number()).filter_map(Level::new)),
-            false => vec![Level::ONE],
+        let levels = if level > Level::TWO {
+            Vec::from_iter((1..=level.number()).filter_map(Level::new))
+        } else {
+            vec![Level::ONE]
         };
         scenario.server.level = pick(rng, &levels).unwrap_or_default();
     } else if rng.chance(700_000) || level > Level::TWO || commands::are_sent(mode, scenario.seed) {
@@ -231,7 +233,8 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
         return;
     }
 
-    let (raft, network) = (&mut scenario.server.raft, &mut scenario.network);
+    let raft = &mut scenario.server.raft;
+    let network = &mut scenario.network;
     raft.trailing_entries = rng.below(12);
     raft.memory_bytes = 100 * raft.trailing_entries;
     raft.snapshot_chunk_bytes = rng.between(200, 4_096);
@@ -290,11 +293,14 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
     let fast = rng.chance(400_000);
     let latencies: &[u64] = if fast { &[1, 2] } else { &[6, 12, 12, 45] };
     let latency = Duration::millis(pick(rng, latencies).unwrap_or(1));
-    let (min, max) = (Duration::millis(1), Duration::millis(1) + latency);
+    let min = Duration::millis(1);
+    let max = Duration::millis(1) + latency;
     network.latency = Latency::Uniform(min, max);
     let uneven = fast && rng.chance(300_000);
     if uneven {
-        let (min, median, p99) = (min, max, Duration::millis(rng.between(20, 60)));
+        let min = min;
+        let median = max;
+        let p99 = Duration::millis(rng.between(20, 60));
         network.latency = Latency::LongTail { min, median, p99 };
     }
     if matches!(
@@ -326,7 +332,8 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
 /// Draws the settings of sessions and keep-alives, and some limits of the cache.
 fn sessions(kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     let slowest = slowest_ms(scenario);
-    let (cache, clients) = (&mut scenario.server.cache, &mut scenario.clients);
+    let cache = &mut scenario.server.cache;
+    let clients = &mut scenario.clients;
     let count = u64::from(clients.count);
     // More keep-alives would leave no moment in which the cluster is idle.
     let least = (4 * count * slowest).max(250);
@@ -338,9 +345,10 @@ fn sessions(kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     }
     cache.session_timeout = Duration::millis(timeout);
     // Some clients let idle sessions expire.
-    clients.keep_alive = Duration::millis(match rng.chance(800_000) {
-        true => timeout / 4,
-        false => timeout * 2,
+    clients.keep_alive = Duration::millis(if rng.chance(800_000) {
+        timeout / 4
+    } else {
+        timeout * 2
     });
     if rng.chance(100_000) {
         // A repeated request may open a second session, so allow at least two for each client.

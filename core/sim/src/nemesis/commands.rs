@@ -46,17 +46,18 @@ struct Rows {
 pub(super) fn draw(world: &World, level: Level, rng: &mut Rng) -> Option<Action> {
     let has_types = level > Level::TWO || world.current_scenario().seed % 32 == 15;
     let rows = Rows { level, has_types };
-    let operation = match rng.chance(100_000) {
-        true => Operation::Batch {
+    let operation = if rng.chance(100_000) {
+        Operation::Batch {
             operations: (0..3)
                 .map(|_| command(rows, ReadPath::default(), rng))
                 .collect(),
-        },
-        false => command(
+        }
+    } else {
+        command(
             rows,
             pick(rng, &[ReadPath::Quorum, ReadPath::Quorum, ReadPath::Log])?,
             rng,
-        ),
+        )
     };
     Some(operation.asked_by(requests::client_without_queue(world, rng)?))
 }
@@ -73,9 +74,12 @@ fn row(Rows { level, has_types }: Rows, rng: &mut Rng) -> &'static Command {
     let is_new = |row: &&Command| commands_at(Level::TWO).all(|old| !core::ptr::eq(old, *row));
     let only_new = level > Level::TWO && rng.chance(100_000);
     let adds = has_types && !only_new && rng.chance(330_000);
-    let is_drawn = |row: &&Command| match adds {
-        true => TYPES.contains(&(row.family, row.name)),
-        false => FAMILIES.contains(&row.family) || has_types && is_type(row.family),
+    let is_drawn = |row: &&Command| {
+        if adds {
+            TYPES.contains(&(row.family, row.name))
+        } else {
+            FAMILIES.contains(&row.family) || has_types && is_type(row.family)
+        }
     };
     let rows = commands_at(level)
         .filter(|row| !only_new || is_new(row))
@@ -86,9 +90,10 @@ fn row(Rows { level, has_types }: Rows, rng: &mut Rng) -> &'static Command {
 /// Draws a key. Each collection type has two, which its commands use nine times in ten. Otherwise
 /// the key is of a random type.
 fn key(family: Family, rng: &mut Rng) -> String {
-    let family = match is_type(family) && rng.chance(900_000) {
-        true => family,
-        false => TYPES[rng.below(TYPES.len() as u64) as usize].0,
+    let family = if is_type(family) && rng.chance(900_000) {
+        family
+    } else {
+        TYPES[rng.below(TYPES.len() as u64) as usize].0
     };
     format!("{}:{}", family.name(), rng.below(2))
 }

@@ -65,7 +65,8 @@ pub(super) fn draw(
             // Half of the cuts begin at the leader, because a follower that can't hear it starts an
             // election.
             let leader = world.leader().filter(|_| rng.chance(500_000));
-            let (from, to) = (leader.or(pick(rng, &all))?, pick(rng, &all)?);
+            let from = leader.or(pick(rng, &all))?;
+            let to = pick(rng, &all)?;
             let cut = with_undo(Action::Cut { from, to }, Action::Mend { from, to });
             cut.filter(|_| from != to)
         }
@@ -95,7 +96,8 @@ pub(super) fn draw(
         }
         FaultKind::RestartVoter => {
             let (leader, node) = opportunity::sticky_voter(world, rng)?;
-            let (kill, restart) = (Action::Kill { node }, Action::Restart { node });
+            let kill = Action::Kill { node };
+            let restart = Action::Restart { node };
             let isolate = Action::Isolate { node: leader };
             Some((vec![kill, restart, isolate], vec![Action::Heal {}]))
         }
@@ -103,10 +105,12 @@ pub(super) fn draw(
             let (node, leader, message) = opportunity::answer_to_reader(world)?;
             let by = Duration::millis(rng.between(20, 300));
             let delay = Action::Delay { message, by };
-            let (kill, restart) = (Action::Kill { node }, Action::Restart { node });
+            let kill = Action::Kill { node };
+            let restart = Action::Restart { node };
             // The cut keeps the follower's new reads waiting, so that the old answer could be
             // mistaken for theirs.
-            let (from, to) = (node, leader);
+            let from = node;
+            let to = leader;
             let actions = vec![delay, kill, restart, Action::Cut { from, to }];
             Some((actions, vec![Action::Mend { from, to }]))
         }
@@ -335,9 +339,10 @@ fn noticed_jump(world: &World, node: NodeId, rng: &mut Rng) -> Action {
 /// Draws the direction of a clock jump. It goes back only if the clock stays above zero.
 fn jump(world: &World, node: NodeId, by: Duration, rng: &mut Rng) -> Action {
     let shown = world.node(node).clock().at(world.now());
-    let (forward, back) = match rng.chance(500_000) || shown.0 < by.0 {
-        true => (Some(by), None),
-        false => (None, Some(by)),
+    let (forward, back) = if rng.chance(500_000) || shown.0 < by.0 {
+        (Some(by), None)
+    } else {
+        (None, Some(by))
     };
     Action::JumpClock {
         node,
@@ -380,11 +385,13 @@ fn isolate_instead(leader: Option<NodeId>, all: &[NodeId]) -> Option<Fault> {
 
 /// Splits the servers into two random groups. Returns `None` if one is empty.
 fn partition(all: Vec<NodeId>, rng: &mut Rng) -> Option<Fault> {
-    let (mut one, mut other) = (Vec::new(), Vec::new());
+    let mut one = Vec::new();
+    let mut other = Vec::new();
     for node in all {
-        match rng.chance(500_000) {
-            true => one.push(node),
-            false => other.push(node),
+        if rng.chance(500_000) {
+            one.push(node)
+        } else {
+            other.push(node)
         }
     }
     let parted = !one.is_empty() && !other.is_empty();
@@ -404,7 +411,8 @@ fn keep(rng: &mut Rng) -> Keep {
             .map(|_| rng.between(1, 6))
             .collect::<Vec<_>>()
     };
-    let (appends, names) = (few(), few());
+    let appends = few();
+    let names = few();
     let max = 16 << rng.below(6);
     match rng.below(5) {
         0 => Keep::Nothing,
@@ -443,9 +451,10 @@ fn damage_disk(world: &World, node: NodeId, rng: &mut Rng) -> Option<Action> {
         .filter(|file| file.synced >= 400 || is_snapshot_file(&file.info.name))
         .map(|file| {
             let half = file.synced / 2;
-            let until = match is_snapshot_file(&file.info.name) {
-                true => half,
-                false => half.min(file.last_append),
+            let until = if is_snapshot_file(&file.info.name) {
+                half
+            } else {
+                half.min(file.last_append)
             };
             (file.info.name, until)
         })
@@ -496,7 +505,8 @@ pub(super) fn undo_everything(world: &World) -> Vec<Action> {
     }
 
     for node in world.nodes() {
-        let (id, disk) = (node.id(), node.device().disk());
+        let id = node.id();
+        let disk = node.device().disk();
         if node.device().slowness() != 1 {
             actions.push(Action::SlowDisk {
                 node: id,

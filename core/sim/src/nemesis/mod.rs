@@ -415,9 +415,10 @@ impl Nemesis {
     /// Starts a series of reads from this server.
     fn probe(&mut self, now: Instant, node: NodeId) {
         let gap = Duration::micros(self.rng.between(2_000, 12_000));
-        let path = match self.lease_reads && self.rng.chance(600_000) {
-            true => ReadPath::Lease,
-            false => ReadPath::Quorum,
+        let path = if self.lease_reads && self.rng.chance(600_000) {
+            ReadPath::Lease
+        } else {
+            ReadPath::Quorum
         };
         self.probe = Some(Probe {
             node,
@@ -432,7 +433,9 @@ impl Nemesis {
     /// Returns the next request of the series, if it is due and some client is idle.
     fn next_probe_read(&mut self, now: Instant, world: &World) -> Option<Action> {
         let probe = self.probe.as_mut().filter(|probe| probe.next <= now)?;
-        let (node, path, key) = (probe.node, probe.path, probe.key.clone());
+        let node = probe.node;
+        let path = probe.path;
+        let key = probe.key.clone();
         probe.next = now + probe.gap;
         probe.left -= 1;
         if probe.left == 0 {
@@ -471,9 +474,10 @@ impl Nemesis {
         for undo in undo {
             // A fault is sometimes undone at once, mostly soon, and sometimes much later.
             let octave = self.rng.below(7);
-            let later = match self.rng.chance(200_000) {
-                true => self.rng.between(1_000, 20_000),
-                false => self.rng.between(20_000, 60_000 << octave),
+            let later = if self.rng.chance(200_000) {
+                self.rng.between(1_000, 20_000)
+            } else {
+                self.rng.between(20_000, 60_000 << octave)
             };
             let later = Duration::micros(later.max(kind.lasts_for()));
             self.undone += 1;
@@ -537,7 +541,8 @@ fn pick<T: Copy>(rng: &mut Rng, from: &[T]) -> Option<T> {
 fn in_flight<'w>(rng: &mut Rng, world: &'w World) -> Option<&'w InFlight> {
     let many = world.network().in_flight().count() as u64;
     let mut drawn = || world.network().in_flight().nth(rng.below(many) as usize);
-    let (one, other) = (drawn()?, drawn()?);
+    let one = drawn()?;
+    let other = drawn()?;
     Some(if is_frequent(one) { other } else { one })
 }
 

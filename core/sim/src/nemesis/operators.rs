@@ -15,12 +15,13 @@ const OLD_COPY: &str = "old";
 pub(super) fn raise(world: &World, highest: Level, rng: &mut Rng) -> Option<Fault> {
     let leader = world.node(world.leader()?).replica()?;
     let client = requests::client_without_queue(world, rng)?;
-    let raise = match highest > Level::TWO && rng.chance(800_000) {
-        true => Operation::SetSetting {
+    let raise = if highest > Level::TWO && rng.chance(800_000) {
+        Operation::SetSetting {
             name: "level".into(),
             value: highest.to_string(),
-        },
-        false => Operation::RaiseLevel {},
+        }
+    } else {
+        Operation::RaiseLevel {}
     };
     (leader.level() < highest).then(|| (vec![raise.asked_by(client)], Vec::new()))
 }
@@ -41,10 +42,8 @@ fn other_way_to_learn(world: &World) -> Option<(String, String)> {
 /// Asks for `volatile-lru` in a run that began with a policy of that kind. Below level 4, that is
 /// refused.
 fn volatile_lru(world: &World) -> Option<(String, String)> {
-    let (wanted, began) = (
-        EvictionPolicy::VolatileLru,
-        world.current_scenario().server.cache.policy,
-    );
+    let wanted = EvictionPolicy::VolatileLru;
+    let began = world.current_scenario().server.cache.policy;
     let used = world
         .node(world.leader()?)
         .replica()?
@@ -78,7 +77,8 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
             ))
         }
         FaultKind::AllCalendarsAhead if rng.chance(200_000) => {
-            let (ahead, behind) = (Some(Duration::secs(rng.between(2, 20))), None);
+            let ahead = Some(Duration::secs(rng.between(2, 20)));
+            let behind = None;
             let set = all.iter().map(|node| Action::SetCalendar {
                 node: *node,
                 ahead,
@@ -129,7 +129,8 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
 }
 
 pub(super) fn right_calendar(node: NodeId) -> Action {
-    let (ahead, behind) = (None, None);
+    let ahead = None;
+    let behind = None;
     Action::SetCalendar {
         node,
         ahead,
@@ -195,7 +196,8 @@ fn old_copy(world: &World, all: &[NodeId]) -> Option<Fault> {
     let image = String::from(OLD_COPY);
     let Some(copy) = world.saved_disks().get(&image) else {
         let mut followers = all.iter().copied().filter(|node| *node != leader);
-        let (node, lagging) = (followers.next()?, followers.next()?);
+        let node = followers.next()?;
+        let lagging = followers.next()?;
         let actions = vec![
             Action::KeepImage { node, image },
             Action::Isolate { node: lagging },

@@ -111,7 +111,8 @@ fn answer_to(world: &World, leader: NodeId) -> Option<(NodeId, NodeId, MessageId
         let Message::AppendResponse(response) = &envelope.message else {
             return None;
         };
-        let (from, id) = (envelope.from, message.id);
+        let from = envelope.from;
+        let id = message.id;
         (envelope.to == leader && follows(from)).then_some((response.round, (from, leader, id)))
     });
     let latest = answers.max_by_key(|(round, _)| *round);

@@ -61,17 +61,18 @@ pub(super) fn probe(
     (node, path, key): (NodeId, ReadPath, String),
     rng: &mut Rng,
 ) -> Option<Action> {
-    let operation = match rng.chance(250_000) {
-        true => Operation::Put {
+    let operation = if rng.chance(250_000) {
+        Operation::Put {
             key,
             value: format!("p{}", world.steps()),
             ttl: None,
-        },
-        false => Operation::Get {
+        }
+    } else {
+        Operation::Get {
             key,
             node: Some(node),
             path,
-        },
+        }
     };
     Some(operation.asked_by(client_without_queue(world, rng)?))
 }
@@ -107,13 +108,16 @@ fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
         17 => Operation::Describe {
             of: vec![any_key(rng), text_key(rng)],
         },
-        16 => match rng.chance(500_000) {
-            true => Operation::Count {},
-            false => Operation::Scan {
-                cursor: rng.below(20),
-                limit: pick(rng, &[1, 3, 10]).unwrap_or(10),
-            },
-        },
+        16 => {
+            if rng.chance(500_000) {
+                Operation::Count {}
+            } else {
+                Operation::Scan {
+                    cursor: rng.below(20),
+                    limit: pick(rng, &[1, 3, 10]).unwrap_or(10),
+                }
+            }
+        }
         15 => Operation::GetExpiry { key: text_key(rng) },
         14 => expiring(rng),
         0..=7 => write(world, rng),
@@ -219,13 +223,14 @@ fn large_batch(world: &World, rng: &mut Rng) -> Operation {
 
 /// Draws one operation of a batch.
 fn part(world: &World, rng: &mut Rng) -> Operation {
-    match rng.chance(200_000) {
-        true => Operation::Get {
+    if rng.chance(200_000) {
+        Operation::Get {
             key: any_key(rng),
             node: None,
             path: ReadPath::default(),
-        },
-        false => write(world, rng),
+        }
+    } else {
+        write(world, rng)
     }
 }
 
@@ -238,9 +243,10 @@ fn number_key(rng: &mut Rng) -> String {
 }
 
 fn any_key(rng: &mut Rng) -> String {
-    match rng.chance(500_000) {
-        true => text_key(rng),
-        false => number_key(rng),
+    if rng.chance(500_000) {
+        text_key(rng)
+    } else {
+        number_key(rng)
     }
 }
 
@@ -251,9 +257,10 @@ fn write(world: &World, rng: &mut Rng) -> Operation {
     let ttl = rng
         .chance(250_000)
         .then(|| Duration::millis(rng.between(20, 5_000)));
-    let padding = match is_result_small(world) && rng.chance(500_000) {
-        true => 2_000,
-        false => 0,
+    let padding = if is_result_small(world) && rng.chance(500_000) {
+        2_000
+    } else {
+        0
     };
     let value = format!("x{:0padding$}", world.steps());
 

@@ -206,7 +206,8 @@ impl RuleRun {
     }
 
     fn fault(&mut self) -> Vec<Action> {
-        let (any, other) = (self.any_server(), self.any_server());
+        let any = self.any_server();
+        let other = self.any_server();
         let leader = self.world.leader().unwrap_or(any);
         let down: Vec<Action> = restarts(&self.world).collect();
         let drawn = self.rng.below(9);

@@ -157,9 +157,10 @@ pub(super) fn applications(
         .chance(500_000)
         .then(|| Duration::millis(rng.between(300, 1_600)));
     // Few faults last as long as the usual timeout, so half of the faulty runs get a short one.
-    let timeout = match mode == RunMode::Shipped && rng.chance(500_000) {
-        true => Duration::millis(rng.between(100, 1_500)),
-        false => ConnectionsConfig::REQUEST_TIMEOUT,
+    let timeout = if mode == RunMode::Shipped && rng.chance(500_000) {
+        Duration::millis(rng.between(100, 1_500))
+    } else {
+        ConnectionsConfig::REQUEST_TIMEOUT
     };
 
     let mut actions = Vec::new();
@@ -167,7 +168,8 @@ pub(super) fn applications(
         let pause = Duration::millis(u64::from(scenario.nodes) * rng.between(20, 80));
         let loaded = NodeId(rng.between(1, scenario.nodes.into()) as u32);
         for node in (1..=scenario.nodes).map(NodeId) {
-            let (mut at, mut duration) = (APPLICATIONS_BEGIN, APPLICATIONS_LAST);
+            let mut at = APPLICATIONS_BEGIN;
+            let mut duration = APPLICATIONS_LAST;
             let mut run = |connections, at, duration| {
                 let action = Action::RunApplication {
                     client: ClientId(node.0),
@@ -216,12 +218,13 @@ fn absence(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
     let node = NodeId(rng.between(1, scenario.nodes.into()) as u32);
     let from = Instant(rng.between(1_000_000, 6_000_000));
     let until = from + Duration::millis(rng.between(1_500, 4_000));
-    let both = match rng.chance(700_000) {
-        true => [
+    let both = if rng.chance(700_000) {
+        [
             (from, Action::Pause { node }),
             (until, Action::Resume { node }),
-        ],
-        false => [(from, Action::Isolate { node }), (until, Action::Heal {})],
+        ]
+    } else {
+        [(from, Action::Isolate { node }), (until, Action::Heal {})]
     };
     let needs_snapshot = rng.chance(600_000);
     let others = (1..=scenario.nodes)

@@ -18,10 +18,13 @@ impl World {
             return;
         }
 
-        let (kind, now, step) = (payload.kind(), self.now(), self.steps());
-        let servers = match self.network.limits.is_empty() {
-            true => None,
-            false => servers(self.machine(from, &payload), self.machine(to, &payload)),
+        let kind = payload.kind();
+        let now = self.now();
+        let step = self.steps();
+        let servers = if self.network.limits.is_empty() {
+            None
+        } else {
+            servers(self.machine(from, &payload), self.machine(to, &payload))
         };
         if let Some(unsent) = self.network.full_queue(servers, &payload, now) {
             self.break_connection(from, to, &payload);
@@ -34,7 +37,8 @@ impl World {
         let (sent, wait) = self
             .network
             .send_between((from, to), servers, payload, (now, step));
-        let (message, at) = (sent.id, sent.arrives_at);
+        let message = sent.id;
+        let at = sent.arrives_at;
         let bytes = (wait > Duration::ZERO).then(|| sent.payload.size());
         self.schedule(at, Due::Arrival(message));
         self.record(from.into(), SimEventKind::Sent { message, kind, to });
@@ -57,7 +61,8 @@ impl World {
     /// Sends an extra heartbeat if the regular one is queued behind entries. It overtakes them, as
     /// on a real server's second connection.
     pub(crate) fn repeat_heartbeat(&mut self, from: NodeId, to: NodeId) {
-        let (now, step) = (self.now(), self.steps());
+        let now = self.now();
+        let step = self.steps();
         if self
             .network
             .unsent(Some((from, to)), Traffic::Messages, now)
@@ -71,13 +76,15 @@ impl World {
         let Some(heartbeat) = replica.and_then(|replica| replica.repeatable_heartbeat(to)) else {
             return;
         };
-        let (payload, to) = (Payload::Peer(heartbeat), Address::Node(to));
+        let payload = Payload::Peer(heartbeat);
+        let to = Address::Node(to);
         let kind = payload.kind();
         if let Some(sent) = self
             .network
             .send_apart((Address::Node(from), to), payload, (now, step))
         {
-            let (message, at) = (sent.id, sent.arrives_at);
+            let message = sent.id;
+            let at = sent.arrives_at;
             self.schedule(at, Due::Arrival(message));
             self.record(Place::Node(from), SimEventKind::Sent { message, kind, to });
             self.record(
@@ -96,7 +103,8 @@ impl World {
 
     pub(crate) fn set_site(&mut self, name: &str, nodes: &[NodeId]) {
         self.change_limits(|limits| limits.set_site(name, nodes));
-        let (name, nodes) = (name.into(), nodes.to_vec());
+        let name = name.into();
+        let nodes = nodes.to_vec();
         self.record(Place::World, SimEventKind::SiteChanged { name, nodes });
     }
 

@@ -51,9 +51,10 @@ impl Limits {
     }
 
     pub(super) fn set(&mut self, route: Route, limits: LinkLimits) {
-        match limits == LinkLimits::default() {
-            true => self.routes.remove(&route),
-            false => self.routes.insert(route, limits),
+        if limits == LinkLimits::default() {
+            self.routes.remove(&route)
+        } else {
+            self.routes.insert(route, limits)
         };
     }
 
@@ -89,12 +90,11 @@ impl Limits {
 
     /// Returns a link's effective limits, and the route whose bandwidth it uses.
     pub(super) fn of(&self, from: NodeId, to: NodeId) -> (LinkLimits, Route) {
-        let (link, connection) = (Route::Link(from, to), self.connection(from, to));
+        let link = Route::Link(from, to);
+        let connection = self.connection(from, to);
         let given = |route| self.routes.get(route).cloned().unwrap_or_default();
-        let (own, shared) = (
-            given(&link),
-            connection.as_ref().map(given).unwrap_or_default(),
-        );
+        let own = given(&link);
+        let shared = connection.as_ref().map(given).unwrap_or_default();
         let limits = LinkLimits {
             latency: own.latency.or(shared.latency),
             bandwidth: own.bandwidth.or(shared.bandwidth),

@@ -107,7 +107,8 @@ impl World {
             return false;
         };
 
-        let (connection, kind) = ((sender, receiver, carries(payload)), payload.kind());
+        let connection = (sender, receiver, carries(payload));
+        let kind = payload.kind();
         let event = if self.network.stalls.stalled.contains_key(&connection) {
             SimEventKind::MessageStuck { kind, to: receiver }
         } else {
@@ -126,7 +127,8 @@ impl World {
         };
         self.record(Place::Node(sender), event);
 
-        let (until, waiting) = (self.now() + STALL_LASTS, self.relies_on(from, to, payload));
+        let until = self.now() + STALL_LASTS;
+        let waiting = self.relies_on(from, to, payload);
         let stall = self
             .network
             .stalls

@@ -20,7 +20,8 @@ pub(super) type OpenRequests = SmallMap<(ClientId, u64), (Instant, Vec<Option<Ca
 
 impl World {
     pub(super) fn show_request(&mut self, request: &Request) {
-        let (key, now) = ((request.client, request.id), self.now());
+        let key = (request.client, request.id);
+        let now = self.now();
         self.end_requests(&|_, since| now.since(since) > PATIENCE);
         if !self.playback().requests.contains_key(&key) {
             let mut calls = Vec::new();

@@ -80,12 +80,13 @@ impl Recording {
     /// The file is damaged, incomplete, or too large.
     pub fn open(file: &Bytes) -> Result<Recording, OpenError> {
         let recording = Recording::open_live(file)?;
-        match recording.is_complete {
-            true => Ok(recording),
-            false => Err(RecordingError::CutShort {
+        if recording.is_complete {
+            Ok(recording)
+        } else {
+            Err(RecordingError::CutShort {
                 offset: file.len() as u64,
             }
-            .into()),
+            .into())
         }
     }
 
@@ -124,7 +125,8 @@ impl Recording {
     /// # Errors
     /// The frames are damaged, or too large.
     pub fn extend(&mut self, frames: &Bytes) -> Result<(), OpenError> {
-        let (mut offset, before) = (0, self.bytes);
+        let mut offset = 0;
+        let before = self.bytes;
         self.bytes += frames.len() as u64;
         self.count(frames.len() as u64)?;
         while offset < frames.len() {
@@ -142,10 +144,8 @@ impl Recording {
             };
             let timed = decode(frame).filter(is_possible).ok_or(damaged)?;
             if let Record::Notes { encoded, .. } = &timed.record {
-                let (place, time) = (
-                    self.records.len(),
-                    timed.time.min(Instant::ZERO + bounds::END),
-                );
+                let place = self.records.len();
+                let time = timed.time.min(Instant::ZERO + bounds::END);
                 self.notes.push_back(Notes {
                     place,
                     time,

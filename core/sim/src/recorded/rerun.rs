@@ -141,7 +141,8 @@ impl Rerun {
     /// Assigns a simulated socket to each recorded connection. A server gets further clients if it
     /// has more connections than one client may have.
     fn sockets(&self, nodes: u32) -> SmallMap<u32, Socket> {
-        let (mut sockets, mut counts) = (SmallMap::new(), SmallMap::<NodeId, u32>::new());
+        let mut sockets = SmallMap::new();
+        let mut counts = SmallMap::<NodeId, u32>::new();
         let is_known = |it: &&Command| (1..=nodes).contains(&it.server.0);
         for command in self.commands.iter().filter(is_known) {
             sockets.get_or_insert_with(command.connection, || {
@@ -175,11 +176,13 @@ impl Rerun {
         };
 
         self.fill_cache(world, (ClientId(leader.0), 1), elected)?;
-        let (zero, elections) = (world.now() + SETTLING, world.elections());
+        let zero = world.now() + SETTLING;
+        let elections = world.elections();
         let zero = zero.since(Instant::ZERO);
         self.add_faults(world, zero, &placed);
 
-        let (mut connections, mut waits) = (SmallMap::<Socket, Connection<'_>>::new(), Vec::new());
+        let mut connections = SmallMap::<Socket, Connection<'_>>::new();
+        let mut waits = Vec::new();
         let mut rest = &self.commands[..];
         let is_awaited = |it: &Connection<'_>| it.open.iter().any(Option::is_some);
         while !rest.is_empty() || connections.values().any(is_awaited) {
@@ -308,7 +311,8 @@ impl Connection<'_> {
             && (self.open.is_empty() || !next.follows_reply)
         {
             self.due.pop_front();
-            let (server, at) = (placed(next.server), at.max(world.now()));
+            let server = placed(next.server);
+            let at = at.max(world.now());
             if world.node(server).replica().is_none() {
                 continue;
             }

@@ -20,18 +20,18 @@ impl World {
         self.give_up_requests(None);
         self.playback().state = State::SimulatedSince(now);
 
-        let (config, mutants) = (Arc::clone(&self.config), self.current_scenario().mutants);
+        let config = Arc::clone(&self.config);
+        let mutants = self.current_scenario().mutants;
         let playback = self.playback();
-        let (scripts, began) = (playback.scripts.clone(), playback.recording.header().began);
+        let scripts = playback.scripts.clone();
+        let began = playback.recording.header().began;
         for node in &mut self.nodes {
             node.is_unrecorded = false;
             node.setup.calendar_offset = began.0 as i64;
             if let Status::Up(replica) = &mut node.status {
                 let replica = Arc::make_mut(replica);
-                let (former, shortest) = (
-                    replica.config().raft.election_timeout_min,
-                    config.raft.election_timeout_min,
-                );
+                let former = replica.config().raft.election_timeout_min;
+                let shortest = config.raft.election_timeout_min;
                 if let Some(timer) = replica
                     .raft()
                     .election_timer()

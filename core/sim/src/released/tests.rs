@@ -8,7 +8,8 @@ const FILE: &str = "flotilla = 3\nname = 'x'\nend = '4s'\nnodes = 3\nactions = [
 
 #[test]
 fn an_action_of_a_connection_is_a_request_for_released_callers() {
-    let (released, open) = (Scenario::parse(FILE), open::Scenario::parse(FILE));
+    let released = Scenario::parse(FILE);
+    let open = open::Scenario::parse(FILE);
     let released = released.expect("a scenario");
     let action = &released.actions[0].action;
     assert!(matches!(action, Action::Ask { .. }));
@@ -22,7 +23,8 @@ fn released_callers_get_the_same_run_without_later_events() {
     let end = Instant(4_000_000);
     let mut open = World::of(open::Scenario::parse(FILE).expect("a scenario").into());
     let mut timeline = Timeline::new(Scenario::parse(FILE).expect("a scenario"), ());
-    let (mut later, mut traffic) = (0, 0);
+    let mut later = 0;
+    let mut traffic = 0;
     timeline.run_until(end, u64::MAX, &mut |world, step| {
         let whole = open.take_step().expect("it has the same steps");
         assert!(world.connection_events().iter().eq(whole.traffic()));

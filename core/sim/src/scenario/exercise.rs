@@ -154,7 +154,8 @@ impl Exercise {
     pub fn validate_for(&self, scenario: &Scenario) -> Result<(), ConfigError> {
         let task = self.exercise.validate(scenario);
         task.map_err(|error| error.within("exercise"))?;
-        let (questions, answer) = (&self.questions, &self.answer);
+        let questions = &self.questions;
+        let answer = &self.answer;
         check_range("the number of questions", questions.len(), 0, MAX_QUESTIONS)?;
         for (place, question) in questions.iter().enumerate() {
             question.validate().map_err(|mut error| {
@@ -190,7 +191,9 @@ impl Exercise {
     }
 
     fn written(&self) -> (Written, Vec<Written>, Written) {
-        let (mut task, mut questions, mut answer) = (Vec::new(), Vec::new(), Vec::new());
+        let mut task = Vec::new();
+        let mut questions = Vec::new();
+        let mut answer = Vec::new();
         self.exercise.write_fields(&mut task);
         for question in &self.questions {
             let mut fields = Vec::new();
@@ -291,9 +294,10 @@ impl Task {
     #[doc(hidden)]
     pub fn check_allowed(&self, at: Instant, action: &Action) -> Result<(), ConfigError> {
         if !self.allows(action) {
-            let accepted = match self.allow.is_empty() {
-                true => "left out: this exercise allows no actions".into(),
-                false => format!("one that this exercise allows: {}", self.allow.join(", ")),
+            let accepted = if self.allow.is_empty() {
+                "left out: this exercise allows no actions".into()
+            } else {
+                format!("one that this exercise allows: {}", self.allow.join(", "))
             };
             return Err(ConfigError::new("the action", action.verb(), accepted));
         }

@@ -243,7 +243,8 @@ impl Scenario {
                 .map_err(|e| e.within("model_service"))?;
         }
 
-        let (window, answers) = (self.clients.window, self.server.cache.answers);
+        let window = self.clients.window;
+        let answers = self.server.cache.answers;
         if u64::from(window) > answers {
             let accepted = format!("at most cache.answers ({answers})");
             return Err(ConfigError::new("clients.window", window, accepted));

@@ -238,7 +238,9 @@ impl Scenario {
         };
         let valid = self.check_action(&timed);
         valid.map_err(|error| {
-            let (field, given, accepted) = (error.field, error.given, error.accepted);
+            let field = error.field;
+            let given = error.given;
+            let accepted = error.accepted;
             let verb = timed.action.verb();
             let message = format!("`{field}` of `{verb}` is {given}, but must be {accepted}");
             FieldError::new(&field, message)
@@ -261,7 +263,8 @@ fn read_release(file: Row<'_>, level: Level) -> Result<Release, FieldError> {
         .into_iter()
         .find(|release| release.name() == given);
     known.ok_or_else(|| {
-        let (given, known) = (shorten(&given), words::list(Release::ALL));
+        let given = shorten(&given);
+        let known = words::list(Release::ALL);
         let message = format!("`release` is \"{given}\", but this build knows {known}: a later one needs a newer Flotilla");
         FieldError::new("release", message)
     })

@@ -34,9 +34,10 @@ fn is_alias(given: &str, field: &str) -> bool {
 fn check_unit(given: &str, field: &str, text: &str) -> Result<(), ConfigError> {
     // The `m` is the end of `ppm`. Zero needs no unit.
     let is_bare = !text.trim().ends_with(['%', 'm']) && units::share(text) != Some(0);
-    match given != field && field.ends_with("_ppm") && is_bare {
-        true => Err(ConfigError::unread(given, text, PERCENTAGE)),
-        false => Ok(()),
+    if given != field && field.ends_with("_ppm") && is_bare {
+        Err(ConfigError::unread(given, text, PERCENTAGE))
+    } else {
+        Ok(())
     }
 }
 
@@ -141,9 +142,10 @@ fn plain_cache_value(name: &str, value: &str) -> String {
 
 /// Returns the value of CONFIG SET or of `set_setting` as it goes into the log.
 pub(crate) fn sent_value(release: Release, name: &str, value: &str) -> String {
-    match release.has(FormerBehavior::SettingsWithoutUnits) {
-        true => value.into(),
-        false => plain_cache_value(name, value),
+    if release.has(FormerBehavior::SettingsWithoutUnits) {
+        value.into()
+    } else {
+        plain_cache_value(name, value)
     }
 }
 

@@ -408,7 +408,9 @@ pub(super) fn lines(write: impl FnOnce(&mut Written)) -> impl Iterator<Item = St
 }
 
 fn at_field(error: ConfigError) -> FieldError {
-    let (field, given, accepted) = (error.field, error.given, error.accepted);
+    let field = error.field;
+    let given = error.given;
+    let accepted = error.accepted;
     FieldError::new(
         &field,
         format!("`{field}` is {given}, but must be {accepted}"),
@@ -445,6 +447,7 @@ fn is_actor(name: &str, scenario: &Scenario) -> bool {
 }
 
 fn actors(scenario: &Scenario) -> String {
-    let (servers, clients) = (scenario.servers(), scenario.clients.count);
+    let servers = scenario.servers();
+    let clients = scenario.clients.count;
     format!("a server up to \"n{servers}\" or a client up to \"c{clients}\"")
 }

@@ -109,7 +109,9 @@ fn printable(c: char) -> char {
 
 impl fmt::Display for SyntaxError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (line, column, message) = (self.line, self.column, &self.message);
+        let line = self.line;
+        let column = self.column;
+        let message = &self.message;
         writeln!(f, "line {line}, column {column}: {message}")?;
         writeln!(f, "  | {}", self.excerpt.trim_end())?;
         write!(f, "  | {:width$}^", "", width = self.caret)

@@ -89,7 +89,8 @@ impl Scenario {
 
     /// Checks that the actions are still possible with the new number of clients.
     fn check_clients_asked(&self) -> Result<(), ConfigError> {
-        let (nodes, count) = (self.servers(), self.clients.count);
+        let nodes = self.servers();
+        let count = self.clients.count;
         for (timed, number) in self.actions.iter().zip(1..) {
             timed.validate(nodes, count).map_err(|error| {
                 let at = timed.at.since(Instant::ZERO);

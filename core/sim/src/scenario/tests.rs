@@ -76,7 +76,8 @@ fn a_scenario_is_written_in_a_readable_form() {
         at: Instant(secs * 1_000_000),
         action,
     };
-    let (client, prefix) = (ClientId(1), "a-".to_owned());
+    let client = ClientId(1);
+    let prefix = "a-".to_owned();
     let groups = vec![vec![NodeId(1)], vec![NodeId(2), NodeId(3)]];
     let mut scenario = Scenario {
         name: "Follower \"recovery\"".into(),

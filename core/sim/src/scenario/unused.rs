@@ -409,7 +409,8 @@ impl Findings {
     }
 
     fn in_exercise(&mut self, root: &Part<'_>, exercise: &Exercise, scenario: &Scenario) {
-        let (task, answer) = (&exercise.exercise, root.get("answer"));
+        let task = &exercise.exercise;
+        let answer = root.get("answer");
         if task.allow.is_empty() || (scenario.expect.names().is_empty() && task.bugs.is_empty()) {
             self.warn(
                 &root.get("exercise").get("actions_at_most"),

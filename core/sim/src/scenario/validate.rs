@@ -68,7 +68,8 @@ impl Action {
             | Action::Resume { node } => server("node", *node),
             Action::Throttle { node, runs, stands } => {
                 server("node", *node)?;
-                let (min, max) = (Duration::millis(1), Duration::secs(3_600));
+                let min = Duration::millis(1);
+                let max = Duration::secs(3_600);
                 check_range("runs", *runs, min, max)?;
                 check_range("stands", *stands, min, max)
             }

@@ -28,7 +28,8 @@ impl Scenario {
         if !self.about.is_empty() {
             let _ = writeln!(text, "about = {}", quoted(&self.about));
         }
-        let (seed, nodes) = (self.seed, self.nodes);
+        let seed = self.seed;
+        let nodes = self.nodes;
         let _ = writeln!(text, "seed = {seed}\nend = \"{end}\"\nnodes = {nodes}");
         if let Some(voters) = self.voters {
             let _ = writeln!(text, "voters = {voters}");

@@ -174,9 +174,11 @@ fn an_expensive_step_has_a_checkpoint() {
     let mut scenario = parse("");
     scenario.server.snapshot.piece_bytes = 3_000_000;
     let mut timeline = Timeline::new(scenario, ());
-    let (client, value) = (ClientId(1), "v".repeat(60_000));
+    let client = ClientId(1);
+    let value = "v".repeat(60_000);
     for n in 0..45 {
-        let (key, value) = (format!("k{n}"), value.clone());
+        let key = format!("k{n}");
+        let value = value.clone();
         let put = Operation::Put {
             key,
             value,
@@ -209,7 +211,8 @@ fn time_grows_with_every_step() {
 fn stepping_back_and_forth_returns_to_the_same_moment() {
     let mut timeline = explored();
     timeline.go_to_step(900);
-    let (cursor, fingerprint) = (timeline.cursor(), timeline.world().fingerprint());
+    let cursor = timeline.cursor();
+    let fingerprint = timeline.world().fingerprint();
     assert!(timeline.step_back() && timeline.step_back());
     timeline.step_forward();
     timeline.step_forward();

@@ -131,8 +131,10 @@ mod tests {
 
     #[test]
     fn times_are_those_of_a_plain_list() {
-        let (mut times, mut plain) = (StepTimes::default(), Vec::new());
-        let (mut rng, mut now) = (Rng::new(1), 0);
+        let mut times = StepTimes::default();
+        let mut plain = Vec::new();
+        let mut rng = Rng::new(1);
+        let mut now = 0;
         check(&times, &plain);
         for _ in 0..3 * BLOCK + 5 {
             let widest = 1 << rng.between(1, 40);

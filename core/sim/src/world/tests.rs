@@ -97,7 +97,9 @@ fn any_action(rng: &mut Rng, world: &World) -> Action {
             .asked_by(client)
         }
         11 => {
-            let (keys, prefix, first) = (rng.between(1, 30), "w".into(), 1);
+            let keys = rng.between(1, 30);
+            let prefix = "w".into();
+            let first = 1;
             Action::Write {
                 client,
                 keys,
@@ -246,12 +248,14 @@ fn any_fault(rng: &mut Rng, world: &World, node: NodeId) -> Action {
         10 | 16..=18 => Action::RestoreImage { node, image },
         11 if rng.chance(200_000) => Action::RecreateCluster { except: vec![] },
         12 => {
-            let (appends, names) = (vec![rng.between(1, 4)], vec![rng.between(1, 3)]);
+            let appends = vec![rng.between(1, 4)];
+            let names = vec![rng.between(1, 3)];
             let keep = Keep::Only { appends, names };
             Action::Crash { node, keep }
         }
         _ => {
-            let (bytes, names) = (rng.below(200), rng.below(3));
+            let bytes = rng.below(200);
+            let names = rng.below(3);
             let keep = Keep::First { bytes, names };
             Action::Crash { node, keep }
         }
@@ -324,7 +328,8 @@ fn random_actions_never_panic_and_replay_from_their_file() {
         let steps: Vec<Step> = (0..session.world().steps())
             .map(|_| world.take_step().expect("as in the session"))
             .collect();
-        let (replayed, shown) = (world.fingerprint(), session.world().fingerprint());
+        let replayed = world.fingerprint();
+        let shown = session.world().fingerprint();
         assert_eq!(replayed, shown, "seed {seed}\n{text}");
         let mut before = Instant::ZERO;
         for step in &steps {
@@ -394,7 +399,9 @@ fn a_request_to_a_crashed_server_does_not_change_the_others() {
     };
     let quiet = between_servers(|_| ());
     let busy = between_servers(|scenario| {
-        let (client, key, node) = (ClientId(2), "k".into(), Some(NodeId(3)));
+        let client = ClientId(2);
+        let key = "k".into();
+        let node = Some(NodeId(3));
         scenario.actions.push(at(
             1_100,
             Operation::Get {

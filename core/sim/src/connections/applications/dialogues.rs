@@ -33,9 +33,10 @@ pub(super) fn fixed(draw: &mut Draw) -> String {
 }
 
 pub(super) fn fixed_or_long(draw: &mut Draw) -> String {
-    match draw.percent(20) {
-        true => long_strings::dialogue(draw),
-        false => fixed(draw),
+    if draw.percent(20) {
+        long_strings::dialogue(draw)
+    } else {
+        fixed(draw)
     }
 }
 

@@ -75,9 +75,10 @@ fn take(draw: &mut Draw) -> Turn {
 
 fn acknowledge(draw: &mut Draw, id: &str) -> Vec<String> {
     let done = format!("XACK {KEY} workers {id}");
-    match draw.percent(70) {
-        true => transaction([done, format!("XDEL {KEY} {id}")]),
-        false => vec![done],
+    if draw.percent(70) {
+        transaction([done, format!("XDEL {KEY} {id}")])
+    } else {
+        vec![done]
     }
 }
 

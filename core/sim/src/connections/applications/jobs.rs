@@ -20,9 +20,10 @@ pub(super) fn audit() -> Vec<String> {
 }
 
 pub(super) fn turn(draw: &mut Draw) -> Turn {
-    match is_worker(draw) {
-        true => take(draw),
-        false => Turn::of(push(draw)),
+    if is_worker(draw) {
+        take(draw)
+    } else {
+        Turn::of(push(draw))
     }
 }
 

@@ -26,7 +26,8 @@ pub(super) fn turn(draw: &mut Draw) -> Turn {
     let mut turn = Turn::of(Vec::from_iter((0..length).flat_map(|_| step(draw))));
     if draw.percent(40) {
         // Add a blocking pop that needn't wait, because the push before it supplies its element.
-        let (own, value) = (format!("own:{}", draw.value()), draw.value());
+        let own = format!("own:{}", draw.value());
+        let value = draw.value();
         turn.lines
             .extend([format!("RPUSH {own} {value}"), format!("BLPOP {own} 0")]);
         turn.lines.extend(step(draw));

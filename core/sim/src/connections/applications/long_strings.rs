@@ -67,7 +67,8 @@ fn transaction(commands: &[&str], reply: &str) -> String {
 /// letters, and writes often overlap at its end.
 fn write(draw: &mut Draw, value: &mut String) -> (String, usize) {
     let at = value.len() - draw.rng.between(1, 8) as usize;
-    let (byte, text) = (value.as_bytes()[at], draw.one_of(["d", "efg", "hijkl"]));
+    let byte = value.as_bytes()[at];
+    let text = draw.one_of(["d", "efg", "hijkl"]);
     match draw.rng.below(3) {
         0 => {
             value.push_str(text);

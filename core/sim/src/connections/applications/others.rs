@@ -54,7 +54,8 @@ pub(super) fn locks(draw: &mut Draw, memory: Memory, replies: &[Value]) -> Turn 
         Memory::Releasing(..) => Turn::of(["UNWATCH"]),
         _ => {
             let ttl = draw.one_of([200, 800, 800, 5_000]);
-            let (lock, value) = (format!("lock:{ttl}"), draw.value());
+            let lock = format!("lock:{ttl}");
+            let value = draw.value();
             match draw.rng.below(3) {
                 0 => Turn::of([format!("PTTL {lock}")]),
                 1 => Turn::of([format!("GET {lock}")]),

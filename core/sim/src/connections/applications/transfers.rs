@@ -64,8 +64,11 @@ pub(super) fn turn(draw: &mut Draw, memory: Memory, replies: &[Value]) -> Turn {
         // The first reply, that to WATCH, is ignored on purpose: if WATCH has failed, the server
         // must fail EXEC too.
         (Memory::Accounts(from, to), [_, of_from, of_to]) => {
-            let (from, to, moved) = (&ACCOUNTS[from], &ACCOUNTS[to], draw.one_of([1, 1, 2]));
-            let (had, has) = (amount(of_from), amount(of_to));
+            let from = &ACCOUNTS[from];
+            let to = &ACCOUNTS[to];
+            let moved = draw.one_of([1, 1, 2]);
+            let had = amount(of_from);
+            let has = amount(of_to);
             let writes = [from.write(had, had - moved), to.write(has, has + moved)].concat();
             Turn::of(transaction(
                 [from.read(), to.read()].into_iter().chain(writes),

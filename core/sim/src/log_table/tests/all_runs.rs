@@ -166,7 +166,8 @@ fn a_small_table_is_possible_exactly_if_a_run_produces_it() {
 #[test]
 fn winners_and_fates_agree_with_all_futures_of_every_small_table() {
     for (servers, max_length) in [(1, 3), (2, 3), (3, 3), (4, 2), (5, 2)] {
-        let (mut entries, mut undecided) = (0, 0);
+        let mut entries = 0;
+        let mut undecided = 0;
         for (logs, kept) in kept_forever(servers, max_length) {
             let table = table(&logs, 100);
             for (node, log) in (1..).map(NodeId).zip(&logs) {

@@ -115,9 +115,10 @@ pub(super) fn break_some(episode: &mut Episode) {
     if fault != Fault::Distance && episode.percent(20) {
         add_load(episode);
     }
-    let node = match episode.percent(65) {
-        true => episode.leader,
-        false => episode.follower(),
+    let node = if episode.percent(65) {
+        episode.leader
+    } else {
+        episode.follower()
     };
     episode.wait(0, 300);
     cause(episode, fault, node);
@@ -153,11 +154,13 @@ fn add_load(episode: &mut Episode) {
 }
 
 fn cause(episode: &mut Episode, fault: Fault, node: NodeId) {
-    let (leader, followers) = (episode.leader, episode.others(episode.leader));
+    let leader = episode.leader;
+    let followers = episode.others(episode.leader);
     // Choose `other` so that its link to `node` has the leader at one end.
-    let other = match node == leader {
-        true => episode.follower(),
-        false => leader,
+    let other = if node == leader {
+        episode.follower()
+    } else {
+        leader
     };
     match fault {
         Fault::SmallMessages | Fault::SmallMessagesOnOneLink => {
@@ -166,7 +169,8 @@ fn cause(episode: &mut Episode, fault: Fault, node: NodeId) {
             episode.act(Action::LimitMessages { node, to, bytes });
         }
         Fault::Throttle => {
-            let (runs, stands) = (Duration::millis(30), Duration::millis(70));
+            let runs = Duration::millis(30);
+            let stands = Duration::millis(70);
             episode.act(Action::Throttle { node, runs, stands });
         }
         Fault::Hangs(part) => {

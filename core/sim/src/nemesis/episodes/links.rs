@@ -73,7 +73,8 @@ pub(super) fn catch_up(episode: &mut Episode, slow: Link) {
 /// Interrupts the transfer of a snapshot. Only the leader drops its entries, so a wiped follower
 /// needs no snapshot from the next leader.
 pub(super) fn interrupt(episode: &mut Episode, slow: Link) {
-    let (leader, node) = (episode.leader, episode.follower());
+    let leader = episode.leader;
+    let node = episode.follower();
     // The log keeps the entries since the snapshot before the newest, so it takes two snapshots to
     // drop any.
     for _ in 0..2 {

@@ -30,7 +30,8 @@ pub(super) fn order(episode: &mut Episode) {
 }
 
 fn give(episode: &mut Episode, add: Option<NodeId>, remove: Option<NodeId>) {
-    let (add, remove) = (Vec::from_iter(add), Vec::from_iter(remove));
+    let add = Vec::from_iter(add);
+    let remove = Vec::from_iter(remove);
     episode.act(Action::OrderMembers { add, remove });
 }
 

@@ -34,7 +34,8 @@ fn idle_client(episode: &Episode, place: u32) -> ClientId {
 /// Reads keys that have expired but are not removed yet. Slow disks delay the entry that advances
 /// log time, and those that remove the keys.
 fn read_expired_keys(episode: &mut Episode) {
-    let (typed, other) = (idle_client(episode, 0), idle_client(episode, 1));
+    let typed = idle_client(episode, 0);
+    let other = idle_client(episode, 1);
     let ttl = Some(Duration::millis(TTL_MS));
     let both = |number| {
         let key = format!("gone{number}");
@@ -173,7 +174,8 @@ fn give_up_at_paused_server(episode: &mut Episode) {
 fn alter(episode: &mut Episode) {
     let servers = episode.servers();
     let node = pick(episode.rng, &servers).unwrap_or(episode.leader);
-    let (client, key) = (idle_client(episode, 0), String::from("altered"));
+    let client = idle_client(episode, 0);
+    let key = String::from("altered");
     let write = Operation::Put {
         key: key.clone(),
         value: "right".into(),

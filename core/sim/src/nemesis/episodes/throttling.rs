@@ -65,9 +65,10 @@ pub(super) fn threaten_lease(episode: &mut Episode) {
 fn jump(episode: &mut Episode, node: NodeId) {
     let by = Duration::millis(episode.rng.between(LEAST_JUMP_MS, 2_000));
     let shown = episode.world.node(node).clock().at(episode.world.now());
-    let (forward, back) = match episode.percent(70) || shown.0 < by.0 {
-        true => (Some(by), None),
-        false => (None, Some(by)),
+    let (forward, back) = if episode.percent(70) || shown.0 < by.0 {
+        (Some(by), None)
+    } else {
+        (None, Some(by))
     };
     episode.act(Action::JumpClock {
         node,

@@ -84,7 +84,8 @@ impl Comments {
         }));
 
         added.sort_by_key(|(place, _)| *place);
-        let (mut text, mut copied) = (String::new(), 0);
+        let mut text = String::new();
+        let mut copied = 0;
         for (place, comment) in added {
             text.extend([&written[copied..place], &comment]);
             copied = place;

@@ -53,9 +53,12 @@ pub(super) fn cursor(text: &str, at: usize) -> Cursor<'_> {
         open: Vec::new(),
     };
 
-    let (mut expected, mut found, mut before) = (Expected::Name(0), None, 0);
+    let mut expected = Expected::Name(0);
+    let mut found = None;
+    let mut before = 0;
     for token in Source::new(text).lex() {
-        let (kind, span) = (token.kind(), token.span().start()..token.span().end());
+        let kind = token.kind();
+        let span = token.span().start()..token.span().end();
         let raw = &text[span.clone()];
         let is_inside = span.start < at && at <= span.end;
         if found.is_none() {

@@ -69,7 +69,8 @@ fn servers_and_clients_are_named_by_number_or_as_in_the_page() {
 
 /// The text after the completion `name` at the sign `|`, or all names if there is none.
 fn completed(rest: &str, name: &str) -> String {
-    let (mut text, at) = (format!("{HEAD}{}", rest.replace('|', "")), rest.find('|'));
+    let mut text = format!("{HEAD}{}", rest.replace('|', ""));
+    let at = rest.find('|');
     let (word, all) = complete(&text, HEAD.len() + at.expect("it has a cursor"));
     let Some(chosen) = all.iter().find(|it| it.name == name) else {
         return Vec::from_iter(all.into_iter().map(|it| it.name)).join(" ");

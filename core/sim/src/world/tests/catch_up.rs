@@ -46,8 +46,10 @@ struct Outcome {
 
 /// Counts from 3 s on, until `is_done`.
 fn measure(scenario: Scenario, is_done: impl Fn(&World) -> bool) -> Outcome {
-    let (begin, end) = (Instant(3_000_000), scenario.end);
-    let (mut world, mut outcome) = (World::of(Arc::new(scenario)), Outcome::default());
+    let begin = Instant(3_000_000);
+    let end = scenario.end;
+    let mut world = World::of(Arc::new(scenario));
+    let mut outcome = Outcome::default();
     super::run(&mut world, begin.since(Instant::ZERO));
     while !outcome.has_ended && world.now() < end {
         for event in world.take_step().unwrap().events {
@@ -84,7 +86,9 @@ fn measure(scenario: Scenario, is_done: impl Fn(&World) -> bool) -> Outcome {
 /// n3 loses `kilobytes` of data, and returns behind a link of `mbits`. A client writes at 40% of
 /// that speed.
 fn catch_up((kilobytes, mbits, round_trip): (u64, u64, u64), by_snapshot: bool) -> (Outcome, u64) {
-    let (keys, rate, delay) = (kilobytes / 10, 5 * mbits, round_trip / 2);
+    let keys = kilobytes / 10;
+    let rate = 5 * mbits;
+    let delay = round_trip / 2;
     let values = format!(
         r#"do = "workload", keys = {keys}, reads_percent = 0, distribution = "scan", gaps = "constant", value_least = 10000, value_most = 10000"#
     );
@@ -103,7 +107,8 @@ fn catch_up((kilobytes, mbits, round_trip): (u64, u64, u64), by_snapshot: bool) 
         scenario.server.snapshot.log_bytes = kilobytes * 100;
     }
     let outcome = measure(scenario, |world| {
-        let (leader, follower) = (world.member(NodeId(1)).unwrap(), world.member(N3).unwrap());
+        let leader = world.member(NodeId(1)).unwrap();
+        let follower = world.member(N3).unwrap();
         let behind = leader.applied().index.since(follower.applied().index);
         follower.raft().standing() == Standing::Voter && behind <= rate / 2
     });

@@ -15,7 +15,8 @@ fn drift(node: NodeId, ppm: i64) -> Action {
 }
 
 fn forward(node: NodeId, ms: u64) -> Action {
-    let (forward, back) = (Some(Duration::millis(ms)), None);
+    let forward = Some(Duration::millis(ms));
+    let back = None;
     Action::JumpClock {
         node,
         forward,
@@ -24,7 +25,8 @@ fn forward(node: NodeId, ms: u64) -> Action {
 }
 
 fn back(node: NodeId, ms: u64) -> Action {
-    let (forward, back) = (None, Some(Duration::millis(ms)));
+    let forward = None;
+    let back = Some(Duration::millis(ms));
     Action::JumpClock {
         node,
         forward,
@@ -82,7 +84,8 @@ fn timers_fire_at_the_first_moment_after_their_deadline() {
         scenario.actions = actions.map(|action| at(700, action)).to_vec();
     });
     let deadline = |world: &World, id| world.node(id).replica().and_then(|r| r.deadline());
-    let (mut woken, end) = (0, Instant(3_000_000));
+    let mut woken = 0;
+    let end = Instant(3_000_000);
     while world.next_time().is_some_and(|time| time <= end) {
         let before = world.clone();
         let step = world.take_step().expect("it is due");
@@ -143,10 +146,8 @@ fn a_clock_jump_forward_fires_timers_at_once() {
     let jumped = steps
         .iter()
         .position(|step| matches!(step.cause, Cause::Action(_)));
-    let (jump, next) = (
-        &steps[jumped.expect("it was due")],
-        jumped.expect("it was due") + 1,
-    );
+    let jump = &steps[jumped.expect("it was due")];
+    let next = jumped.expect("it was due") + 1;
     let set = SimEventKind::ClockSet {
         from: jump.time,
         to: jump.time + Duration::millis(400),
@@ -245,7 +246,9 @@ fn leaderless_at(ppm: i64) -> Instant {
 #[test]
 fn a_server_with_a_slow_clock_misses_its_leader_later() {
     let second = Instant(1_000_000);
-    let (usual, slow) = (leaderless_at(0), leaderless_at(-500_000));
-    let (usual, slow) = (usual.since(second).0, slow.since(second).0);
+    let usual = leaderless_at(0);
+    let slow = leaderless_at(-500_000);
+    let usual = usual.since(second).0;
+    let slow = slow.since(second).0;
     assert!(slow > usual * 3 / 2, "{slow} and {usual} microseconds");
 }

@@ -13,7 +13,8 @@ const CAPACITY: u64 = 64 << 10;
 /// Forty writes of four kilobytes to one key, on disks that have room for sixteen of them.
 fn small(change: impl FnOnce(&mut Scenario)) -> World {
     let put = |n: u64| -> TimedAction {
-        let (client, key) = (ClientId(1), "k".into());
+        let client = ClientId(1);
+        let key = "k".into();
         let value = n.to_string().repeat(4_096 / n.to_string().len());
         let put = Operation::Put {
             key,
@@ -97,7 +98,8 @@ fn a_follower_gets_a_snapshot_if_the_leaders_log_is_damaged() {
     let replica = |world: &World, id| world.node(id).replica().expect("it runs").clone();
     let oldest = replica(&world, node).wal().segments().next().cloned();
     let oldest = oldest.expect("a log has a segment");
-    let (file, offset) = (oldest.file(), oldest.len / 2);
+    let file = oldest.file();
+    let offset = oldest.len / 2;
     world.add_action(at(
         2_950,
         Action::Corrupt {
@@ -127,7 +129,8 @@ fn a_follower_gets_old_entries_from_the_leaders_disk() {
     let in_memory = held.last().index.since(held.disk_only());
     assert!(held.len() > 40 && in_memory <= 3, "{in_memory} entries");
     run(&mut world, Duration::secs(4));
-    let (own, theirs) = (log(&world, node), log(&world, leader));
+    let own = log(&world, node);
+    let theirs = log(&world, leader);
     assert_eq!((own.first(), own.last()), (held.first(), theirs.last()));
     assert_eq!(world.node(node).snapshots_installed(), 0);
 }
@@ -174,7 +177,8 @@ fn a_server_starts_without_an_old_snapshot() {
     world.add_action(at(3_100, Action::crash(node)));
     world.add_action(at(3_200, Action::RemoveFile { node, file }));
     world.add_action(at(3_300, Action::Restart { node }));
-    let (client, prefix) = (ClientId(1), "later".into());
+    let client = ClientId(1);
+    let prefix = "later".into();
     let write = Action::Write {
         client,
         keys: 20,
@@ -196,12 +200,14 @@ fn a_server_starts_without_an_old_snapshot() {
 /// Two of three disks lose their ends, which looks like a crash in the middle of a write.
 #[test]
 fn a_server_stops_if_a_majority_lost_committed_entries() {
-    let (forgetful, last) = ([NodeId(1), NodeId(2)], NodeId(3));
+    let forgetful = [NodeId(1), NodeId(2)];
+    let last = NodeId(3);
     let mut world = world(|_| ());
     run(&mut world, Duration::secs(2));
     world.add_action(at(2_100, Action::Isolate { node: last }));
     for node in forgetful {
-        let (file, bytes) = ("wal-00000001.log".into(), 300);
+        let file = "wal-00000001.log".into();
+        let bytes = 300;
         world.add_action(at(2_100, Action::crash(node)));
         world.add_action(at(2_100, Action::Tear { node, file, bytes }));
         world.add_action(at(2_100, Action::Restart { node }));

@@ -61,7 +61,8 @@ fn moment() -> u64 {
 
 #[test]
 fn a_kill_keeps_the_page_cache_and_a_crash_loses_it() {
-    let (ms, crash) = (moment(), Action::crash(N1));
+    let ms = moment();
+    let crash = Action::crash(N1);
     let mut world = slow(&[(ms, Action::Kill { node: N1 }), (ms + 100, crash)]);
     run(&mut world, Duration::millis(ms - 1));
     let before = disk_bytes(&world, N1);
@@ -98,14 +99,17 @@ fn a_crash_keeps_what_its_action_says() {
     assert_eq!(left(Keep::Everything), (0, all, true));
     let first = Keep::First { bytes: 7, names: 0 };
     assert_eq!(left(first), (all - 7, 7, true));
-    let (appends, names) = (vec![1], vec![]);
+    let appends = vec![1];
+    let names = vec![];
     assert_eq!(left(Keep::Only { appends, names }), (0, all, true));
 }
 
 /// Over many runs, crashes leave whole appends, torn ones and none.
 #[test]
 fn survivors_are_drawn_from_the_settings() {
-    let (mut whole, mut torn, mut gone) = (0, 0, 0);
+    let mut whole = 0;
+    let mut torn = 0;
+    let mut gone = 0;
     for seed in 0..600 {
         let ms = 1_050 + seed % 50;
         let mut world = world(|scenario| {
@@ -158,7 +162,8 @@ fn a_failed_sync_stops_a_server_but_a_slow_disk_does_not() {
 #[test]
 fn impossible_faults_are_refused_with_a_reason() {
     let file = || "wal-00000001.log".to_owned();
-    let (offset, bit) = (1 << 30, 0);
+    let offset = 1 << 30;
+    let bit = 0;
     let mut world = acting(&[
         (3_000, Action::WipeDisk { node: N1 }),
         (

@@ -24,7 +24,8 @@ fn elected(level: u8, settings: &str) -> (World, NodeId) {
 
 fn write(world: &mut World, times_ms: impl IntoIterator<Item = u64>) {
     for first in times_ms {
-        let (client, prefix) = (ClientId(1), "k".into());
+        let client = ClientId(1);
+        let prefix = "k".into();
         world.add_action(at(
             first,
             Action::Write {
@@ -99,7 +100,9 @@ fn replies(steps: &[Step]) -> String {
 /// Whether the leader accepts the order.
 fn removes(world: &World, node: NodeId) -> bool {
     let mut world = world.clone();
-    let (at, add, remove) = (world.now(), Vec::new(), vec![node]);
+    let at = world.now();
+    let add = Vec::new();
+    let remove = vec![node];
     let action = Action::OrderMembers { add, remove };
     world.add_action(TimedAction { at, action });
     let steps = run(&mut world, Duration(at.0 + 10_000));
@@ -173,15 +176,14 @@ fn it_also_hands_over_if_writes_wait_for_its_snapshot_and_its_log_is_idle() {
     world.add_action(at(1_000, Action::TakeSnapshot { node }));
     world.add_action(at(1_001, Action::SlowDisk { node, factor: 1 }));
     for ms in 1_002..1_010 {
-        let (key, value) = ("k".into(), "v".repeat(60_000));
-        let (client, operation) = (
-            ClientId(1),
-            Operation::Put {
-                key,
-                value,
-                ttl: None,
-            },
-        );
+        let key = "k".into();
+        let value = "v".repeat(60_000);
+        let client = ClientId(1);
+        let operation = Operation::Put {
+            key,
+            value,
+            ttl: None,
+        };
         world.add_action(at(ms, Action::Ask { client, operation }));
     }
     run(&mut world, Duration::millis(1_500));

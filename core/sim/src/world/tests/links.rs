@@ -42,7 +42,8 @@ fn a_duplicate_is_delivered_like_the_original() {
         let step = after.iter().find(|step| step.cause == Cause::Arrival(id));
         step.expect("both arrive")
     };
-    let (first, second) = (arrival(message), arrival(copy));
+    let first = arrival(message);
+    let second = arrival(copy);
     assert_ne!(first.time, second.time);
     let delivered = |step: &Step| match step.events[0].kind {
         SimEventKind::Delivered { from, .. } => (step.events[0].place, from),
@@ -76,7 +77,8 @@ fn originals(duplication_ppm: u32) -> (Vec<(Address, Address, Instant)>, usize) 
         };
         scenario.actions.extend(cuts.map(|pair| at(0, cut(pair))));
     });
-    let (mut originals, mut copies) = (Vec::new(), 0);
+    let mut originals = Vec::new();
+    let mut copies = 0;
     while world
         .next_time()
         .is_some_and(|time| time < Instant(3_000_000))
@@ -131,7 +133,8 @@ fn lost(steps: &[Step]) -> Vec<(Address, Address)> {
 
 #[test]
 fn each_direction_is_cut_and_mended_alone() {
-    let (forth, back) = ((N1, N2), (N2, N1));
+    let forth = (N1, N2);
+    let back = (N2, N1);
     let cut = |(from, to)| Action::Cut { from, to };
     let mut world = world(|scenario| {
         scenario.actions.extend([
@@ -166,10 +169,8 @@ fn each_direction_is_cut_and_mended_alone() {
 #[test]
 fn mending_an_intact_link_is_refused() {
     let mut world = world(|scenario| {
-        let (cut, mend) = (
-            Action::Cut { from: N1, to: N2 },
-            Action::Mend { from: N2, to: N1 },
-        );
+        let cut = Action::Cut { from: N1, to: N2 };
+        let mend = Action::Mend { from: N2, to: N1 };
         scenario.actions = vec![at(100, cut), at(200, mend)];
     });
     let steps = run(&mut world, Duration::millis(201));

@@ -64,7 +64,8 @@ fn refusals(steps: &[Step]) -> Vec<ActionRefusal> {
 fn a_resumed_server_handles_waiting_inputs_in_order() {
     let mut world = doing([(1_000, pause(N1)), (1_200, resume(N1))]);
     let steps = run(&mut world, Duration::secs(2));
-    let (from, until) = (Instant(1_000_000), Instant(1_200_000));
+    let from = Instant(1_000_000);
+    let until = Instant(1_200_000);
     let asleep = |time: Instant| from < time && time < until;
     let waits = waited(&steps, N1);
     assert!(waits.len() >= 3, "{waits:?}");

@@ -45,7 +45,8 @@ fn put(key: &str, value: &str, ttl: Option<Duration>) -> Action {
 }
 
 fn increment(key: &str, add: i64) -> Action {
-    let (client, key) = (C1, key.into());
+    let client = C1;
+    let key = key.into();
     Operation::Increment { key, add }.asked_by(client)
 }
 
@@ -180,7 +181,8 @@ fn keys_are_listed_a_page_at_a_time() {
             other => panic!("{other:?}"),
         })
         .collect();
-    let (first, second) = (vec!["k1".into(), "k2".into()], vec!["k3".into()]);
+    let first = vec!["k1".into(), "k2".into()];
+    let second = vec!["k3".into()];
     assert_eq!(pages, [(first, true), (second, false)]);
 }
 
@@ -240,7 +242,8 @@ fn cache_settings_change_on_all_servers() {
     else {
         panic!("one refusal");
     };
-    let (least, most) = (1 << 10, 1 << 40);
+    let least = 1 << 10;
+    let most = 1 << 40;
     let given = 1;
     let refusal = Refusal::CapacityOutOfRange {
         given,
@@ -287,7 +290,9 @@ fn busy(seed: u64) -> World {
 
 #[test]
 fn workloads_stop_and_depend_only_on_the_seed() {
-    let (mut one, mut same, mut other) = (busy(7), busy(7), busy(8));
+    let mut one = busy(7);
+    let mut same = busy(7);
+    let mut other = busy(8);
     for world in [&mut one, &mut same, &mut other] {
         run(world, Duration::secs(5));
         for client in world.clients() {

@@ -122,7 +122,8 @@ fn led_by_n1(actions: &str, settings: &str, ms: u64) -> Vec<Step> {
 
 #[test]
 fn a_large_message_stalls_its_connection_until_that_is_replaced_or_the_limit_ends() {
-    let (n2, large) = (NodeId(2), "x".repeat(2_000));
+    let n2 = NodeId(2);
+    let large = "x".repeat(2_000);
     let lift = "{ at = '4s', do = 'limit_messages', node = 2 }";
     for (end, closed) in [("", 12_000..12_200), (lift, 4_000..4_001)] {
         let actions = format!(

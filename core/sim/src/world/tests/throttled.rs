@@ -16,7 +16,8 @@ fn throttled(head: &str, (level, seed, apart): (u8, u64, u64)) -> (World, NodeId
     let text =
         format!("flotilla = {level}\n{head}\nname = 'x'\nseed = {seed}\nend = '20s'\nnodes = 3");
     let mut scenario = Scenario::parse(&text).expect("well-formed");
-    let (runs, stands) = (Duration::millis(75), Duration::millis(250));
+    let runs = Duration::millis(75);
+    let stands = Duration::millis(250);
     let throttle = |node| Action::Throttle { node, runs, stands };
     let timed = |n: u32| at(1_000 + u64::from(n - 1) * apart, throttle(NodeId(n)));
     scenario.actions = (1..=3).map(timed).collect();
@@ -40,7 +41,8 @@ fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
             run(&mut world, Duration::secs(8));
             assert!(world.leader().is_some(), "level {level}, {apart} ms apart");
             let elections = world.elections();
-            let (client, prefix) = (ClientId(1), "k".into());
+            let client = ClientId(1);
+            let prefix = "k".into();
             world.add_action(at(
                 8_000,
                 Action::Write {
