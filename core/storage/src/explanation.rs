@@ -259,15 +259,16 @@ fn found(node: NodeId, finding: &Finding) -> (String, Option<String>) {
                 .then(|| format!("the snapshot that ends at {}", entry(*covers)));
             let entries = (*entries > 0).then(|| count(*entries, "entry", "entries"));
             let kept: Vec<String> = snapshot.into_iter().chain(entries).collect();
-            match kept.is_empty() {
-                true => (
+            if kept.is_empty() {
+                (
                     format!("{node} starts an empty log."),
                     Some(format!("{file} is its first file.")),
-                ),
-                false => (
+                )
+            } else {
+                (
                     format!("{node} starts a new log with everything that is intact."),
                     Some(format!("{file} begins with {}.", kept.join(" and "))),
-                ),
+                )
             }
         }
         Finding::SetAside {

@@ -71,9 +71,10 @@ impl Directory {
 /// Removes a file, but keeps the blocks of a segment for the next spare file.
 pub(super) fn remove_or_keep(folder: &Path, file: &str) -> io::Result<()> {
     let path = folder.join(file);
-    match is_segment(file) && !has_other_name(&path) {
-        true => fs::rename(path, folder.join(OLD)),
-        false => fs::remove_file(path),
+    if is_segment(file) && !has_other_name(&path) {
+        fs::rename(path, folder.join(OLD))
+    } else {
+        fs::remove_file(path)
     }
 }
 

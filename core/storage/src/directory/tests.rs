@@ -49,9 +49,10 @@ fn changes_are_there_after_reopening() {
 
 /// Returns how this process is named as a holder. On Windows, a locked file can't be read.
 fn this_holder() -> String {
-    match cfg!(windows) {
-        true => "another process".into(),
-        false => format!("process {}", std::process::id()),
+    if cfg!(windows) {
+        "another process".into()
+    } else {
+        format!("process {}", std::process::id())
     }
 }
 
@@ -402,9 +403,11 @@ fn a_prepared_segment_is_used_and_a_removed_one_prepared() {
 #[test]
 fn zeros_ahead_seldom_change_the_length_of_a_segment_and_never_its_records() {
     let place = scratch();
-    let (mut disk, file) = (opened(place.path()).with_zeros_ahead(), segment_file(1));
+    let mut disk = opened(place.path()).with_zeros_ahead();
+    let file = segment_file(1);
     let path = place.path().join(&file);
-    let (mut written, mut lengths) = (Vec::new(), std::collections::BTreeSet::new());
+    let mut written = Vec::new();
+    let mut lengths = std::collections::BTreeSet::new();
     for number in 0..2_000 {
         // The long write ends behind the zeros.
         let len = if number == 1_000 { 300_000 } else { 400 };
@@ -427,10 +430,8 @@ fn a_segment_that_is_removed_meanwhile_does_not_become_the_spare_file() {
     let place = tempfile::tempdir().expect("a folder");
     let mut log = Directory::open(place.path()).expect("it is free");
     for round in 1..=30 {
-        let (removed, next) = (
-            crate::segment_file(2 * round),
-            crate::segment_file(2 * round + 1),
-        );
+        let removed = crate::segment_file(2 * round);
+        let next = crate::segment_file(2 * round + 1);
         log.append(&removed, &[7; LEN as usize]).expect("it fits");
         let mut other = log.handle();
         let preparing = std::thread::spawn(move || other.prepare_segment(LEN));

@@ -131,9 +131,10 @@ fn text(path: &str, holder: Option<&str>, inspection: &Inspection) -> String {
     section(&mut lines, "Checked", checks);
     section(&mut lines, "Problems", inspection.problems.iter().cloned());
 
-    let verdict = match inspection.problems.is_empty() {
-        true => "Sound: every record and checksum is correct.",
-        false => "Not sound: see the problems above.",
+    let verdict = if inspection.problems.is_empty() {
+        "Sound: every record and checksum is correct."
+    } else {
+        "Not sound: see the problems above."
     };
     lines.push(format!("\n{verdict}\n"));
     lines.join("\n")

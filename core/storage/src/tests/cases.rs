@@ -564,7 +564,8 @@ fn files_set_aside_are_listed_before_they_are_renamed() {
     let state = recovered(&server.disk, RESTARTED);
     let listed = list_quarantine(&server.disk, &state.repairs);
     let of = |file: &Quarantined| (file.original_name.clone(), file.len);
-    let (snapshot, bytes) = ("snapshot-00000000000000000011-0000000002.snap", 50);
+    let snapshot = "snapshot-00000000000000000011-0000000002.snap";
+    let bytes = 50;
     let [old, new] = &listed[..] else {
         panic!("two files are set aside: {listed:?}");
     };

@@ -123,10 +123,8 @@ fn damage_log(server: &mut Server, log: Log) {
     ) {
         server.write(&[]);
     }
-    let (first, middle) = (
-        segments[0].clone(),
-        segments[(segments.len() - 1) / 2].clone(),
-    );
+    let first = segments[0].clone();
+    let middle = segments[(segments.len() - 1) / 2].clone();
     match log {
         Log::Intact => {}
         Log::TornTail => {

@@ -21,7 +21,8 @@ struct Crashes {
 impl Crashes {
     fn new() -> Crashes {
         let server = Server::new(IDENTITY);
-        let (tried, torn) = (0, 0);
+        let tried = 0;
+        let torn = 0;
         Crashes {
             server,
             writing: Vec::new(),
@@ -143,7 +144,8 @@ fn a_crash_during_repairs_keeps_the_new_incarnation_or_begins_another() {
     let (file, place) = server.find(10);
     server.flip(&file, place + 9);
     let lost = recovered(&server.disk, RESTARTED);
-    let (mut kept, mut again) = (0, 0);
+    let mut kept = 0;
+    let mut again = 0;
     for op in &lost.repairs {
         server.disk.execute(std::slice::from_ref(op));
         for changes in 0..1u32 << server.disk.pending().min(6) {

@@ -111,11 +111,9 @@ fn recovery_notices_every_changed_byte() {
             .map(|(_, n)| *n)
             .sum::<u32>()
     };
-    let (same, lost, tail) = (
-        of(Kind::Same),
-        of(Kind::TrustLost),
-        of(Kind::UnsyncedTailMissing),
-    );
+    let same = of(Kind::Same);
+    let lost = of(Kind::TrustLost);
+    let tail = of(Kind::UnsyncedTailMissing);
     println!("{same} same, {lost} lost, {tail} without the tail");
     assert!(same > 300 && lost > 300 && tail > 100);
     assert_eq!((of(Kind::EndMissing), of(Kind::Refused)), (0, 0));
@@ -186,11 +184,10 @@ fn apply_damage(server: &mut Server, damage: &Damage) {
         }
         Damage::Delete(file) => server.disk.delete(&name(file)),
         Damage::Swap(one, other) => {
-            let (one, other) = (name(one), name(other));
-            let (a, b) = (
-                server.disk.bytes(&one).to_vec(),
-                server.disk.bytes(&other).to_vec(),
-            );
+            let one = name(one);
+            let other = name(other);
+            let a = server.disk.bytes(&one).to_vec();
+            let b = server.disk.bytes(&other).to_vec();
             server.disk.put(&one, b);
             server.disk.put(&other, a);
         }
@@ -249,7 +246,8 @@ proptest! {
 fn zeros_after_the_last_write_are_no_damage_and_before_it_they_are() {
     let (server, _, after) = directory();
     let logs = server.disk.named(".log");
-    let (oldest, newest) = (&logs[0], &logs[logs.len() - 1]);
+    let oldest = &logs[0];
+    let newest = &logs[logs.len() - 1];
     let mut disk = server.disk.clone();
     disk.edit(newest, |bytes| bytes.resize(bytes.len() + 5_000, 0));
     let state = recover(&disk, RESTARTED, &Config::default()).expect("all is well");

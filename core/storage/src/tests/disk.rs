@@ -59,7 +59,8 @@ impl Survives {
 
     fn cut(self, content: &Content) -> Vec<u8> {
         let mut bytes = content.bytes.clone();
-        let (synced, unsynced) = (content.synced, bytes.len() - content.synced);
+        let synced = content.synced;
+        let unsynced = bytes.len() - content.synced;
         match self {
             Survives::Nothing => bytes.truncate(synced),
             Survives::Everything => {}

@@ -245,7 +245,8 @@ impl Server {
     /// The segment that contains an entry, and the offset of its record.
     pub(super) fn find(&self, index: u64) -> (String, usize) {
         for file in self.disk.named(".log") {
-            let (bytes, mut offset) = (self.disk.bytes(&file), 0);
+            let bytes = self.disk.bytes(&file);
+            let mut offset = 0;
             while let Ok((record, len)) = Record::decode(&bytes[offset..]) {
                 if matches!(&record, Record::Entry(entry) if entry.position.index.0 == index) {
                     return (file, offset);
@@ -300,7 +301,8 @@ pub(super) fn check_one_history(state: &Recovered) {
         assert!(entry.position.term >= last.term, "terms never go down");
         last = entry.position;
     }
-    let (commit, term) = (state.commit, state.hard_state.term);
+    let commit = state.commit;
+    let term = state.hard_state.term;
     assert!(covers.index <= commit && commit <= last.index);
     assert!(last.term <= term, "{} <= {term}", last.term);
     let removes = |op: &DiskOp| matches!(op, DiskOp::Remove { .. });
@@ -320,9 +322,10 @@ pub(super) fn check_idempotent(disk: &MemoryDisk, once: &Recovered) {
     disk.execute(&once.repairs);
     let never_ran = once.report.steps.contains(&Finding::NeverRan);
     for incarnation in [8, 9] {
-        let incarnation = match never_ran {
-            true => Incarnation::FIRST,
-            false => Incarnation(incarnation),
+        let incarnation = if never_ran {
+            Incarnation::FIRST
+        } else {
+            Incarnation(incarnation)
         };
         let given = Identity {
             incarnation,

@@ -27,7 +27,8 @@ fn the_survey_describes_every_file() {
     let segments = survey.segments.iter().map(|one| one.info.name.clone());
     assert_eq!(segments.collect::<Vec<_>>(), server.disk.named(".log"));
     for segment in &survey.segments {
-        let (name, written) = (&segment.info.name, server.records(&segment.info.name));
+        let name = &segment.info.name;
+        let written = server.records(&segment.info.name);
         let header = segment.header.as_ref().expect("it opens with one");
         assert_eq!(header.sequence, segment.sequence, "{name}");
         assert_eq!(segment.records, written.len() as u64, "{name}");
@@ -68,7 +69,8 @@ fn the_survey_still_reports_a_torn_tail_after_later_writes() {
 fn the_survey_does_not_count_the_records_of_a_reused_file() {
     let mut server = Server::with_history(IDENTITY);
     let files = server.disk.named(".log");
-    let (oldest, newest) = (&files[0], &files[files.len() - 1]);
+    let oldest = &files[0];
+    let newest = &files[files.len() - 1];
     let before = surveyed(&server.disk).segments.pop().expect("there is one");
     let former = server.disk.bytes(oldest).to_vec();
     let (_, header_len) = Record::decode(&former).expect("it opens with a header");
@@ -78,7 +80,8 @@ fn the_survey_does_not_count_the_records_of_a_reused_file() {
     let valid = before.info.len;
     let recovered = recover(&server.disk, RESTARTED, &Config::default());
     let steps = recovered.expect("nothing to refuse").report.steps;
-    let (file, lost) = (newest.clone(), stale.len() as u64);
+    let file = newest.clone();
+    let lost = stale.len() as u64;
     assert!(steps.contains(&Finding::TornTail { file, valid, lost }));
     let after = surveyed(&server.disk).segments.pop().expect("there is one");
     assert_eq!(
@@ -120,7 +123,8 @@ fn damage_in_recovery(disk: &MemoryDisk) -> Vec<Damage> {
 #[test]
 fn survey_and_recovery_find_the_same_damage() {
     let (server, _, _) = directory();
-    let (mut sound, mut damaged) = (0, 0);
+    let mut sound = 0;
+    let mut damaged = 0;
     for file in server.disk.named(".log") {
         for place in 0..server.disk.bytes(&file).len() {
             let mut changed = server.disk.clone();
@@ -130,9 +134,10 @@ fn survey_and_recovery_find_the_same_damage() {
             for disk in [changed, cut] {
                 let found = damage_in_survey(&disk);
                 assert_eq!(found, damage_in_recovery(&disk), "{file}, byte {place}");
-                match found.is_empty() {
-                    true => sound += 1,
-                    false => damaged += 1,
+                if found.is_empty() {
+                    sound += 1;
+                } else {
+                    damaged += 1;
                 }
             }
         }
