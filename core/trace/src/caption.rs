@@ -98,7 +98,8 @@ impl Trace {
     /// Describes a server after `line`: its role, term, log, commit index and applied index.
     #[must_use]
     pub fn state_in_words(&self, node: usize, line: usize) -> String {
-        let (name, server) = (&self.header().nodes[node], self.after(node, line));
+        let name = &self.header().nodes[node];
+        let server = self.after(node, line);
         if server.is_down {
             return format!("{name} is down");
         }
@@ -116,7 +117,8 @@ impl Trace {
     }
 
     fn parts(&self, line: usize, step: &Step) -> Vec<(Topic, String)> {
-        let (before, after) = (self.before(step.node, line), self.after(step.node, line));
+        let before = self.before(step.node, line);
+        let after = self.after(step.node, line);
         let names = &self.header().nodes;
         let mut parts = Vec::from_iter(self.input(line, step).map(|part| (Topic::Input, part)));
         parts.extend(election(step, before, after, names));
@@ -209,7 +211,8 @@ fn election(
     after: &Server,
     names: &[String],
 ) -> Vec<(Topic, String)> {
-    let (term, is_new_term) = (after.term.0, after.term != before.term);
+    let term = after.term.0;
+    let is_new_term = after.term != before.term;
     if after.is_elected_since(before) {
         return vec![(Topic::Leader, format!("leads term {term}"))];
     }
@@ -260,9 +263,10 @@ fn log(before: &Server, after: &Server) -> Vec<String> {
 
     if let Some(first) = new.first_not_in(old) {
         let last = new.last();
-        let term = match new.term_at(first) == Some(last.term) {
-            true => format!(" of term {}", last.term.0),
-            false => String::new(),
+        let term = if new.term_at(first) == Some(last.term) {
+            format!(" of term {}", last.term.0)
+        } else {
+            String::new()
         };
         parts.push(format!("adds {}{term}", entries(first, last.index)));
     }

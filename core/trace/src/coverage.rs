@@ -18,7 +18,8 @@ pub struct Coverage {
 
 impl Coverage {
     pub fn note(&mut self, step: &Step, before: &Server, after: &Server) {
-        let (starts, base) = (before.starts_with(step), after.log.base);
+        let starts = before.starts_with(step);
+        let base = after.log.base;
         let is_new_snapshot = |applied: &Applied| matches!(applied, Applied::Snapshot(index) if *index > before.log.base.index);
         let has_new_base = base.index > before.log.base.index;
         let installs =
@@ -42,9 +43,10 @@ impl Coverage {
     /// last, so that a caller can append advice to it.
     #[must_use]
     pub fn gaps(self) -> Vec<String> {
-        let snapshots = match self.takes_snapshot {
-            true => "installs another's snapshot",
-            false => "takes or installs a snapshot",
+        let snapshots = if self.takes_snapshot {
+            "installs another's snapshot"
+        } else {
+            "takes or installs a snapshot"
         };
         let all = [
             (self.elects, "reports that it leads"),

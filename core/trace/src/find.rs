@@ -27,7 +27,8 @@ pub enum Found<'a> {
 
 pub fn find(line: &str) -> Result<Found<'_>, String> {
     // `rest` begins after the last valid object.
-    let (mut found, mut rest) = (Found::Other, 0);
+    let mut found = Found::Other;
+    let mut rest = 0;
     for (start, _) in line.match_indices('{').take(MAX_BRACES) {
         if start < rest {
             continue;
@@ -64,9 +65,10 @@ pub fn find(line: &str) -> Result<Found<'_>, String> {
         rest = end;
     }
 
-    Ok(match resembles_text(&line[rest..]) {
-        true => Found::Similar(NO_JSON.into()),
-        false => found,
+    Ok(if resembles_text(&line[rest..]) {
+        Found::Similar(NO_JSON.into())
+    } else {
+        found
     })
 }
 
@@ -96,9 +98,10 @@ impl Indented {
             Some("do" | "fault" | "failed") => self.has_subject = true,
             _ => return Ok(false),
         }
-        match self.has_time && self.has_subject {
-            true => Err(NO_JSON.into()),
-            false => Ok(true),
+        if self.has_time && self.has_subject {
+            Err(NO_JSON.into())
+        } else {
+            Ok(true)
         }
     }
 }
@@ -128,7 +131,8 @@ fn resembles(object: &Object) -> bool {
     let faults = FaultKind::ALL.map(FaultKind::name);
     // `says_what` is strong evidence: a known fault, or a failure. `hints` is weaker, so it needs
     // more than half of the fields to be a trace's.
-    let (mut hints, mut says_what) = (false, false);
+    let mut hints = false;
+    let mut says_what = false;
     for (field, raw) in object.iter() {
         let value = raw.get().trim_matches('"');
         let is = |name: &str| value.eq_ignore_ascii_case(name);
@@ -157,7 +161,8 @@ fn resembles(object: &Object) -> bool {
 fn resembles_text(text: &str) -> bool {
     let quotes = ['"', '\'', '“', '”', '‘', '’'];
     // A trace line says when or on which server (`has_place`), and what happened (`says_what`).
-    let (mut has_place, mut says_what) = (false, false);
+    let mut has_place = false;
+    let mut says_what = false;
     let is_step = text.contains("node") && !text.contains("random");
     let parts = || text.split([':', '=']);
     for (before, value) in parts().zip(parts().skip(1)) {

@@ -73,11 +73,11 @@ impl<'a> Visitor<'a> for Object<'a> {
         while let Some((field, raw)) = map.next_entry::<String, &RawValue>()? {
             if let Some(first) = self.raw(&field) {
                 let twice = format!("`{}` is given twice", shorten(&field, 40));
-                match first.get() == raw.get() {
-                    true => self.doubled.warn(twice),
-                    false => self
-                        .doubled
-                        .doubt(twice + ", with different values. Keep one"),
+                if first.get() == raw.get() {
+                    self.doubled.warn(twice)
+                } else {
+                    self.doubled
+                        .doubt(twice + ", with different values. Keep one")
                 }
             }
             self.fields.insert(field, raw);

@@ -362,7 +362,8 @@ fn fault(
         nodes.len().max(2)
     };
     if !(least..=most).contains(&on.len()) {
-        let (count, name) = (on.len(), kind.name());
+        let count = on.len();
+        let name = kind.name();
         return Err(format!(
             "`on` has {count} servers, but a {name} needs {least} to {most}"
         ));

@@ -102,7 +102,8 @@ impl Server {
     /// Raft paper), and a new term clears the vote.
     #[must_use]
     pub fn after(&self, step: &Step) -> Server {
-        let (mut next, change) = (self.clone(), &step.change);
+        let mut next = self.clone();
+        let change = &step.change;
         if self.starts_with(step) {
             next.is_down = false;
             next.role = self.role.map(|_| Role::Follower);

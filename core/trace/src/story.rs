@@ -164,9 +164,10 @@ impl Trace {
             id: verdict.failed.clone(),
             check,
             sentence: sentence(name),
-            headline: match has_own_title {
-                true => sentence(&title),
-                false => format!("The trace reports a failure. {}", sentence(name)),
+            headline: if has_own_title {
+                sentence(&title)
+            } else {
+                format!("The trace reports a failure. {}", sentence(name))
             },
             title,
             rule,
@@ -189,10 +190,8 @@ impl Trace {
 
     fn changes_entry(&self, line: usize, index: Index) -> bool {
         self.lines()[line].step().is_some_and(|step| {
-            let (old, new) = (
-                &self.before(step.node, line).log,
-                &self.after(step.node, line).log,
-            );
+            let old = &self.before(step.node, line).log;
+            let new = &self.after(step.node, line).log;
             !old.is_same(new) && index > new.base.index && old.get(index) != new.get(index)
         })
     }
@@ -206,10 +205,8 @@ impl Trace {
         let follower = self.after(message.from, message.sent);
         (!follower.log.has(Position { index, term })).then(|| {
             let matters = |topic| matches!(topic, Topic::Input | Topic::Log);
-            let (does, answer) = (
-                self.caption_about(message.sent, matters),
-                self.label(message),
-            );
+            let does = self.caption_about(message.sent, matters);
+            let answer = self.label(message);
             let text = format!("{does}. It lacks entry {index} when it sends {answer}");
             (message.sent, text)
         })
@@ -222,7 +219,8 @@ impl Trace {
             .map(|step| self.after(step.node, end).term);
         self.latest(end, CHANGES, move |line| {
             self.lines()[line].step().is_some_and(|step| {
-                let (old, new) = (self.before(step.node, line), self.after(step.node, line));
+                let old = self.before(step.node, line);
+                let new = self.after(step.node, line);
                 let is_new = (old.term, old.vote) != (new.term, new.vote);
                 is_new && new.vote.is_some() && Some(new.term) == term
             })
@@ -244,7 +242,8 @@ impl Trace {
         };
         let own = (0..=end).rev().filter(|line| node_of(*line) == Some(node));
 
-        let (mut story, mut voters) = (Vec::new(), BTreeSet::new());
+        let mut story = Vec::new();
+        let mut voters = BTreeSet::new();
         for line in own.take_while(is_candidate) {
             let Some(message) = self.received_in(line) else {
                 continue;
@@ -256,7 +255,8 @@ impl Trace {
             };
             if is_vote && voters.insert(message.from) && voter.term < term {
                 let matters = |topic| matches!(topic, Topic::Input | Topic::Leader);
-                let (gets, label) = (self.caption_about(line, matters), self.label(message));
+                let gets = self.caption_about(line, matters);
+                let label = self.label(message);
                 story.push((
                     message.sent,
                     self.caption_about(message.sent, |topic| topic == Topic::Term),

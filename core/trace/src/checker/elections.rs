@@ -40,7 +40,8 @@ impl Elections {
     }
 
     fn term(&mut self, now: &Moment) -> Result<(), Violation> {
-        let (term, (bound, line)) = (now.after.term, self.terms[now.step.node]);
+        let term = now.after.term;
+        let (bound, line) = self.terms[now.step.node];
         if term < bound && now.checks(Check::TermOnlyGrows) {
             return Err(Violation {
                 check: Check::TermOnlyGrows,
@@ -67,7 +68,8 @@ impl Elections {
     }
 
     fn vote(&mut self, now: &Moment) -> Result<(), Violation> {
-        let (term, sends) = (now.after.term, !now.step.send.is_empty());
+        let term = now.after.term;
+        let sends = !now.step.send.is_empty();
         let leader = self.leaders.get(&term).map(|(leader, _)| *leader);
         let Some(&(first, line)) = self.votes.get(&(now.step.node, term)) else {
             if let Some(vote) = now.after.vote.filter(|_| sends && leader.is_none()) {
@@ -79,7 +81,9 @@ impl Elections {
             return Ok(());
         }
 
-        let (name, chosen, term) = (now.name(), &now.names[first], term.0);
+        let name = now.name();
+        let chosen = &now.names[first];
+        let term = term.0;
         let (check, title, sentence, rule) = match now.after.vote {
             Some(second) if second != first && sends => (
                 Check::OneVotePerTerm,
@@ -122,7 +126,8 @@ impl Elections {
         if !now.after.leads() {
             return Ok(());
         }
-        let (node, term) = (now.step.node, now.after.term);
+        let node = now.step.node;
+        let term = now.after.term;
         let (first, line) = *self.leaders.entry(term).or_insert((node, now.line));
         if !now.checks(Check::ElectionSafety) {
             return Ok(());

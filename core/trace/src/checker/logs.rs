@@ -78,7 +78,9 @@ impl Logs {
         self.commit(now)?;
         self.completeness(now)?;
         if removed.is_some() || now.after.log.base.index < now.before.log.base.index {
-            let (log, term, rule) = (now.before.log.clone(), now.after.term, rule_of_loss(now));
+            let log = now.before.log.clone();
+            let term = now.after.term;
+            let rule = rule_of_loss(now);
             self.losses[now.step.node] = Some(Loss { log, term, rule });
         }
         if !std::mem::replace(&mut self.has_stepped[now.step.node], true) && now.is_start() {
@@ -133,10 +135,13 @@ impl Logs {
             let previous = log.term_at(Index(index.0 - 1)).filter(|_| index.0 > 1);
             let known = self.entries.entry((index, entry.term));
             let (seen, theirs) = known.or_insert_with(|| (seen(now, entry), previous));
-            let (name, other, term) = (now.name(), &now.names[seen.node], entry.term.0);
+            let name = now.name();
+            let other = &now.names[seen.node];
+            let term = entry.term.0;
             let (sentence, about) = match (previous, *theirs) {
                 _ if seen.entry != *entry => {
-                    let (own, theirs) = (command(&entry.command), command(&seen.entry.command));
+                    let own = command(&entry.command);
+                    let theirs = command(&seen.entry.command);
                     (
                         format!(
                             "entry {index} of term {term} is {theirs} on {other}, but {own} on {name}."
@@ -199,7 +204,8 @@ impl Logs {
     }
 
     fn commit(&mut self, now: &Moment) -> Result<(), Violation> {
-        let (log, compared) = (&now.after.log, &mut self.compared[now.step.node]);
+        let log = &now.after.log;
+        let compared = &mut self.compared[now.step.node];
         let last = now.after.commit.min(log.last().index);
         let first = compared.next();
         *compared = last.max(*compared);
@@ -293,7 +299,8 @@ impl Logs {
             return Ok(());
         };
 
-        let (index, lacking) = (position.index, lacking(position));
+        let index = position.index;
+        let lacking = lacking(position);
         let verb = if lacking.len() == 1 { "lacks" } else { "lack" };
         let mut sentence = format!(
             "entry {index} is committed, but {} {verb} it.",
@@ -446,9 +453,10 @@ fn append_only(now: &Moment, removed: Index) -> Result<(), Violation> {
     if !keeps_leading || !now.checks(Check::LeaderAppendOnly) {
         return Ok(());
     }
-    let hint = match removed == Index(1) && now.after.commit >= removed {
-        true => " If it has taken a snapshot, report that as `base`.",
-        false => "",
+    let hint = if removed == Index(1) && now.after.commit >= removed {
+        " If it has taken a snapshot, report that as `base`."
+    } else {
+        ""
     };
     Err(Violation {
         check: Check::LeaderAppendOnly,

@@ -220,7 +220,8 @@ fn a_snapshot_ends_with_the_committed_entry() {
 /// Figure 8 of the Raft paper.
 #[test]
 fn no_server_could_be_elected_without_a_committed_entry() {
-    let (other, again) = ("n3 'term':2,'log':[[2,'b']]", "n1 'term':3,'role':'leader'");
+    let other = "n3 'term':2,'log':[[2,'b']]";
+    let again = "n1 'term':3,'role':'leader'";
     let sentence = "Committed is safe: entry 1 of term 1 is committed, but n3 lacks it. Its last entry has term 2, so n1 and n2 could elect it.";
     fails(
         &[LEADS, other, again, FOLLOWS, COMMITS],
@@ -253,7 +254,8 @@ fn a_follower_has_what_its_leader_counts() {
 
 #[test]
 fn state_machines_get_the_same_commands_in_order() {
-    let (first, gap) = ("n1 'apply':[[1,'a'],[2,'b']]", "n2 'apply':[[2,'b']]");
+    let first = "n1 'apply':[[1,'a'],[2,'b']]";
+    let gap = "n2 'apply':[[2,'b']]";
     let sentence = "State Machine Safety: as entry 1, n1 has applied a, but n2 applies b.";
     fails(
         &[first, "n2 'apply':[[1,'b']]"],
@@ -382,7 +384,8 @@ fn a_wrong_match_index_is_not_blamed_on_the_rule_for_commits() {
 
 #[test]
 fn a_story_names_the_votes_of_an_earlier_term() {
-    let (asks, gets) = ("n1 'term':2,'vote':'n1'", "n1 'do':'receive','id':1");
+    let asks = "n1 'term':2,'vote':'n1'";
+    let gets = "n1 'do':'receive','id':1";
     // The vote arrives late, or the candidate keeps its count.
     for [first, second] in [[asks, gets], [gets, asks]] {
         let text = text(&[

@@ -40,7 +40,8 @@ fn slips(object: &Value, rng: &mut Rng) -> Vec<String> {
         "failed",
         "to",
     ];
-    let (fields, mut all) = (object.as_object().unwrap(), Vec::new());
+    let fields = object.as_object().unwrap();
+    let mut all = Vec::new();
     for (field, value) in fields {
         let with = |own: &[String]| {
             let others = fields.iter().filter(|(other, _)| *other != field);
@@ -84,7 +85,8 @@ fn a_misspelled_doubled_or_dropped_field_is_named_or_changes_nothing() {
         ]),
         include_str!("../../../../www/src/state/share/examples/example.jsonl").into(),
     ];
-    let (mut rng, mut doubts) = (Rng::new(1), 0);
+    let mut rng = Rng::new(1);
+    let mut doubts = 0;
     for sample in samples {
         let original = Trace::read(&sample).unwrap();
         for line in sample.lines() {
