@@ -299,7 +299,8 @@ mod tests {
         let is_new = true;
         let released: Step = new::Step { events, is_new }.convert().expect("a step");
         assert_eq!(released.events, [1, 2].map(|times| Event::Added { times }));
-        let (events, is_new) = (vec![Added { times: 1 }, Doubled], false);
+        let events = vec![Added { times: 1 }, Doubled];
+        let is_new = false;
         assert_eq!(new::Step::from(released), new::Step { events, is_new });
     }
 

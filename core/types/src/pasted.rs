@@ -27,7 +27,8 @@ pub fn cause_of_syntax_error(text: &str, offset: usize) -> Option<String> {
 /// Looks for the cause within one line. Lookalike characters count only outside strings and
 /// comments.
 fn in_line(line: &str, offset: usize) -> Option<String> {
-    let (mut quote, mut chars) = (None, line.char_indices());
+    let mut quote = None;
+    let mut chars = line.char_indices();
     while let Some((at, c)) = chars.next() {
         match (quote, c) {
             (_, '\r') => {

@@ -265,7 +265,8 @@ mod tests {
     #[test]
     fn a_version_has_the_behavior_of_its_release() {
         let of = ["0.1.0", "0.3.0", "0.3.7", "0.4.0", "0.30.0", "1.0.0"].map(Release::of_version);
-        let (old, new) = (Release::V0_3, Release::NEWEST);
+        let old = Release::V0_3;
+        let new = Release::NEWEST;
         assert_eq!(of, [old, old, old, Release::V0_4, new, new]);
         assert_eq!(
             Release::ALL.map(|it| Release::of_version(it.name())),

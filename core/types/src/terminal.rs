@@ -21,9 +21,10 @@ pub fn one_line(text: &str) -> String {
 pub fn lines(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for letter in text.chars() {
-        match letter != '\n' && is_command(letter) {
-            true => shown += &format!("\\u{:04x}", u32::from(letter)),
-            false => shown.push(letter),
+        if letter != '\n' && is_command(letter) {
+            shown += &format!("\\u{:04x}", u32::from(letter));
+        } else {
+            shown.push(letter)
         }
     }
     shown
@@ -35,9 +36,10 @@ pub fn lines(text: &str) -> String {
 pub fn message(text: &str) -> String {
     let text = lines(text);
     let is_indented = |line: &str| line.is_empty() || line.starts_with(' ');
-    match text.lines().skip(1).all(is_indented) {
-        true => text,
-        false => text.replace('\n', "\n  ").replace("\n  \n", "\n\n"),
+    if text.lines().skip(1).all(is_indented) {
+        text
+    } else {
+        text.replace('\n', "\n  ").replace("\n  \n", "\n\n")
     }
 }
 

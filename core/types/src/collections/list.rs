@@ -196,7 +196,8 @@ mod tests {
     #[test]
     fn it_equals_the_standard_queue() {
         let mut rng = Rng::new(1);
-        let (mut list, mut model) = (List::new(), VecDeque::new());
+        let mut list = List::new();
+        let mut model = VecDeque::new();
         for round in 0..20_000 {
             match rng.below(9) {
                 0..=2 => {

@@ -179,7 +179,8 @@ impl<V: Item> NumberMap<V> {
     }
 
     pub fn remove(&mut self, number: u64) -> Option<V> {
-        let (mut removed, least) = (None, self.least_room());
+        let mut removed = None;
+        let least = self.least_room();
         let root = self.root.as_mut()?;
         root.remove(number, true, &mut |values, at, is_first| {
             let values = write(values);
@@ -317,7 +318,9 @@ mod tests {
     fn it_equals_the_standard_map_and_its_clones_stay_as_they_were() {
         let mut rng = Rng::new(1);
         for draw in DRAWS {
-            let (mut map, mut model, mut clones) = (NumberMap::new(), BTreeMap::new(), Vec::new());
+            let mut map = NumberMap::new();
+            let mut model = BTreeMap::new();
+            let mut clones = Vec::new();
             for round in 0..6_000_u64 {
                 let number = draw(&mut rng);
                 match rng.below(8) {
@@ -348,7 +351,8 @@ mod tests {
             for (map, model) in &clones {
                 let numbers = [(); 20].map(|()| draw(&mut rng));
                 assert_eq!(map.get_all(&numbers), numbers.map(|it| model.get(&it)));
-                let (one, other) = (draw(&mut rng), draw(&mut rng));
+                let one = draw(&mut rng);
+                let other = draw(&mut rng);
                 for range in [0..=u64::MAX, one.min(other)..=one.max(other)] {
                     let mut ours = map.range(range.clone());
                     let mut theirs = model.range(range).map(|(number, value)| (*number, value));
@@ -380,7 +384,8 @@ mod tests {
 
     #[test]
     fn maps_share_all_leaves_but_the_one_that_differs() {
-        let (mut one, mut other) = (NumberMap::new(), NumberMap::new());
+        let mut one = NumberMap::new();
+        let mut other = NumberMap::new();
         for number in 0..10_000_u64 {
             one.insert(number, 0);
             other.insert(9_999 - number, 0);

@@ -85,9 +85,10 @@ impl Node {
         let before = self.digits & (bit - 1);
         // If no lower digit is missing, as is usual, the index is the digit itself. That avoids
         // `count_ones`, which is slow on some processors.
-        match before == bit - 1 {
-            true => bit.trailing_zeros() as usize,
-            false => before.count_ones() as usize,
+        if before == bit - 1 {
+            bit.trailing_zeros() as usize
+        } else {
+            before.count_ones() as usize
         }
     }
 
@@ -150,7 +151,8 @@ impl Node {
             self.add_parent(number);
         }
         let bit = self.bit(number);
-        let (at, is_new) = (self.place(bit), self.digits & bit == 0);
+        let at = self.place(bit);
+        let is_new = self.digits & bit == 0;
         self.digits |= bit;
         match &mut self.below {
             Below::Children(children) => {

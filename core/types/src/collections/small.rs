@@ -384,8 +384,10 @@ mod tests {
     #[test]
     fn they_equal_the_standard_collections() {
         let mut rng = Rng::new(1);
-        let (mut map, mut set) = (SmallMap::new(), SmallSet::new());
-        let (mut model, mut keys) = (BTreeMap::new(), BTreeSet::new());
+        let mut map = SmallMap::new();
+        let mut set = SmallSet::new();
+        let mut model = BTreeMap::new();
+        let mut keys = BTreeSet::new();
         for round in 0..20_000 {
             let key = rng.below(60);
             match rng.below(6) {
@@ -405,7 +407,8 @@ mod tests {
         }
         assert!(map.keys().eq(model.keys()) && map.values().eq(model.values()));
         assert!(set.iter().eq(&keys));
-        let (rest, of_model) = (map.split_off(&30), model.split_off(&30));
+        let rest = map.split_off(&30);
+        let of_model = model.split_off(&30);
         assert!(map.keys().eq(model.keys()) && rest.keys().eq(of_model.keys()));
         assert_eq!(map.pop_first(), model.pop_first());
         assert_eq!(set.pop_first(), keys.pop_first());

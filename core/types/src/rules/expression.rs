@@ -61,7 +61,8 @@ impl Expression {
         };
         let mut words = [0; Expression::WORDS];
         let mut offsets = [text.trim_end().len(); Expression::WORDS + 1];
-        let (mut rest, mut count) = (text.trim_start(), 0);
+        let mut rest = text.trim_start();
+        let mut count = 0;
         while !rest.is_empty() {
             let offset = text.len() - rest.len();
             if count == Expression::WORDS {
@@ -205,7 +206,8 @@ impl Reader<'_> {
     fn expression(&mut self, least: u8) -> Result<Value, Problem> {
         let mut left = self.operand()?;
         loop {
-            let (place, sign) = (self.place, self.sign());
+            let place = self.place;
+            let sign = self.sign();
             let binds = match sign {
                 "or" | "||" => OR,
                 "and" | "&&" => AND,
@@ -229,7 +231,8 @@ impl Reader<'_> {
     }
 
     fn operand(&mut self) -> Result<Value, Problem> {
-        let (place, code) = (self.place, self.code());
+        let place = self.place;
+        let code = self.code();
         self.place += 1;
         match (code, sign(code)) {
             (ZERO.., _) => Ok(Value::Number((code - ZERO).into())),

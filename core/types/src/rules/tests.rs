@@ -69,7 +69,8 @@ fn any_words_give_an_error_or_an_expression_that_can_be_written_and_read_again()
     let words: Vec<&str> = "index copies 0 2 ( ) ! not and || == < - * / true none é ="
         .split(' ')
         .collect();
-    let (mut rng, mut valid) = (Rng::new(1), 0);
+    let mut rng = Rng::new(1);
+    let mut valid = 0;
     for round in 0..60_000 {
         let length = if round % 100 == 0 { 70 } else { 1 + round % 6 };
         let drawn = (0..length).map(|_| words[rng.below(words.len() as u64) as usize]);
