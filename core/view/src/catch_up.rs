@@ -117,7 +117,8 @@ impl Server {
 
     /// Begins, advances or ends this server's catch-up. `commit` is the leader's commit index.
     fn follow(&mut self, own: &Replica, commit: Index, step: &Step) {
-        let (now, applied) = (step.time, own.applied().index);
+        let now = step.time;
+        let applied = own.applied().index;
         let snapshot = new_snapshot(step, own.id());
         let is_back = std::mem::take(&mut self.is_out) && applied < commit;
         if (is_back || snapshot.is_some()) && self.open().is_none() {

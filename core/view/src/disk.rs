@@ -208,7 +208,8 @@ fn kind(name: &str) -> FileKind {
 /// Returns the lowest and highest index in a segment, as far as it can be read.
 fn indexes(disk: &SimDisk, file: &str) -> Option<(Index, Index)> {
     let bytes = disk.read(file).ok()?;
-    let (mut offset, mut range) = (0, None::<(Index, Index)>);
+    let mut offset = 0;
+    let mut range = None::<(Index, Index)>;
     while let Ok((record, len)) = Record::decode(&bytes[offset..]) {
         if let Record::Entry(entry) = record {
             let index = entry.position.index;
@@ -254,7 +255,8 @@ mod tests {
     fn a_disk_shows_what_a_crash_would_lose_and_what_it_lost() {
         let mut session = Session::parse(SCENARIO).expect("a scenario");
         let before = at(&mut session, 6_150).disk;
-        let (log, waiting) = (&before.files[0], before.unsynced_bytes);
+        let log = &before.files[0];
+        let waiting = before.unsynced_bytes;
         assert_eq!(
             (log.kind, log.named, log.in_use),
             (FileKind::Segment, true, true)

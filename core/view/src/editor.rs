@@ -23,7 +23,8 @@ impl Offsets {
     }
 
     fn mark(&self, text: String, part: &Range<usize>) -> MarkedText {
-        let (from, to) = (self.in_units(part.start), self.in_units(part.end));
+        let from = self.in_units(part.start);
+        let to = self.in_units(part.end);
         MarkedText { text, from, to }
     }
 }

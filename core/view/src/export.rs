@@ -65,7 +65,9 @@ pub(super) fn json_lines(
     (after, upto): (u64, u64),
 ) -> ExportView {
     let upto = upto.min(timeline.head_step());
-    let (mut text, mut events, mut last) = (String::new(), 0, after);
+    let mut text = String::new();
+    let mut events = 0;
+    let mut last = after;
     let mut replay = timeline.replay_from(after);
 
     while events < MAX_EVENTS

@@ -163,7 +163,8 @@ impl FailureSearch {
             .take()
             .unwrap_or_else(|| CheckedRun::in_mode(mode, seed, mutants));
         let verdict = run.take_steps(max_steps);
-        let (steps, now) = (run.world().steps(), run.world().now());
+        let steps = run.world().steps();
+        let now = run.world().now();
         report.steps += steps - self.reported.0;
         report.simulated += now.since(self.reported.1).as_micros();
         self.reported = (steps, now);
@@ -249,7 +250,8 @@ fn shrink_with(
     let scenario = Scenario::parse(&whole.toml)?;
     let mode = named(&whole.mode).map_err(ScenarioError::Impossible)?;
     let before = size(Counts::count(&scenario));
-    let (mut runs, mut best) = (0, before);
+    let mut runs = 0;
+    let mut best = before;
     let fails = |candidate: &Scenario| {
         let failed = failure(candidate, mode).filter(|failure| failure.name() == whole.check);
         runs += 1;
@@ -359,7 +361,9 @@ mod tests {
     #[test]
     fn without_a_known_bug_no_check_fails() {
         let mut search = search(&[], ONLY);
-        let (mut runs, mut steps, mut simulated) = (0, 0, 0);
+        let mut runs = 0;
+        let mut steps = 0;
+        let mut simulated = 0;
         let mut elected = 0;
         while runs < 4 {
             let report = search.work(1_000);

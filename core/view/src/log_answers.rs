@@ -270,12 +270,13 @@ impl Words<'_> {
             subject += &format!(" of {}", (self.name)(last.holders[0]));
         }
 
-        let why = match last.holders.len() == self.table.rows.len() {
-            true => "every server does".into(),
-            false => format!(
+        let why = if last.holders.len() == self.table.rows.len() {
+            "every server does".into()
+        } else {
+            format!(
                 "{} do, and every other log is older",
                 self.names(&last.holders)
-            ),
+            )
         };
         LogClaim {
             claim: sentence(format!("{subject} {are} safe")),
@@ -309,11 +310,10 @@ impl Words<'_> {
 
     fn undecided(&self, entries: &[&TableEntry]) -> Option<LogClaim> {
         let (are, them) = verb_and_pronoun(entries);
-        let doubt = match self.table.is_majority(&entries.first()?.holders) {
-            true => {
-                format!("a log without {them} ends in a later term, and might win a later election")
-            }
-            false => "no majority does".into(),
+        let doubt = if self.table.is_majority(&entries.first()?.holders) {
+            format!("a log without {them} ends in a later term, and might win a later election")
+        } else {
+            "no majority does".into()
         };
         Some(LogClaim {
             claim: sentence(format!("{} {are} undecided", subject(entries))),

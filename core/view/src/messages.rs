@@ -64,12 +64,13 @@ pub(super) fn message_detail(world: &World, sent: &InFlight, kind: MessageKind) 
                     format!("{}{how}", query_text(query))
                 }
             };
-            let sentence = match world.is_own_read(request) {
-                true => format!(
+            let sentence = if world.is_own_read(request) {
+                format!(
                     "n{} asks {} whether a blocking command has to wait: {what}",
                     request.client.0, sent.to
-                ),
-                false => format!("{} asks {}: {what}", sent.from, sent.to),
+                )
+            } else {
+                format!("{} asks {}: {what}", sent.from, sent.to)
             };
             (sentence, vec![field("request", request.id)])
         }
@@ -161,7 +162,8 @@ fn field(name: &str, value: impl ToString) -> Field {
 }
 
 fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
-    let (from, to) = (sent.from, sent.to);
+    let from = sent.from;
+    let to = sent.to;
     let mut fields = vec![field("term", message.term())];
     let sentence = match message {
         Message::PreVoteRequest(m) => {

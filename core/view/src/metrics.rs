@@ -143,7 +143,8 @@ mod tests {
             groups.map(|group| group.name.clone()).collect()
         };
         let leadership = &three.metrics[0];
-        let (two, three) = (names(two), names(three));
+        let two = names(two);
+        let three = names(three);
         let leads = if two.len() > three.len() { two } else { three };
         let expected = ["Leadership", "Log", "Cache", "Disk", "Follower n1"];
         assert_eq!(leads[..5], expected);

@@ -8,7 +8,9 @@ use flotilla_sim::{Address, Node, World};
 use flotilla_types::{NodeId, SmallSet};
 
 pub(crate) fn are_linked(world: &World, one: NodeId, other: NodeId) -> bool {
-    let (network, one, other) = (world.network(), Address::Node(one), Address::Node(other));
+    let network = world.network();
+    let one = Address::Node(one);
+    let other = Address::Node(other);
     !network.is_cut(one, other) && !network.is_cut(other, one)
 }
 
@@ -63,7 +65,8 @@ impl NoWinner {
         let running = Vec::from_iter(world.nodes().iter().filter_map(working));
         let mut found = NoWinner::default();
         for candidate in &running {
-            let (id, raft) = (candidate.id(), candidate.raft());
+            let id = candidate.id();
+            let raft = candidate.raft();
             let mut voters = reached(world, candidate);
             if !raft.membership().is_voter(id) || !is_majority(candidate, &voters) {
                 continue;

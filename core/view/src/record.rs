@@ -107,9 +107,10 @@ impl<'a> Serializer for &'a mut Writer {
         let plain = |c: char| !c.is_ascii() || c.is_ascii_alphanumeric() || "-_.:/#".contains(c);
         let cut: String = value.chars().take(TEXT).collect();
         let more = if cut.len() < value.len() { "…" } else { "" };
-        match !cut.is_empty() && cut.chars().all(plain) {
-            true => self.put(format_args!("{cut}{more}")),
-            false => self.put(format_args!("{cut:?}{more}")),
+        if !cut.is_empty() && cut.chars().all(plain) {
+            self.put(format_args!("{cut}{more}"))
+        } else {
+            self.put(format_args!("{cut:?}{more}"))
         }
     }
 

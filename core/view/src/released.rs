@@ -47,7 +47,8 @@ impl Session {
     #[must_use]
     pub fn commands_on(&self, key: &str, max: usize) -> Vec<CommandView> {
         let view = |request: &Operation, step: u64, time: Instant| {
-            let (time, is_on_key) = (time.0, redis_keys(request).iter().any(|it| it == key));
+            let time = time.0;
+            let is_on_key = redis_keys(request).iter().any(|it| it == key);
             is_on_key.then(|| CommandView {
                 step,
                 time,
@@ -67,7 +68,8 @@ impl Session {
             _ => None,
         });
 
-        let (mut found, mut older) = (Vec::from_iter(newer.take(max)), Vec::new());
+        let mut found = Vec::from_iter(newer.take(max));
+        let mut older = Vec::new();
         if found.len() < max {
             self.timeline().replay(0, oldest, &mut |_, step| {
                 older.extend(step.events.iter().filter_map(|event| match &event.kind {

@@ -153,7 +153,8 @@ fn stale_leader(check: Check, decided: Option<&Decided>) -> Option<String> {
             .parse::<u64>()
             .ok()
     };
-    let (stale, own) = (term("leader_term")?, term("my_term")?);
+    let stale = term("leader_term")?;
+    let own = term("my_term")?;
     (stale < own).then(|| format!("{node} was in term {own}, but obeyed {leader}, the stale leader of term {stale}. Entries that were acknowledged to a newer leader are gone"))
 }
 

@@ -77,7 +77,8 @@ pub(super) fn empty_node(id: u32) -> NodeView {
 fn down(node: &Node, failure: Option<String>) -> NodeView {
     let nothing = StoredState::default();
     let stored = node.device().stored().unwrap_or(&nothing);
-    let (last, covers) = (stored.last(), stored.snapshot.unwrap_or(Position::ZERO));
+    let last = stored.last();
+    let covers = stored.snapshot.unwrap_or(Position::ZERO);
     let hidden = stored.entries.len().saturating_sub(RECENT_TERMS as usize);
     let recent = stored.entries[hidden..].iter();
     NodeView {
@@ -237,7 +238,8 @@ fn progress(raft: &Raft) -> Vec<ProgressView> {
             ProgressState::Probe { .. } => ("probe", None),
             ProgressState::Replicate { .. } => ("replicate", None),
             ProgressState::Snapshot(transfer) => {
-                let (acknowledged, sent) = (transfer.acknowledged, transfer.sent);
+                let acknowledged = transfer.acknowledged;
+                let sent = transfer.sent;
                 let total = transfer.total;
                 let view = SnapshotProgressView {
                     acknowledged,
@@ -384,10 +386,8 @@ mod tests {
             commit,
             ..
         } = view;
-        let (log, terms) = (
-            [term, first, last, last_term, durable, commit],
-            view.recent_terms.clone(),
-        );
+        let log = [term, first, last, last_term, durable, commit];
+        let terms = view.recent_terms.clone();
         (view, log, terms)
     }
 

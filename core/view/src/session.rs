@@ -112,8 +112,10 @@ impl Session {
 
     /// Restarts the run with `scenario`, and keeps an open recording, exercise or story.
     fn restart(&mut self, scenario: Scenario) {
-        let (story, keys) = (self.story.take(), std::mem::take(&mut self.keys));
-        let (comments, changes) = (Arc::clone(&self.comments), self.changes + 1);
+        let story = self.story.take();
+        let keys = std::mem::take(&mut self.keys);
+        let comments = Arc::clone(&self.comments);
+        let changes = self.changes + 1;
         *self = match self.timeline.world().recording() {
             Some(recording) => Session::of_world(World::of_recording(
                 Arc::new(scenario),
@@ -210,7 +212,8 @@ impl Session {
 
     /// Runs until `time`, but at most `max_steps`. Returns whether `time` is reached.
     pub fn run_until(&mut self, time: Instant, max_steps: u64) -> bool {
-        let (log, page) = (&mut self.log, &mut self.page);
+        let log = &mut self.log;
+        let page = &mut self.page;
         self.timeline
             .run_until(time, max_steps, &mut |world, step| {
                 log.record(world, step);
@@ -312,7 +315,8 @@ impl Session {
     /// Returns the metrics over time, until the moment shown.
     #[must_use]
     pub fn series(&self) -> SeriesView {
-        let (world, now) = (self.timeline.world(), self.timeline.cursor());
+        let world = self.timeline.world();
+        let now = self.timeline.cursor();
         let mut series = self.timeline.observer().series.view(world, now);
         self.log.summary.add_waits(&mut series);
         series
@@ -332,7 +336,8 @@ impl Session {
     /// Returns the metrics of all servers side by side.
     #[must_use]
     pub fn comparison(&self) -> ComparisonView {
-        let (world, now) = (self.timeline.world(), self.timeline.cursor());
+        let world = self.timeline.world();
+        let now = self.timeline.cursor();
         series::compare(&self.timeline.observer().series, world, now)
     }
 

@@ -70,11 +70,12 @@ pub(crate) fn changed(
         )
     });
     let times = Vec::from_iter(times.map(|it| it.path).chain([ELECTION_TIMEOUT.into()]));
-    let with_units = |SettingChange { path, value }: &SettingChange| match times.contains(path) {
-        true => {
+    let with_units = |SettingChange { path, value }: &SettingChange| {
+        if times.contains(path) {
             Vec::from_iter(value.split(" to ").map(|end| units::with_unit(end, "ms"))).join(" to ")
+        } else {
+            value.clone()
         }
-        false => value.clone(),
     };
     let values = Vec::from_iter(changes.iter().map(with_units));
     let paths = changes.iter().map(|change| change.path.as_str());

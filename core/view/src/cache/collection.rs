@@ -13,7 +13,8 @@ const IN_A_LINE: usize = 4;
 const MAX_WORDS: usize = 6;
 
 pub(super) fn view(collection: &Collection) -> CollectionView {
-    let (kind, first) = (collection.kind(), collection.read_all().take(MAX_ITEMS));
+    let kind = collection.kind();
+    let first = collection.read_all().take(MAX_ITEMS);
     CollectionView {
         kind: kind.name(),
         len: collection.len() as u64,

@@ -262,7 +262,8 @@ impl OpenCauses {
         let timer = causes.election_timer;
         let timer = timer.filter(|timer| Some(timer.value.fires_at) == due);
         let heartbeat = causes.heartbeat.filter(|at| Some(at.value) == due);
-        let (leads, deadline) = (causes.leads, causes.deadline);
+        let leads = causes.leads;
+        let deadline = causes.deadline;
         if let Some(timer) = timer {
             let waited = timer.value.fires_at.since(timer.value.set_at);
             self.link(timer.step, None, Reason::ElectionTimer { node, waited });
@@ -345,7 +346,8 @@ impl OpenCauses {
                 }
             }
             (SimEventKind::Client(ClientEvent::Answered(answered)), Place::Client(client)) => {
-                let (client, at) = (Address::Client(client), answered.invoked_at);
+                let client = Address::Client(client);
+                let at = answered.invoked_at;
                 // The step 0 is a placeholder. `causes::links` finds the real step from the time
                 // `at`.
                 self.link(0, explains, Reason::Invoked { client, at });
@@ -570,9 +572,10 @@ impl OpenCauses {
             id: message.id,
             from: message.from,
             to: message.to,
-            kind: match self.accepts_heartbeat(message) {
-                true => MessageKind::HeartbeatResponse,
-                false => message.payload.kind(),
+            kind: if self.accepts_heartbeat(message) {
+                MessageKind::HeartbeatResponse
+            } else {
+                message.payload.kind()
             },
             sent_at: message.sent_at,
             sent_step: message.sent_step,
@@ -704,7 +707,8 @@ impl ServerCauses {
         update(&mut self.heartbeat, heartbeat, step);
         self.leader = raft.leader().or(self.leader);
 
-        let (before, end) = (self.log_end, raft.log().last().index);
+        let before = self.log_end;
+        let end = raft.log().last().index;
         self.log_end = end;
         let Role::Leader(leader) = raft.role() else {
             if self.leads.take().is_some() {

@@ -117,9 +117,10 @@ fn of_servers(scenario: &Scenario) -> [CompareField; 2] {
     let bugs = KnownBug::ALL
         .iter()
         .map(|bug| (bug.name(), format!("the bug {}", bug.name())));
-    let on = match scenario.mutants.has_bugs() {
-        true => Vec::from_iter(scenario.mutants.bugs().map(KnownBug::name)).join(", "),
-        false => NONE.into(),
+    let on = if scenario.mutants.has_bugs() {
+        Vec::from_iter(scenario.mutants.bugs().map(KnownBug::name)).join(", ")
+    } else {
+        NONE.into()
     };
     [
         CompareField::new(

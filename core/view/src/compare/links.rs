@@ -58,7 +58,8 @@ impl Quality {
     }
 
     fn field(self, route: &Route, limits: &LinkLimits, scenario: &Scenario) -> CompareField {
-        let (path, usual) = (self.path(route), &scenario.network);
+        let path = self.path(route);
+        let usual = &scenario.network;
         let ends = match route {
             Route::Link(from, to) => format!("{from} and {to}"),
             Route::Connection(from, to) => format!("{from} and {to}"),
@@ -97,7 +98,8 @@ impl Quality {
             ),
             Quality::Loss => ("%", "0% to 100%"),
         };
-        let (field, value) = (self.name(), units::with_unit(typed, unit));
+        let field = self.name();
+        let value = units::with_unit(typed, unit);
         // Parse the value as part of a `set_link` action between two dummy servers, to reuse that
         // action's syntax and limits.
         let row = serde_json::json!({ "do": "set_link", "from": 1, "to": 2, field: value });

@@ -50,9 +50,10 @@ measures! {
 
 /// Formats a number with at most one decimal, and none from 10 on.
 fn number(value: f64) -> String {
-    let rounded = match value < 10.0 {
-        true => (value * 10.0).round() / 10.0,
-        false => value.round(),
+    let rounded = if value < 10.0 {
+        (value * 10.0).round() / 10.0
+    } else {
+        value.round()
     };
     rounded.to_string()
 }

@@ -186,9 +186,10 @@ impl Comparison<'_> {
         if self.misses_incident() {
             return "The simulation doesn't match the recording".into();
         } else if !self.is_done(0) || !self.is_done(1) {
-            return match self.setup.has_change {
-                true => format!("What changes with {other}?"),
-                false => "What do you want to compare?".into(),
+            return if self.setup.has_change {
+                format!("What changes with {other}?")
+            } else {
+                "What do you want to compare?".into()
             };
         }
         match self.claims() {

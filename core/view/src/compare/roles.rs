@@ -131,7 +131,8 @@ impl Roles {
 
     /// Translates an action to the servers of this run, and remembers any lasting fault.
     pub fn carry(&mut self, action: &Action) -> Action {
-        let (named, mut places) = (servers(action), self.places);
+        let named = servers(action);
+        let mut places = self.places;
         if let Some((kind, ends)) = lasting(action) {
             // Mending one link belongs to any open cut that shares a server with it. Other actions
             // belong to a fault that affects all of their servers.

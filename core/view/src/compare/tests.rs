@@ -52,13 +52,12 @@ fn crash() -> String {
 /// refused.
 fn actions_of(experiment: &Experiment, seed: u32) -> Vec<(Action, Option<NodeId>)> {
     let scenario = decoded_run(&experiment.encoded_run(1, seed)).expect("just made");
-    let (count, mut found) = (scenario.actions.len(), Vec::new());
+    let count = scenario.actions.len();
+    let mut found = Vec::new();
     let mut world = World::of(Arc::new(scenario));
     while found.len() < count {
-        let (leader, step) = (
-            world.leader(),
-            world.take_step().expect("an action is left"),
-        );
+        let leader = world.leader();
+        let step = world.take_step().expect("an action is left");
         let mut events = step.events.iter();
         assert!(!events.any(|it| matches!(it.kind, SimEventKind::ActionRefused { .. })));
         if let Cause::Action(action) = step.cause {

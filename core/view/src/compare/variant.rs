@@ -253,7 +253,8 @@ fn idle_changes(
 /// Gives both sides the longer of their lengths, and returns a note if that changes one.
 /// Otherwise the longer run would seem to differ, for example by the hit rate of its fuller cache.
 fn equalize_length(a: &mut Variant, b: &mut Variant) -> Option<String> {
-    let (a, b) = (a.plan.as_mut()?, b.plan.as_mut()?);
+    let a = a.plan.as_mut()?;
+    let b = b.plan.as_mut()?;
     if a.length == b.length {
         return None;
     }
@@ -269,7 +270,8 @@ fn equalize_length(a: &mut Variant, b: &mut Variant) -> Option<String> {
 impl Pair {
     pub fn new(base: &Variant, changes: &[SettingChange]) -> Result<Pair, ConfigError> {
         check_range("the number of changes", changes.len(), 0, MAX_CHANGES)?;
-        let (mut of_a, mut own) = (Vec::new(), Vec::new());
+        let mut of_a = Vec::new();
+        let mut own = Vec::new();
         for SettingChange { path, value } in changes {
             let shared = path.strip_prefix(BOTH).filter(|it| *it != SCENARIO);
             let (list, path) = shared.map_or((&mut own, path.as_str()), |path| (&mut of_a, path));
@@ -288,7 +290,8 @@ impl Pair {
             .map(|text| base.of_text(text))
             .transpose()?;
         let base_of_b = other.as_ref().unwrap_or(base);
-        let (mut a, mut b) = (base.with(&of_a)?, base_of_b.with(&of_b)?);
+        let mut a = base.with(&of_a)?;
+        let mut b = base_of_b.with(&of_b)?;
         let mut warnings = idle_changes(base, &of_a, 0, &a);
         warnings.extend(idle_changes(base_of_b, &of_b, of_a.len(), &b));
         let length_note = equalize_length(&mut a, &mut b);

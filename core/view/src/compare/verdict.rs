@@ -90,7 +90,8 @@ impl Measure {
             Measure::CatchUp => 200_000.0,
             _ => 0.0,
         };
-        let (low, high) = (typical.min(real as f64), typical.max(real as f64));
+        let low = typical.min(real as f64);
+        let high = typical.max(real as f64);
         (least.value..=most.value).contains(&real) || high <= (low * ALIKE_RATIO).max(low + slack)
     }
 }
@@ -99,7 +100,8 @@ impl Measure {
 fn sign_test(heads: u32, tails: u32) -> f64 {
     // Sum the binomial coefficients of one tail, double for both tails, and divide by 2^throws.
     let throws = heads + tails;
-    let (mut ways, mut sum) = (1.0, 1.0);
+    let mut ways = 1.0;
+    let mut sum = 1.0;
     for fewer in 1..=heads.min(tails) {
         ways *= f64::from(throws + 1 - fewer) / f64::from(fewer);
         sum += ways;
@@ -112,9 +114,10 @@ impl Verdict {
     pub fn difference(&self) -> Ordering {
         let [a, b] = self.typical;
         let direction = self.more.cmp(&self.less);
-        match b.total_cmp(&a) == direction && sign_test(self.more, self.less) <= SIGNIFICANCE {
-            true => direction,
-            false => Ordering::Equal,
+        if b.total_cmp(&a) == direction && sign_test(self.more, self.less) <= SIGNIFICANCE {
+            direction
+        } else {
+            Ordering::Equal
         }
     }
 

@@ -288,13 +288,14 @@ impl Server<'_> {
         if self.raft.leader() != Some(self.id) || before.is_joint() || !is_new_wish {
             return None;
         }
-        Some(match next.is_joint() {
-            true => Reason::Joint.with(format!(
+        Some(if next.is_joint() {
+            Reason::Joint.with(format!(
                 "old: {}; new: {}",
                 list(&next.outgoing),
                 list(&next.voters)
-            )),
-            false => Reason::Learners.with(format!("learners: {}", list(&next.learners))),
+            ))
+        } else {
+            Reason::Learners.with(format!("learners: {}", list(&next.learners)))
         })
     }
 
@@ -424,9 +425,10 @@ impl Server<'_> {
         let share = |voters: &[NodeId]| super::share(servers, voters);
         let members = self.raft.membership();
         let all = format!("{}: {} voters", list(servers), share(&members.voters));
-        match members.is_joint() {
-            true => format!("{all}, {} old ones", share(&members.outgoing)),
-            false => all,
+        if members.is_joint() {
+            format!("{all}, {} old ones", share(&members.outgoing))
+        } else {
+            all
         }
     }
 }

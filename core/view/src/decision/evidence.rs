@@ -174,9 +174,10 @@ impl Decider<'_> {
                 format!("Mine is. So {candidate} gets no {vote}."),
             );
         }
-        let newer = match theirs == own {
-            true => "Neither".into(),
-            false => format!("{candidate}'s is"),
+        let newer = if theirs == own {
+            "Neither".into()
+        } else {
+            format!("{candidate}'s is")
         };
         logs.so(
             Tone::Plain,
@@ -209,7 +210,8 @@ impl Decider<'_> {
 
     /// Builds a card with two logs, each up to the entry that was compared.
     fn logs(&self, question: &str, other: NodeId, theirs: Position, own: Position) -> Evidence {
-        let (low, high) = (theirs.index.min(own.index).0, theirs.index.max(own.index).0);
+        let low = theirs.index.min(own.index).0;
+        let high = theirs.index.max(own.index).0;
         // Draw the last indexes up to the higher entry. If the lower entry is not among them, it
         // takes the first column.
         let mut columns = Vec::from_iter(high.saturating_sub(COLUMNS) + 1..=high);
@@ -331,19 +333,21 @@ impl Decider<'_> {
     fn share(&self, agreeing: &[NodeId]) -> String {
         let members = self.old.membership();
         let new = super::share(agreeing, &members.voters);
-        match members.is_joint() {
-            true => format!(
+        if members.is_joint() {
+            format!(
                 "{new} new, {} old",
                 super::share(agreeing, &members.outgoing)
-            ),
-            false => new,
+            )
+        } else {
+            new
         }
     }
 
     fn name(&self, server: NodeId) -> String {
-        match server == self.id {
-            true => "me".into(),
-            false => server.to_string(),
+        if server == self.id {
+            "me".into()
+        } else {
+            server.to_string()
         }
     }
 

@@ -73,9 +73,10 @@ impl Start<'_> {
             .iter()
             .rev()
             .max_by_key(|it| it.case().outcome())?;
-        match gravest.case().outcome() >= Outcome::SetAside {
-            true => self.finding(gravest),
-            false => self.findings.iter().find_map(|it| self.finding(it)),
+        if gravest.case().outcome() >= Outcome::SetAside {
+            self.finding(gravest)
+        } else {
+            self.findings.iter().find_map(|it| self.finding(it))
         }
     }
 

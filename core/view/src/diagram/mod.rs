@@ -84,7 +84,8 @@ impl Reader {
         let Some(step) = self.replay.next(timeline, upto) else {
             return false;
         };
-        let (world, observer) = (self.replay.world(), self.replay.observer());
+        let world = self.replay.world();
+        let observer = self.replay.observer();
         self.writer.write(world, observer, &step);
         true
     }
@@ -113,7 +114,8 @@ impl WindowQuery {
 
 impl Source<'_> {
     pub fn window(self, query: &WindowQuery) -> WindowView {
-        let (slices, (from, to)) = (self.slices, query.span());
+        let slices = self.slices;
+        let (from, to) = query.span();
         let in_window = |arrow: &&Arrow| arrow.sent_at <= to && arrow.ended_at >= from;
         let arrows = slices
             .iter()
@@ -305,7 +307,8 @@ fn bands(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<BandView>
     let mut open: Vec<(Instant, Option<LaneState>)> = Vec::new();
     open.extend(first.states.iter().map(|state| (from, *state)));
     let mut close = |lane: usize, (since, state): (Instant, Option<LaneState>), until: Instant| {
-        let (since, until) = (since.max(from), until.min(to));
+        let since = since.max(from);
+        let until = until.min(to);
         if let Some(state) = state
             && since < until
         {
@@ -344,7 +347,8 @@ fn cut_spans(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<CutSp
     let mut open: SmallMap<(u16, u16), Instant> = SmallMap::new();
     open.extend(first.cuts.iter().map(|link| (*link, from)));
     let mut close = |link: (u16, u16), since: Instant, until: Instant| {
-        let (since, until) = (since.max(from), until.min(to));
+        let since = since.max(from);
+        let until = until.min(to);
         if since < until {
             spans.push(CutSpanView {
                 from_lane: u32::from(link.0),

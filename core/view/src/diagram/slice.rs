@@ -280,9 +280,10 @@ impl Writer {
             time: step.time,
             lane: self.lanes.of_place(event.place),
             kind: explanation.kind,
-            weight: match step.is_of_throttle(event) {
-                true => Weight::Trace,
-                false => explanation.weight,
+            weight: if step.is_of_throttle(event) {
+                Weight::Trace
+            } else {
+                explanation.weight
             },
             count: 1,
             commits,
@@ -384,7 +385,8 @@ pub(super) fn thin<T>(
     first_gap: u64,
     merge: impl Fn(&[T], u64) -> Vec<T>,
 ) -> (Vec<T>, u64) {
-    let (mut few, mut within) = (all, 0);
+    let mut few = all;
+    let mut within = 0;
     while few.len() > max {
         let before = few.len();
         within = if within == 0 {

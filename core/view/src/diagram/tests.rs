@@ -52,7 +52,8 @@ fn lines(view: &WindowView) -> Vec<Line> {
     let arrows = &view.arrows;
     let mut lines: Vec<Line> = (0..arrows.id.len())
         .map(|at| {
-            let (sent, landed) = (arrows.sent_at[at], arrows.ended_at[at]);
+            let sent = arrows.sent_at[at];
+            let landed = arrows.ended_at[at];
             let steps = (arrows.sent_step[at], arrows.ended_step[at]);
             (
                 arrows.id[at],
@@ -84,7 +85,8 @@ fn naive(steps: &[Step], from: u64, to: u64) -> Vec<Line> {
                 _ => continue,
             };
             let sent_in = sent.remove(&message).expect("it was sent");
-            let (begin, end) = (sent_in.time.0, step.time.0);
+            let begin = sent_in.time.0;
+            let end = step.time.0;
             lines.push((message.0, begin, end, sent_in.number, step.number, fate));
         }
     }
@@ -316,7 +318,8 @@ fn old_slices_are_read_again_and_are_the_same() {
             .iter()
             .all(|number| diagram.full.contains_key(number))
     );
-    let (oldest, newest) = (diagram.recent.front(), diagram.full.len());
+    let oldest = diagram.recent.front();
+    let newest = diagram.full.len();
     assert!(oldest.is_some() && newest == diagram.recent.len());
     let mut again = diagram.window(&timeline, &early);
     again.read_to = first.read_to;

@@ -130,7 +130,8 @@ pub(crate) fn sentence(action: &Action) -> String {
             caption(*node, &SimEventKind::ServerSlowed { factor: *factor })
         }
         Action::Throttle { node, runs, stands } => {
-            let (runs, stands) = (*runs, *stands);
+            let runs = *runs;
+            let stands = *stands;
             caption(*node, &SimEventKind::Throttled { runs, stands })
         }
         Action::StopThrottling { node } => caption(*node, &SimEventKind::ThrottlingStopped),
@@ -203,7 +204,8 @@ pub(crate) fn sentence(action: &Action) -> String {
             policy,
             capacity_bytes,
         } => {
-            let (policy, capacity) = (*policy, *capacity_bytes);
+            let policy = *policy;
+            let capacity = *capacity_bytes;
             let change = command_text(&LogCommand::Configure(Configure { policy, capacity }));
             format!("The cache gets new settings: {change}.")
         }
@@ -216,7 +218,8 @@ pub(crate) fn sentence(action: &Action) -> String {
             format!("The leader hands over leadership to {to}.")
         }
         Action::ChangeMembership { voters, learners } => {
-            let (voters, learners) = (list(voters), list(learners));
+            let voters = list(voters);
+            let learners = list(learners);
             format!("The leader changes the members. Voters: {voters}. Learners: {learners}.")
         }
         Action::DriftClock { node, ppm } => {
@@ -261,7 +264,8 @@ pub(crate) fn sentence(action: &Action) -> String {
             caption(*node, &SimEventKind::CalendarSet { offset })
         }
         Action::EditSetting { node, name, value } => {
-            let (name, value) = (name.clone(), value.clone());
+            let name = name.clone();
+            let value = value.clone();
             caption(*node, &SimEventKind::SettingEdited { name, value })
         }
         Action::MistypeCluster { node } => {
@@ -311,7 +315,8 @@ pub(crate) fn sentence(action: &Action) -> String {
             ..
         } => {
             let connections = count(u64::from(*connections), "connection", "connections");
-            let (does, duration) = (work(*application), span(*duration));
+            let does = work(*application);
+            let duration = span(*duration);
             format!("{client} {does} for {duration}, on {connections}.")
         }
     }

@@ -133,10 +133,11 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             rate: ClockRate { low_ppm, high_ppm },
             bound_ppm,
         } => {
-            let (speed, low, high) = match *high_ppm < 0 {
-                true => ("slow", -high_ppm, -low_ppm),
-                false => ("fast", *low_ppm, *high_ppm),
-            };
+            let (speed, low, high) = if *high_ppm < 0 {
+("slow", -high_ppm, -low_ppm)
+} else {
+("fast", *low_ppm, *high_ppm)
+};
             (
                 format!("{follower}'s clock is too {speed}: lease reads may be outdated."),
                 format!(
@@ -248,7 +249,8 @@ fn reaches(node: NodeId, count: &QuorumCount) -> String {
     } else {
         ""
     };
-    let (reachable, voters) = (number(count.reachable), number(count.voters));
+    let reachable = number(count.reachable);
+    let voters = number(count.voters);
     format!("{node} reaches {only}{reachable} of {voters} voters.")
 }
 
@@ -267,7 +269,8 @@ mod tests {
 
     #[test]
     fn every_alert_explains_itself_with_its_numbers() {
-        let (limit, lasting) = (Duration::secs(1), Duration::micros(1_234_567));
+        let limit = Duration::secs(1);
+        let lasting = Duration::micros(1_234_567);
         let follower = NodeId(3);
         let count = |reachable, silent: &[u32]| QuorumCount {
             voters: 3,
@@ -275,7 +278,8 @@ mod tests {
             needed: 2,
             silent: silent.iter().map(|id| NodeId(*id)).collect(),
         };
-        let (low_ppm, high_ppm) = (-60_300, -59_700);
+        let low_ppm = -60_300;
+        let high_ppm = -59_700;
         let alerts = [
             Alert::NoLeader { lasting, limit },
             Alert::QuorumAtRisk(count(2, &[3])),

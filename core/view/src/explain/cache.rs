@@ -33,9 +33,10 @@ pub(crate) fn command_text(command: &LogCommand) -> String {
             let policy = policy.map(|policy| format!("evict by {policy}"));
             let capacity = capacity.map(|bytes| format!("hold at most {bytes} bytes"));
             let changes: Vec<String> = policy.into_iter().chain(capacity).collect();
-            match changes.is_empty() {
-                true => "change nothing".into(),
-                false => changes.join(", "),
+            if changes.is_empty() {
+                "change nothing".into()
+            } else {
+                changes.join(", ")
             }
         }
     }

@@ -145,7 +145,8 @@ pub(crate) fn reason(
 
 /// Describes the sending of a message: `n2 sent n1 a vote request`.
 fn sent(message: &SentMessage) -> String {
-    let (from, to) = (message.from, message.to);
+    let from = message.from;
+    let to = message.to;
     format!("{from} sent {to} {}", a_message(message.kind))
 }
 
@@ -153,7 +154,8 @@ fn sent(message: &SentMessage) -> String {
 /// the message's label on the stage, such as `append 13` or `stored 13`. That of a refused vote
 /// begins with `no`.
 pub(crate) fn short_message(message: &SentMessage, label: &str) -> String {
-    let (from, to) = (message.from, message.to);
+    let from = message.from;
+    let to = message.to;
     let granted = !label.starts_with("no ");
     match message.kind {
         MessageKind::PreVoteRequest => format!("{from} asked {to} for a pre-vote"),
@@ -183,7 +185,8 @@ pub(crate) fn short_message(message: &SentMessage, label: &str) -> String {
 
 /// Names a step in which a leader commits an entry and sends this answer.
 pub(crate) fn committed_and_answered(answer: &SentMessage, index: u64) -> String {
-    let (leader, client) = (answer.from, answer.to);
+    let leader = answer.from;
+    let client = answer.to;
     format!("{leader} committed entry {index} and answered {client}")
 }
 

@@ -15,7 +15,8 @@ pub(super) fn is_overload_refusal(event: &ConnectionEvent) -> bool {
 }
 
 pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
-    let (client, connection) = (event.client, connection_name(event.connection));
+    let client = event.client;
+    let connection = connection_name(event.connection);
     // The caption quotes six words at most. If that cuts the text, the reason has all of it.
     let told = |start: &str, what: String| {
         let (short, whole) = quote(what, 6);

@@ -42,10 +42,11 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             detail(
                 "pre-vote-counted",
                 format!("{node} {has} of the {needed} pre-votes it needs."),
-                Some(match granted {
-                    true => format!("{from} would vote for {}.", itself(node, *from)),
-                    false => format!("{from} would not vote for it."),
-                }),
+                Some(if granted {
+format!("{from} would vote for {}.", itself(node, *from))
+} else {
+format!("{from} would not vote for it.")
+}),
             )
             .by("Pre-vote", &dissertation("9.6"))
         }
@@ -89,10 +90,11 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             detail(
                 "vote-counted",
                 format!("{node} {has} of the {needed} votes it needs."),
-                Some(match granted {
-                    true => format!("{from} voted for {}.", itself(node, *from)),
-                    false => format!("{from} refused to vote for it."),
-                }),
+                Some(if granted {
+format!("{from} voted for {}.", itself(node, *from))
+} else {
+format!("{from} refused to vote for it.")
+}),
             )
             .by("Election by majority", &paper("5.2"))
         }
@@ -144,10 +146,11 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             story("truncated", format!("{node} removes {removed}."), None)
         }
         Event::LogTruncated { first, last, term } => {
-            let others = match first.index == last.index {
-                true => "another",
-                false => "others",
-            };
+            let others = if first.index == last.index {
+"another"
+} else {
+"others"
+};
             story(
                 "truncated",
                 format!(
@@ -475,9 +478,10 @@ fn both_end(last: Position) -> String {
 
 /// Returns `has two`, or `still has only one` when the last answer was no.
 fn votes_so_far(granted: bool, votes: u64) -> String {
-    match granted {
-        true => format!("has {}", number(votes)),
-        false => format!("still has only {}", number(votes)),
+    if granted {
+        format!("has {}", number(votes))
+    } else {
+        format!("still has only {}", number(votes))
     }
 }
 
@@ -503,9 +507,10 @@ pub(super) fn refusal(
             paper("5.1"),
         ),
         VoteRefusal::AlreadyVoted { term, voted_for } => (
-            match *voted_for == node {
-                true => "it has voted for itself".into(),
-                false => format!("it has voted for {voted_for}"),
+            if *voted_for == node {
+                "it has voted for itself".into()
+            } else {
+                format!("it has voted for {voted_for}")
             },
             format!("{node} has only one vote in term {term}."),
             "One vote per term",
@@ -605,9 +610,10 @@ fn follower(node: NodeId, term: Term, why: &FollowReason) -> Explanation {
         .by("One leader per term", &paper("5.2")),
         FollowReason::QuorumLost { heard, waited } => {
             let others: Vec<&NodeId> = heard.iter().filter(|other| **other != node).collect();
-            let heard = match others.is_empty() {
-                true => "from no other voter".into(),
-                false => format!("only from {}", list(others)),
+            let heard = if others.is_empty() {
+                "from no other voter".into()
+            } else {
+                format!("only from {}", list(others))
             };
             story(
                 "quorum-lost",
@@ -690,11 +696,10 @@ fn committed(node: NodeId, (from, to): (Index, Index), why: &CommitReason) -> Ex
             needed_of_old: Some(old),
         } => detail(
             "committed",
-            match one {
-                true => format!(
-                    "{node} commits {new}: majorities of old and new voters have stored it."
-                ),
-                false => format!("{node} commits {new}: old and new majorities have stored them."),
+            if one {
+                format!("{node} commits {new}: majorities of old and new voters have stored it.")
+            } else {
+                format!("{node} commits {new}: old and new majorities have stored them.")
             },
             Some(format!(
                 "{} Majorities are {} of the old voters and {} of the new ones.",

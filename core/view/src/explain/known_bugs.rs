@@ -205,17 +205,22 @@ pub(super) fn replica(
 /// Adds the bug's description to a caption. An effect that happens `often` is only a detail, or it
 /// would drown out the other events.
 fn explain(mutant: KnownBug, caption: String, often: bool) -> Explanation {
-    let reason = Some(format!("This is the injected bug. {}", mutant.description()));
-    match often {
-        true => detail("known-bug", caption, reason),
-        false => story("known-bug", caption, reason),
+    let reason = Some(format!(
+        "This is the injected bug. {}",
+        mutant.description()
+    ));
+    if often {
+        detail("known-bug", caption, reason)
+    } else {
+        story("known-bug", caption, reason)
     }
     .by(mutant.name(), mutant.source())
 }
 
 fn itself(node: NodeId, other: NodeId) -> String {
-    match other == node {
-        true => "itself".into(),
-        false => other.to_string(),
+    if other == node {
+        "itself".into()
+    } else {
+        other.to_string()
     }
 }

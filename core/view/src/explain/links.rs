@@ -17,9 +17,10 @@ pub(super) fn route_name(route: &Route, is_one_way: bool) -> String {
             quote(to.clone(), 2).0,
         ),
     };
-    match is_one_way {
-        true => format!("{kind} from {from} to {to}"),
-        false => format!("{kind} between {from} and {to}"),
+    if is_one_way {
+        format!("{kind} from {from} to {to}")
+    } else {
+        format!("{kind} between {from} and {to}")
     }
 }
 
@@ -69,7 +70,8 @@ pub(super) fn queued(message: MessageId, bytes: u64, wait: Duration) -> Explanat
 }
 
 pub(super) fn queue_full(place: Place, kind: MessageKind, to: Address, unsent: u64) -> Explanation {
-    let (from, to) = (name(place), name(to.into()));
+    let from = name(place);
+    let to = name(to.into());
     let reason = format!(
         "{} wait for that link already, and the limit is {}.",
         size(unsent),

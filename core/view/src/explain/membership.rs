@@ -29,9 +29,10 @@ pub(crate) fn on_hold(membership: &Membership) -> Vec<NodeId> {
 }
 
 pub(super) fn adopted(node: NodeId, index: Index, membership: &Membership) -> Explanation {
-    let rule = match membership.is_joint() {
-        true => "Joint consensus",
-        false => "The latest members count",
+    let rule = if membership.is_joint() {
+        "Joint consensus"
+    } else {
+        "The latest members count"
     };
     detail(
         "membership",
@@ -79,7 +80,8 @@ pub(super) fn learned(node: NodeId, index: Index, membership: &Membership) -> Ex
 }
 
 pub(super) fn caught_up(learner: NodeId, (matched, last): (Index, Index)) -> Explanation {
-    let (has, all) = (number(matched.0), number(last.0));
+    let has = number(matched.0);
+    let all = number(last.0);
     detail(
         "caught-up",
         format!("{learner} has caught up: it has {has} of {all} entries."),

@@ -151,9 +151,10 @@ fn trace(kind: &'static str, caption: String, reason: Option<String>) -> Explana
 
 /// Cites sections of the Raft paper, given as `5.2`, or `5.3 and 5.4.2`.
 fn paper(section: &str) -> String {
-    let sections = match section.contains(" and ") {
-        true => "sections",
-        false => "section",
+    let sections = if section.contains(" and ") {
+        "sections"
+    } else {
+        "section"
     };
     format!("Raft paper, {sections} {section}")
 }
@@ -204,17 +205,19 @@ pub(crate) fn ends_at(last: Index) -> String {
 /// Shortens a text to at most `words` words. Also returns the whole text if it was cut.
 fn quote(text: String, words: usize) -> (String, Option<String>) {
     let all: Vec<&str> = text.split_whitespace().collect();
-    match all.len() <= words {
-        true => (text, None),
-        false => (format!("{} …", all[..words - 1].join(" ")), Some(text)),
+    if all.len() <= words {
+        (text, None)
+    } else {
+        (format!("{} …", all[..words - 1].join(" ")), Some(text))
     }
 }
 
 /// Adds a period to a caption, unless it ends in an ellipsis.
 fn end(caption: String) -> String {
-    match caption.ends_with('…') {
-        true => caption,
-        false => caption + ".",
+    if caption.ends_with('…') {
+        caption
+    } else {
+        caption + "."
     }
 }
 

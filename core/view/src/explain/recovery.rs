@@ -10,7 +10,8 @@ use flotilla_types::NodeId;
 pub(crate) fn explain(node: NodeId, finding: &Finding) -> Explanation {
     let row = finding.case().row();
     let told = finding.in_words(node);
-    let (caption, reason) = (told.caption, told.reason);
+    let caption = told.caption;
+    let reason = told.reason;
     let as_it_should_be = row.outcome == Outcome::Used;
     let explanation = match finding {
         Finding::Ready { last, .. } if last.0 > 0 => story("recovered", caption, reason),

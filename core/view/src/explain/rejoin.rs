@@ -18,7 +18,8 @@ pub(super) fn stuck(on_hold: &[NodeId], needed: u64) -> String {
 }
 
 pub(super) fn lost_data(node: NodeId, from: Address, former: Incarnation) -> Explanation {
-    let (other, new) = (from.node, from.incarnation);
+    let other = from.node;
+    let new = from.incarnation;
     story(
         "incarnation",
         format!("{node} puts {other}'s vote on hold until {other} has caught up."),

@@ -61,7 +61,8 @@ fn still(busy: &Busy) -> String {
             applied,
             last,
         } => {
-            let (applied, last) = (number(applied.0), number(last.0));
+            let applied = number(applied.0);
+            let last = number(last.0);
             format!("{node} has applied {applied} of {last} entries")
         }
         Busy::Messages(messages) => {

@@ -271,7 +271,8 @@ SnapshotReason::ServerDiffers => format!("A server whose data differs needs it. 
 fn applied(node: NodeId, index: Index, command: &LogCommand, taken: Execution) -> Explanation {
     let (what, number) = match command {
         LogCommand::Apply(apply) => {
-            let (session, number) = (apply.session, apply.sequence.0);
+            let session = apply.session;
+            let number = apply.sequence.0;
             let number = format!("It is request {number} of session {session}.");
             (command_text(command), Some(number))
         }

@@ -19,7 +19,8 @@ fn committed(stored: [u64; 3], needed_of_old: Option<u64>) -> String {
         needed: 2,
         needed_of_old,
     };
-    let (from, to) = (Index(41), Index(42));
+    let from = Index(41);
+    let to = Index(42);
     let event = Event::Raft(Raft::CommitAdvanced { from, to, why });
     let event = explain(&SimEvent {
         place: Place::Node(NodeId(2)),

@@ -144,9 +144,10 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
         ),
         SimEventKind::ClockDrifts { ppm } => story("clock", drift(place, *ppm), None),
         SimEventKind::ClockSet { from, to } => {
-            let (direction, by) = match to >= from {
-                true => ("forward", to.since(*from)),
-                false => ("back", from.since(*to)),
+            let (direction, by) = if to >= from {
+                ("forward", to.since(*from))
+            } else {
+                ("back", from.since(*to))
             };
             story(
                 "clock",
@@ -417,7 +418,8 @@ fn lost(
     (from, to): (Address, Address),
     why: LossReason,
 ) -> Explanation {
-    let (from, to) = (name(from.into()), name(to.into()));
+    let from = name(from.into());
+    let to = name(to.into());
     let why = match why {
         LossReason::Network => {
             let what = a_message(kind);
@@ -494,8 +496,10 @@ fn cut(cuts: &[(NodeId, NodeId)]) -> Explanation {
                 }
                 _ => {
                     let names = |side: &[NodeId]| side.iter().map(NodeId::to_string).collect();
-                    let (one, other): (Vec<_>, Vec<_>) = (names(&one), names(&other));
-                    let (one, other) = (one.join(", "), other.join(", "));
+                    let one: Vec<_> = names(&one);
+                    let other: Vec<_> = names(&other);
+                    let one = one.join(", ");
+                    let other = other.join(", ");
                     format!("The network is partitioned: {one} | {other}.")
                 }
             },
@@ -565,9 +569,10 @@ fn timers_set(timers: &[(NodeId, Instant)]) -> Explanation {
         ),
         _ => {
             let together = timers.windows(2).all(|pair| pair[0].1 == pair[1].1);
-            let when = match together {
-                true => "together",
-                false => "one after the other",
+            let when = if together {
+                "together"
+            } else {
+                "one after the other"
             };
             let each = timers.iter().map(|(node, at)| format!("{node}'s at {at}"));
             (
@@ -703,7 +708,8 @@ fn result(of: &OperationResult) -> (String, Option<Staleness>) {
         OperationResult::FoundMany {
             values, staleness, ..
         } => {
-            let (found, asked) = (values.iter().flatten().count(), values.len());
+            let found = values.iter().flatten().count();
+            let asked = values.len();
             let some = some(values.iter().map(|value| match value {
                 Some(value) => text(value),
                 None => "nil".into(),

@@ -229,7 +229,8 @@ impl Commands {
                 database,
                 unanswered,
             } => {
-                let (known, at) = (self.connections.len(), self.connection(node.0, connection));
+                let known = self.connections.len();
+                let at = self.connection(node.0, connection);
                 let own = &mut self.connections[at];
                 if at == known || time == Instant::ZERO {
                     (own.database, own.unknown) = (database, unanswered);
@@ -269,7 +270,8 @@ impl Commands {
     /// Updates the commands from a journal record. Connection traffic comes separately, through
     /// `on_step` or `on_note`. `world` is the state after the record's step.
     pub fn on_record(&mut self, world: &World, record: Record) {
-        let (time, step) = (record.time, record.step());
+        let time = record.time;
+        let step = record.step();
         match record.what {
             What::Asked(client, request) => self.on_request(world, client, &request),
             What::Answered(client, answer) => {
@@ -310,7 +312,9 @@ impl Commands {
     }
 
     fn on_traffic(&mut self, step: &Step, event: &ConnectionEvent) {
-        let (time, client, number) = (step.time, event.client, event.connection);
+        let time = step.time;
+        let client = event.client;
+        let number = event.connection;
         let at = self.connection(client.0, number.into());
         match &event.traffic {
             Traffic::Opened { server, .. } | Traffic::OpenedSentinel { server } => {
@@ -350,7 +354,8 @@ impl Commands {
     }
 
     fn send(&mut self, sent: Instant, connection: usize, words: Vec<Bytes>) {
-        let (own, id) = (&mut self.connections[connection], self.all.len());
+        let own = &mut self.connections[connection];
+        let id = self.all.len();
         let name = row(&words).map_or("", |row| row.name);
         if name == "select"
             && let Some(database) = number(&words[1]).and_then(|it| u8::try_from(it).ok())
@@ -491,10 +496,8 @@ impl Commands {
 
     /// Adds a client's direct request as a command, and returns its id.
     pub fn ask(&mut self, sent: Instant, client: ClientId, request: &Request) -> usize {
-        let (connection, operation) = (
-            self.connection(client.0, REQUESTS),
-            Operation::from(request),
-        );
+        let connection = self.connection(client.0, REQUESTS);
+        let operation = Operation::from(request);
         self.connections[connection].is_client = true;
         let (database, words) = match &operation {
             Operation::Redis(command) => (command.database, command.words.to_vec()),
@@ -524,10 +527,8 @@ impl Commands {
     /// Ends the command that `answer` belongs to, and returns its id.
     pub fn answer(&mut self, client: ClientId, answer: &Answered) -> Option<usize> {
         let at = *self.open.get(&(client.0, REQUESTS))?;
-        let (open, wanted) = (
-            &mut self.connections[at].unanswered,
-            (answer.invoked_at, digest(&(&*answer.operation).into())),
-        );
+        let open = &mut self.connections[at].unanswered;
+        let wanted = (answer.invoked_at, digest(&(&*answer.operation).into()));
         let place = open
             .iter()
             .position(|id| (self.all[*id].sent, self.all[*id].digest) == wanted);

@@ -67,7 +67,8 @@ pub(crate) struct Reader {
 impl Reader {
     /// Passes each record of a step to `take`. `world` is the state after the step.
     pub fn read(&mut self, world: &World, step: &Step, mut take: impl FnMut(Record)) {
-        let (known, time) = (self.newest, step.time);
+        let known = self.newest;
+        let time = step.time;
         for (place, one) in step.events.iter().enumerate() {
             let event = event_id(step.number, place);
             let mut add = |what| take(Record { time, event, what });

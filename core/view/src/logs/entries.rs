@@ -21,7 +21,8 @@ impl EntriesView {
 
     /// Returns the part from `first` to `last`, or `None` if that is empty.
     fn within(self, first: u64, last: u64) -> Option<EntriesView> {
-        let (first, last) = (self.first.max(first), self.last.min(last));
+        let first = self.first.max(first);
+        let last = self.last.min(last);
         (first <= last).then_some(EntriesView {
             first,
             last,
@@ -69,8 +70,9 @@ pub(crate) fn mark(list: &mut Vec<EntriesView>, (first, last): (u64, u64), lacki
 
 /// Formats a range of indexes: `11`, `11 to 14`.
 pub(crate) fn range_text(first: u64, last: u64) -> String {
-    match first == last {
-        true => first.to_string(),
-        false => format!("{first} to {last}"),
+    if first == last {
+        first.to_string()
+    } else {
+        format!("{first} to {last}")
     }
 }

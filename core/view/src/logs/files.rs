@@ -301,7 +301,8 @@ impl SegmentFound {
             Ending::Whole | Ending::Damaged { .. } => bytes.len(),
         };
 
-        let (mut changes, mut offset) = (Vec::new(), 0);
+        let mut changes = Vec::new();
+        let mut offset = 0;
         while offset < end {
             // After damage, the next intact record may begin at any byte.
             let found = Record::decode(&bytes[offset..end]).ok();

@@ -17,7 +17,8 @@ const FAR_BEHIND: u64 = 20;
 
 pub(super) fn rows(world: &World, node: &Node, replica: &Replica) -> Vec<LogRow> {
     let raft = replica.raft();
-    let (commit, applied) = (raft.commit(), replica.applied().index);
+    let commit = raft.commit();
+    let applied = replica.applied().index;
     let foreign = foreign_cache(world, node, replica);
     let skipped = foreign
         .as_ref()
@@ -96,7 +97,8 @@ fn failed_read(world: &World, node: &Node) -> Option<String> {
 /// to the nearest index at which something changes. The entries up to `skipped` are drawn as never
 /// applied.
 fn entries(raft: &Raft, reference: &Log, skipped: Index) -> Vec<EntriesView> {
-    let (log, stored) = (raft.log(), stored_last(raft));
+    let log = raft.log();
+    let stored = stored_last(raft);
     let mut newest_first = Vec::new();
     let mut last = log.last().index;
     while let Some(begin) = log.first_of_term_at(last) {
@@ -132,8 +134,10 @@ fn entries(raft: &Raft, reference: &Log, skipped: Index) -> Vec<EntriesView> {
 
 /// Describes a row: `10 committed, 11 stored, 12 to 14 not stored yet`
 fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
-    let (commit, last) = (raft.commit().0, raft.log().last().index.0);
-    let (stored, all) = (stored_last(raft), reference.log().last().index);
+    let commit = raft.commit().0;
+    let last = raft.log().last().index.0;
+    let stored = stored_last(raft);
+    let all = reference.log().last().index;
     if raft.is_vote_on_hold() && stored < all {
         return format!("{stored} of {all} stored");
     }
@@ -174,7 +178,8 @@ fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
 
 /// Returns a row for an incoming snapshot, and below it the log that it will replace.
 fn transfer(raft: &Raft, incoming: &IncomingSnapshot, log: LogRow, sender: &Raft) -> Vec<LogRow> {
-    let (arrived, total) = (incoming.data.len(), incoming.total);
+    let arrived = incoming.data.len();
+    let total = incoming.total;
     let percent = arrived * 100 / total.max(1);
     let bar = BarView {
         percent: Some(percent),
@@ -182,9 +187,10 @@ fn transfer(raft: &Raft, incoming: &IncomingSnapshot, log: LogRow, sender: &Raft
     };
     let snapshot = LogRow {
         bars: vec![bar],
-        note: match incoming.is_complete() {
-            true => "the snapshot has arrived, not stored yet".into(),
-            false => format!("{percent}% of the snapshot has arrived"),
+        note: if incoming.is_complete() {
+            "the snapshot has arrived, not stored yet".into()
+        } else {
+            format!("{percent}% of the snapshot has arrived")
         },
         ..LogRow::default()
     };

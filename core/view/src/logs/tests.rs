@@ -12,14 +12,18 @@ pub(crate) fn drawn(row: &LogRow) -> String {
         let percent = bar
             .percent
             .map_or(String::new(), |percent| format!(" {percent}%"));
-        let (first, last, differs) = (bar.first, bar.last, sign(bar.differs));
+        let first = bar.first;
+        let last = bar.last;
+        let differs = sign(bar.differs);
         format!(
             "[{:?} {first}-{last} {}{percent}]{differs}",
             bar.look, bar.label
         )
     });
     let entries = row.entries.iter().map(|one| {
-        let (first, last, differs) = (one.first, one.last, sign(one.differs));
+        let first = one.first;
+        let last = one.last;
+        let differs = sign(one.differs);
         format!("({:?} {first}-{last} t{}){differs}", one.look, one.term)
     });
     let commit = row.commit.map(|commit| format!("|{commit}"));
@@ -151,10 +155,8 @@ fn a_snapshot_of_another_cluster_is_set_aside_and_the_server_catches_up() {
     "#]]
     .assert_eq(&rows(&mut session, 3));
     assert!(session.run_until_stop(END, AT_RECOVERY, u64::MAX));
-    let (frame, steps) = (
-        session.frame(),
-        recovery(&mut session).expect("it recovers"),
-    );
+    let frame = session.frame();
+    let steps = recovery(&mut session).expect("it recovers");
     assert_eq!((steps.step, steps.phases.len()), (frame.step, 4));
     assert_eq!((steps.is_over, steps.trusted), (false, Some(false)));
     let marked = frame

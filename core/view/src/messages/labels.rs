@@ -56,13 +56,12 @@ fn peer_label(message: &Message, receiver: Option<&Raft>) -> String {
             AppendOutcome::Storing => "storing".into(),
         },
         Message::SnapshotRequest(request) => {
-            let (sent, last) = (
-                request.offset + request.data.len() as u64,
-                request.covers.index,
-            );
-            match request.offset == 0 && sent >= request.total {
-                true => format!("snapshot to {last}"),
-                false => format!("snapshot to {last}, {}%", sent * 100 / request.total.max(1)),
+            let sent = request.offset + request.data.len() as u64;
+            let last = request.covers.index;
+            if request.offset == 0 && sent >= request.total {
+                format!("snapshot to {last}")
+            } else {
+                format!("snapshot to {last}, {}%", sent * 100 / request.total.max(1))
             }
         }
         Message::SnapshotResponse(response) => match response.outcome {
@@ -82,10 +81,8 @@ fn peer_label(message: &Message, receiver: Option<&Raft>) -> String {
 /// timer.
 fn append_label(request: &AppendRequest, receiver: Option<&Raft>) -> String {
     let previous = request.previous;
-    let (first, last) = (
-        previous.index.next(),
-        previous.index.plus(request.entries.len() as u64),
-    );
+    let first = previous.index.next();
+    let last = previous.index.plus(request.entries.len() as u64);
     let committed = request.commit.min(last);
     match (request.entries.len(), receiver) {
         (1, _) => format!("append {last}"),

@@ -20,9 +20,10 @@ pub(super) fn is_done(replica: &Replica, target: Index) -> bool {
 pub(super) fn phase(world: &World, replica: &Replica, recovery: &Recovery) -> RecoveryPhase {
     let trusted = recovery.found.trusted == Some(true);
     let was_on_hold = recovery.found.outcome == Outcome::VoteOnHold && !trusted;
-    let (caption, text) = match is_done(replica, recovery.target) {
-        true => done(replica, was_on_hold, trusted),
-        false => on_the_way(world, replica),
+    let (caption, text) = if is_done(replica, recovery.target) {
+        done(replica, was_on_hold, trusted)
+    } else {
+        on_the_way(world, replica)
     };
     RecoveryPhase {
         title: if was_on_hold {
@@ -41,7 +42,8 @@ pub(super) fn phase(world: &World, replica: &Replica, recovery: &Recovery) -> Re
 /// Returns the caption and the text for a server that has caught up. `trusted` means that a known
 /// bug has used a snapshot without checking it.
 fn done(replica: &Replica, was_on_hold: bool, trusted: bool) -> (String, String) {
-    let (node, commit) = (replica.id(), replica.raft().commit());
+    let node = replica.id();
+    let commit = replica.raft().commit();
     let applied = replica.applied().index;
     match (trusted, was_on_hold) {
         (true, _) if applied > commit => (
@@ -69,18 +71,19 @@ fn done(replica: &Replica, was_on_hold: bool, trusted: bool) -> (String, String)
 
 /// Returns the caption and the text for a server that is still catching up.
 fn on_the_way(world: &World, replica: &Replica) -> (String, String) {
-    let (node, stored) = (replica.id(), stored_last(replica.raft()));
+    let node = replica.id();
+    let stored = stored_last(replica.raft());
     let leader = world.leader().and_then(|id| world.node(id).replica());
     let Some(leader) = leader else {
-        let text = match replica.raft().is_vote_on_hold() {
-            true => {
-                "Only a leader can send what it lacks, and its own vote can't help to elect one."
-            }
-            false => "Only a leader can send what it lacks.",
+        let text = if replica.raft().is_vote_on_hold() {
+            "Only a leader can send what it lacks, and its own vote can't help to elect one."
+        } else {
+            "Only a leader can send what it lacks."
         };
         return (format!("{node} waits for a leader."), text.into());
     };
-    let (from, last) = (leader.id(), leader.raft().log().last().index);
+    let from = leader.id();
+    let last = leader.raft().log().last().index;
     let caption = match replica.raft().leader() {
         None => format!("{node} waits to hear from {from}."),
         Some(_) if stored < leader.raft().commit() => format!("{from} sends what {node} lacks."),

@@ -76,7 +76,8 @@ pub(super) fn started(
         row.note = "the crash came before the log named it".into();
     }
 
-    let (own, kept) = (own_row(recovered), kept(recovered));
+    let own = own_row(recovered);
+    let kept = kept(recovered);
     let caption = match (&kept, aside.is_empty(), on_hold) {
         (None, false, _) => format!("{node} sets the data aside and deletes nothing."),
         (None, true, true) => format!("{node} starts empty, with its vote on hold."),
@@ -108,7 +109,8 @@ pub(super) fn trusted(
     recovered: &Recovered,
     (covers, cluster): (Position, ClusterId),
 ) -> RecoveryPhase {
-    let (node, last) = (recovered.identity.node, covers.index);
+    let node = recovered.identity.node;
+    let last = covers.index;
     let mut rows = vec![own_row(recovered)];
     let consequence = if cluster == recovered.identity.cluster {
         (rows[0].note, rows[0].tone) = ("may vote, as if nothing were missing".into(), Tone::Bad);
@@ -176,7 +178,8 @@ fn kept(recovered: &Recovered) -> Option<String> {
 }
 
 fn own_row(recovered: &Recovered) -> LogRow {
-    let (covered, commit) = (covered(recovered), recovered.commit);
+    let covered = covered(recovered);
+    let commit = recovered.commit;
     let mut row = LogRow {
         bars: Vec::from_iter((covered > Index::ZERO).then(|| BarView::snapshot(covered))),
         commit: Some(commit.0),

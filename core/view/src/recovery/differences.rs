@@ -118,13 +118,14 @@ impl Comparison<'_> {
 
     fn owner(&self, found: Identity) -> Compared<'static> {
         let own = self.identity;
-        match found.cluster == own.cluster {
-            true => ("server", found.node.to_string(), own.node.to_string()),
-            false => (
+        if found.cluster == own.cluster {
+            ("server", found.node.to_string(), own.node.to_string())
+        } else {
+            (
                 "cluster",
                 short_name(found.cluster),
                 short_name(own.cluster),
-            ),
+            )
         }
     }
 
@@ -243,9 +244,10 @@ impl Comparison<'_> {
                 bar,
             ),
             AsideReason::SnapshotForeign { found } => {
-                let phrase = match found.cluster == self.identity.cluster {
-                    true => format!("a snapshot belongs to {}", found.node),
-                    false => "a snapshot belongs to another cluster".into(),
+                let phrase = if found.cluster == self.identity.cluster {
+                    format!("a snapshot belongs to {}", found.node)
+                } else {
+                    "a snapshot belongs to another cluster".into()
                 };
                 (phrase, self.owner(*found), Place::Foreign)
             }
@@ -298,16 +300,15 @@ impl Comparison<'_> {
             } => {
                 let last = self.files.last_before(name, *offset);
                 let (phrase, compared, place) = damage(last, *offset, *fault);
-                match covered {
-                    false => (phrase, compared, place),
-                    true => {
-                        let name = file_name(name);
-                        (
-                            format!("{name} is damaged"),
-                            compared,
-                            file(format!("{name}, damaged")),
-                        )
-                    }
+                if covered {
+                    let name = file_name(name);
+                    (
+                        format!("{name} is damaged"),
+                        compared,
+                        file(format!("{name}, damaged")),
+                    )
+                } else {
+                    (phrase, compared, place)
                 }
             }
             Finding::SegmentMissing {

@@ -25,7 +25,8 @@ fn told(phase: &RecoveryPhase) -> String {
 
 #[test]
 fn every_case_has_its_steps_with_its_own_numbers() {
-    let (disks, mut all) = (disks::all(), String::new());
+    let disks = disks::all();
+    let mut all = String::new();
     for row in cases::all()
         .iter()
         .filter(|row| row.outcome != Outcome::Used)

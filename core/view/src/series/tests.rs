@@ -108,7 +108,8 @@ fn servers_are_compared_with_their_leader() {
         .expect("possible");
     session.run_until(Instant(1_900_000), u64::MAX);
     let table = session.comparison();
-    let (leads, behind) = (leader as usize - 1, follower.0 as usize - 1);
+    let leads = leader as usize - 1;
+    let behind = follower.0 as usize - 1;
     assert_eq!(row(&table, "Status", leads).0, "leader");
     let (text, beside) = row(&table, "Applied", behind);
     let (ahead, none) = row(&table, "Applied", leads);
@@ -134,7 +135,8 @@ fn a_slow_disk_and_an_election_show_in_their_charts_and_as_faults() {
         let row = &chart(&series, id)[follower as usize - 1];
         row.last().copied().flatten().expect("it is measured")
     };
-    let (term, disk) = (newest(&session, "term"), newest(&session, "disk"));
+    let term = newest(&session, "term");
+    let disk = newest(&session, "disk");
     assert!((0.1..20.0).contains(&disk), "{disk} ms");
     session
         .carry_out(Action::SlowDisk {

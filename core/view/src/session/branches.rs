@@ -71,7 +71,8 @@ pub(super) struct Branches {
 
 impl Default for Branches {
     fn default() -> Branches {
-        let (id, name) = (1, ORIGINAL.into());
+        let id = 1;
+        let name = ORIGINAL.into();
         let started = None;
         Branches {
             shown: Label { id, name, started },

@@ -171,7 +171,8 @@ impl Session {
             Some(known) => known,
             None => {
                 let simulated = self.timeline.head().max(branch.head());
-                let (label, theirs) = (branch.label.clone(), branch.branch.clone());
+                let label = branch.label.clone();
+                let theirs = branch.branch.clone();
                 let apart = (!self.branches.shares_origin(branch)).then(|| self.world_of(branch));
                 self.begin_comparison(label, [ours, theirs], apart, simulated)
             }

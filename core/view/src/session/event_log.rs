@@ -95,9 +95,10 @@ impl Recorded {
             step: step.number,
             time: step.time,
             place,
-            event: match step.is_of_throttle(event) {
-                true => Happened::OfThrottle(event.clone()),
-                false => Happened::Event(event.clone()),
+            event: if step.is_of_throttle(event) {
+                Happened::OfThrottle(event.clone())
+            } else {
+                Happened::Event(event.clone())
             },
         });
         events.chain(untold(step))

@@ -107,7 +107,8 @@ impl Session {
     #[must_use]
     pub fn goals(&self) -> Vec<Expectation> {
         self.exercise_file().map_or(Vec::new(), |file| {
-            let (own, checker) = (file.answer.own_actions.len(), self.log.checks.latest());
+            let own = file.answer.own_actions.len();
+            let checker = self.log.checks.latest();
             goals(&file.exercise, own, self.timeline.world(), checker)
         })
     }
@@ -194,9 +195,10 @@ impl Session {
         for name in observed.names() {
             let name = String::from(name);
             let goal = observed.only(core::slice::from_ref(&name));
-            let results = match goal.broken.is_empty() {
-                true => check_expect(&goal, &unsolved),
-                false => flotilla_check::expectations(&unsolved, &checker),
+            let results = if goal.broken.is_empty() {
+                check_expect(&goal, &unsolved)
+            } else {
+                flotilla_check::expectations(&unsolved, &checker)
             };
             let sentences: Vec<&str> = results.iter().map(|one| one.what.as_str()).collect();
             goals.push(GoalChoice {
@@ -249,7 +251,8 @@ impl Session {
         let mut all = observed_expectations(&world);
         all.broken = saved::failed_checks(&checker);
         let sum = |count: fn(&Client) -> u64| world.clients().iter().map(count).sum::<u64>();
-        let (hits, misses) = (sum(Client::hits), sum(Client::misses));
+        let hits = sum(Client::hits);
+        let misses = sum(Client::misses);
         all.hit_percent_at_least = (hits * 100).checked_div(hits + misses).filter(|it| *it > 0);
         let leader = world.leader().and_then(|id| world.node(id).replica());
         // Try each of these expectations, and keep those that the run meets.

@@ -35,7 +35,8 @@ struct Row<'a> {
 /// Joins requests with their answers and entries. It skips the entries of requests from before
 /// `since`, which would otherwise be matched with later requests.
 fn join<'a>(records: &[&'a Record], since: Instant) -> (Vec<Row<'a>>, Commands) {
-    let (mut rows, mut commands) = (Vec::<Row<'a>>::new(), Commands::default());
+    let mut rows = Vec::<Row<'a>>::new();
+    let mut commands = Commands::default();
     for &first in records {
         let command = match &first.what {
             What::Asked(client, request) => Some(commands.ask(first.time, *client, request)),
@@ -67,7 +68,8 @@ fn join<'a>(records: &[&'a Record], since: Instant) -> (Vec<Row<'a>>, Commands) 
 impl Session {
     #[must_use]
     pub fn key_history(&self, key: &KeyName) -> KeyHistory {
-        let (key, now) = (Key::named(key), self.timeline.cursor());
+        let key = Key::named(key);
+        let now = self.timeline.cursor();
         if let Some(history) = self.recorded_key_history(&key) {
             return history;
         }
@@ -125,7 +127,8 @@ impl Session {
     }
 
     fn row_view(&self, row: &Row<'_>, command: Option<&Command>) -> KeyHistoryRow {
-        let (now, first) = (self.timeline.cursor(), row.first);
+        let now = self.timeline.cursor();
+        let first = row.first;
         let entry = command
             .map_or(first.index().zip(Some(first.time)), |it| it.entry)
             .filter(|it| it.1 <= now);
@@ -167,7 +170,8 @@ impl Session {
     }
 
     fn applied_by(&self, node: &Node, entry: AppliedEntry, since: Instant) -> AppliedBy {
-        let (id, now) = (node.id(), self.timeline.cursor());
+        let id = node.id();
+        let now = self.timeline.cursor();
         let reached = self
             .log
             .journal

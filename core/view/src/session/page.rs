@@ -252,7 +252,8 @@ impl Session {
     /// Returns a server's details, or `None` if there is no such server or the page has them
     /// already.
     fn detail(&mut self, place: usize) -> Option<NodeDetail> {
-        let (world, now) = (self.timeline.world(), self.timeline.cursor());
+        let world = self.timeline.world();
+        let now = self.timeline.cursor();
         let detail = screen::node_detail(world, world.nodes().get(place)?, now);
         let is_new = self.page.details.update(detail.id, &detail);
         is_new.then_some(detail)

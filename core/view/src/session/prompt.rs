@@ -197,7 +197,8 @@ fn conditions(answered: &Answered) -> Vec<Operation> {
                 Seen::Absent(youngest) => (None, youngest.0),
                 _ => (None, 0),
             };
-            let (key, database) = (key.clone(), *database);
+            let key = key.clone();
+            let database = *database;
             conditions.push(Operation::Unchanged {
                 key,
                 database,

@@ -207,7 +207,8 @@ impl Session {
     /// After a simulated minute, the search ends and says what still happens.
     pub fn run_until_idle(&mut self, max_steps: u64) -> bool {
         let search = self.continue_search(Goal::Idle);
-        let (began, until) = (search.began, search.until);
+        let began = search.began;
+        let until = search.until;
         for _ in 0..max_steps {
             let reasons = idle::reasons(self.timeline.world());
             if reasons.is_empty() {
@@ -236,7 +237,8 @@ impl Session {
 
     /// Returns the search in progress if it has this goal, else a new one that starts here.
     fn continue_search(&mut self, goal: Goal) -> &mut Search {
-        let (step, began) = (self.timeline.world().steps(), self.timeline.cursor());
+        let step = self.timeline.world().steps();
+        let began = self.timeline.cursor();
         let in_progress = |search: &Search| {
             search.outcome.is_none() && search.goal == goal && search.step == step
         };

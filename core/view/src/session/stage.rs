@@ -40,7 +40,8 @@ impl Session {
     /// Returns the stage at the moment shown.
     #[must_use]
     pub fn stage(&self) -> StageView {
-        let (world, recent) = (self.timeline.world(), &self.timeline.observer().recent);
+        let world = self.timeline.world();
+        let recent = &self.timeline.observer().recent;
         let WantedKeys {
             followed,
             of_lesson,

@@ -284,9 +284,10 @@ impl Session {
 impl KnownSteps {
     fn read(&mut self, until: Instant, max_steps: u64) {
         let has_more = (0..max_steps.min(MAX_CONTEXT)).all(|_| self.chooser.read(until));
-        self.until = match has_more {
-            true => self.chooser.world().now(),
-            false => until,
+        self.until = if has_more {
+            self.chooser.world().now()
+        } else {
+            until
         };
     }
 }

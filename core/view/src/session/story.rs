@@ -59,11 +59,10 @@ impl Session {
     /// simulates a separate copy of the run up to the last step.
     #[must_use]
     pub fn story(&self) -> Option<StoryView> {
-        let (open, scenario) = (
-            self.story.as_ref()?,
-            self.timeline.world().current_scenario(),
-        );
-        let (run, what_if) = (open.run(scenario), open.file.what_if.as_ref());
+        let open = self.story.as_ref()?;
+        let scenario = self.timeline.world().current_scenario();
+        let run = open.run(scenario);
+        let what_if = open.file.what_if.as_ref();
         let steps = match what_if {
             Some(it) if run == StoryRun::WhatIf => core::slice::from_ref(&it.step),
             _ => &open.file.steps,

@@ -12,9 +12,11 @@ use flotilla_types::ConfigError;
 impl Session {
     /// Prepares [`Session::summary`] and [`Session::sent`] in parts. Returns whether it is done.
     pub fn summarize(&mut self, max_steps: u64) -> bool {
-        let (summary, head) = (&mut self.log.summary, self.timeline.head_step());
+        let summary = &mut self.log.summary;
+        let head = self.timeline.head_step();
         if summary.steps < head {
-            let (after, upto) = (summary.steps, summary.steps.saturating_add(max_steps));
+            let after = summary.steps;
+            let upto = summary.steps.saturating_add(max_steps);
             self.timeline
                 .replay(after, upto, &mut |world, step| summary.observe(world, step));
         }
@@ -31,7 +33,8 @@ impl Session {
     /// Searches the commands that clients sent.
     pub fn sent(&mut self, query: &SentQuery) -> SentList {
         self.summarize(u64::MAX);
-        let (summary, head) = (&mut self.log.summary, self.timeline.head_step());
+        let summary = &mut self.log.summary;
+        let head = self.timeline.head_step();
         // A text search also says where a value is at the end of the run, so it needs the final
         // cache. That is kept together with its step.
         if !query.text.is_empty() && query.limit > 0 && summary.last_cache.0 != head {
@@ -67,7 +70,8 @@ impl Session {
         changes: &[SettingChange],
         seed: u64,
     ) -> Result<Waits, ConfigError> {
-        let (summary, world) = (&self.log.summary, self.timeline.world());
+        let summary = &self.log.summary;
+        let world = self.timeline.world();
         let recorded = summary
             .recorded_scenario(world)
             .ok_or_else(|| ConfigError::new("the run", "a simulation", "a recording"))?;

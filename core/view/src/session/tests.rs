@@ -20,7 +20,8 @@ fn session() -> Session {
 }
 
 fn change(path: &str, value: &str) -> SettingChange {
-    let (path, value) = (path.into(), value.into());
+    let path = path.into();
+    let value = value.into();
     SettingChange { path, value }
 }
 
@@ -70,7 +71,8 @@ fn a_changed_setting_restarts_the_same_scenario() {
 fn frames_put_together_are_all_messages_in_flight() {
     let mut session = session();
     let mut known = BTreeMap::new();
-    let (mut received, mut max) = (0, 0);
+    let mut received = 0;
+    let mut max = 0;
     let mut update = |session: &mut Session| {
         let frame = session.frame();
         received += frame.messages.len();
@@ -121,7 +123,8 @@ fn details_put_together_are_all_servers() {
         let news = session.details(usize::MAX);
         received += news.len();
         known.extend(news.into_iter().map(|detail| (detail.id, detail)));
-        let (world, now) = (session.timeline.world(), session.timeline.cursor());
+        let world = session.timeline.world();
+        let now = session.timeline.cursor();
         for node in world.nodes() {
             let detail = screen::node_detail(world, node, now);
             assert_eq!(known.get(&detail.id), Some(&detail));

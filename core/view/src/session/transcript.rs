@@ -236,9 +236,10 @@ impl Transcript {
             ClosedBy::CutOff(why) => format!("{server} closed the connection: {why}."),
             _ => format!("{server} closed the connection."),
         };
-        let doubt = match waiting(&self.0, step).is_some_and(|it| !it.sleeps(step)) {
-            true => " The last command may or may not have run.",
-            false => "",
+        let doubt = if waiting(&self.0, step).is_some_and(|it| !it.sleeps(step)) {
+            " The last command may or may not have run."
+        } else {
+            ""
         };
         format!("{what}{doubt} The next command connects again.")
     }
@@ -436,7 +437,8 @@ impl Session {
     /// Returns the newest lines of a client's prompt until the moment shown, oldest first.
     #[must_use]
     pub fn transcript(&self, client: u32) -> Vec<TranscriptLine> {
-        let (step, id) = (self.timeline.world().steps(), ClientId(client));
+        let step = self.timeline.world().steps();
+        let id = ClientId(client);
         let asked = self.prompt(client).exchanges.into_iter();
         let mut lines = Vec::from_iter(asked.flat_map(|one| exchanges::lines(id, one)));
         let own = self.log.transcripts.until(id, step);
@@ -448,7 +450,8 @@ impl Session {
 
     pub(super) fn prompt_state(&self, id: ClientId) -> PromptState {
         let world = self.timeline.world();
-        let (step, transcripts) = (world.steps(), &self.log.transcripts);
+        let step = world.steps();
+        let transcripts = &self.log.transcripts;
         let own = transcripts.until(id, step);
         let state = world.connection(id, PROMPT);
         let server = world

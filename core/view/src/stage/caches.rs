@@ -69,7 +69,8 @@ impl Caches<'_> {
     }
 
     fn value(&self, replica: &Replica, key: &Key, log_time: LogTime) -> StageValue {
-        let (held, applied) = (key.get(replica.cache()), replica.applied().index);
+        let held = key.get(replica.cache());
+        let applied = replica.applied().index;
         let change = self.recent.keys.iter().find(|it| it.key == *key);
         let done = change.filter(|it| it.index <= applied);
         // The index of the entry that last wrote or removed the key on this server.
@@ -97,10 +98,8 @@ impl Caches<'_> {
         // When the expiry was set, or 0 if that is no longer known.
         let since = change.and_then(|it| it.expiry).map_or(0, |it| it.0.0);
         let percent_left = held.and_then(|it| it.expires).map(|end| {
-            let (left, whole) = (
-                end.0.saturating_sub(log_time.0),
-                end.0.saturating_sub(since),
-            );
+            let left = end.0.saturating_sub(log_time.0);
+            let whole = end.0.saturating_sub(since);
             left.div_ceil((whole / 100).max(1)).min(100)
         });
         StageValue {

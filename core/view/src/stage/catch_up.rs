@@ -48,7 +48,8 @@ impl CatchUps {
             });
         }
 
-        let (progress, last) = (progress(world, node)?, leader(world)?.log().last().index);
+        let progress = progress(world, node)?;
+        let last = leader(world)?.log().last().index;
         if let ProgressState::Snapshot(it) = &progress.state {
             return Some(catch_up.of_snapshot(node, (it.acknowledged, it.total), now));
         }

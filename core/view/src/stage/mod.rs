@@ -140,10 +140,8 @@ impl Recent {
         };
         let mut found = SmallMap::new();
         for Index(end) in logs().map(|log| log.last().index) {
-            let (after, last) = (
-                Index(end.saturating_sub(AROUND_END)),
-                Index(end + AROUND_END),
-            );
+            let after = Index(end.saturating_sub(AROUND_END));
+            let last = Index(end + AROUND_END);
             let around = logs().flat_map(|log| log.range(after, last));
             found.extend(around.map(|entry| (entry.position, entry)));
         }
@@ -195,7 +193,8 @@ impl Recent {
             Payload::Membership(before) => Some(on_hold(before)),
             _ => None,
         });
-        let (before, now) = (before.unwrap_or_default(), on_hold(members));
+        let before = before.unwrap_or_default();
+        let now = on_hold(members);
         let held = now.iter().find(|it| !before.contains(it));
         let restored = before
             .iter()
@@ -268,7 +267,8 @@ impl Recent {
 
 /// Describes a client's open or last request. `asked` is the server that it asked last.
 pub(crate) fn client(client: &Client, asked: NodeId) -> StageClient {
-    let (current, last) = (client.current().map(|it| it.0), client.last_answer());
+    let current = client.current().map(|it| it.0);
+    let last = client.last_answer();
     let mut view = StageClient::default();
     if let Some(request) = current.or(last.map(|it| &*it.operation)) {
         view.command = sent_label(request);

@@ -15,7 +15,8 @@ use flotilla_types::{Duration, Instant};
 const FULL_PERCENT: u64 = 80;
 
 pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
-    let (network, config) = (world.network(), &world.current_scenario().network);
+    let network = world.network();
+    let config = &world.current_scenario().network;
     let mut sites = Vec::from_iter(network.sites().iter().map(|(name, nodes)| StageSite {
         name: name.clone(),
         servers: nodes.iter().map(|it| it.0).collect(),
@@ -51,7 +52,8 @@ pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
 }
 
 fn link(world: &World, route: Route, now: Instant) -> StageLink {
-    let (network, mut ways) = (world.network(), [route.reversed(), route]);
+    let network = world.network();
+    let mut ways = [route.reversed(), route];
     let limited = network.limited_routes();
     // `ways[1]` is the direction that is described. If only one has limits, make it that one.
     if !limited.contains_key(&ways[1]) && limited.contains_key(&ways[0]) {

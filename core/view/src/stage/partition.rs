@@ -31,7 +31,9 @@ pub(super) fn of_world(world: &World, now: Instant) -> Vec<StageSide> {
     };
     // A link that is not cut may still lose every message (a million ppm), or block large ones.
     let is_broken = |from, to| {
-        let (network, from, to) = (world.network(), NodeId(from), NodeId(to));
+        let network = world.network();
+        let from = NodeId(from);
+        let to = NodeId(to);
         let usual = world.current_scenario().network.loss_ppm;
         network.limits(from, to).loss_ppm.unwrap_or(usual) == 1_000_000
             || [from, to]
@@ -63,9 +65,12 @@ pub(crate) fn sides(
     let ids = || servers.iter().map(|it| it.view.id);
     // The first server that a server reaches identifies its side.
     let first_reached = |from| ids().find(|to| !is_cut(from, *to));
-    let is_clean = |from, to| match first_reached(from) == first_reached(to) {
-        true => from == to || !(is_cut(from, to) || is_broken(from, to)),
-        false => is_cut(from, to),
+    let is_clean = |from, to| {
+        if first_reached(from) == first_reached(to) {
+            from == to || !(is_cut(from, to) || is_broken(from, to))
+        } else {
+            is_cut(from, to)
+        }
     };
     if !ids().all(|from| ids().all(|to| is_clean(from, to))) {
         return Vec::new();
@@ -125,9 +130,10 @@ pub(super) fn site_labels(
         return Vec::new();
     }
     let others = Vec::from_iter(whole.map(|it| &it.name).filter(|it| **it != site.name));
-    let with = match others.is_empty() {
-        true => String::new(),
-        false => format!(" with {}", list(others)),
+    let with = if others.is_empty() {
+        String::new()
+    } else {
+        format!(" with {}", list(others))
     };
     let StageSide { share, can, .. } = side;
     vec![format!("{share}{with}, {can}"), format!("{can}{with}")]
@@ -208,7 +214,8 @@ impl<'s> Side<'s> {
             let counted = self.among(voters).filter(|it| it.counts_for(counter));
             format!("{} of {}", counted.count(), voters.len())
         };
-        let (old, new) = (&counter.membership.outgoing, &counter.membership.voters);
+        let old = &counter.membership.outgoing;
+        let new = &counter.membership.voters;
         if !old.is_empty() {
             return format!("{} old and {} new", of(old), of(new));
         }

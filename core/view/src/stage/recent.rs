@@ -214,8 +214,10 @@ impl Recent {
 
     /// Records a server's applied index and the new entries in its log.
     fn follow(&mut self, world: &World, replica: &Replica, time: Instant) {
-        let (id, log) = (replica.raft().id(), replica.raft().log());
-        let (advance, to) = (self.applied.get_or_default(id), replica.applied().index);
+        let id = replica.raft().id();
+        let log = replica.raft().log();
+        let advance = self.applied.get_or_default(id);
+        let to = replica.applied().index;
         if advance.to != to {
             *advance = Advance {
                 from: advance.to,

@@ -51,7 +51,8 @@ fn ended(end: Option<End>) -> String {
 }
 
 fn carried(transfer: Transfer) -> String {
-    let (bytes, took) = (rounded_size(transfer.bytes), rounded_span(transfer.took));
+    let bytes = rounded_size(transfer.bytes);
+    let took = rounded_span(transfer.took);
     let rate = match transfer.rate() {
         Bandwidth(bits @ 1_000_000..10_000_000) if bits % 1_000_000 > 0 => {
             format!("{}.{} Mbit/s", bits / 1_000_000, bits / 100_000 % 10)
@@ -69,9 +70,10 @@ impl Summary {
         let name = names(incident.servers());
         let all = names(incident.occurrences().flat_map(Incident::servers));
         let is_one = all == list(fault.server);
-        let who = match is_one && incident.occurrences().all(|it| it.fault.led) {
-            true => format!("The leader {all}"),
-            false => all.clone(),
+        let who = if is_one && incident.occurrences().all(|it| it.fault.led) {
+            format!("The leader {all}")
+        } else {
+            all.clone()
         };
         let lasted = fault
             .until
@@ -221,9 +223,10 @@ impl Summary {
             ),
         };
         let out = &fault.cluster.out;
-        match !out.is_empty() && incident.servers().all(|it| fault.cluster.needs(&[it])) {
-            true => format!("{what} Without {}, every write needed {name}.", list(out)),
-            false => what,
+        if !out.is_empty() && incident.servers().all(|it| fault.cluster.needs(&[it])) {
+            format!("{what} Without {}, every write needed {name}.", list(out))
+        } else {
+            what
         }
     }
 

@@ -53,10 +53,13 @@ impl Leadership {
                 RaftEvent::BecameCandidate {
                     why: CampaignReason::AskedByLeader { .. },
                     ..
-                } => match self.gave_up_on == Some(node) {
-                    true => TermEnd::AskedTooLate(node),
-                    false => TermEnd::Asked(node),
-                },
+                } => {
+                    if self.gave_up_on == Some(node) {
+                        TermEnd::AskedTooLate(node)
+                    } else {
+                        TermEnd::Asked(node)
+                    }
+                }
                 RaftEvent::BecameFollower { why, .. } if leads => match why {
                     FollowReason::QuorumLost { .. } => TermEnd::MajoritySilent,
                     FollowReason::Removed => TermEnd::Removed,

@@ -139,7 +139,8 @@ impl Summary {
 
     pub fn plan(&self, incident: usize) -> EstimatePlan {
         let part = self.part(incident);
-        let (from, until) = (part.from, part.until);
+        let from = part.from;
+        let until = part.until;
         let timed = part.commands.iter().filter(|it| !it.blocks);
         let waits = Vec::from_iter(timed.map(|it| it.took(self.now)));
         let elections = self.faults.elections.iter();
@@ -156,15 +157,15 @@ impl Summary {
     pub(super) fn limits(&self, part: &Part<'_>, is_filled: bool) -> Vec<String> {
         let commands = counted(part.commands.len(), "command", "commands");
         let length = span(part.until.max(part.from).since(part.from));
-        let which = match part.is_cut {
-            true => {
-                "at the beginning of the incident, because only that much fits into a simulation"
-            }
-            false => "around the incident",
+        let which = if part.is_cut {
+            "at the beginning of the incident, because only that much fits into a simulation"
+        } else {
+            "around the incident"
         };
-        let cache = match is_filled {
-            true => "a cache as full as the real one",
-            false => "an empty cache",
+        let cache = if is_filled {
+            "a cache as full as the real one"
+        } else {
+            "an empty cache"
         };
 
         let mut limits = vec![
@@ -176,12 +177,10 @@ impl Summary {
             "Commands take no time, but a long one delays all servers as it did.".into(),
         ];
         if part.commands.iter().any(|it| it.is_script()) {
-            limits.push(match self.commands.noted.is_empty() {
-                true => "Scripts don't run: each is a write that changes nothing.".into(),
-                false => {
-                    "Scripts don't run: the recorded calls of each are sent as one transaction."
-                        .into()
-                }
+            limits.push(if self.commands.noted.is_empty() {
+                "Scripts don't run: each is a write that changes nothing.".into()
+            } else {
+                "Scripts don't run: the recorded calls of each are sent as one transaction.".into()
             });
         }
         limits
@@ -189,7 +188,8 @@ impl Summary {
 
     /// Returns the recorded settings, with disks like the recorded ones.
     pub fn recorded_scenario(&self, world: &World) -> Option<Scenario> {
-        let (mut scenario, sync) = (world.recording()?.to_scenario(), self.faults.usual_sync().0);
+        let mut scenario = world.recording()?.to_scenario();
+        let sync = self.faults.usual_sync().0;
         scenario.disk.sync_latency =
             Latency::Uniform(Duration(sync * 9 / 10), Duration(sync * 11 / 10));
         scenario.server.level = scenario.server.level.max(flotilla_types::Level::TWO);
@@ -207,10 +207,8 @@ impl Summary {
         let mut rerun = Rerun::default();
         let mut replied_at = vec![Instant::ZERO; self.commands.connections.len()];
         for (number, command) in part.commands.iter().enumerate() {
-            let (own, at) = (
-                &self.commands.connections[command.connection],
-                Instant(command.sent.since(part.from).0),
-            );
+            let own = &self.commands.connections[command.connection];
+            let at = Instant(command.sent.since(part.from).0);
             // Each real connection has `LANES` simulated ones. Direct requests use them in turn,
             // and blocking commands use the second, so that they don't hold up others.
             let lane = if own.is_client {
@@ -220,14 +218,15 @@ impl Summary {
             };
             let Some(server) = own.server else { continue };
             let connection = (server, (command.connection * LANES + lane) as u32);
-            match command.blocks {
-                true => rerun.add_blocking(at, connection, lines(command)),
-                false => rerun.add_command(
+            if command.blocks {
+                rerun.add_blocking(at, connection, lines(command))
+            } else {
+                rerun.add_command(
                     at,
                     connection,
                     lines(command),
                     replied_at[command.connection],
-                ),
+                )
             }
             replied_at[command.connection] = at + command.took(self.now);
         }

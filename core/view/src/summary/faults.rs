@@ -88,7 +88,8 @@ impl Faults {
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.servers.resize(world.nodes().len(), Server::default());
         self.links.observe(world, step);
-        let (now, known) = (step.time, self.all.len());
+        let now = step.time;
+        let known = self.all.len();
         for node in world.nodes().iter().filter(|_| world.is_replay()) {
             if self.server(node.id()).changes != node.changes() {
                 self.infer_faults(node.id(), now);
@@ -168,17 +169,16 @@ impl Faults {
 
     /// Updates a server's state after it took a step, and records a new leader.
     fn follow(&mut self, node: &Node, step: &Step) {
-        let (id, now) = (node.id(), step.time);
+        let id = node.id();
+        let now = step.time;
         let due = node.deadline().filter(|_| !node.input_queue().is_paused());
         self.server(id).due = due.map(|due| node.clock().when(due));
         let Some(replica) = node.replica() else {
             return;
         };
-        let (leader, term, applied) = (
-            replica.raft().leader(),
-            replica.term(),
-            replica.applied().index,
-        );
+        let leader = replica.raft().leader();
+        let term = replica.term();
+        let applied = replica.applied().index;
 
         let server = self.server(id);
         (server.active_at, server.leads) = (now, leader == Some(id));
@@ -247,7 +247,8 @@ impl Faults {
     }
 
     fn on_server_event(&mut self, world: &World, node: NodeId, event: &SimEventKind) {
-        let (now, own) = (world.now(), Some(node));
+        let now = world.now();
+        let own = Some(node);
         if let SimEventKind::Replica(event) = event {
             self.leadership.on_event(node, self.leader == own, event);
         }
@@ -323,7 +324,8 @@ impl Faults {
     }
 
     fn on_raft_event(&mut self, world: &World, node: NodeId, event: &RaftEvent) {
-        let (server, now) = (self.server(node), world.now());
+        let server = self.server(node);
+        let now = world.now();
         match event {
             RaftEvent::BecamePreCandidate { why, .. } | RaftEvent::BecameCandidate { why, .. } => {
                 match why {
@@ -354,7 +356,8 @@ impl Faults {
     }
 
     fn on_other_event(&mut self, world: &World, event: &SimEventKind) {
-        let (now, nodes) = (world.now(), world.nodes().iter().map(Node::id));
+        let now = world.now();
+        let nodes = world.nodes().iter().map(Node::id);
         let is_cut = |from, to| {
             world
                 .network()

@@ -107,11 +107,12 @@ impl Limits {
     /// of it.
     fn nearest(self, cache: &Cache) -> ((&'static str, u64), u64) {
         let left = |limit: u64, used: u64| limit.saturating_sub(used);
-        match self.maxmemory > 0
+        if self.maxmemory > 0
             && left(self.maxmemory, cache.memory()) <= left(self.capacity, cache.bytes())
         {
-            true => (("maxmemory", self.maxmemory), cache.memory()),
-            false => (("capacity_bytes", self.capacity), cache.bytes()),
+            (("maxmemory", self.maxmemory), cache.memory())
+        } else {
+            (("capacity_bytes", self.capacity), cache.bytes())
         }
     }
 
@@ -142,7 +143,8 @@ impl FullCaches {
     /// Begins or ends a period of being full. Call it after `on_record`, for each step that applied
     /// a new entry.
     pub fn after_entries(&mut self, world: &World, commands: &Commands) {
-        let (now, evicted) = (world.now(), std::mem::take(&mut self.evicted));
+        let now = world.now();
+        let evicted = std::mem::take(&mut self.evicted);
         let is_full = std::mem::take(&mut self.has_refused) || evicted > 0;
         let has_expired = std::mem::take(&mut self.has_expired);
         let begin = std::mem::replace(&mut self.step_begins, commands.in_log_order.len());

@@ -296,7 +296,8 @@ impl Summary {
     /// Finds or adds the incident for an error that a full cache or the command itself has caused,
     /// and returns its index.
     fn cause_of_error(&self, all: &mut Vec<Incident>, id: usize) -> usize {
-        let (command, ended) = (&self.commands.all[id], self.ended(id));
+        let command = &self.commands.all[id];
+        let ended = self.ended(id);
         let is_full = |it: &Incident| it.fault.kind == Kind::FullCache && it.fault.from <= ended;
         if command.has_met_full_cache()
             && let Some(at) = all.iter().rposition(is_full)
@@ -324,13 +325,12 @@ impl Summary {
     /// Scores how well an incident explains what happened to a command: their overlap in time,
     /// weighted by the kind of fault.
     fn blame(&self, incident: &Incident, command: &Command) -> u64 {
-        let (fault, ended) = (&incident.fault, command.ended.unwrap_or(self.now));
+        let fault = &incident.fault;
+        let ended = command.ended.unwrap_or(self.now);
         let is_own = fault.server.is_some()
             && self.commands.connections[command.connection].server == fault.server;
-        let (until, elected) = (
-            fault.until.unwrap_or(self.now),
-            incident.election.map(|it| it.time),
-        );
+        let until = fault.until.unwrap_or(self.now);
+        let elected = incident.election.map(|it| it.time);
 
         // The weights rank how directly a fault delays a command: outages highest, another server's
         // catch-up lowest.

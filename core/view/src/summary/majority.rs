@@ -20,7 +20,8 @@ impl Cluster {
         let works = |node: &NodeId| !self.out.contains(node) && !also_out.contains(node);
         let is_cut =
             |one, other| self.cuts.contains(&(one, other)) || self.cuts.contains(&(other, one));
-        let (voters, quorum) = (self.members.all_voters(), self.members.quorum());
+        let voters = self.members.all_voters();
+        let quorum = self.members.quorum();
         let could_lead = |leader| quorum.is_quorum(|node| works(&node) && !is_cut(leader, node));
         !voters.is_empty() && !voters.into_iter().filter(works).any(could_lead)
     }
@@ -78,7 +79,9 @@ mod tests {
             .flat_map(|mode| (0..8).map(move |seed| (mode, seed)))
         {
             let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
-            let (mut summary, mut members, mut truth) = (Summary::default(), None, Vec::new());
+            let mut summary = Summary::default();
+            let mut members = None;
+            let mut truth = Vec::new();
             while let Some(step) = run
                 .take_step()
                 .filter(|it| it.number < 15_000 && it.time < run.ends())

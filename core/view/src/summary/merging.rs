@@ -36,7 +36,8 @@ impl Summary {
     /// follow it there from `faults`.
     fn large_command(&self, id: usize, faults: &mut Vec<Fault>) -> Option<Incident> {
         let command = &self.commands.all[id];
-        let (sent, size) = (command.sent, command.largest_size());
+        let sent = command.sent;
+        let size = command.largest_size();
         let budget = Duration(size / BYTES_PER_MICROSECOND);
         let ended = sent + command.took(self.now);
         let mut until = ended.min(sent + budget);

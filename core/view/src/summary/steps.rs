@@ -27,7 +27,8 @@ impl Steps {
 
     /// Sorts the steps by time, and moves equal times a microsecond apart.
     fn in_order(self, now: Instant) -> Vec<IncidentStep> {
-        let (all, mut earliest) = (self.0, 0);
+        let all = self.0;
+        let mut earliest = 0;
         let order = ranked(all.iter().map(|it| it.time.min(now.0)).zip(0..).collect());
         let steps = order.into_iter().map(|at| {
             let time = all[at].time.min(now.0).max(earliest);
@@ -43,7 +44,8 @@ impl Steps {
 
 impl Summary {
     pub(super) fn story(&self, incident: &Incident, title: &str, cause: &str) -> Vec<IncidentStep> {
-        let (fault, mut steps) = (&incident.fault, Steps::default());
+        let fault = &incident.fault;
+        let mut steps = Steps::default();
         let before = fault.from - Duration::millis(2).min(fault.from.since(Instant::ZERO));
         if let Some(filling) = &fault.filling {
             self.add_filling(&mut steps, fault, filling);
@@ -75,7 +77,8 @@ impl Summary {
     }
 
     fn add_filling(&self, steps: &mut Steps, fault: &Fault, filling: &Filling) {
-        let (name, limit) = (filling.limit.0, rounded_size(filling.limit.1));
+        let name = filling.limit.0;
+        let limit = rounded_size(filling.limit.1);
         if let Some(change) = filling.limit_set {
             let text = format!("From this entry on, {name} is {limit} on all servers.");
             steps.add(change.time, None, "The limit was set", &text);
@@ -88,10 +91,8 @@ impl Summary {
                 counted(writer.commands, "command", "commands"),
                 rounded_size(writer.bytes)
             );
-            let (time, server) = (
-                self.commands.all[writer.first].sent,
-                self.server_of(writer.first),
-            );
+            let time = self.commands.all[writer.first].sent;
+            let server = self.server_of(writer.first);
             steps.add(time, server, "The largest writer began", &text);
         }
 

@@ -55,16 +55,18 @@ fn quoted(text: String) -> String {
 }
 
 fn as_argument(text: String) -> String {
-    match text.is_empty() || text.contains(char::is_whitespace) {
-        true => quoted(text),
-        false => text,
+    if text.is_empty() || text.contains(char::is_whitespace) {
+        quoted(text)
+    } else {
+        text
     }
 }
 
 /// Formats a command in about `letters` characters. A script's source or hash is cut, so that its
 /// keys are seen.
 pub(super) fn line(words: &[Bytes], lengths: &[usize], letters: usize) -> String {
-    let (mut shown, mut left) = (Vec::new(), letters);
+    let mut shown = Vec::new();
+    let mut left = letters;
     for (at, word) in words.iter().enumerate() {
         if left == 0 {
             shown.push("…".into());

@@ -68,7 +68,8 @@ impl Summary {
         incident: usize,
     ) -> Option<CompareSubject> {
         let world = timeline.world();
-        let (mut scenario, part) = (self.recorded_scenario(world)?, self.part(incident));
+        let mut scenario = self.recorded_scenario(world)?;
+        let part = self.part(incident);
         let known = self.incidents.get(incident);
         let at = |time: Instant| timeline.replay_from(timeline.step_at(time));
         let began = at(known.map_or(part.from, |it| it.fault.from));

@@ -69,7 +69,8 @@ impl Summary {
     /// Returns the keys of the applied writes that stored or returned the value, or `None` if there
     /// are none or too many.
     fn keys_with(&self, value: &str, ids: &[usize]) -> Option<Vec<Key>> {
-        let (all, wanted) = (&self.commands.all, value.as_bytes());
+        let all = &self.commands.all;
+        let wanted = value.as_bytes();
         let mut found: Vec<Key> = Vec::new();
         for command in ids.iter().map(|id| &all[*id]) {
             if command.exec.map_or(command, |id| &all[id]).entry.is_none() {

@@ -98,7 +98,8 @@ impl Summary {
     }
 
     pub(super) fn about(&self, median: Option<Duration>) -> String {
-        let (all, connections) = (&self.commands.all, &self.commands.connections);
+        let all = &self.commands.all;
+        let connections = &self.commands.connections;
         if all.is_empty() {
             return "No client sent a command.".into();
         }
@@ -192,10 +193,8 @@ impl Summary {
         let waited = incident.affected(Affected::Waited).count();
         let mut sentences = Vec::new();
         if waited > 0 {
-            let (count, longest) = (
-                counted(waited, "command waited", "commands waited"),
-                if waited == 1 { "" } else { ", the longest" },
-            );
+            let count = counted(waited, "command waited", "commands waited");
+            let longest = if waited == 1 { "" } else { ", the longest" };
             let rest = format!("{longest} for {}.", rounded_span(incident.longest_wait()));
             sentences.push([vec![link(count, Affected::Waited)], phrases(&rest)].concat());
         } else if is_all {
@@ -220,9 +219,10 @@ impl Summary {
         let failed = Vec::from_iter(incident.affected(Affected::Failed));
         if let Some(first) = failed.first() {
             let code_of = |id: &usize| self.commands.all[*id].code().unwrap_or_default();
-            let rest = match failed.iter().all(|id| code_of(id) == code_of(first)) {
-                true => format!(" with {}.", code(&String::from_utf8_lossy(code_of(first)))),
-                false => ".".into(),
+            let rest = if failed.iter().all(|id| code_of(id) == code_of(first)) {
+                format!(" with {}.", code(&String::from_utf8_lossy(code_of(first))))
+            } else {
+                ".".into()
             };
             let count = counted(failed.len(), "command failed", "commands failed");
             sentences.push([vec![link(count, Affected::Failed)], phrases(&rest)].concat());
@@ -256,9 +256,10 @@ impl Summary {
                 Kind::RecordingEnds => "applied without a recorded reply",
                 _ => "applied without a reply",
             },
-            match not_applied.all(|id| self.commands.all[id].is_settled) {
-                true => "never applied",
-                false => "not applied by the end",
+            if not_applied.all(|id| self.commands.all[id].is_settled) {
+                "never applied"
+            } else {
+                "not applied by the end"
             },
         ];
         let lost = FAILED.into_iter().zip(fates).filter_map(|(how, fate)| {

@@ -157,7 +157,8 @@ impl TraceSession {
     }
 
     pub fn update(&mut self, look: &Look) -> TraceUpdate {
-        let (run, step) = (&self.run, self.step());
+        let run = &self.run;
+        let step = self.step();
         let sent_step = self.sent_step.replace(step);
         // After a short move forward, only the new events are sent. Otherwise the page's list is
         // replaced.

@@ -99,7 +99,8 @@ impl Network {
 
     pub fn detail(&self, run: &Run, id: u64) -> Option<TraceMessageDetail> {
         let (flight, message) = self.flight(run, id)?;
-        let (view, lines) = (self.view(run, id)?, run.trace.lines());
+        let view = self.view(run, id)?;
+        let lines = run.trace.lines();
         let end = match (flight.received, flight.fate) {
             (Some(line), _) => {
                 let is_copy = message.received.first() != Some(&line);
@@ -110,7 +111,8 @@ impl Network {
             (None, Fate::InFlight) => "It has not arrived when the trace ends.".into(),
             (None, Fate::Arrived | Fate::Lost) => "It is lost: no step receives it.".into(),
         };
-        let (from, to) = (&run.names()[message.from], &run.names()[message.to]);
+        let from = &run.names()[message.from];
+        let to = &run.names()[message.to];
         let body = run.trace.content(message).body.as_ref().map(|body| Field {
             name: "Body".into(),
             value: shorten(body.text(), MAX_BODY_CHARS),
@@ -126,7 +128,8 @@ impl Network {
 /// Builds the flights of all messages. Nothing tells what became of a message without an id, so it
 /// has no flight.
 fn flights(run: &Run) -> Vec<Flight> {
-    let (messages, usual) = (run.trace.messages(), median_latency(run));
+    let messages = run.trace.messages();
+    let usual = median_latency(run);
     let mut flights = Vec::new();
     for (place, message) in messages.iter().enumerate() {
         let sent_at = run.time(message.sent);

@@ -106,7 +106,8 @@ impl Run {
     }
 
     pub fn event(&self, line: usize) -> EventView {
-        let (step, failure) = (line as u64 + 1, self.failure_at(line));
+        let step = line as u64 + 1;
+        let failure = self.failure_at(line);
         EventView {
             id: event_id(step, 0),
             step,
@@ -194,7 +195,8 @@ impl Run {
 fn kind(trace: &Trace, line: usize) -> (&'static str, Weight) {
     let kind = match &trace.lines()[line].event {
         Event::Step(step) => {
-            let (before, after) = (trace.before(step.node, line), trace.after(step.node, line));
+            let before = trace.before(step.node, line);
+            let after = trace.after(step.node, line);
             return step_kind(step, before, after);
         }
         Event::Fault(fault) => match fault.kind {
@@ -212,7 +214,8 @@ fn kind(trace: &Trace, line: usize) -> (&'static str, Weight) {
 }
 
 fn step_kind(step: &Step, before: &Server, after: &Server) -> (&'static str, Weight) {
-    let (old, new) = (&before.log, &after.log);
+    let old = &before.log;
+    let new = &after.log;
     let has_new_vote =
         after.vote.is_some() && (before.term, before.vote) != (after.term, after.vote);
     let commits = after.commit > before.commit;

@@ -25,12 +25,14 @@ const MAX_COMMAND_CHARS: usize = 80;
 
 pub(super) fn node(run: &Run, node: usize, step: usize) -> NodeView {
     let server = run.trace.before(node, step);
-    let (base, last) = (server.log.base, server.log.last());
+    let base = server.log.base;
+    let last = server.log.last();
     let others = server.matched.iter().filter(|(other, _)| *other != node);
     NodeView {
-        status: match server.is_down {
-            true => NodeStatus::Down,
-            false => NodeStatus::Up,
+        status: if server.is_down {
+            NodeStatus::Down
+        } else {
+            NodeStatus::Up
         },
         role: match server.role {
             Some(Role::Follower) | None => RoleKind::Follower,
@@ -111,7 +113,8 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
     // becomes `None`, and is drawn without a command.
     let mut known: BTreeMap<(u64, u64), Option<String>> = BTreeMap::new();
     for (index, entry) in servers(run, step).flat_map(|it| newest(&it.log, ENTRIES_WITH_COMMANDS)) {
-        let (key, text) = ((index, entry.term.0), command(entry));
+        let key = (index, entry.term.0);
+        let text = command(entry);
         let first = known.entry(key).or_insert_with(|| Some(text.clone()));
         first.take_if(|first| *first != text);
     }
@@ -182,8 +185,10 @@ pub(super) fn logs(run: &Run, step: usize) -> LogsView {
 }
 
 fn row(run: &Run, (node, step): (usize, usize), leader: Option<&Server>) -> LogRow {
-    let (server, fields) = (run.trace.before(node, step), run.trace.fields());
-    let (base, last) = (server.log.base.index, server.log.last().index.0);
+    let server = run.trace.before(node, step);
+    let fields = run.trace.fields();
+    let base = server.log.base.index;
+    let last = server.log.last().index.0;
     let mut row = LogRow {
         bars: Vec::from_iter((base > Index::ZERO).then(|| BarView::snapshot(base))),
         entries: entries(&server.log, leader.map(|it| &it.log)),
@@ -223,7 +228,8 @@ fn entries(log: &Log, of_leader: Option<&Log>) -> Vec<EntriesView> {
 /// Describes a log, such as `3 committed, ends at 5`, as far as the steps report it.
 fn note(run: &Run, server: &Server) -> String {
     let has = |field| run.trace.fields().has(field);
-    let (commit, last) = (server.commit, server.log.last().index);
+    let commit = server.commit;
+    let last = server.log.last().index;
     match (has(Field::Log), has(Field::Commit)) {
         (false, _) if has(Field::Apply) => format!("{} applied, log not reported", server.applied),
         (false, _) => "log not reported".into(),

@@ -67,7 +67,8 @@ fn arrows(run: &Run, network: &Network) -> Vec<Arrow> {
 
 /// Returns a line's mark, or `None` if it only sends or receives, which the arrows show.
 fn mark(run: &Run, line: usize) -> Option<Mark> {
-    let (kind, server) = (run.kind(line), run.server(line));
+    let kind = run.kind(line);
+    let server = run.server(line);
     let committer = server.filter(|_| matches!(kind, "committed" | "commit-learned"));
     (!matches!(kind, "sent" | "delivered")).then(|| Mark {
         id: event_id(line as u64 + 1, 0),

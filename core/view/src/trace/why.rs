@@ -46,7 +46,8 @@ pub(super) fn why(run: &Run, line: usize, max_causes: usize) -> WhyView {
 
 /// Returns the links from a line to its direct causes.
 fn reasons(run: &Run, line: usize) -> Vec<ReasonView> {
-    let (trace, lines) = (&run.trace, run.trace.lines());
+    let trace = &run.trace;
+    let lines = run.trace.lines();
     let lane = |line| run.server(line).map_or("", |node| &run.names()[node]);
     let since = |cause: usize| time(Instant(lines[line].at.0 - lines[cause].at.0));
     let reason = |cause: usize, kind, sentence| ReasonView {
@@ -74,7 +75,8 @@ fn reasons(run: &Run, line: usize) -> Vec<ReasonView> {
 
     let name = lane(line);
     if let Some(message) = trace.received_in(line) {
-        let (label, after) = (trace.label(message), since(message.sent));
+        let label = trace.label(message);
+        let after = since(message.sent);
         let arrives = format!("{name} gets {label} after {after}.");
         let fault = message.fault.filter(|fault| *fault < line);
         let fault = fault.map(|it| reason(it, ReasonKind::Waiting, arrives.clone()));

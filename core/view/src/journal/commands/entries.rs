@@ -166,9 +166,10 @@ impl Commands {
         if self.unsettled.is_empty() {
             return;
         }
-        let limit = match world.is_replay() {
-            true => Some((overtaken, Vec::new())),
-            false => still_possible(world),
+        let limit = if world.is_replay() {
+            Some((overtaken, Vec::new()))
+        } else {
+            still_possible(world)
         };
         let Some((since, in_log)) = limit else { return };
         self.unsettled.retain(|id| {
@@ -184,7 +185,8 @@ impl Commands {
 /// can take effect. Returns `None` before that, and while inputs are queued.
 fn still_possible(world: &World) -> Option<(Instant, Vec<u64>)> {
     let leader = world.node(world.leader()?).replica()?;
-    let (log, applied) = (leader.raft().log(), leader.applied());
+    let log = leader.raft().log();
+    let applied = leader.applied();
     let mut queues = world.nodes().iter().map(|node| node.input_queue());
     if applied.term != leader.term() || queues.any(|it| it.waiting() > 0) {
         return None;

@@ -40,7 +40,8 @@ fn entry(term: u64, index: u64) -> Record {
 }
 
 fn term(term: u64) -> Record {
-    let (term, vote) = (Term(term), None);
+    let term = Term(term);
+    let vote = None;
     Record::HardState(HardState { term, vote })
 }
 
@@ -127,7 +128,8 @@ impl Server {
     }
 
     fn damage_entry_10(&mut self) {
-        let (file, mut record) = (segment_file(3), Vec::new());
+        let file = segment_file(3);
+        let mut record = Vec::new();
         entry(2, 10).encode(&mut record);
         let bytes = self.disk.read(&file).expect("it exists");
         let offset = bytes
@@ -148,7 +150,8 @@ struct Unreadable(SimDisk);
 
 impl Disk for Unreadable {
     fn read(&self, file: &str) -> Result<Bytes, DiskError> {
-        let (file, reason) = (file.into(), "it does not answer".into());
+        let file = file.into();
+        let reason = "it does not answer".into();
         Err(DiskError::Failed { file, reason })
     }
     fn list(&self) -> Vec<FileInfo> {

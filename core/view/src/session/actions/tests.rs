@@ -221,7 +221,8 @@ fn the_facts_of_an_action_name_its_mark() {
     ] {
         session.carry_out(action).expect("possible");
         let facts = session.action_facts().pop().expect("it was added");
-        let (markers, now) = (session.frame().markers, session.timeline.cursor().0);
+        let markers = session.frame().markers;
+        let now = session.timeline.cursor().0;
         let mark = markers
             .into_iter()
             .find(|it| it.time == now)

@@ -190,7 +190,8 @@ fn another_run_starts_without_branches() {
 }
 
 fn set(session: &mut Session, path: &str, value: &str) -> Result<(), String> {
-    let (path, value) = (path.into(), value.into());
+    let path = path.into();
+    let value = value.into();
     let done = session.configure(&[SettingChange { path, value }]);
     done.map_err(|error| error.to_string())
 }

@@ -164,7 +164,8 @@ fn branches_with_the_same_actions_are_the_same() {
 fn a_comparison_starts_again_after_an_action() {
     let mut session = branched();
     assert!(!session.compare(1, 5).expect("it is kept"));
-    let (client, key) = (ClientId(1), "k".into());
+    let client = ClientId(1);
+    let key = "k".into();
     session
         .carry_out(Operation::Delete { key }.asked_by(client))
         .expect("there is a client");

@@ -23,7 +23,8 @@ impl Session {
     /// Returns a key's history from the recorded commands, or `None` if those are not available.
     /// Unlike in a simulation, each row tells how its command ended, whatever moment is shown.
     pub(super) fn recorded_key_history(&self, key: &Key) -> Option<KeyHistory> {
-        let (summary, now) = (&self.log.summary, self.timeline.cursor());
+        let summary = &self.log.summary;
+        let now = self.timeline.cursor();
         let all = &summary.commands.all;
         if summary.commands.noted.is_empty() || summary.steps < self.timeline.head_step() {
             return None;
@@ -31,9 +32,12 @@ impl Session {
 
         let ids = summary.in_log_order((0..all.len()).filter(|id| all[*id].is_about(key)));
         // A blocking command is listed when it took effect, after the commands that it waited for.
-        let time = |id: usize| match all[id].blocks {
-            true => summary.commands.place_in_log(id).0,
-            false => all[id].sent,
+        let time = |id: usize| {
+            if all[id].blocks {
+                summary.commands.place_in_log(id).0
+            } else {
+                all[id].sent
+            }
         };
         let mut rows = Vec::new();
         for &id in around(&ids, past(&ids, |id| time(*id) <= now)) {

@@ -143,7 +143,8 @@ fn a_raised_level_shows() {
     assert_eq!(session.prompt(1).level, 2);
     assert_eq!(send(&mut session, 1, redis("SET a 1")), "+OK");
     assert!(send(&mut session, 1, redis("SWAPDB 0 1")).ends_with("CONFIG SET level 3"));
-    let (name, value) = ("level".into(), "3".into());
+    let name = "level".into();
+    let value = "3".into();
     assert_eq!(
         send(&mut session, 1, Operation::SetSetting { name, value }),
         "+OK"

@@ -6,9 +6,12 @@ use flotilla_types::internal::with_header;
 /// Opens a test run. With this seed, n1 leads first. Each action is a time in milliseconds, and a
 /// command of c1 or other fields.
 pub(crate) fn run(actions: &[(u64, &str)], tables: &str) -> Session {
-    let row = |(ms, what): &(u64, &str)| match what.starts_with("do =") {
-        true => format!("{{ at = '{ms}ms', {what} }}"),
-        false => format!("{{ at = '{ms}ms', do = 'redis', client = 1, command = '{what}' }}"),
+    let row = |(ms, what): &(u64, &str)| {
+        if what.starts_with("do =") {
+            format!("{{ at = '{ms}ms', {what} }}")
+        } else {
+            format!("{{ at = '{ms}ms', do = 'redis', client = 1, command = '{what}' }}")
+        }
     };
     let rows = Vec::from_iter(actions.iter().map(row)).join(",");
     let head = with_header!("name = 'x'\nseed = 11\nend = '9s'\nnodes = 3");

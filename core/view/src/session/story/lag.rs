@@ -15,7 +15,9 @@ pub(super) fn measure(mut world: World, server: NodeId, moments: Vec<u64>) -> La
     let mut times = moments;
     times.extend((0..POINTS).map(|at| end / POINTS * at));
     times.sort_unstable();
-    let (mut points, mut committed, mut stored) = (Vec::new(), 0, 0);
+    let mut points = Vec::new();
+    let mut committed = 0;
+    let mut stored = 0;
     for time in times {
         while world.steps() < MAX_STEPS && world.next_time().is_some_and(|it| it <= Instant(time)) {
             world.take_step();

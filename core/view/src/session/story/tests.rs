@@ -140,7 +140,8 @@ fn tell(session: &mut Session, text: &mut String) {
         for line in network(session) {
             let _ = writeln!(text, "  {line}");
         }
-        let (world, now) = (session.timeline.world(), session.timeline.cursor());
+        let world = session.timeline.world();
+        let now = session.timeline.cursor();
         for sent in world.network().in_flight() {
             let label = labeled(world, sent).1;
             let percent =

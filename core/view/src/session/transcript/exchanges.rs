@@ -18,7 +18,8 @@ pub(super) fn lines(client: ClientId, exchange: ExchangeView) -> Vec<TranscriptL
         waits: output.is_empty(),
         ..TranscriptLine::default()
     };
-    let (mut lines, mut mode) = (Vec::new(), "");
+    let mut lines = Vec::new();
+    let mut mode = "";
     if let Operation::Batch { operations } = &exchange.operation {
         lines.push(line(mode, "MULTI".into(), "+OK\r\n"));
         mode = "(TX)";

@@ -289,7 +289,8 @@ fn a_connection_ends_with_its_server() {
 fn the_prompt_is_that_of_the_moment_and_the_branch_shown() {
     let mut session = start(SCENARIO);
     type_lines(&mut session, 1, &["BLPOP jobs 0"]);
-    let (step, then) = (session.timeline.world().steps(), text(&session, 1));
+    let step = session.timeline.world().steps();
+    let then = text(&session, 1);
     let changed_at = |session: &Session| session.prompt_state(ClientId(1)).changed_at;
     let known = changed_at(&session);
     type_lines(&mut session, 2, &["RPUSH jobs first"]);

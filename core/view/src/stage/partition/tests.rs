@@ -56,10 +56,8 @@ fn a_side_counts_the_voters_that_work() {
 
 #[test]
 fn a_site_takes_no_credit_for_the_servers_of_another() {
-    let (two, three) = (
-        "A = [1, 2, 3], B = [4, 5]",
-        "A = [1, 2], B = [3], C = [4, 5]",
-    );
+    let two = "A = [1, 2, 3], B = [4, 5]";
+    let three = "A = [1, 2], B = [3], C = [4, 5]";
     for (sites, fault, expected) in [
         (two, SPLIT, "3 of 5, can write; 2 of 5, no majority"),
         (two, ISOLATE, ""),
@@ -82,10 +80,13 @@ fn random_faults(rng: &mut Rng) -> Vec<(u64, String)> {
         let bits = rng.between(1, 30);
         (1..=5).partition(|id| (bits >> (id - 1)) & 1 == 1)
     };
-    let (count, mut ms, mut faults) = (rng.between(2, 5), 600, Vec::new());
+    let count = rng.between(2, 5);
+    let mut ms = 600;
+    let mut faults = Vec::new();
     let partition = rng.below(count);
     for place in 0..count {
-        let (node, (some, others)) = (rng.between(1, 5), split(rng));
+        let node = rng.between(1, 5);
+        let (some, others) = split(rng);
         let on = |verb: &str| format!("'{verb}', node = {node}");
         let link = format!("from = {node}, to = {}", node % 5 + 1);
         let change = format!("'change_membership', voters = {some:?}");
