@@ -124,9 +124,10 @@ fn build(copy: &Path) -> Result<PathBuf> {
         xtask.env("XTASK_TOOLS", target.path());
     }
     // Cargo would read the output as instructions.
-    match xtask.stdout(io::stderr()).status()?.success() {
-        true => Ok(copy.join("dist")),
-        false => Err("`cargo xtask build` has failed, as it says above".into()),
+    if xtask.stdout(io::stderr()).status()?.success() {
+        Ok(copy.join("dist"))
+    } else {
+        Err("`cargo xtask build` has failed, as it says above".into())
     }
 }
 

@@ -152,7 +152,8 @@ impl Host {
     /// the alerts that have not ended.
     pub async fn run(mut self, mut events: Events) -> (End, DiskThreads, Vec<Alert>) {
         self.follow_replica(self.core.now());
-        let (mut timer, mut timer_due) = (pin!(sleep_until(TimerInstant::now())), Instant::ZERO);
+        let mut timer = pin!(sleep_until(TimerInstant::now()));
+        let mut timer_due = Instant::ZERO;
         loop {
             if let Some(probes) = &self.threads.probes {
                 probes.publish(|| self.not_ready());
@@ -315,7 +316,8 @@ impl Host {
     }
 
     fn note_log_write(&mut self, took: Duration) {
-        let (now, stats) = (self.core.now(), &mut self.core.stats);
+        let now = self.core.now();
+        let stats = &mut self.core.stats;
         stats.log_writes.add(took);
         stats.log_syncs.add(time::Duration::from_micros(took.0));
         if took > SLOW_WRITE
@@ -354,9 +356,10 @@ impl Host {
                 self.operations.note_step(began, now);
                 self.follow_replica(now);
             } else if self.core.effects == Effects::default() {
-                match has_asked {
-                    true => continue,
-                    false => break,
+                if has_asked {
+                    continue;
+                } else {
+                    break;
                 }
             }
             let mut effects = std::mem::take(&mut self.core.effects);

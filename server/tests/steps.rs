@@ -54,7 +54,8 @@ impl Cluster<'_> {
             snapshots_in_files: true,
         };
         let mut effects = Effects::default();
-        let (config, start) = (Arc::clone(&self.config), (self.now, &mut effects));
+        let config = Arc::clone(&self.config);
+        let start = (self.now, &mut effects);
         let replica = Replica::start(config, member, u64::from(node), &disk, start)?;
         let replica = replica.with_event_level(EventLevel::Rare);
         self.servers.push((replica, disk));
@@ -67,7 +68,8 @@ impl Cluster<'_> {
     }
 
     fn send(&mut self, to: NodeId, id: u64, command: Command) {
-        let (client, body) = (ClientId(9), RequestBody::Command(command));
+        let client = ClientId(9);
+        let body = RequestBody::Command(command);
         let request = Request { client, id, body };
         self.inputs.push_back((to, Input::Request(request)));
     }
@@ -90,7 +92,8 @@ impl Cluster<'_> {
             return Ok(());
         };
         let own = own.into_iter().map(|(_, input)| input);
-        let (now, mut effects) = (self.now, Effects::default());
+        let now = self.now;
+        let mut effects = Effects::default();
         let work = measure(|| replica.step_all(now, own, &mut effects));
         self.most = self.most.max(work.bytes_total);
         if replica.raft().leader() == Some(node) {
@@ -193,7 +196,8 @@ fn no_step_does_more_because_there_are_many_keys() -> Result<()> {
             most = most.max(cluster.run_until("writes", all)?);
         }
     }
-    let (before, answered) = (cluster.allocations, cluster.answers);
+    let before = cluster.allocations;
+    let answered = cluster.answers;
     for sequence in 1..=SINGLE {
         let operation = Operation::Put {
             key: format!("{:016x}", TOGETHER.wrapping_mul(0x9e37_79b9_7f4a_7c15)).into(),

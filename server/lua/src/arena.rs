@@ -59,10 +59,8 @@ impl Arena {
     /// turn a failed allocation into an error of the script, which the other servers don't get.
     #[cold]
     fn grow(&self) {
-        let (from, to) = (
-            self.writable.get(),
-            self.used().next_multiple_of(STEP_BYTES),
-        );
+        let from = self.writable.get();
+        let to = self.used().next_multiple_of(STEP_BYTES);
         let start = self.base.wrapping_add(from);
         if let Err(error) = self.reservation.make_writable(start, to - from) {
             let _ = writeln!(

@@ -116,7 +116,8 @@ impl Frame<'_> {
     /// Decodes the next instruction, charges for it, and checks it.
     #[inline]
     fn inspect(&self) -> Result {
-        let (lua, thread) = (&self.0, self.0.thread());
+        let lua = &self.0;
+        let thread = self.0.thread();
         lua.meter.charge(1)?;
         // SAFETY: Lua has fetched the instruction and saved the address of the next.
         let instruction = unsafe { *(*thread).next_instruction.sub(1) };

@@ -128,7 +128,8 @@ impl Machine {
         script: &Script<'_>,
         action: impl FnOnce(&mut Machine, &State) -> Result<T>,
     ) -> std::result::Result<T, ScriptError> {
-        let (arena, library_bytes) = (Rc::clone(&self.arena), self.library(script.level).len());
+        let arena = Rc::clone(&self.arena);
+        let library_bytes = self.library(script.level).len();
         arena.rewind(library_bytes);
         let run = Run::new(
             Meter::new(context, &arena, library_bytes, script.memory_bytes),
@@ -164,9 +165,10 @@ impl Machine {
         let units = cached.map_or_else(|| compiling_units(script.source), |cached| cached.units);
         // If this log entry has already paid for compiling the script, charge only for recognizing
         // it.
-        let charged = match script.is_compiled {
-            true => script.source.len() / COMPARED_BYTES_PER_UNIT,
-            false => units,
+        let charged = if script.is_compiled {
+            script.source.len() / COMPARED_BYTES_PER_UNIT
+        } else {
+            units
         };
         lua.run.charge_compiling(script.source, charged)?;
         if let Some(compiled) = cached {

@@ -68,9 +68,10 @@ mod system {
     };
 
     fn checked(address: *mut c_void) -> io::Result<*mut c_void> {
-        match address.is_null() {
-            true => Err(io::Error::last_os_error()),
-            false => Ok(address),
+        if address.is_null() {
+            Err(io::Error::last_os_error())
+        } else {
+            Ok(address)
         }
     }
 

@@ -170,7 +170,8 @@ impl<'a> State<'a> {
     }
 
     fn make_room(&self, slots: usize) -> Result {
-        let (thread, height) = (self.thread(), self.height());
+        let thread = self.thread();
+        let height = self.height();
         if height - self.argument_count + slots > MAX_VALUES {
             return Err(Error::message("stack overflow (too many values)"));
         }

@@ -68,7 +68,8 @@ pub fn check(settings: &ServerSettings) -> Result<()> {
 
 /// Returns the warnings that both `check` and a starting server print.
 pub fn warnings(settings: &ServerSettings) -> Vec<String> {
-    let (cache, mut all) = (&settings.core.cache, settings.warnings.clone());
+    let cache = &settings.core.cache;
+    let mut all = settings.warnings.clone();
     all.extend(settings.passwords.warnings());
     for (name, bytes) in [
         ("maxmemory", cache.maxmemory),
@@ -98,7 +99,8 @@ fn may_write(_: &Path) -> io::Result<()> {
 impl Check<'_> {
     fn folder(&mut self) -> Result<()> {
         let dir = std::path::absolute(&self.settings.dir)?;
-        let (shown, has_data) = (dir.display(), folder::has_data(&dir));
+        let shown = dir.display();
+        let has_data = folder::has_data(&dir);
         self.facts.push(format!(
             "{shown} has {}",
             if has_data { "data" } else { "no data yet" }
@@ -118,11 +120,11 @@ impl Check<'_> {
             disk.holder()
                 .map(|holder| format!("It is in use by {holder}")),
         );
-        match has_data {
-            true => self
-                .data(&disk)
-                .with_context(|| format!("the server can't start in {shown}")),
-            false => Ok(()),
+        if has_data {
+            self.data(&disk)
+                .with_context(|| format!("the server can't start in {shown}"))
+        } else {
+            Ok(())
         }
     }
 
@@ -216,7 +218,8 @@ impl Check<'_> {
 
     fn host_names(&mut self) {
         for node in self.settings.names.keys() {
-            let (address, begin) = (self.settings.address_of(*node), Instant::now());
+            let address = self.settings.address_of(*node);
+            let begin = Instant::now();
             if let Err(error) = address.to_socket_addrs() {
                 self.warnings
                     .push(format!("{address} can't be looked up now: {error}"));

@@ -153,7 +153,8 @@ fn check_unused(dir: &Path) -> Result<(), ServeError> {
     let folders = (1..=MAX_SERVERS).map(|node| folder_of(dir, node));
     for folder in folders.filter(|folder| folder.exists()) {
         if let Some(holder) = DirectoryReader::open(&folder)?.holder() {
-            let (path, holder) = (folder.display().to_string(), holder.clone());
+            let path = folder.display().to_string();
+            let holder = holder.clone();
             return Err(DirectoryError::InUse { path, holder }.into());
         }
     }
@@ -217,14 +218,17 @@ pub(super) async fn run_with_page(
 
     let sentinels = Vec::from_iter(ports.iter().map(|port| sentinel_address(*port, options)));
     let (failed, mut failures) = mpsc::unbounded_channel();
-    let (mut stops, mut servers, happenings) = (Vec::new(), Vec::new(), Happenings::default());
+    let mut stops = Vec::new();
+    let mut servers = Vec::new();
+    let happenings = Happenings::default();
     for ((path, sentinel), node) in files.into_iter().zip(&sentinels).zip(1..) {
         // Pass these settings outside the file, which must stay readable for earlier releases.
         let mut set: Vec<(String, String)> = vec![("record_size".into(), RECORD_SIZE.into())];
         set.extend(sentinel.map(|address| ("sentinel.listen".into(), address.to_string())));
         set.retain(|(name, _)| options.set.iter().all(|(given, _)| given != name));
         set.extend(options.set.clone());
-        let ((stop, stopped), (acts, asked)) = (watch::channel(false), mpsc::unbounded_channel());
+        let (stop, stopped) = watch::channel(false);
+        let (acts, asked) = mpsc::unbounded_channel();
         let supervisor = Supervisor {
             path,
             set,
@@ -232,7 +236,8 @@ pub(super) async fn run_with_page(
             node,
             happenings: happenings.clone(),
         };
-        let (server, failed) = (supervisor.start()?, failed.clone());
+        let server = supervisor.start()?;
+        let failed = failed.clone();
         let task = tokio::spawn(async move {
             if let Err(error) = supervisor.keep_running(server, asked, stopped).await {
                 let _ = failed.send(error);
@@ -301,11 +306,13 @@ fn greeting(ports: &[u16], sentinels: &[Option<SocketAddr>], page: Option<&str>)
         None => "To watch what they did, drop a file of `flotilla record save` on the page.".into(),
     };
     let sentinels = Vec::from_iter(sentinels.iter().flatten().map(SocketAddr::to_string));
-    let sentinels = match sentinels.is_empty() {
-        true => String::new(),
-        false => format!("Their Sentinels are at {}.\n", sentinels.join(", ")),
+    let sentinels = if sentinels.is_empty() {
+        String::new()
+    } else {
+        format!("Their Sentinels are at {}.\n", sentinels.join(", "))
     };
-    let (first, last) = (ports[0], ports[ports.len() - 1]);
+    let first = ports[0];
+    let last = ports[ports.len() - 1];
     format!(
         "\n{} servers are ready. In another terminal, type:\n\n    \
          redis-cli -p {first} set color blue\n    redis-cli -p {last} get color\n\n\

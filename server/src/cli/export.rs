@@ -49,10 +49,8 @@ impl Export {
         })?;
         let saved = match &self.backup {
             Some(path) => {
-                let (mut progress, total) = (
-                    Progress::new(),
-                    path.metadata().map_or(0, |found| found.len()),
-                );
+                let mut progress = Progress::new();
+                let total = path.metadata().map_or(0, |found| found.len());
                 backup::read(path, Config::default(), |read| {
                     progress.show_bytes("reading", read, total)
                 })?
@@ -90,8 +88,10 @@ pub fn write(
     version: Version,
     file: &mut dyn Write,
 ) -> Result<usize> {
-    let (cache, mut writer) = (&saved.cache, rdb::Writer::new(file, trailers, version)?);
-    let (mut progress, mut keys) = (Progress::new(), 0_usize);
+    let cache = &saved.cache;
+    let mut writer = rdb::Writer::new(file, trailers, version)?;
+    let mut progress = Progress::new();
+    let mut keys = 0_usize;
     for (_, entry) in cache.iter() {
         let key = Key {
             database: entry.database().into(),

@@ -14,11 +14,12 @@ pub fn read_small(path: &Path) -> io::Result<Vec<u8>> {
     File::open(path)?
         .take(MAX_TEXT_BYTES + 1)
         .read_to_end(&mut bytes)?;
-    match bytes.len() as u64 > MAX_TEXT_BYTES {
-        true => Err(io::Error::other(format!(
+    if bytes.len() as u64 > MAX_TEXT_BYTES {
+        Err(io::Error::other(format!(
             "it has more than {MAX_TEXT_BYTES} bytes"
-        ))),
-        false => Ok(bytes),
+        )))
+    } else {
+        Ok(bytes)
     }
 }
 
@@ -42,9 +43,10 @@ pub fn read_text(path: &Path) -> io::Result<String> {
 /// Returns the beginning of a plain file, and nothing for other paths: a pipe can be read only
 /// once.
 fn head(path: &Path) -> io::Result<Vec<u8>> {
-    match path.is_file() {
-        true => files::head(File::open(path)?),
-        false => Ok(Vec::new()),
+    if path.is_file() {
+        files::head(File::open(path)?)
+    } else {
+        Ok(Vec::new())
     }
 }
 

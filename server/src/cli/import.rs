@@ -86,7 +86,8 @@ pub struct Key {
 impl fmt::Display for Key {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (shown, rest) = self.name.split_at(self.name.len().min(1 << 10));
-        let (name, more) = (shown.escape_ascii(), if rest.is_empty() { "" } else { "…" });
+        let name = shown.escape_ascii();
+        let more = if rest.is_empty() { "" } else { "…" };
         write!(f, "\"{name}{more}\" of database {}", self.database)
     }
 }
@@ -143,7 +144,9 @@ impl Import {
         check_input(self.source.as_ref(), &[FileKind::Rdb])?;
         let mut file = File::open(&self.source)?;
         file.rewind().context(PIPE)?;
-        let (mut progress, mut keys, mut slots) = (Progress::new(), 0_u64, Slots::default());
+        let mut progress = Progress::new();
+        let mut keys = 0_u64;
+        let mut slots = Slots::default();
         rdb::read(&mut file, &mut |found| {
             if let Found::Partial(why) = &found {
                 self.accept_part(why)?;

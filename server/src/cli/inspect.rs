@@ -28,9 +28,10 @@ pub fn inspect(args: &Inspect) -> Result<()> {
         return file(args);
     }
     let found = DirectoryInspection::of(&args.path, args.verify)?;
-    print(&match args.json {
-        true => format!("{:#}\n", serde_json::to_value(&found)?),
-        false => found.text(),
+    print(&if args.json {
+        format!("{:#}\n", serde_json::to_value(&found)?)
+    } else {
+        found.text()
     });
     ensure!(found.sound, "the folder is not sound");
     Ok(())
@@ -38,13 +39,15 @@ pub fn inspect(args: &Inspect) -> Result<()> {
 
 fn file(args: &Inspect) -> Result<()> {
     let path: &Path = &args.path;
-    let (mut progress, total) = (Progress::new(), path.metadata()?.len());
+    let mut progress = Progress::new();
+    let total = path.metadata()?.len();
     let saved = backup::read(path, flotilla_cache::Config::default(), |read| {
         progress.show_bytes("reading", read, total)
     })?;
     drop(progress);
 
-    let (cache, minutes) = (&saved.cache, calendar().since(saved.time).0 / 60_000_000);
+    let cache = &saved.cache;
+    let minutes = calendar().since(saved.time).0 / 60_000_000;
     if args.json {
         let whole = json!({
             "backup": path.display().to_string(),

@@ -99,10 +99,8 @@ pub async fn start(
     let secret: [u8; 16] = ring::rand::generate(&ring::rand::SystemRandom::new())
         .map_err(|_| io::Error::other("no random numbers"))?
         .expose();
-    let (port, token) = (
-        listener.local_addr()?.port(),
-        format!("{:032x}", u128::from_le_bytes(secret)),
-    );
+    let port = listener.local_addr()?.port();
+    let token = format!("{:032x}", u128::from_le_bytes(secret));
     let address = format!("http://127.0.0.1:{port}/#live={token}");
     let live = Arc::new(Live {
         page,
@@ -156,7 +154,8 @@ impl Live {
                 "open the address that `flotilla dev` has printed last".into(),
             )),
             (&Method::GET, ["live", _, "frames", viewer]) => {
-                let (live, viewer) = (Arc::clone(&self), (*viewer).to_owned());
+                let live = Arc::clone(&self);
+                let viewer = (*viewer).to_owned();
                 let frames = tokio::task::spawn_blocking(move || live.frames(viewer))
                     .await
                     .unwrap_or_else(|error| Err(error.into()));
@@ -260,7 +259,8 @@ impl Viewer {
         }
 
         self.asked = now;
-        let (began, written) = (self.began.unwrap_or(now), now - WRITTEN_WITHIN);
+        let began = self.began.unwrap_or(now);
+        let written = now - WRITTEN_WITHIN;
         // The first answer, which has the header in `out`, must reach past time 0, so that it
         // includes a server's initial state.
         let least = if out.is_empty() {

@@ -30,12 +30,12 @@ pub fn start_log(verbose: u8, is_json: bool) {
         }
     });
     let wants_color = std::env::var_os("NO_COLOR").is_none_or(|it| it.is_empty());
-    match is_json {
-        true => log.json().flatten_event(true).init(),
-        false => log
-            .with_ansi(wants_color && io::stderr().is_terminal())
+    if is_json {
+        log.json().flatten_event(true).init()
+    } else {
+        log.with_ansi(wants_color && io::stderr().is_terminal())
             .fmt_fields(fields.delimited(" "))
-            .init(),
+            .init()
     }
 }
 
@@ -47,20 +47,17 @@ pub fn warn(text: &str) {
 
 pub fn error(error: &anyhow::Error) {
     // Append only new causes, because Flotilla's own errors already quote theirs.
-    let (mut text, causes) = (
-        error.to_string(),
-        error.chain().skip(1).map(ToString::to_string),
-    );
+    let mut text = error.to_string();
+    let causes = error.chain().skip(1).map(ToString::to_string);
     causes.for_each(|cause| {
         if !text.contains(&cause) {
             text = format!("{text}: {cause}")
         }
     });
-    match LOGS_JSON.load(Ordering::Relaxed) {
-        true => tracing::error!("{text}"),
-        false => {
-            drop(Output.write_all(format!("error: {}\n", terminal::message(&text)).as_bytes()))
-        }
+    if LOGS_JSON.load(Ordering::Relaxed) {
+        tracing::error!("{text}")
+    } else {
+        drop(Output.write_all(format!("error: {}\n", terminal::message(&text)).as_bytes()))
     }
     output::drain();
 }

@@ -80,7 +80,8 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
                 .iter()
                 .flat_map(move |node| [verb.into(), node.to_string()])
         });
-    let (changes, before) = (Vec::from_iter(changes), fetch(&mut remote)?);
+    let changes = Vec::from_iter(changes);
+    let before = fetch(&mut remote)?;
     remote.ask(&Vec::from_iter(
         ["FLOTILLA", "CHANGE"]
             .into_iter()
@@ -95,7 +96,8 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
                 .iter()
                 .any(|node| leader.voters.contains(node) || leader.learners.contains(node))
     };
-    let (mut progress, mut moved_at) = (Progress::new(), Instant::now());
+    let mut progress = Progress::new();
+    let mut moved_at = Instant::now();
     loop {
         let status = fetch(&mut remote).context(
             "the change has begun, and may be complete: ask another server for `flotilla status`",
@@ -135,19 +137,19 @@ fn waiting(leader: &Report, add: &[u32]) -> String {
         (None, None) => format!("n{node} has not answered"),
     };
     let new = BTreeSet::from_iter(add.iter().chain(&leader.learners));
-    let why = match new.is_empty() {
-        true => "a majority must store the new list".into(),
-        false => Vec::from_iter(new.into_iter().map(lag)).join(", "),
+    let why = if new.is_empty() {
+        "a majority must store the new list".into()
+    } else {
+        Vec::from_iter(new.into_iter().map(lag)).join(", ")
     };
     format!("the members are changing: {why}. Ctrl-C only ends the wait")
 }
 
 pub fn transfer(target: &Target, to: Option<u32>) -> Result<()> {
-    let (mut remote, node) = (target.connect()?, to.map(|node| node.to_string()));
-    let (before, begin) = (
-        fetch(&mut remote)?.leader().map(|leader| leader.node),
-        Instant::now(),
-    );
+    let mut remote = target.connect()?;
+    let node = to.map(|node| node.to_string());
+    let before = fetch(&mut remote)?.leader().map(|leader| leader.node);
+    let begin = Instant::now();
     if to.is_none() || before != to {
         remote.ask(&Vec::from_iter(
             ["FLOTILLA", "TRANSFER"].into_iter().chain(node.as_deref()),
@@ -176,7 +178,8 @@ pub(super) fn fetch_backup(
     target: &Target,
     path: &Path,
 ) -> Result<(Unfinished, backup::Saved, u64)> {
-    let (mut remote, mut new) = (target.connect()?, Unfinished::create(path)?);
+    let mut remote = target.connect()?;
+    let mut new = Unfinished::create(path)?;
     // A transaction goes through the log, so the backup has every write that was acknowledged
     // before it.
     for command in ["MULTI", "DBSIZE", "EXEC"] {
@@ -188,7 +191,8 @@ pub(super) fn fetch_backup(
     let Value::Integer(total) = remote.ask(&["FLOTILLA", "BACKUP"])? else {
         bail!("this is no server of Flotilla")
     };
-    let (mut progress, mut bytes) = (Progress::new(), 0);
+    let mut progress = Progress::new();
+    let mut bytes = 0;
     while let Value::Bulk(piece) = remote.ask(&["FLOTILLA", "BACKUP", "NEXT"])? {
         new.file
             .write_all(&piece)

@@ -47,9 +47,10 @@ impl Page {
             for entry in fs::read_dir(dir)? {
                 let entry = entry?;
                 let path = format!("{prefix}/{}", entry.file_name().to_string_lossy());
-                match entry.file_type()?.is_dir() {
-                    true => add(files, &entry.path(), &path)?,
-                    false => drop(files.insert(path, fs::read(entry.path())?.into())),
+                if entry.file_type()?.is_dir() {
+                    add(files, &entry.path(), &path)?
+                } else {
+                    drop(files.insert(path, fs::read(entry.path())?.into()))
                 }
             }
             Ok(())
@@ -75,7 +76,8 @@ pub async fn serve<F: Future<Output = Answer> + Send + 'static>(
     let places = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     loop {
         let place = Arc::clone(&places).acquire_owned().await;
-        let ((socket, _), answer) = (accept::next(&listener, "a browser").await, answer.clone());
+        let (socket, _) = accept::next(&listener, "a browser").await;
+        let answer = answer.clone();
         let service = service_fn(move |request| respond(path_of(&request), answer(request)));
         let connection = http1::Builder::new()
             .timer(TokioTimer::new())
@@ -94,9 +96,10 @@ async fn respond(
         Err((status, why)) => (status, "text/plain; charset=utf-8", why.into()),
     };
     // An asset has a digest of its content in its name, so browsers may cache it for a year.
-    let caching = match status == StatusCode::OK && path.starts_with("/assets/") {
-        true => "max-age=31536000, immutable",
-        false => "no-store",
+    let caching = if status == StatusCode::OK && path.starts_with("/assets/") {
+        "max-age=31536000, immutable"
+    } else {
+        "no-store"
     };
 
     Response::builder()

@@ -360,9 +360,10 @@ pub fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             messages::error(&error);
-            match error.is::<InspectError>() {
-                true => ExitCode::from(2),
-                false => failure,
+            if error.is::<InspectError>() {
+                ExitCode::from(2)
+            } else {
+                failure
             }
         }
     }
@@ -517,15 +518,17 @@ fn replay(file: &Path) -> Result<()> {
         return Ok(());
     }
     let recording = Recording::read(&bytes).map_err(|error| in_file(&error))?;
-    let (steps, release) = (recording.steps(), recording.release());
+    let steps = recording.steps();
+    let release = recording.release();
     let replica = recording.repeat(|_| {}).map_err(|error| {
         let own = env!("CARGO_PKG_VERSION");
         let error = in_file(&error);
         anyhow!("{error}. Release {release} recorded its {steps} steps, and this is {own}")
     })?;
-    let end = match replica.has_shut_down() {
-        true => "",
-        false => "The recording ends without a shutdown, so later steps may be missing.\n",
+    let end = if replica.has_shut_down() {
+        ""
+    } else {
+        "The recording ends without a shutdown, so later steps may be missing.\n"
     };
     print(&format!(
         "{steps} steps had the same effects as in the recording. {} has applied entry {}.\n{end}{}",

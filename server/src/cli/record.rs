@@ -156,7 +156,8 @@ fn find_servers(target: &Target, folders: &[PathBuf]) -> Result<Servers> {
 
 pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -> Result<()> {
     check_output(path, FileKind::Recording)?;
-    let (mut servers, mut new) = (find_servers(target, folders)?, Unfinished::create(path)?);
+    let mut servers = find_servers(target, folders)?;
+    let mut new = Unfinished::create(path)?;
     let found = || servers.values().flatten();
     let mut heads = found().filter_map(|server| Some((server.reader.newest()?, &server.from)));
     let Some((first, from)) = heads.next() else {
@@ -212,13 +213,12 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
     } else {
         ""
     };
-    let opens = match file.len() as u64 + merger.zeros <= recording::MAX_PAGE_BYTES
+    let opens = if file.len() as u64 + merger.zeros <= recording::MAX_PAGE_BYTES
         && highest <= recording::MAX_PAGE_SERVERS
     {
-        true => "Drop it on the page to watch it.",
-        false => {
-            "The page can't open it: it takes at most 300 MB, and servers n1 to n9. Use `flotilla replay`, or save less with --last."
-        }
+        "Drop it on the page to watch it."
+    } else {
+        "The page can't open it: it takes at most 300 MB, and servers n1 to n9. Use `flotilla replay`, or save less with --last."
     };
     print(&format!(
         "{said}{} has {:.1} s of cluster {} in {} bytes.{older}\nIt holds keys and values, and the commands, replies and addresses of clients, but no passwords: guard it like a backup.\n{opens}\n",
@@ -237,8 +237,10 @@ fn collect(
     wanted: CalendarTime,
     merger: &mut Merger,
 ) -> Result<(String, bool)> {
-    let (mut said, mut has_older, mut progress, mut any) =
-        (String::new(), false, Progress::new(), false);
+    let mut said = String::new();
+    let mut has_older = false;
+    let mut progress = Progress::new();
+    let mut any = false;
     let looked = calendar();
     for (node, server) in servers {
         let first = server
@@ -299,12 +301,11 @@ pub(super) const NOT_CHECKED: &str =
 /// Repeats all steps, up to the first difference or damage.
 pub fn replay(file: &[u8]) -> Result<String> {
     let (header, mut offset) = recording::header(file)?;
-    let (mut replicas, mut scripts, mut steps) = (
-        BTreeMap::<NodeId, (Replica, String)>::new(),
-        RecordedScripts::default(),
-        0,
-    );
-    let (mut progress, mut gaps) = (Progress::new(), String::new());
+    let mut replicas = BTreeMap::<NodeId, (Replica, String)>::new();
+    let mut scripts = RecordedScripts::default();
+    let mut steps = 0;
+    let mut progress = Progress::new();
+    let mut gaps = String::new();
     loop {
         let so_far = || format!("{steps} steps had the same effects as in the recording, then");
         let damaged = RecordingError::Damaged {
@@ -384,7 +385,8 @@ fn begin_again(begin: &Begin, scripts: &RecordedScripts) -> Option<Replica> {
         seed,
         ..
     } = *begin;
-    let (files, events) = (files.collect::<Option<_>>()?, EventLevel::Rare);
+    let files = files.collect::<Option<_>>()?;
+    let events = EventLevel::Rare;
     let disk = Start {
         config: Config::default(),
         cluster,

@@ -144,9 +144,10 @@ pub fn may_use_tls() -> bool {
 
 /// Appends Redis's default port if `host` has none.
 pub fn with_port(host: &str) -> String {
-    match host.ends_with(']') || !host.contains(':') {
-        true => format!("{host}:6379"),
-        false => host.into(),
+    if host.ends_with(']') || !host.contains(':') {
+        format!("{host}:6379")
+    } else {
+        host.into()
     }
 }
 
@@ -232,11 +233,9 @@ impl Remote {
         let encoded = commands.iter().map(|words| {
             Value::from_iter(words.iter().cloned().map(Value::Bulk)).encoded(Version::Resp2)
         });
-        let (output, (reader, writer), input) = (
-            Vec::from_iter(encoded).concat(),
-            &mut self.socket,
-            &mut self.input,
-        );
+        let output = Vec::from_iter(encoded).concat();
+        let (reader, writer) = &mut self.socket;
+        let input = &mut self.input;
 
         let send = async {
             writer.write_all(&output).await?;

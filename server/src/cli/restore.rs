@@ -35,10 +35,8 @@ fn check_new(former: ClusterId, settings: &ServerSettings) -> Result<()> {
 }
 
 pub fn restore(file: &Path, settings: &ServerSettings) -> Result<()> {
-    let (mut progress, total) = (
-        Progress::new(),
-        file.metadata().map_or(0, |found| found.len()),
-    );
+    let mut progress = Progress::new();
+    let total = file.metadata().map_or(0, |found| found.len());
     let saved = backup::read(file, settings.core.cache.clone(), |read| {
         progress.show_bytes("reading", read, total)
     })?;
@@ -49,15 +47,11 @@ pub fn restore(file: &Path, settings: &ServerSettings) -> Result<()> {
 
 /// Writes the folder of a founding server of the new cluster, with `cache` as its state.
 fn found(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
-    let (mut disk, count, mut progress) = (
-        folder::open_empty(settings)?,
-        settings.servers.len() as u32,
-        Progress::new(),
-    );
-    let (start, dir) = (
-        serve::start(settings, count, Clock::start()),
-        one_line(&settings.dir.to_string_lossy()),
-    );
+    let mut disk = folder::open_empty(settings)?;
+    let count = settings.servers.len() as u32;
+    let mut progress = Progress::new();
+    let start = serve::start(settings, count, Clock::start());
+    let dir = one_line(&settings.dir.to_string_lossy());
 
     let context =
         || format!("can't write {dir}, so start no server there, and try again with a new `dir`");
@@ -112,7 +106,8 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
     let _ = writeln!(std::io::stderr(), "reading {}", dir.display());
     let mut effects = Effects::default();
     let replica = start.replica_with(start.setup(&Default::default()), &disk, &mut effects)?;
-    let (commit, is_on_hold) = (replica.raft().commit(), replica.raft().is_vote_on_hold());
+    let commit = replica.raft().commit();
+    let is_on_hold = replica.raft().is_vote_on_hold();
     let term = replica.raft().log().last().term;
     let (cache, last) = replica.into_whole_state()?;
     ensure!(

@@ -56,9 +56,10 @@ impl Budget {
     }
 
     pub fn set_spared(&self, id: i64, is_spared: bool) {
-        match is_spared && self.shares().contains_key(&id) {
-            true => lock(&self.spared).insert(id),
-            false => lock(&self.spared).remove(&id),
+        if is_spared && self.shares().contains_key(&id) {
+            lock(&self.spared).insert(id)
+        } else {
+            lock(&self.spared).remove(&id)
         };
     }
 
@@ -115,7 +116,8 @@ impl Share {
     /// Updates the connection's memory use, and closes connections while the total is over the
     /// limit.
     pub fn set(&mut self, bytes: usize) {
-        let (budget, bytes) = (&self.budget, bytes.next_multiple_of(STEP));
+        let budget = &self.budget;
+        let bytes = bytes.next_multiple_of(STEP);
         if std::mem::replace(&mut self.bytes, bytes) == bytes {
             return;
         }

@@ -53,12 +53,14 @@ fn is_own(name: &[u8], registry: &Registry) -> bool {
 
 /// Changes settings that belong to this server alone: all of them, or after an error none.
 fn set_own(pairs: &[[Bytes; 2]], registry: &Registry) -> Result<(), Error> {
-    let (mut timeouts, mut of_slowlog) = (*lock(&registry.timeouts), Vec::new());
+    let mut timeouts = *lock(&registry.timeouts);
+    let mut of_slowlog = Vec::new();
     for [name, value] in pairs {
         if registry.slowlog.has_setting(name) {
             of_slowlog.push((name, integer(value)?));
         } else {
-            let (name, value) = (quoted(name).to_ascii_lowercase(), quoted(value));
+            let name = quoted(name).to_ascii_lowercase();
+            let value = quoted(value);
             let set = timeouts.set(&name, &value);
             set.map_err(|accepted| Error::new(ConfigError::unread(&name, &value, accepted)))?;
         }
@@ -122,7 +124,8 @@ fn change(pairs: &[[Bytes; 2]], registry: &Registry, level: Level) -> Result<Ope
     let mut changes = NamedSettings::new();
     let mut substitution = None;
     for [name, value] in pairs {
-        let (name, value) = (quoted(name).to_ascii_lowercase(), quoted(value));
+        let name = quoted(name).to_ascii_lowercase();
+        let value = quoted(value);
         let (name, value) = from_redis(&name, value);
         match name.strip_prefix(TABLE) {
             Some(POLICY) => {
@@ -149,9 +152,10 @@ fn why_not(name: &str, registry: &Registry) -> String {
     if is_own(name.as_bytes(), registry) {
         return format!("`{name}` belongs to this server alone: set it in a command of its own");
     }
-    let why = match names().iter().any(|known| known == name) {
-        true => format!("`{name}` can't be set while the cluster runs"),
-        false => format!("Flotilla has no setting `{name}`"),
+    let why = if names().iter().any(|known| known == name) {
+        format!("`{name}` can't be set while the cluster runs")
+    } else {
+        format!("Flotilla has no setting `{name}`")
     };
     redis_names::advice(name).unwrap_or_else(|| {
         format!(

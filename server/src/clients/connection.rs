@@ -177,10 +177,11 @@ impl Connection {
             let has_last_reply =
                 self.invalid_since.is_some() || self.closing == Some(Closing::Finished);
             drop(self);
-            return match has_last_reply {
-                true => last_words::close(socket).await,
+            return if has_last_reply {
+                last_words::close(socket).await
+            } else {
                 // Close without draining the input, so that a client that only sends notices soon.
-                false => timeout(LAST_WORDS, socket.1.shutdown()).await?,
+                timeout(LAST_WORDS, socket.1.shutdown()).await?
             };
         };
 
@@ -191,9 +192,10 @@ impl Connection {
         let rest = is_short.then(|| self.output.copy_to_bytes(unsent));
         // The client takes the error for the reply to its oldest command. The cluster may still
         // apply that command, so the error must say UNCERTAIN.
-        let error = match self.unanswered.is_empty() {
-            true => Error::new(why),
-            false => Error(format!("UNCERTAIN {why}")),
+        let error = if self.unanswered.is_empty() {
+            Error::new(why)
+        } else {
+            Error(format!("UNCERTAIN {why}"))
         };
 
         drop(self);
@@ -317,9 +319,10 @@ impl Connection {
     }
 
     fn can_read_ahead(&self) -> bool {
-        let most = match self.is_stranger {
-            true => STRANGER_BYTES,
-            false => MAX_COMMAND_BYTES,
+        let most = if self.is_stranger {
+            STRANGER_BYTES
+        } else {
+            MAX_COMMAND_BYTES
         };
         !self.has_input_ended && self.input.len() + self.parser.memory() <= most
     }
@@ -376,9 +379,10 @@ impl Connection {
     fn fit_input(&mut self) {
         let len = self.input.len();
         let wanted = self.parser.wanted();
-        let (least, fitting) = match wanted > len {
-            true => (wanted, wanted.max(READ_BYTES)),
-            false => (len + READ_BYTES / 4, len + len.max(READ_BYTES)),
+        let (least, fitting) = if wanted > len {
+            (wanted, wanted.max(READ_BYTES))
+        } else {
+            (len + READ_BYTES / 4, len + len.max(READ_BYTES))
         };
         if self.input.capacity() < least {
             let mut input = BytesMut::with_capacity(fitting);

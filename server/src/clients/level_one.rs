@@ -219,12 +219,14 @@ fn describe(keys: &[Bytes], then: Then) -> Result<Task, Reply> {
 }
 
 fn put(key: &Bytes, value: &Bytes, ttl: Option<TimeToLive>) -> Operation {
-    let (key, value) = (key.clone(), value.clone());
+    let key = key.clone();
+    let value = value.clone();
     Operation::Put { key, value, ttl }
 }
 
 fn put_when(key: &Bytes, value: &Bytes, (when, expiry): (Condition, Expiry)) -> Operation {
-    let (key, value) = (key.clone(), value.clone());
+    let key = key.clone();
+    let value = value.clone();
     Operation::PutWhen {
         key,
         value,
@@ -240,7 +242,8 @@ fn after_reading(key: &Bytes, operation: Operation) -> Result<Task, Reply> {
 }
 
 fn add(key: &Bytes, by: Option<i64>) -> Result<Task, Reply> {
-    let (key, by) = (key.clone(), by.ok_or_else(not_a_number)?);
+    let key = key.clone();
+    let by = by.ok_or_else(not_a_number)?;
     write(Operation::Increment { key, by }, Then::Plain)
 }
 
@@ -299,16 +302,18 @@ fn persist(words: &[Bytes]) -> Result<Task, Reply> {
 }
 
 fn set(words: &[Bytes]) -> Result<Task, Reply> {
-    let (key, value) = (&words[1], &words[2]);
+    let key = &words[1];
+    let value = &words[2];
     let WriteOptions { when, expiry, get } = WriteOptions::parse(&words[3..])?;
     let operation = match (when, expiry) {
         (Condition::Always, Expiry::Never) => put(key, value, None),
         (Condition::Always, Expiry::After(ttl)) => put(key, value, Some(ttl)),
         conditions => put_when(key, value, conditions),
     };
-    match get {
-        true => after_reading(key, operation),
-        false => write(operation, Then::Plain),
+    if get {
+        after_reading(key, operation)
+    } else {
+        write(operation, Then::Plain)
     }
 }
 

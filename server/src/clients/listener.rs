@@ -34,7 +34,8 @@ pub async fn accept(
             registry.counts.rejected_connections.add(1);
             match Arc::clone(&spare_places).try_acquire_owned() {
                 Ok(place) if !port.only_sentinel => {
-                    let (tls, registry) = (tls.clone(), Arc::clone(&registry));
+                    let tls = tls.clone();
+                    let registry = Arc::clone(&registry);
                     tokio::spawn(async move {
                         // An error concerns only this client, which is refused anyway.
                         let _ = spare::serve(socket, tls.as_deref(), &registry).await;

@@ -87,9 +87,10 @@ pub struct ClientPort {
 impl ClientPort {
     /// Returns the mode that HELLO and INFO report at this port.
     pub fn mode(self) -> &'static str {
-        match self.only_sentinel {
-            true => "sentinel",
-            false => "standalone",
+        if self.only_sentinel {
+            "sentinel"
+        } else {
+            "standalone"
         }
     }
 }
@@ -301,7 +302,8 @@ impl Registry {
 
     /// Formats a line of CLIENT LIST.
     pub fn describe(&self, client: &Client) -> String {
-        let (monitors, is_subscribed) = (self.is_monitor(client), client.is_subscribed());
+        let monitors = self.is_monitor(client);
+        let is_subscribed = client.is_subscribed();
         let Details {
             name,
             library: [library, release],
@@ -385,7 +387,8 @@ impl Registry {
 
     /// Runs CLIENT KILL with an address alone, or with filters.
     pub fn kill(&self, asker: &Client, args: &[Bytes]) -> Outcome {
-        let (mut clients, mut spares_asker) = (self.all(), args.len() > 1);
+        let mut clients = self.all();
+        let mut spares_asker = args.len() > 1;
         let is_at = |address: SocketAddr, given: &Bytes| address.to_string() == *given;
         match args.as_chunks() {
             ([], [address]) => clients.retain(|client| is_at(client.address, address)),

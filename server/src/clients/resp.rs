@@ -170,7 +170,9 @@ mod tests {
 
     /// The commands in `input`, delivered in pieces of `piece` bytes.
     fn parsed(input: &[u8], piece: usize) -> Result<Vec<Vec<Bytes>>, ProtocolError> {
-        let (mut parser, mut buffer, mut all) = (Parser::default(), BytesMut::new(), Vec::new());
+        let mut parser = Parser::default();
+        let mut buffer = BytesMut::new();
+        let mut all = Vec::new();
         for bytes in input.chunks(piece) {
             buffer.extend_from_slice(bytes);
             while let Some(words) = parser.next(&mut buffer)? {

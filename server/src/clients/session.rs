@@ -213,7 +213,8 @@ impl Session {
                 Inquiry::Order(Order::Transfer(to.first().map(node).transpose()?))
             }
             (b"CHANGE", changes @ [_, ..]) if changes.len() % 2 == 0 => {
-                let (mut add, mut remove) = (Vec::new(), Vec::new());
+                let mut add = Vec::new();
+                let mut remove = Vec::new();
                 for [verb, given] in changes.as_chunks().0 {
                     match &verb.to_ascii_uppercase()[..] {
                         b"ADD" => add.push(node(given)?),
@@ -249,7 +250,8 @@ impl Session {
 
         let mut options = args.get(1..).unwrap_or_default();
         // Read all options before applying any, so that a HELLO that fails changes nothing.
-        let (mut credentials, mut new_name) = (None, None);
+        let mut credentials = None;
+        let mut new_name = None;
         while let Some(option) = options.split_off_first() {
             match &option.to_ascii_uppercase()[..] {
                 b"AUTH" if options.len() >= 2 => {
@@ -275,9 +277,10 @@ impl Session {
         caller.version = version;
 
         // Even a follower calls itself master, because every server accepts writes.
-        let role = match self.is_only_sentinel() {
-            true => "sentinel",
-            false => "master",
+        let role = if self.is_only_sentinel() {
+            "sentinel"
+        } else {
+            "master"
         };
         Ok(Value::fields([
             ("server", Value::text("flotilla")),
@@ -293,7 +296,8 @@ impl Session {
 
     fn client_command(&mut self, args: &[Bytes], state: ConnectionState) -> Outcome {
         self.publish(state);
-        let (client, registry) = (&self.client, &self.registry);
+        let client = &self.client;
+        let registry = &self.registry;
         match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
             (b"ID", []) => return Ok(client.id.0.into()),
             (b"INFO", []) => return Ok(Value::Verbatim(*b"txt", registry.describe(client).into())),
@@ -333,10 +337,11 @@ pub(super) fn no_password() -> Error {
 
 /// Checks the name of a client or library, which must fit into a line of CLIENT LIST.
 fn name(given: &[u8]) -> Result<String, Error> {
-    match given.len() <= MAX_NAME_BYTES && given.iter().all(u8::is_ascii_graphic) {
-        true => Ok(String::from_utf8_lossy(given).into()),
-        false => Err(Error::new(format_args!(
+    if given.len() <= MAX_NAME_BYTES && given.iter().all(u8::is_ascii_graphic) {
+        Ok(String::from_utf8_lossy(given).into())
+    } else {
+        Err(Error::new(format_args!(
             "a name has no spaces or special characters, and at most {MAX_NAME_BYTES} bytes are accepted"
-        ))),
+        )))
     }
 }

@@ -31,7 +31,8 @@ pub async fn serve(socket: TcpStream, tls: Option<&Tls>, registry: &Registry) ->
 
 /// Answers AUTH and FLOTILLA STATUS, and returns at any other command.
 async fn answer((from, to): &mut (Reader, Writer), registry: &Registry) -> Option<()> {
-    let (mut parser, mut input) = (Parser::default(), BytesMut::new());
+    let mut parser = Parser::default();
+    let mut input = BytesMut::new();
     let mut from = from.take(MAX_INPUT_BYTES);
     // Any password may ask for the status, so all that matters is whether `right` is `Some`.
     let mut right = registry.passwords.first_right();

@@ -34,9 +34,10 @@ impl Timeouts {
     /// Parses and sets the timeout `name`, which is one of [`Timeouts::NAMES`]. The error says what
     /// would be right.
     pub fn set(&mut self, name: &str, text: &str) -> Result<(), String> {
-        let (setting, most) = match name == Timeouts::NAMES[0] {
-            true => (&mut self.idle, i32::MAX as u32),
-            false => (&mut self.keepalive, MAX_KEEPALIVE),
+        let (setting, most) = if name == Timeouts::NAMES[0] {
+            (&mut self.idle, i32::MAX as u32)
+        } else {
+            (&mut self.keepalive, MAX_KEEPALIVE)
         };
         let seconds = text.strip_suffix('s').unwrap_or(text).parse().ok();
         *setting = seconds

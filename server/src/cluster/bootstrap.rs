@@ -31,10 +31,8 @@ pub async fn is_new_cluster(
         not_ready: Some(not_ready.into()),
         ..Report::of_this_release()
     };
-    let (mut links, mut log) = (
-        BTreeMap::new(),
-        interval_at(Instant::now() + LOG_PAUSE / 5, LOG_PAUSE),
-    );
+    let mut links = BTreeMap::new();
+    let mut log = interval_at(Instant::now() + LOG_PAUSE / 5, LOG_PAUSE);
 
     loop {
         if let Some(is_new) = bootstrap.is_new_cluster() {

@@ -99,7 +99,8 @@ impl Lookup {
     }
 
     fn look_up(&self) {
-        let (begin, found) = (Instant::now(), self.address.to_socket_addrs());
+        let begin = Instant::now();
+        let found = self.address.to_socket_addrs();
         let took = begin.elapsed();
         if took > SLOW_LOOKUP && !self.answers.borrow().was_slow {
             warn!("{}", slow(&self.address, took));
@@ -115,14 +116,17 @@ impl Lookup {
 }
 
 pub fn slow(address: &str, took: Duration) -> String {
-    let (host, seconds) = (host_of(address), took.as_secs_f64());
+    let host = host_of(address);
+    let seconds = took.as_secs_f64();
     format!("the lookup of {host} took {seconds:.1} s: one of the name servers may be silent")
 }
 
 /// Tries the addresses with staggered starts, and returns the first connection that succeeds. The
 /// error names each address.
 pub async fn connect_to_any(addresses: &[SocketAddr]) -> io::Result<TcpStream> {
-    let (mut rest, mut attempts, mut failures) = (addresses.iter(), JoinSet::new(), Vec::new());
+    let mut rest = addresses.iter();
+    let mut attempts = JoinSet::new();
+    let mut failures = Vec::new();
     loop {
         if let Some(&address) = rest.next() {
             attempts.spawn(async move { (address, TcpStream::connect(address).await) });

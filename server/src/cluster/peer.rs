@@ -209,7 +209,8 @@ async fn write(
     version: u8,
     echoes: bool,
 ) -> io::Result<()> {
-    let (mut echo, mut ticks) = (Vec::new(), ticks());
+    let mut echo = Vec::new();
+    let mut ticks = ticks();
     encode_in(version, &Frame::Echo, &mut echo);
     loop {
         tokio::select! {
@@ -355,15 +356,18 @@ pub(crate) async fn accept(
     let places = Arc::new(Semaphore::new(connections));
     for connection in (1..).map(Connection) {
         let place = Arc::clone(&places).acquire_owned().await;
-        let ((socket, address), inbox) = (accept::next(&listener, "a server").await, inbox.clone());
-        let (network, logged) = (Arc::clone(&network), Arc::clone(&logged));
+        let (socket, address) = accept::next(&listener, "a server").await;
+        let inbox = inbox.clone();
+        let network = Arc::clone(&network);
+        let logged = Arc::clone(&logged);
         tokio::spawn(async move {
             match receive(&network, socket, connection, &inbox).await {
                 Err(error) if Damaged::is_cause_of(&error) => report_damage(address, &inbox),
                 Err(error) if is_refusal(&error) => {
                     // The other side keeps retrying, so the same reason is logged only now and
                     // then.
-                    let (why, mut logged) = (error.to_string(), lock(&logged));
+                    let why = error.to_string();
+                    let mut logged = lock(&logged);
                     if logged.0 != why || logged.1.elapsed() > REFUSAL_LOG_PAUSE {
                         warn!("closed the connection from {address}: {why}");
                         *logged = (why, Instant::now());

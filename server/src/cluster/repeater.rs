@@ -115,7 +115,8 @@ impl Latest {
     ) -> (Vec<Repeated>, Duration) {
         // `busy` is how long the sockets have not run, and `standing` how long no step has begun or
         // ended either. Heartbeats are repeated once they are half an interval overdue.
-        let (busy, late) = (self.turn.elapsed(), interval * 3 / 2);
+        let busy = self.turn.elapsed();
+        let late = interval * 3 / 2;
         let standing = busy.min(self.moved_at.elapsed());
         let may_run = self.is_in_step || standing < Duration::from_micros(PATIENCE.0);
         let is_late = (late..LONGEST_STEP).contains(&busy) && may_run;
@@ -213,10 +214,8 @@ mod tests {
     use std::net::TcpListener;
 
     fn answer() -> Envelope {
-        let (clock, outcome) = (
-            flotilla_types::Instant::ZERO,
-            AppendOutcome::Accepted { matched: Index(5) },
-        );
+        let clock = flotilla_types::Instant::ZERO;
+        let outcome = AppendOutcome::Accepted { matched: Index(5) };
         Envelope {
             cluster: ClusterId(1),
             from: NodeId(2),
@@ -242,7 +241,8 @@ mod tests {
         let repeater = Repeater::start(network, Duration::from_millis(20))?;
         let answer = answer();
         repeater.note(answer.clone(), false);
-        let (mut socket, mut bytes) = (other.accept()?.0, [0; 100]);
+        let mut socket = other.accept()?.0;
+        let mut bytes = [0; 100];
         socket.read_exact(&mut bytes)?;
         let mut input = BytesMut::from(&bytes[peer::MAGIC.len()..]);
         assert!(matches!(

@@ -46,7 +46,8 @@ impl DiskThreads {
     /// Starts the threads. `segment` is the length of a full segment of the log.
     pub fn start(directory: Directory, inbox: &Inbox, segment: u64) -> io::Result<DiskThreads> {
         let start = |name| DiskThread::start(name, directory.handle(), inbox.clone());
-        let (snapshots, reads) = (start("snapshots")?, start("reads")?);
+        let snapshots = start("snapshots")?;
+        let reads = start("reads")?;
         let log = DiskThread::start("log", directory.with_zeros_ahead(), inbox.clone())?;
         Ok(DiskThreads {
             log,

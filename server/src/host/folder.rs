@@ -29,11 +29,12 @@ pub fn has_data(dir: &Path) -> bool {
 /// Opens the folder of a server that has no data yet.
 pub fn open_empty(settings: &ServerSettings) -> Result<Directory, ServeError> {
     let disk = Directory::open(&settings.dir)?;
-    match has_data(&settings.dir) {
-        true => Err(ServeError::NotEmpty {
+    if has_data(&settings.dir) {
+        Err(ServeError::NotEmpty {
             path: settings.dir.clone(),
-        }),
-        false => Ok(disk),
+        })
+    } else {
+        Ok(disk)
     }
 }
 

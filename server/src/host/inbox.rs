@@ -75,7 +75,8 @@ impl Events {
         };
         let mut all: Vec<Event> = first.into_iter().collect();
         all.extend(self.urgent());
-        let (mut requests, mut commands) = (0, 0);
+        let mut requests = 0;
+        let mut commands = 0;
         while requests < MAX_REQUESTS
             && commands < MAX_COMMANDS
             && let Ok(event) = self.requests.try_recv()

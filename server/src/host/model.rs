@@ -64,7 +64,9 @@ impl ModelThread {
 }
 
 async fn work(url: Option<ModelUrl>, mut requests: mpsc::Receiver<ModelRequest>, inbox: Inbox) {
-    let (mut model, mut service, mut logged) = (None, url.map(http::Service::new), None);
+    let mut model = None;
+    let mut service = url.map(http::Service::new);
+    let mut logged = None;
     while let Some(ModelRequest {
         run,
         id,

@@ -177,9 +177,10 @@ impl Host {
                 tokio::task::spawn_blocking(move || {
                     // Without arguments, the reply lists the files and their sizes. The client
                     // reads only that much, so first wait until all steps so far are written.
-                    let reply = match args.is_empty() && !mark.wait() {
-                        true => Err(Error::new("the disk of its recording is blocked")),
-                        false => folder.command(&args),
+                    let reply = if args.is_empty() && !mark.wait() {
+                        Err(Error::new("the disk of its recording is blocked"))
+                    } else {
+                        folder.command(&args)
                     };
                     asker.reply(reply.unwrap_or_else(Value::from))
                 });
@@ -240,10 +241,8 @@ impl Host {
     }
 
     fn on_report(&mut self, from: NodeId, mut report: Report) {
-        let (operations, last) = (
-            &mut self.operations,
-            self.core.replica().raft().log().last().index,
-        );
+        let operations = &mut self.operations;
+        let last = self.core.replica().raft().log().last().index;
         if from == self.node {
             return warn!(
                 "the server at {} is also {from}: give each its own `node`",
@@ -326,7 +325,8 @@ impl Host {
     }
 
     pub(super) fn not_ready(&self) -> Option<&'static str> {
-        let (replica, now) = (self.core.replica(), self.core.now());
+        let replica = self.core.replica();
+        let now = self.core.now();
         let why = self.operations.readiness.not_ready(replica, now);
         let why = why.or_else(|| self.operations.monitor.health.not_ready(replica));
         let facts = &self.operations.facts;
@@ -346,8 +346,10 @@ impl Host {
     }
 
     fn report(&self) -> Report {
-        let (replica, operations) = (self.core.replica(), &self.operations);
-        let (raft, metrics) = (replica.raft(), replica.metrics(self.core.now()));
+        let replica = self.core.replica();
+        let operations = &self.operations;
+        let raft = replica.raft();
+        let metrics = replica.metrics(self.core.now());
         let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect();
         let facts = &operations.facts;
         let standing = if facts.is_removed {
@@ -413,7 +415,8 @@ impl Host {
     }
 
     fn status(&self) -> Status {
-        let (operations, own) = (&self.operations, self.report());
+        let operations = &self.operations;
+        let own = self.report();
         let others = operations
             .reports
             .keys()

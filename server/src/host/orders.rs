@@ -57,7 +57,8 @@ impl Orders {
 
 impl Host {
     pub(super) fn on_order(&mut self, order: Order, asker: Asker) {
-        let (now, id) = (self.core.now(), crate::random());
+        let now = self.core.now();
+        let id = crate::random();
         // A server that is no member hears of the leader only in reports.
         let reported = self
             .peers

@@ -71,7 +71,8 @@ impl Port {
 
     /// Tells whether listening on this port also occupies `other`.
     fn includes(self, other: Port) -> bool {
-        let (own, other) = (self.address, other.address);
+        let own = self.address;
+        let other = other.address;
         let is_any = own.ip().is_unspecified() && (own.is_ipv6() || other.is_ipv4());
         own.port() != 0 && own.port() == other.port() && (is_any || own.ip() == other.ip())
     }

@@ -343,10 +343,8 @@ async fn run(
 }
 
 fn warn_of_ignored(settings: &ServerSettings, replica: &Replica) {
-    let (cache, is_new) = (
-        &settings.core.cache,
-        replica.raft().log().last().index.0 == 0,
-    );
+    let cache = &settings.core.cache;
+    let is_new = replica.raft().log().last().index.0 == 0;
     let level = if is_new {
         settings.core.level
     } else {
@@ -376,16 +374,18 @@ pub(crate) fn start(settings: &ServerSettings, founders: u32, clock: Clock) -> S
         voters: Founders::new(founders).voters(),
         seed: crate::random(),
         at: clock.now(),
-        events: match tracing::enabled!(tracing::Level::TRACE) {
-            true => EventLevel::All,
-            false => EventLevel::Rare,
+        events: if tracing::enabled!(tracing::Level::TRACE) {
+            EventLevel::All
+        } else {
+            EventLevel::Rare
         },
         files: BTreeMap::new(),
     }
 }
 
 fn connections(settings: &ServerSettings) -> Connections<Session> {
-    let (servers, limits) = (settings.servers.len() as u32, settings.core.cache.clone());
+    let servers = settings.servers.len() as u32;
+    let limits = settings.core.cache.clone();
     let mut config = ConnectionsConfig::new(settings.node, servers, limits);
     (config.reads, config.request_timeout) = (settings.reads, settings.request_timeout);
     config.master_name.clone_from(&settings.master_name);

@@ -51,7 +51,8 @@ impl Host {
     }
 
     pub(super) fn pass_output(&mut self) {
-        let (mut cut_off, mut late_writes) = (BTreeMap::new(), 0);
+        let mut cut_off = BTreeMap::new();
+        let mut late_writes = 0;
         let all = self.connections.take_output();
         if let Some(notes) = self.core.client_notes() {
             for output in &all {

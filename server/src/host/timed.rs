@@ -135,7 +135,8 @@ impl TimedReplica {
     pub fn step(&mut self, inputs: &mut Inputs) -> Instant {
         // Read the wall clock first. A delay between the two readings then makes it seem behind
         // rather than ahead, so no key expires early.
-        let (calendar, now) = (calendar(), self.now());
+        let calendar = calendar();
+        let now = self.now();
         if now.since(self.used.1) > STEP_PRECISION {
             self.used = (processor_time(), now);
         }

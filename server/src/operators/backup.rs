@@ -115,11 +115,9 @@ pub fn decode(
         bail!("it is cut short")
     };
 
-    let (mut reader, mut checksum, mut piece) = (
-        SnapshotReader::new(config),
-        crc32c::crc32c(&head),
-        vec![0; PIECE_BYTES],
-    );
+    let mut reader = SnapshotReader::new(config);
+    let mut checksum = crc32c::crc32c(&head);
+    let mut piece = vec![0; PIECE_BYTES];
     while left > 0 {
         let piece = &mut piece[..left.min(PIECE_BYTES as u64) as usize];
         file.read_exact(piece)?;

@@ -30,7 +30,8 @@ pub struct SnapshotBytes {
 impl CatchUp {
     pub fn text(self, node: NodeId) -> String {
         let snapshot = self.snapshot.map(|bytes| {
-            let (arrived, total) = (size(bytes.arrived), size(bytes.total));
+            let arrived = size(bytes.arrived);
+            let total = size(bytes.total);
             format!("has {arrived} of a snapshot of {total}")
         });
         let entries = self.entries.map(|count| match count {
@@ -83,12 +84,14 @@ impl CatchUps {
     }
 
     fn note(&mut self, now: Instant, follower: &FollowerMetrics) {
-        let (node, entries) = (follower.node, follower.lag);
+        let node = follower.node;
+        let entries = follower.lag;
         let snapshot = follower.sending.map(|sent| SnapshotBytes {
             arrived: sent.bytes,
             total: sent.total,
         });
-        let (catch_up, had) = (CatchUp { entries, snapshot }, (follower.matched, snapshot));
+        let catch_up = CatchUp { entries, snapshot };
+        let had = (follower.matched, snapshot);
         self.current.insert(node.0, catch_up);
         let is_due = |logged: &Logged| logged.had != had && now.since(logged.at) >= LOG_PAUSE;
         if self.logged.get(&node).is_none_or(is_due) {

@@ -65,10 +65,8 @@ pub fn reply(
             .iter()
             .any(|word| word.eq_ignore_ascii_case(name.as_bytes()))
     };
-    let (wants_all, wants_default) = (
-        has("all") || has("everything"),
-        asked.is_empty() || has("default"),
-    );
+    let wants_all = has("all") || has("everything");
+    let wants_default = asked.is_empty() || has("default");
 
     let mut info = Info {
         text: String::new(),
@@ -79,9 +77,10 @@ pub fn reply(
         stats,
         clients,
     };
-    let sections = match port.only_sentinel {
-        true => SENTINEL_SECTIONS,
-        false => SECTIONS,
+    let sections = if port.only_sentinel {
+        SENTINEL_SECTIONS
+    } else {
+        SECTIONS
     };
 
     for (name, section) in sections {
@@ -103,10 +102,8 @@ impl Info<'_> {
         self.add(name, bytes);
         // The power of 1024 that selects the unit.
         let step = (bytes.checked_ilog2().unwrap_or(0) / 10).min(4);
-        let (size, unit) = (
-            bytes as f64 / 1024_f64.powi(step as i32),
-            ["B", "K", "M", "G", "T"][step as usize],
-        );
+        let size = bytes as f64 / 1024_f64.powi(step as i32);
+        let unit = ["B", "K", "M", "G", "T"][step as usize];
         self.add(
             format_args!("{name}_human"),
             format_args!("{size:.0$}{unit}", if step == 0 { 0 } else { 2 }),
@@ -178,7 +175,8 @@ fn persistence(info: &mut Info<'_>) {
 }
 
 fn stats(info: &mut Info<'_>) {
-    let (counts, keys) = (&info.clients.counts, info.replica.key_stats());
+    let counts = &info.clients.counts;
+    let keys = info.replica.key_stats();
     info.add("total_connections_received", counts.connections.get());
     info.add("total_commands_processed", counts.commands_processed());
     info.add(
@@ -220,8 +218,9 @@ fn cpu(info: &mut Info<'_>) {
 
 fn commandstats(info: &mut Info<'_>) {
     for (row, counts) in COMMANDS.iter().zip(&info.clients.counts.commands) {
-        let (calls, micros, failed) =
-            (counts.calls.get(), counts.micros.get(), counts.failed.get());
+        let calls = counts.calls.get();
+        let micros = counts.micros.get();
+        let failed = counts.failed.get();
         if calls > 0 {
             let each = micros as f64 / calls as f64;
             info.add(format_args!("cmdstat_{}", row.name), format_args!("calls={calls},usec={micros},usec_per_call={each:.2},rejected_calls=0,failed_calls={failed}"));
@@ -241,7 +240,8 @@ fn keyspace(info: &mut Info<'_>) {
 }
 
 fn raft(info: &mut Info<'_>) {
-    let (replica, raft) = (info.replica, info.replica.raft());
+    let replica = info.replica;
+    let raft = info.replica.raft();
     info.add("raft_node", replica.id());
     info.add("raft_incarnation", raft.incarnation());
     info.add(

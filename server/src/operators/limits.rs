@@ -47,7 +47,9 @@ impl Limits {
 
 impl fmt::Display for Limits {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (bound, setting, policy) = (size(self.bound_bytes), &self.bound_setting, &self.policy);
+        let bound = size(self.bound_bytes);
+        let setting = &self.bound_setting;
+        let policy = &self.policy;
         // A later release may report a policy that this one lacks.
         let effect = EvictionPolicy::from_typed(policy).map_or("applies", policies::effect);
         write!(
@@ -95,7 +97,8 @@ impl LimitsLog {
         if self.logged.as_ref() != Some(&limits) {
             info!("{limits}");
             limits.warning().inspect(|warning| warn!("{warning}"));
-            let (name, running) = (self.policy_name.as_ref(), replica.cache().eviction_policy());
+            let name = self.policy_name.as_ref();
+            let running = replica.cache().eviction_policy();
             if let Some(text) = name.and_then(|name| policies::substitution(name, running)) {
                 warn!("{text}");
             }

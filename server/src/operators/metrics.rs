@@ -136,7 +136,9 @@ pub fn text(
     stats: &Stats,
     clients: &Registry,
 ) -> String {
-    let (mut text, core, keys) = (Text::default(), replica.metrics(now), replica.key_stats());
+    let mut text = Text::default();
+    let core = replica.metrics(now);
+    let keys = replica.key_stats();
     for metric in GROUPS.iter().flat_map(|(_, metrics)| *metrics) {
         text.of_table("", metric, &[(String::new(), &core)]);
     }

@@ -45,7 +45,8 @@ pub fn start_queue() -> io::Result<()> {
     // Print panics through the queue too. The default hook would print ahead of queued lines, and
     // hang if the output is blocked.
     panic::set_hook(Box::new(|panic| {
-        let (thread, trace) = (thread::current(), Backtrace::capture());
+        let thread = thread::current();
+        let trace = Backtrace::capture();
         let mut text = format!("thread '{}' {panic}\n", thread.name().unwrap_or_default());
         if trace.status() == BacktraceStatus::Captured {
             text += &trace.to_string();

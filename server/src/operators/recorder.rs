@@ -170,17 +170,16 @@ impl FlightRecorder {
         };
 
         let (checkpoints, waiting) = mpsc::channel();
-        let (keeper, interval) = (
-            Keeper {
-                dir: disk.path().into(),
-                folder,
-                size,
-                begin,
-                warnings: Arc::new([const { Once::new() }; 3]),
-            },
-            Arc::new(AtomicU64::new(MIN_PART)),
-        );
-        let (own, bytes) = (keeper.clone(), Arc::clone(&interval));
+        let keeper = Keeper {
+            dir: disk.path().into(),
+            folder,
+            size,
+            begin,
+            warnings: Arc::new([const { Once::new() }; 3]),
+        };
+        let interval = Arc::new(AtomicU64::new(MIN_PART));
+        let own = keeper.clone();
+        let bytes = Arc::clone(&interval);
         std::thread::Builder::new()
             .name("recorder".into())
             .spawn(move || waiting.iter().for_each(|next| own.work(next, &bytes)))?;
@@ -310,9 +309,10 @@ impl FlightRecorder {
             self.bytes += len as u64;
             self.since_checkpoint += len as u64;
             // Hand a large buffer over. Copy a small one, to reuse its allocation.
-            let frames = match len > MIN_PART as usize {
-                true => std::mem::take(&mut self.buffer),
-                false => self.buffer.clone(),
+            let frames = if len > MIN_PART as usize {
+                std::mem::take(&mut self.buffer)
+            } else {
+                self.buffer.clone()
             };
             self.queue.push(frames.capacity(), Piece::Frames(frames));
         }

@@ -152,7 +152,8 @@ fn range(micros: u64) -> usize {
 
 /// Returns the longest duration in a range.
 fn end(range: usize) -> u64 {
-    let (doublings, part) = (range as u64 / PARTS, range as u64 % PARTS);
+    let doublings = range as u64 / PARTS;
+    let part = range as u64 % PARTS;
     match doublings {
         0 => part,
         more => ((PARTS + part + 1) << (more - 1)) - 1,

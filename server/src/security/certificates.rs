@@ -118,10 +118,8 @@ pub fn write(dir: &Path, hosts: &[String], days: u32) -> Result<String> {
         );
     }
     let authority = Authority::of(dir)?;
-    let (new, mut dropped) = (
-        authority.issue(hosts, days)?,
-        former_names(dir).unwrap_or_default(),
-    );
+    let new = authority.issue(hosts, days)?;
+    let mut dropped = former_names(dir).unwrap_or_default();
     let mut files = vec![
         (CERTIFICATE, &new.files.certificate[..]),
         (KEY, &new.files.key),

@@ -177,10 +177,8 @@ pub struct Credentials {
 impl Credentials {
     pub fn new(files: Files) -> Result<Credentials, Failure> {
         let authorities = certificates(AUTHORITY, &files.authority)?;
-        let (roots, chain) = (
-            roots(&authorities)?,
-            certificates(CERTIFICATE, &files.certificate)?,
-        );
+        let roots = roots(&authorities)?;
+        let chain = certificates(CERTIFICATE, &files.certificate)?;
         let key = PrivateKeyDer::from_pem_slice(&files.key)
             .map_err(|_| format!("{KEY} has no private key in PEM without a passphrase"))?;
         provider().key_provider.load_private_key(key.clone_key()).map_err(|_| {

@@ -81,7 +81,8 @@ impl Tls {
     /// Reloads the certificates. If they are half renewed or not valid yet, the former ones stay in
     /// use.
     pub fn read_again(&self) -> Result<(), String> {
-        let (files, dir) = (Files::read(&self.dir)?, self.dir.display());
+        let files = Files::read(&self.dir)?;
+        let dir = self.dir.display();
         if files == self.credentials().files {
             return Ok(());
         }

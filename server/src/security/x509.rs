@@ -35,9 +35,10 @@ pub fn end(certificate: &[u8]) -> Option<CalendarTime> {
         .filter(|one| one.tag() == TAG_SEQUENCE)
         .nth(2)?;
     let end = parts(validity)?.pop()?;
-    let time = match end.tag() == TAG_UTCTIME {
-        true => *UTCTime::parse(end.value())?.datetime(),
-        false => *GeneralizedTime::parse(end.value())?.datetime(),
+    let time = if end.tag() == TAG_UTCTIME {
+        *UTCTime::parse(end.value())?.datetime()
+    } else {
+        *GeneralizedTime::parse(end.value())?.datetime()
     };
     Some(CalendarTime(
         u64::try_from(time.unix_timestamp()).ok()? * 1_000_000,

@@ -40,7 +40,8 @@ fn a_backup_founds_a_new_cluster_that_the_former_servers_cannot_join() -> Result
     );
 
     cluster.rename("00000000000000d0", &place.path().join("new"))?;
-    let (bytes, damaged) = (fs::read(&file)?, place.path().join("damaged"));
+    let bytes = fs::read(&file)?;
+    let damaged = place.path().join("damaged");
     let mut flipped = bytes.clone();
     flipped[300_000] ^= 1;
     for (bytes, words) in [
@@ -91,7 +92,8 @@ fn rescue_saves_the_one_folder_that_is_left() -> Result<()> {
         let level = format!("level={level}");
         let (mut cluster, place) = three(&["snapshot.entries=15", &level])?;
         write(&cluster, 1, "k", 20).and(wait_for_keys(&cluster, 20))?;
-        let (left, file) = (cluster.folder(2), place.path().join("rescued"));
+        let left = cluster.folder(2);
+        let file = place.path().join("rescued");
         cluster.nodes().try_for_each(|node| cluster.kill(node))?;
         ensure!(output(program().arg("inspect").arg(&left))?.contains("Sound"));
         cluster.rename("00000000000000e0", &place.path().join("new"))?;

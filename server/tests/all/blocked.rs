@@ -12,7 +12,8 @@ use tempfile::TempDir;
 /// Starts servers with these flags, in a temporary folder.
 fn started(count: u16, flags: &str) -> Result<(Cluster, TempDir)> {
     let (mut cluster, place) = unstarted(count, &["request_timeout=30s"])?;
-    let (mock, dir) = (mock(place.path())?, place.path().display());
+    let mock = mock(place.path())?;
+    let dir = place.path().display();
     let commands = format!("cd '{dir}'; {mock} MOCK_BLOCKED=blocked; set -- \"$@\" {flags}");
     for node in cluster.nodes() {
         cluster.start_after(node, &commands)?;

@@ -33,7 +33,8 @@ fn most_under_load(cluster: &mut Cluster, keys: u32, each: (u32, usize)) -> Resu
     let writers = clients
         .into_iter()
         .map(|client| thread::spawn(move || overwrite(client, keys, each)));
-    let (writers, mut most) = (writers.collect::<Vec<_>>(), Usage::default());
+    let writers = writers.collect::<Vec<_>>();
+    let mut most = Usage::default();
     while !writers.iter().all(|writer| writer.is_finished()) {
         most = most.max(Usage::of_all(cluster)?);
         thread::sleep(std::time::Duration::from_millis(10));
@@ -85,10 +86,8 @@ fn maxmemory_counts_what_small_keys_cost() -> Result<()> {
     let (mut cluster, _place) = servers(1, &["maxmemory=20mb"])?;
     let before = Usage::of(&mut cluster, 1)?.memory;
     fill(&mut cluster.client(1)?, 0..300_000, "0123456789")?;
-    let (counted, grown) = (
-        number(&cluster, 1, "used_memory")?,
-        Usage::of(&mut cluster, 1)?.peak_memory - before,
-    );
+    let counted = number(&cluster, 1, "used_memory")?;
+    let grown = Usage::of(&mut cluster, 1)?.peak_memory - before;
     ensure!((19 * MB..21 * MB).contains(&counted), "{counted}");
     // The log has 8 MB in memory.
     ensure!(grown < 45 * MB, "{grown}");
@@ -156,7 +155,8 @@ fn clients_that_read_no_replies_share_the_budget() -> Result<()> {
 #[test]
 fn replies_count_before_more_are_built() -> Result<()> {
     let (mut cluster, _place) = servers(1, &["maxmemory-clients=32mb", "request_timeout=100s"])?;
-    let (mut client, element) = (cluster.client(1)?, "x".repeat(500));
+    let mut client = cluster.client(1)?;
+    let element = "x".repeat(500);
     client.ask(&[&["RPUSH", "list"][..], &[element.as_str(); 10_000]].concat())?;
     let sockets = (0..80).map(|_| cluster.client(1));
     let mut sockets = sockets.collect::<Result<Vec<_>>>()?;

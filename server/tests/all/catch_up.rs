@@ -56,7 +56,8 @@ fn a_wiped_follower_gets_its_snapshot_and_its_entries_about_once() -> Result<()>
     wait_for_keys(&cluster, 2)?;
     // Heartbeats and reports grow with the time, which a busy machine stretches.
     let idle = 6_000 * number(&cluster, follower, "uptime_in_seconds")?;
-    let (sent, needed) = (relay.bytes(), SNAPSHOT + ENTRY);
+    let sent = relay.bytes();
+    let needed = SNAPSHOT + ENTRY;
     ensure!(
         (needed..needed * 3 / 2 + idle).contains(&sent),
         "{sent} bytes"

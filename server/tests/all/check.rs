@@ -8,7 +8,8 @@ use std::net::TcpListener;
 #[test]
 fn check_and_the_start_refuse_the_same_settings() -> Result<()> {
     let (cluster, place) = unstarted(2, &[])?;
-    let (file, peer) = (place.path().join("file"), cluster.peer_port(1));
+    let file = place.path().join("file");
+    let peer = cluster.peer_port(1);
     fs::write(&file, "")?;
     for (setting, why) in [
         (format!("dir={}", file.display()), "is not a directory"),
@@ -65,10 +66,8 @@ fn check_warns_of_probable_mistakes() -> Result<()> {
         )
     };
     ensure!(!check(&[])?.contains("Warning"));
-    let (file, taken) = (
-        place.path().join("password"),
-        TcpListener::bind("127.0.0.1:0")?,
-    );
+    let file = place.path().join("password");
+    let taken = TcpListener::bind("127.0.0.1:0")?;
     fs::write(&file, "old\nnew\n")?;
     for (settings, warning) in [
         (

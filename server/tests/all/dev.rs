@@ -124,7 +124,8 @@ fn refused(dir: &Path, port: u16) -> Result<String> {
 #[test]
 fn a_server_that_cant_run_stops_all() -> Result<()> {
     let place = tempfile::tempdir()?;
-    let (dir, other) = (place.path().join("data"), place.path().join("other"));
+    let dir = place.path().join("data");
+    let other = place.path().join("other");
     let port = first_port();
     let (mut child, _) = start(&dir, port)?;
     let settings = fs::read(dir.join("n1.toml"))?;
@@ -192,7 +193,8 @@ fn only_its_own_page_reads_and_steers_the_live_view() -> Result<()> {
         .context("it prints the address")?;
     assert!(host.starts_with("127.0.0.1:"));
     let ask = |request: &str, headers: &str| {
-        let (mut socket, mut answer) = (std::net::TcpStream::connect(host)?, Vec::new());
+        let mut socket = std::net::TcpStream::connect(host)?;
+        let mut answer = Vec::new();
         write!(
             socket,
             "{request} HTTP/1.1\r\n{headers}\r\nConnection: close\r\n\r\n"

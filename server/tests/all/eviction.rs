@@ -73,7 +73,8 @@ const LEARNED: [&str; 4] = [
 
 /// Writes new keys, which must all succeed, until a number of INFO has grown.
 fn write_until_more(cluster: &Cluster, next: &mut u32, name: &str) -> Result<()> {
-    let (before, mut client) = (number(cluster, 1, name)?, cluster.client(1)?);
+    let before = number(cluster, 1, name)?;
+    let mut client = cluster.client(1)?;
     wait_for(name, || {
         *next += 100;
         let now =
@@ -132,7 +133,8 @@ impl Drop for Service {
 
 #[test]
 fn no_write_waits_for_a_model_service_that_stalls_ends_or_lies() -> Result<()> {
-    let (port, next) = (free_ports(1)[0], &mut 0);
+    let port = free_ports(1)[0];
+    let next = &mut 0;
     let url = format!("model.url=http://127.0.0.1:{port}/");
     let service = Service::start(port)?;
     let (cluster, _place) = servers(1, &[&LEARNED[..], &[&url]].concat())?;
@@ -146,10 +148,8 @@ fn no_write_waits_for_a_model_service_that_stalls_ends_or_lies() -> Result<()> {
     drop(service);
     write_until_more(&cluster, next, "model_answers_unusable")?;
 
-    let (chosen, listener) = (
-        number(&cluster, 1, "model_keys_chosen")?,
-        TcpListener::bind((Ipv4Addr::LOCALHOST, port))?,
-    );
+    let chosen = number(&cluster, 1, "model_keys_chosen")?;
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
     let liar = thread::spawn(move || -> Result<()> {
         for body in [
             r#"{"scores":[{"entry":0,"score":7}]}"#,

@@ -43,10 +43,8 @@ fn servers_are_named_as_they_announce_themselves_also_at_level_one() -> Result<(
 #[test]
 fn a_server_without_a_leader_closes_its_clients_and_names_another_member() -> Result<()> {
     let (mut cluster, _place) = three(&["request_timeout=60s"])?;
-    let (mut client, mut operator) = (
-        Connection::to(cluster.port(1))?,
-        Connection::to(cluster.port(1))?,
-    );
+    let mut client = Connection::to(cluster.port(1))?;
+    let mut operator = Connection::to(cluster.port(1))?;
     Connection::to(cluster.port(2))?.ask("SENTINEL MASTERS")?;
     wait_for("all servers to know", || {
         let status = operator.text("FLOTILLA STATUS").ok()?;

@@ -171,7 +171,8 @@ fn a_recording_that_begins_during_a_catch_up_replays_at_level_two() -> Result<()
         "raft.snapshot_bytes_per_second=5000",
     ])?;
     let leader = cluster.wait_for_leader()?;
-    let (follower, value) = (leader % 3 + 1, "v".repeat(100_000));
+    let follower = leader % 3 + 1;
+    let value = "v".repeat(100_000);
     let mut connection = Connection::to(cluster.port(leader))?;
     let mut load = |rounds: u32| {
         (0..rounds).try_for_each(|round| {
@@ -210,7 +211,8 @@ fn a_server_that_does_not_answer_is_read_from_its_folder_or_shown_as_missing() -
     wait_for_keys(&cluster, 5)?;
     kill_recorded(&mut cluster, 3)?;
     write(&cluster, 1, "later", 2)?;
-    let (file, folder) = (place.path().join("incident.flotilla"), cluster.folder(3));
+    let file = place.path().join("incident.flotilla");
+    let folder = cluster.folder(3);
     let third = |cluster: &Cluster, more: &str| {
         let said = operate(cluster, 1, &format!("record save {}{more}", file.display()))?;
         anyhow::Ok((

@@ -88,7 +88,8 @@ fn proxy(listener: TcpListener, to: u16, epoch: Arc<AtomicU32>) -> io::Result<()
         };
         let own = epoch.load(Ordering::Relaxed);
         for (mut from, mut to) in [(client.try_clone()?, server.try_clone()?), (server, client)] {
-            let (epoch, mut bytes) = (Arc::clone(&epoch), [0; 4_096]);
+            let epoch = Arc::clone(&epoch);
+            let mut bytes = [0; 4_096];
             thread::spawn(move || -> io::Result<()> {
                 while let read @ 1.. = from.read(&mut bytes)? {
                     if epoch.load(Ordering::Relaxed) == own {
@@ -105,12 +106,11 @@ fn proxy(listener: TcpListener, to: u16, epoch: Arc<AtomicU32>) -> io::Result<()
 #[test]
 fn a_silent_connection_is_replaced() -> Result<()> {
     let (mut cluster, _place) = three(&[])?;
-    let (port, epoch) = (free_ports(1)[0], Arc::new(AtomicU32::new(0)));
-    let (listener, to, shared) = (
-        TcpListener::bind((Ipv4Addr::LOCALHOST, port))?,
-        cluster.peer_port(3),
-        Arc::clone(&epoch),
-    );
+    let port = free_ports(1)[0];
+    let epoch = Arc::new(AtomicU32::new(0));
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
+    let to = cluster.peer_port(3);
+    let shared = Arc::clone(&epoch);
     thread::spawn(move || proxy(listener, to, shared));
     let servers = format!(
         "servers=127.0.0.1:{},127.0.0.1:{},127.0.0.1:{port}",

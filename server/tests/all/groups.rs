@@ -11,7 +11,8 @@ const WHOLE_STREAM: &str = "XINFO STREAM jobs FULL COUNT 0";
 
 /// Acknowledges and deletes jobs until the group is gone. Returns how many.
 fn work(port: u16) -> Result<usize> {
-    let (mut server, mut done) = (Connection::to(port)?, 0);
+    let mut server = Connection::to(port)?;
+    let mut done = 0;
     loop {
         let reply = server.text(&format!(
             "XREADGROUP GROUP workers at{port} COUNT 3 BLOCK 0 STREAMS jobs >"
@@ -34,7 +35,8 @@ fn work(port: u16) -> Result<usize> {
 #[test]
 fn workers_drain_a_full_cache_that_was_killed_and_restored_from_a_backup() -> Result<()> {
     let (mut cluster, place) = three(&["snapshot.entries=40"])?;
-    let (mut client, mut jobs) = (Connection::to(cluster.port(1))?, 0_usize);
+    let mut client = Connection::to(cluster.port(1))?;
+    let mut jobs = 0_usize;
     client.ask("CONFIG SET maxmemory-policy noeviction maxmemory 200000")?;
     client.ask("PFADD visitors ann bob eve")?;
     client.ask("XGROUP CREATE jobs workers $ MKSTREAM")?;

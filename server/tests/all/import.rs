@@ -9,10 +9,8 @@ use std::path::PathBuf;
 #[test]
 fn nothing_is_taken_from_a_damaged_file() -> Result<()> {
     let (cluster, place) = servers(1, &[])?;
-    let (bytes, damaged) = (
-        fs::read(dumps().join("redis-7.2.rdb"))?,
-        place.path().join("damaged.rdb"),
-    );
+    let bytes = fs::read(dumps().join("redis-7.2.rdb"))?;
+    let damaged = place.path().join("damaged.rdb");
     let mut flipped = bytes.clone();
     flipped[bytes.len() - 1] ^= 0x10;
     for (bytes, words) in [
@@ -106,16 +104,14 @@ fn what_only_newer_releases_have_is_imported_or_listed() -> Result<()> {
     );
 
     // Template 5, a packed and a plain hash of it, and a string with the metadata of a module.
-    let (file, parts): (PathBuf, [&[u8]; 5]) = (
-        place.path().join("templates.rdb"),
-        [
-            b"REDIS0015\xf2\x05\x02\x01a\x01b",
-            b"\x1e\x06packed\x0d\x0d\0\0\0\x03\0\x05\x01\x07\x01\x08\x01\xff",
-            b"\x20\x05plain\x05\x01x\x01y",
-            b"\xf3\x01name\x02\x09\0\0\x01k\x01v",
-            b"\xff\0\0\0\0\0\0\0\0",
-        ],
-    );
+    let file: PathBuf = place.path().join("templates.rdb");
+    let parts: [&[u8]; 5] = [
+        b"REDIS0015\xf2\x05\x02\x01a\x01b",
+        b"\x1e\x06packed\x0d\x0d\0\0\0\x03\0\x05\x01\x07\x01\x08\x01\xff",
+        b"\x20\x05plain\x05\x01x\x01y",
+        b"\xf3\x01name\x02\x09\0\0\x01k\x01v",
+        b"\xff\0\0\0\0\0\0\0\0",
+    ];
     fs::write(&file, parts.concat())?;
     refused_with_all(
         import(&cluster, &file.display().to_string()),

@@ -148,9 +148,11 @@ fn connect(port: u16) -> Result<Client> {
 fn every_acknowledged_write_survives_every_kill() -> Result<()> {
     let place = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR"))?;
     let mut cluster = Cluster::new(Path::new(PROGRAM), place.path(), 1, &SETTINGS)?;
-    let (mut rng, begin) = (Rng::new(1), Instant::now());
+    let mut rng = Rng::new(1);
+    let begin = Instant::now();
     let mut keys = [Key::default(); KEYS as usize];
-    let (mut seen, mut term) = (Seen::default(), 0);
+    let mut seen = Seen::default();
+    let mut term = 0;
     // That is the rarest: a kill must come while a file is written.
     let set_aside = |seen: &Seen, cluster: &Cluster| {
         let log = cluster.log(1).unwrap_or_default();
@@ -196,7 +198,8 @@ fn every_acknowledged_write_survives_every_kill() -> Result<()> {
                 .insert(file?.file_name().to_string_lossy().into());
         }
     }
-    let (segments, snapshots) = (seen.count("wal-"), seen.count(".snap"));
+    let segments = seen.count("wal-");
+    let snapshots = seen.count(".snap");
     let torn = cluster.log(1)?.matches("TornTail").count();
     let aside = set_aside(&seen, &cluster);
     println!(

@@ -40,7 +40,8 @@ fn a_command_above_the_limits_never_reaches_the_log() -> Result<()> {
 
     // The client reads only when it has sent everything. The reply before it doesn't fit into the
     // socket.
-    let (fitting, huge) = (&large[..16 << 20], "x".repeat((64 << 20) - 10));
+    let fitting = &large[..16 << 20];
+    let huge = "x".repeat((64 << 20) - 10);
     client.send(&["ECHO", fitting])?;
     client.send(&["SET", "huge", &huge])?;
     ensure!(client.receive()? == Reply::Bulk(fitting.to_owned().into()));
@@ -107,7 +108,8 @@ fn a_pipeline_gets_all_its_large_answers() -> Result<()> {
 fn a_client_that_is_closed_before_its_reply_is_not_told_that_nothing_happened() -> Result<()> {
     let (mut cluster, _place) = three(&["maxmemory-clients=32mb", "request_timeout=100s"])?;
     // Without a majority, the write gets no reply.
-    let (mut writer, mut other) = (cluster.client(1)?, cluster.client(1)?);
+    let mut writer = cluster.client(1)?;
+    let mut other = cluster.client(1)?;
     cluster.kill(2).and(cluster.kill(3))?;
     let element = "x".repeat(10 << 20);
     writer.send(&["RPUSH", "list", &element, &element])?;

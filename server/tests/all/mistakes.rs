@@ -43,7 +43,8 @@ fn a_server_refuses_a_cluster_that_began_anew_and_keeps_its_data() -> Result<()>
 
     // What its message says.
     cluster.stop(2).and(cluster.stop(3))?;
-    let (kept, file) = (cluster.folder(1), place.path().join("rescued"));
+    let kept = cluster.folder(1);
+    let file = place.path().join("rescued");
     cluster.wait_for_log(1, &format!("`flotilla rescue {}`", kept.display()))?;
     cluster.rename("00000000000000a0", &place.path().join("new"))?;
     output(

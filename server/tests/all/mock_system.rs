@@ -69,10 +69,8 @@ fn names_with_only_ipv6_addresses_work_and_an_unknown_name_is_reported() -> Resu
 #[test]
 fn the_second_address_of_a_name_is_tried_if_the_first_is_another_member() -> Result<()> {
     let (mut cluster, place) = unstarted(3, &["open_to_anyone=true"])?;
-    let (mock, hosts) = (
-        mock(place.path())?,
-        ["db1.test", "db-moved.test", "db3.test"],
-    );
+    let mock = mock(place.path())?;
+    let hosts = ["db1.test", "db-moved.test", "db3.test"];
     let outdated = format!("peer_listen=127.0.0.2:{}", cluster.peer_port(2));
     cluster.start_with(3, &["--set", &outdated])?;
     cluster.wait_for_log(3, "serves Redis clients")?;
@@ -138,7 +136,8 @@ fn a_wall_clock_that_is_a_day_wrong_is_reported_also_if_its_server_leads() -> Re
 #[test]
 fn a_leader_whose_syncs_never_return_hands_over() -> Result<()> {
     let (mut cluster, place) = unstarted(3, &["request_timeout=30s"])?;
-    let (mock, dir) = (mock(place.path())?, place.path().display());
+    let mock = mock(place.path())?;
+    let dir = place.path().display();
     for node in cluster.nodes() {
         cluster.start_after(
             node,
@@ -147,7 +146,8 @@ fn a_leader_whose_syncs_never_return_hands_over() -> Result<()> {
     }
     cluster.wait_until_whole()?;
     let leader = cluster.wait_for_leader()?;
-    let (other, switch) = (leader % 3 + 1, place.path().join(format!("hangs-{leader}")));
+    let other = leader % 3 + 1;
+    let switch = place.path().join(format!("hangs-{leader}"));
     fs::write(&switch, "")?;
     assert_eq!(ask(&cluster, other, "INCR writes")?, "1");
     wait_for("another leader", || {

@@ -7,7 +7,8 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 
 pub fn get(port: u16, path: &str) -> Result<String> {
-    let (mut socket, mut text) = (TcpStream::connect(("127.0.0.1", port))?, String::new());
+    let mut socket = TcpStream::connect(("127.0.0.1", port))?;
+    let mut text = String::new();
     write!(socket, "GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n")?;
     socket.read_to_string(&mut text)?;
     Ok(text)
@@ -15,7 +16,8 @@ pub fn get(port: u16, path: &str) -> Result<String> {
 
 #[test]
 fn a_server_without_a_majority_is_alive_and_not_ready_and_says_so_everywhere() -> Result<()> {
-    let ((mut cluster, _place), port) = (three(&["log_format=json"])?, free_ports(1)[0]);
+    let (mut cluster, _place) = three(&["log_format=json"])?;
+    let port = free_ports(1)[0];
     let says = |path, words: &str| {
         wait_for(words, || {
             get(port, path).ok().filter(|text| text.contains(words))
@@ -146,7 +148,8 @@ fn the_bound_in_force_is_shown_and_a_full_cache_is_reported() -> Result<()> {
     );
     assert_eq!(bound(), ["maxmemory", "2.00M"]);
 
-    let (mut client, page) = (cluster.client(1)?, "x".repeat(1_000));
+    let mut client = cluster.client(1)?;
+    let page = "x".repeat(1_000);
     fill(&mut client, 0..1_480, &page)?;
     says("with noeviction a full one refuses writes")?;
     ensure!(!cluster.log(1)?.contains("begun to evict"));

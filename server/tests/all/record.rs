@@ -55,7 +55,8 @@ fn record(cluster: &mut Cluster, file: &Path) -> Result<()> {
             cluster.signal(paused, "CONT")?;
             leads = next == 1;
         }
-        let (key, older) = (number % 300, number / 2);
+        let key = number % 300;
+        let older = number / 2;
         let value = "x".repeat(number % 40);
         let other = match number % 5 {
             0 => format!("DEL key-{older}"),
@@ -105,7 +106,8 @@ fn a_recording_repeats_every_output() -> Result<()> {
 
     let recording = fs::read(&file)?;
     let mut disk = Directory::open(&again)?;
-    let (mut messages, mut answers) = (0, 0);
+    let mut messages = 0;
+    let mut answers = 0;
     let (replica, steps) = replay(&recording, |effects| {
         let mut ops = effects.writes.iter().flat_map(|write| &write.ops);
         let written = ops.try_for_each(|op| op.execute(&mut disk));
@@ -114,7 +116,8 @@ fn a_recording_repeats_every_output() -> Result<()> {
         answers += effects.answers.len();
     })?;
     drop(disk);
-    let (first, second) = (files(&cluster.folder(1))?, files(&again)?);
+    let first = files(&cluster.folder(1))?;
+    let second = files(&again)?;
     println!(
         "{steps} steps, {messages} messages, {answers} answers, {} files",
         first.len()
@@ -140,7 +143,8 @@ fn a_recording_repeats_every_output() -> Result<()> {
 
 /// Returns where each frame of a recording has its content.
 fn frames(recording: &[u8]) -> Vec<Range<usize>> {
-    let (mut frames, mut at) = (Vec::new(), FORMAT + 1);
+    let mut frames = Vec::new();
+    let mut at = FORMAT + 1;
     while let Some(len) = recording[at..].first_chunk() {
         let begin = at + len.len();
         at = begin + u64::from_le_bytes(*len) as usize;

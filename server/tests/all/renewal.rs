@@ -41,7 +41,8 @@ fn issue(dir: &Path, host: &str, change: impl FnOnce(&mut CertificateParams)) ->
 
 #[test]
 fn the_end_of_a_certificate_is_announced_and_a_failed_renewal_is_tried_again() -> Result<()> {
-    let (place, port) = (tempfile::tempdir()?, free_ports(1)[0]);
+    let place = tempfile::tempdir()?;
+    let port = free_ports(1)[0];
     let dir = place.path();
     certs(dir, "localhost --days 29")?;
     let (mut cluster, _data) = unstarted(
@@ -130,10 +131,8 @@ fn check_tests_the_names_the_uses_and_the_key_of_a_certificate() -> Result<()> {
     fs::write(dir.join("tls.key"), KeyPair::generate()?.serialize_pem())?;
     refused(check(), "tls.key does not fit");
     // The key 1 on the curve P-521 (RFC 5915).
-    let (label, key) = (
-        "EC PRIVATE KEY",
-        format!("MFACAQEEQg{}AaAHBgUrgQQAIw==", "A".repeat(86)),
-    );
+    let label = "EC PRIVATE KEY";
+    let key = format!("MFACAQEEQg{}AaAHBgUrgQQAIw==", "A".repeat(86));
     fs::write(
         dir.join("tls.key"),
         format!("-----BEGIN {label}-----\n{key}\n-----END {label}-----\n"),

@@ -46,10 +46,8 @@ fn an_error_keeps_a_scripts_writes_and_a_limit_undoes_them() -> Result<()> {
         "request_timeout=60s",
         "cache.script_bytes=64mb",
     ])?;
-    let (mut client, term) = (
-        Connection::to(cluster.port(1))?,
-        number(&cluster, 1, "raft_term")?,
-    );
+    let mut client = Connection::to(cluster.port(1))?;
+    let term = number(&cluster, 1, "raft_term")?;
     let mut run = |key: &str, rest: &str| {
         client.text(&format!("EVAL \"redis.call('set', '{key}', 1) {rest}\" 0"))
     };
@@ -104,7 +102,8 @@ fn loaded_scripts_survive_a_new_leader_a_restart_and_a_lost_disk() -> Result<()>
 #[test]
 fn the_patterns_in_the_documents_work() -> Result<()> {
     let (cluster, _place) = three(&[])?;
-    let (mut client, mut count) = (Connection::to(cluster.port(2))?, 0);
+    let mut client = Connection::to(cluster.port(2))?;
+    let mut count = 0;
     let mut lines = include_str!("../../../docs/use/patterns.md").lines();
     while let Some(line) = lines.next() {
         if let Some(command) = line.strip_prefix("> ") {

@@ -32,7 +32,8 @@ fn a_password_gives_its_rights_and_a_stranger_gets_little() -> Result<()> {
     )?;
     cluster.start_with(1, &["-vv"])?;
     let connect = || wait_for("the server", || Connection::to(cluster.port(1)).ok());
-    let (mut silent, mut client) = (connect()?, connect()?);
+    let mut silent = connect()?;
+    let mut client = connect()?;
     let lines = [
         "PING",
         "EVAL_RO 'return 1' 0",

@@ -11,7 +11,8 @@ use tempfile::TempDir;
 
 /// The first `count` of three servers have such a port.
 fn start(count: u16, set: &[&str]) -> Result<(Cluster, Vec<u16>, TempDir)> {
-    let ((mut cluster, place), ports) = (unstarted(3, set)?, free_ports(count));
+    let (mut cluster, place) = unstarted(3, set)?;
+    let ports = free_ports(count);
     for node in cluster.nodes() {
         let flag = ports
             .get(node - 1)
@@ -23,10 +24,8 @@ fn start(count: u16, set: &[&str]) -> Result<(Cluster, Vec<u16>, TempDir)> {
 }
 
 fn make_master(cluster: &Cluster, node: usize, sentinel: u16) -> Result<()> {
-    let (mut operator, mut sentinel) = (
-        Connection::to(cluster.port(node))?,
-        Connection::to(sentinel)?,
-    );
+    let mut operator = Connection::to(cluster.port(node))?;
+    let mut sentinel = Connection::to(sentinel)?;
     let address = format!(r#"["127.0.0.1" "{}"]"#, cluster.port(node));
     wait_for("the master to be named", || {
         operator.ask(&format!("FLOTILLA TRANSFER {node}")).ok()?;
@@ -100,7 +99,8 @@ fn it_says_that_it_is_a_sentinel_and_carries_no_data_also_at_level_one() -> Resu
 fn any_pattern_gets_its_messages_and_none_of_the_cluster() -> Result<()> {
     let (cluster, ports, _place) = start(1, &[])?;
     make_master(&cluster, 1, ports[0])?;
-    let (mut lettuce, mut application) = (Client::to(ports[0])?, Client::to(cluster.port(1))?);
+    let mut lettuce = Client::to(ports[0])?;
+    let mut application = Client::to(cluster.port(1))?;
     for client in [&mut lettuce, &mut application] {
         client.ask("PSUBSCRIBE *")?;
         client.ask("SUBSCRIBE news")?;
@@ -123,7 +123,8 @@ fn it_has_the_password_and_the_limit_of_the_clients_port() -> Result<()> {
     let (mut cluster, _place) = unstarted(1, &["password_read=secret", "maxclients=2"])?;
     let port = free_ports(1)[0];
     cluster.start_with(1, &[&format!("--set=sentinel.listen=:{port}")])?;
-    let (mut client, mut other) = (Client::to(port)?, Client::to(cluster.port(1))?);
+    let mut client = Client::to(port)?;
+    let mut other = Client::to(cluster.port(1))?;
     for line in ["ROLE", "SENTINEL MASTERS", "PSUBSCRIBE *"] {
         ensure!(client.ask(line)?.contains("NOAUTH"));
     }

@@ -36,8 +36,10 @@ fn replies(thread: JoinHandle<Result<Vec<String>>>) -> Result<Vec<String>> {
 fn a_server_that_wakes_applies_no_write_that_its_client_has_given_up() -> Result<()> {
     let (mut cluster, _place) = three(&["request_timeout=30s"])?;
     let paused = cluster.wait_for_leader()?;
-    let (port, other) = (cluster.port(paused), paused % 3 + 1);
-    let (mut open, mut patient) = (connect(port)?, cluster.client(paused)?);
+    let port = cluster.port(paused);
+    let other = paused % 3 + 1;
+    let mut open = connect(port)?;
+    let mut patient = cluster.client(paused)?;
     open.write_all(b"PING\r\n")?;
     open.read_exact(&mut [0; 7])?;
     patient.ask(&["PING"])?;
@@ -106,7 +108,8 @@ fn clients_that_write_the_largest_values_without_a_pause_depose_no_leader() -> R
     let (cluster, _place) = three(&["request_timeout=120s"])?;
     let leader = cluster.wait_for_leader()?;
     let term = number(&cluster, leader, "raft_term")?;
-    let (value, port) = ("x".repeat(16 << 20), cluster.port(leader));
+    let value = "x".repeat(16 << 20);
+    let port = cluster.port(leader);
     let write = || -> Result<()> {
         let mut client = Client::connect(port, 4 * PATIENCE)?;
         for _ in 0..2 {

@@ -8,11 +8,9 @@ use flotilla_soak::cluster::wait_for;
 #[test]
 fn connections_are_listed_monitored_and_killed() -> Result<()> {
     let (cluster, _place) = servers(1, &[])?;
-    let (mut worker, mut monitor, mut operator) = (
-        Connection::to(cluster.port(1))?,
-        Connection::to(cluster.port(1))?,
-        Connection::to(cluster.port(1))?,
-    );
+    let mut worker = Connection::to(cluster.port(1))?;
+    let mut monitor = Connection::to(cluster.port(1))?;
+    let mut operator = Connection::to(cluster.port(1))?;
     monitor.ask("MONITOR")?;
     for line in [
         "HELLO 3 AUTH default secret SETNAME worker",
@@ -62,7 +60,8 @@ fn connections_are_listed_monitored_and_killed() -> Result<()> {
 fn wait_counts_the_disks_that_have_the_write() -> Result<()> {
     let (mut cluster, _place) = three(&[])?;
     let leader = cluster.wait_for_leader()?;
-    let (asked, absent) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+    let asked = leader % 3 + 1;
+    let absent = (leader + 1) % 3 + 1;
     let mut client = Connection::to(cluster.port(asked))?;
     client.ask("SET k 1")?;
     assert_eq!(client.text("WAIT 2 0")?, "2");

@@ -29,7 +29,8 @@ pub fn add_collections(server: &mut Connection, members: u32) -> Result<()> {
 }
 
 pub fn contents(port: u16) -> Result<Contents> {
-    let (mut server, mut all) = (Connection::to(port)?, Contents::new());
+    let mut server = Connection::to(port)?;
+    let mut all = Contents::new();
     for database in 0..16 {
         server.ask(&format!("SELECT {database}"))?;
         for key in strings(server.ask("KEYS *")?)? {
@@ -97,7 +98,8 @@ fn consumer_groups(server: &mut Connection, key: &Bytes) -> Result<Vec<Vec<Bytes
 
 /// Returns the counts of the streams in database 0, which Redis 6 lacks.
 pub fn stream_counts(port: u16) -> Result<BTreeMap<String, String>> {
-    let (mut server, mut all) = (Connection::to(port)?, BTreeMap::new());
+    let mut server = Connection::to(port)?;
+    let mut all = BTreeMap::new();
     for key in strings(server.ask("KEYS *stream*")?)? {
         let key = key.escape_ascii().to_string();
         let info = server.ask(&format!("XINFO STREAM {key} FULL"))?;

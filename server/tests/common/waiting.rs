@@ -67,7 +67,8 @@ impl Client {
 }
 
 pub fn wait_for_blocked(port: u16, count: usize) -> Result<()> {
-    let (mut client, field) = (Client::to(port)?, format!("blocked_clients:{count}\r"));
+    let mut client = Client::to(port)?;
+    let field = format!("blocked_clients:{count}\r");
     wait_for(&field, || {
         let (_, info) = client.send("INFO clients").ok()?.next().ok()??;
         info.contains(&field).then_some(())

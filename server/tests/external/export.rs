@@ -57,11 +57,13 @@ fn loading(server: &Path, folder: &Path) -> Result<Redis> {
 #[test]
 fn every_type_goes_to_redis_and_back() -> Result<()> {
     let (cluster, place) = servers(1, &[])?;
-    let (port, file) = (cluster.port(1), place.path().join("dump.rdb"));
+    let port = cluster.port(1);
+    let file = place.path().join("dump.rdb");
     let mut client = Connection::to(port)?;
     add_every_encoding(port)?;
     add_collections(&mut client, 250)?;
-    let (expected, counts) = (contents(port)?, stream_counts(port)?);
+    let expected = contents(port)?;
+    let counts = stream_counts(port)?;
     let export = format!("export {}", file.display());
     refused(
         operate(&cluster, 1, &export),

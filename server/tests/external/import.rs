@@ -48,7 +48,8 @@ pub fn sources(redis: &Redis, place: &Path) -> Result<[String; 2]> {
 fn every_encoding_of_redis_and_valkey_is_imported() -> Result<()> {
     let (cluster, redis, place) = cluster_and_redis(&[], "")?;
     add_every_encoding(redis.1)?;
-    let (expected, mut client) = (contents(redis.1)?, Connection::to(cluster.port(1))?);
+    let expected = contents(redis.1)?;
+    let mut client = Connection::to(cluster.port(1))?;
     let saved = [
         "redis-6",
         "redis-7.2",
@@ -68,9 +69,10 @@ fn every_encoding_of_redis_and_valkey_is_imported() -> Result<()> {
             ],
         )?;
         import(&cluster, &source)?;
-        let counts = match source == dump("redis-6") {
-            true => r#"[6 "0-0" "210000-0" nil nil]"#,
-            false => r#"[8 "0-0" "210000-0" nil 7]"#,
+        let counts = if source == dump("redis-6") {
+            r#"[6 "0-0" "210000-0" nil nil]"#
+        } else {
+            r#"[8 "0-0" "210000-0" nil 7]"#
         };
         assert_eq!(
             stream_counts(cluster.port(1))?["stream:trimmed"],
@@ -153,7 +155,8 @@ fn what_cannot_be_taken_is_listed_and_replaces_nothing() -> Result<()> {
 
 /// Enough to tell a shard by its keys. A shard refuses those of the others.
 fn add_strings(redis: &Redis) -> Result<()> {
-    let (mut source, value) = (Connection::to(redis.1)?, "x".repeat(100));
+    let mut source = Connection::to(redis.1)?;
+    let value = "x".repeat(100);
     (0..1_500).try_for_each(|number| {
         source
             .ask(&format!("SET user:{{{number}}}:name {value}"))
@@ -195,7 +198,8 @@ fn one_shard_of_a_redis_cluster_is_imported_only_on_request() -> Result<()> {
     let flags =
         format!("--cluster-enabled yes --cluster-port {bus} --cluster-require-full-coverage no");
     let (cluster, redis, place) = cluster_and_redis(&[], &flags)?;
-    let (mut client, mut shard) = (Connection::to(cluster.port(1))?, Connection::to(redis.1)?);
+    let mut client = Connection::to(cluster.port(1))?;
+    let mut shard = Connection::to(redis.1)?;
     run_all(&mut shard, &["CLUSTER ADDSLOTSRANGE 0 8191"])?;
     wait_for("the shard to serve", || {
         shard
@@ -231,7 +235,8 @@ fn one_shard_of_a_redis_cluster_is_imported_only_on_request() -> Result<()> {
 #[test]
 fn a_source_that_shows_only_a_part_fails_the_import() -> Result<()> {
     let (cluster, redis, place) = cluster_and_redis(&[], "--appendonly yes")?;
-    let (mut source, [_, running]) = (Connection::to(redis.1)?, sources(&redis, place.path())?);
+    let mut source = Connection::to(redis.1)?;
+    let [_, running] = sources(&redis, place.path())?;
     run_all(
         &mut source,
         &[
@@ -262,7 +267,8 @@ fn a_source_that_shows_only_a_part_fails_the_import() -> Result<()> {
 
 #[test]
 fn a_source_with_tls_is_verified_and_gets_a_certificate_and_a_password() -> Result<()> {
-    let ((cluster, place), port) = (servers(1, &[])?, free_ports(1)[0]);
+    let (cluster, place) = servers(1, &[])?;
+    let port = free_ports(1)[0];
     output(program().current_dir(&place).args(["certs", "127.0.0.1"]))?;
     let files = "--tls-cert-file certs/tls.crt --tls-key-file certs/tls.key --tls-ca-cert-file certs/ca.crt";
     let redis = redis_in(place.path(), &format!("--tls-port {port} {files}"))?;
@@ -314,7 +320,8 @@ fn a_source_with_tls_is_verified_and_gets_a_certificate_and_a_password() -> Resu
 
 #[test]
 fn a_certificate_that_only_openssl_accepts_gets_its_reason_and_the_way_around() -> Result<()> {
-    let ((cluster, place), key) = (servers(1, &[])?, KeyPair::generate()?);
+    let (cluster, place) = servers(1, &[])?;
+    let key = KeyPair::generate()?;
     let unnamed = CertificateParams::default();
     let mut authority = CertificateParams::new(["localhost".into()])?;
     authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -332,7 +339,8 @@ fn a_certificate_that_only_openssl_accepts_gets_its_reason_and_the_way_around() 
         ("unnamed.crt", "", "its common name does not count. Save"),
         ("unnamed.crt", first, "X.509 version 1"),
     ] {
-        let (port, own) = (free_ports(1)[0], cluster.port(1));
+        let port = free_ports(1)[0];
+        let own = cluster.port(1);
         let files =
             format!("--tls-cert-file {certificate} --tls-key-file own.key --tls-auth-clients no");
         let _redis = redis_in(place.path(), &format!("--tls-port {port} {files}"))?;

@@ -30,7 +30,8 @@ struct Oracle {
 
 impl Oracle {
     fn start() -> Result<Oracle> {
-        let ((cluster, _place), redis) = (three(&[])?, Redis::start()?);
+        let (cluster, _place) = three(&[])?;
+        let redis = Redis::start()?;
         // Redis ends a wait only this often in a second.
         Connection::to(redis.1)?.ask("CONFIG SET hz 500")?;
         Ok(Oracle {
@@ -55,7 +56,8 @@ fn has_word(words: &[Bytes], wanted: &str) -> bool {
 #[test]
 fn a_hyperloglog_has_the_bytes_and_the_counts_of_redis() -> Result<()> {
     let oracle = Oracle::start()?;
-    let (mut pair, mut numbers) = (oracle.pair(1)?, 0_usize..);
+    let mut pair = oracle.pair(1)?;
+    let mut numbers = 0_usize..;
     let mut compare = |line: &str| pair.compare(&split_line(line.as_bytes()).context("quotes")?);
     let mut lengths = Vec::new();
     for (count, key) in (0..32)

@@ -30,7 +30,8 @@ const FUNCTIONS: Functions = &[
 pub fn open(lua: &State) -> Result<Table> {
     // Leave room for the globals that are added later, such as the libraries, KEYS and ARGV.
     let globals = with_functions(lua, FUNCTIONS, 15)?;
-    let (next, next_index) = (lua.field(globals, "next")?, lua.function(next_index, None));
+    let next = lua.field(globals, "next")?;
+    let next_index = lua.function(next_index, None);
     let pairs = lua.function(|lua| iterate(lua, Value::Nil), Some(next));
     let ipairs = lua.function(|lua| iterate(lua, 0.into()), Some(next_index));
     lua.set_field(globals, "pairs", pairs)?;
@@ -275,10 +276,8 @@ pub fn describe(lua: &State, value: Value) -> Result<Text> {
 
 fn unpack(lua: &State) -> Result {
     let table = lua.table_at(1)?;
-    let (first, last) = (
-        lua.integer_or(2, 1)?,
-        lua.integer_or(3, lua.length(table)? as i64)?,
-    );
+    let first = lua.integer_or(2, 1)?;
+    let last = lua.integer_or(3, lua.length(table)? as i64)?;
     if last - first >= MAX_VALUES as i64 {
         return Err(Error::message("too many results to unpack"));
     }

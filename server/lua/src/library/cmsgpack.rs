@@ -66,7 +66,8 @@ fn pack_value(lua: &State, buffer: &mut Buffer, value: Value, depth: usize) -> R
 
 /// Packs a table as an array if its keys are exactly 1 to n, and otherwise as a map.
 fn pack_table(lua: &State, buffer: &mut Buffer, table: Table, depth: usize) -> Result {
-    let (mut count, mut max_index) = (0, 0);
+    let mut count = 0;
+    let mut max_index = 0;
     table.for_each(lua.meter, |key, _| {
         count += 1;
         max_index = max_index.max(match key {

@@ -144,7 +144,8 @@ impl<'a> Conversion<'a> {
     }
 
     fn integer(&self, number: f64) -> String {
-        let (signed, unsigned) = (number::signed(number), number::unsigned(number));
+        let signed = number::signed(number);
+        let unsigned = number::unsigned(number);
         let has_base = self.has(b'#') && unsigned != 0;
         let (prefix, mut digits) = match self.kind {
             b'd' | b'i' => (self.sign(signed as f64), signed.unsigned_abs().to_string()),
@@ -164,7 +165,8 @@ impl<'a> Conversion<'a> {
         if number.is_nan() {
             return number::NAN.into();
         }
-        let (sign, magnitude) = (self.sign(number), number.abs());
+        let sign = self.sign(number);
+        let magnitude = number.abs();
         if number.is_infinite() {
             return format!("{sign}inf");
         }

@@ -8,7 +8,8 @@ use crate::state::State;
 use crate::value::Value;
 
 pub fn decode(lua: &State) -> Result {
-    let (settings, text) = (cjson::begin(lua)?, lua.text_at(1)?);
+    let settings = cjson::begin(lua)?;
+    let text = lua.text_at(1)?;
     lua.meter.charge(text.len() / 2)?;
     let mut decoder = Decoder {
         lua,

@@ -8,7 +8,8 @@ use crate::state::State;
 use crate::value::{Table, Value};
 
 pub fn encode(lua: &State) -> Result {
-    let (settings, buffer) = (cjson::begin(lua)?, Buffer::new(lua));
+    let settings = cjson::begin(lua)?;
+    let buffer = Buffer::new(lua);
     let mut encoder = Encoder {
         lua,
         settings,
@@ -87,7 +88,9 @@ impl Encoder<'_, '_> {
     /// Returns a table's length if it is encoded as an array: it has keys, all are positive
     /// integers, and it is not too sparse.
     fn array_length(&self, table: Table) -> Result<Option<usize>> {
-        let (mut length, mut count, mut previous) = (0, 0, Value::Nil);
+        let mut length = 0;
+        let mut count = 0;
+        let mut previous = Value::Nil;
         while let Some((key, _)) = table.next(previous, self.lua.meter)? {
             match key {
                 Value::Number(index) if index >= 1.0 && index.floor() == index => {

@@ -49,8 +49,10 @@ fn captures(lua: &State, matcher: &Matcher, whole: &Range<usize>) -> Result<Vec<
 }
 
 pub fn find(lua: &State) -> Result {
-    let (subject, text) = (lua.text_at(1)?, lua.text_at(2)?);
-    let (pattern, start) = (until_zero(lua, &text)?, start_at(lua, &subject)?);
+    let subject = lua.text_at(1)?;
+    let text = lua.text_at(2)?;
+    let pattern = until_zero(lua, &text)?;
+    let start = start_at(lua, &subject)?;
     let mut matcher = Matcher::new(lua.meter, &subject);
     let is_special = |byte| b"^$*+?.([%-".contains(byte);
     let found = if lua.argument(4).is_true() || !pattern.iter().any(is_special) {
@@ -70,7 +72,8 @@ pub fn find(lua: &State) -> Result {
 }
 
 pub fn first_match(lua: &State) -> Result {
-    let (subject, pattern) = (lua.text_at(1)?, lua.text_at(2)?);
+    let subject = lua.text_at(1)?;
+    let pattern = lua.text_at(2)?;
     let mut matcher = Matcher::new(lua.meter, &subject);
     match search(
         &mut matcher,
@@ -110,7 +113,8 @@ fn next_match(lua: &State) -> Result {
 }
 
 pub fn gsub(lua: &State) -> Result {
-    let (subject, pattern) = (lua.text_at(1)?, lua.text_at(2)?);
+    let subject = lua.text_at(1)?;
+    let pattern = lua.text_at(2)?;
     let pattern = until_zero(lua, &pattern)?;
     let replacement = match (lua.to_text(lua.argument(3))?, lua.argument(3)) {
         (Some(template), _) => template.into(),
@@ -126,7 +130,9 @@ pub fn gsub(lua: &State) -> Result {
 
     let mut matcher = Matcher::new(lua.meter, &subject);
     let mut buffer = Buffer::new(lua);
-    let (mut count, mut start, mut copied) = (0, 0, 0);
+    let mut count = 0;
+    let mut start = 0;
+    let mut copied = 0;
     while count < most
         && let Some(whole) = search(&mut matcher, pattern, start)?
     {

@@ -43,13 +43,15 @@ pub fn from_start(position: i64, text: &[u8]) -> usize {
 }
 
 fn between(text: &[u8], first: i64, last: i64) -> &[u8] {
-    let (first, last) = (from_start(first, text), from_start(last, text));
+    let first = from_start(first, text);
+    let last = from_start(last, text);
     text.get(first.max(1) - 1..last.min(text.len()))
         .unwrap_or_default()
 }
 
 fn byte(lua: &State) -> Result {
-    let (text, first) = (lua.text_at(1)?, lua.integer_or(2, 1)?);
+    let text = lua.text_at(1)?;
+    let first = lua.integer_or(2, 1)?;
     let bytes = between(&text, first, lua.integer_or(3, first)?);
     lua.give_all(bytes.iter().map(|&byte| i32::from(byte).into()))
 }
@@ -71,7 +73,8 @@ fn change(lua: &State, change: fn(&mut [u8])) -> Result {
 }
 
 fn repeat(lua: &State) -> Result {
-    let (text, count) = (lua.text_at(1)?, lua.integer_at(2)?.max(0) as usize);
+    let text = lua.text_at(1)?;
+    let count = lua.integer_at(2)?.max(0) as usize;
     lua.meter.require_room(text.len().saturating_mul(count))?;
     lua.give_string(text.repeat(count))
 }

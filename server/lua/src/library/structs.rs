@@ -182,7 +182,8 @@ fn size(lua: &State) -> Result {
 }
 
 fn unpack(lua: &State) -> Result {
-    let (text, data) = (lua.text_at(1)?, lua.text_at(2)?);
+    let text = lua.text_at(1)?;
+    let data = lua.text_at(2)?;
     let mut format = Format::new(lua, &text)?;
     let Ok(mut offset) = usize::try_from(lua.integer_or(3, 1)? - 1) else {
         return Err(Error::argument(3, "offset must be 1 or greater"));

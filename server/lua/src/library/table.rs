@@ -20,10 +20,8 @@ pub const FUNCTIONS: Functions = &[
 fn concat(lua: &State) -> Result {
     let table = lua.table_at(1)?;
     let separator = lua.optional(2, State::text_at)?;
-    let (first, last) = (
-        lua.integer_or(3, 1)?,
-        lua.integer_or(4, lua.length(table)? as i64)?,
-    );
+    let first = lua.integer_or(3, 1)?;
+    let last = lua.integer_or(4, lua.length(table)? as i64)?;
     let mut buffer = Buffer::new(lua);
     for index in first..=last {
         let value = table.get(index, lua.meter)?;
@@ -42,7 +40,8 @@ fn concat(lua: &State) -> Result {
 }
 
 fn for_each(lua: &State) -> Result {
-    let (table, function) = (lua.table_at(1)?, lua.function_at(2)?);
+    let table = lua.table_at(1)?;
+    let function = lua.function_at(2)?;
     let mut previous = Value::Nil;
     while let Some((key, value)) = table.next(previous, lua.meter)? {
         match lua.call_for_one(function, &[key, value])? {
@@ -54,7 +53,8 @@ fn for_each(lua: &State) -> Result {
 }
 
 fn for_each_index(lua: &State) -> Result {
-    let (table, function) = (lua.table_at(1)?, lua.function_at(2)?);
+    let table = lua.table_at(1)?;
+    let function = lua.function_at(2)?;
     for index in 1..=lua.length(table)? {
         let result = lua.call_for_one(function, &[index.into(), table.get(index, lua.meter)?])?;
         if result != Value::Nil {
@@ -134,7 +134,8 @@ fn merge_sort(
     merge_sort(&mut values[middle..], left, is_less)?;
     left.clear();
     left.extend_from_slice(&values[..middle]);
-    let (mut right, mut merged) = (middle, 0);
+    let mut right = middle;
+    let mut merged = 0;
     for &value in &*left {
         while right < values.len() && is_less(values[right], value)? {
             values[merged] = values[right];

@@ -62,7 +62,8 @@ impl Context {
     /// Runs a script. All scripts get the same name, so only those that are repeated at once come
     /// from the cache.
     pub fn run_with_seed(&mut self, source: &str, seed: u64) -> Result<Value, ScriptError> {
-        let (keys, arguments) = ([Bytes::from("k1")], [Bytes::from("a1")]);
+        let keys = [Bytes::from("k1")];
+        let arguments = [Bytes::from("a1")];
         let mut script = Script::new(source.as_bytes(), "SHA");
         script.level = self.level;
         (script.keys, script.arguments, script.seed) = (&keys, &arguments, seed);

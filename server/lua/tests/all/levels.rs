@@ -6,10 +6,8 @@ use flotilla_redis::{MAX_WORK, Script, ScriptEngine, ScriptError, Value, Version
 use flotilla_types::Level;
 
 fn run(source: &str, change: impl Fn(&mut Script<'_>)) -> (Result<Value, ScriptError>, Context) {
-    let (mut script, mut context) = (
-        Script::new(source.as_bytes(), "SHA"),
-        Context::new(MAX_WORK),
-    );
+    let mut script = Script::new(source.as_bytes(), "SHA");
+    let mut context = Context::new(MAX_WORK);
     script.level = Level::NEWEST;
     change(&mut script);
     (Lua.run(&script, &mut context), context)

@@ -10,7 +10,8 @@ fn run_with_reply(source: &str, reply: &Value) -> Value {
 
 #[test]
 fn a_reply_passes_through_a_script_in_the_shape_of_its_version() {
-    let (one, array) = (Value::Integer(1), Value::Array);
+    let one = Value::Integer(1);
+    let array = Value::Array;
     for (resp3, resp2) in [
         (Value::Status("OK".into()), Value::Status("OK".into())),
         (Value::Error("NO way".into()), Value::Error("NO way".into())),

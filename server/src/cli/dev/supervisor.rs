@@ -149,9 +149,10 @@ impl Supervisor {
 /// killed process has no exit code. On Windows, it has the code that its killer chose.
 fn is_failure(code: i32) -> bool {
     const PANICKED: i32 = 101;
-    match cfg!(windows) {
-        true => [SERVER_FAILED.into(), PANICKED].contains(&code),
-        false => code != 0,
+    if cfg!(windows) {
+        [SERVER_FAILED.into(), PANICKED].contains(&code)
+    } else {
+        code != 0
     }
 }
 

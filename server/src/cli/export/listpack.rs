@@ -63,7 +63,9 @@ impl Listpack {
     }
 
     fn entry(&mut self, entry: ItemRef<'_>, first: StreamId, names: &[Bytes]) -> Result<()> {
-        let (id, words, before) = (entry.id(), entry.fields(), self.elements);
+        let id = entry.id();
+        let words = entry.fields();
+        let before = self.elements;
         ensure!(
             !words.is_empty() && words.len().is_multiple_of(2),
             "its entry {id} is damaged"

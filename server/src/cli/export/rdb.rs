@@ -192,7 +192,8 @@ impl<'a> Writer<'a> {
 }
 
 fn nodes(stream: &Collection) -> Vec<Vec<ItemRef<'_>>> {
-    let (mut nodes, mut bytes) = (Vec::<Vec<ItemRef<'_>>>::new(), 0_usize);
+    let mut nodes = Vec::<Vec<ItemRef<'_>>>::new();
+    let mut bytes = 0_usize;
     for entry in stream.read_all() {
         bytes += entry.value().len();
         match nodes.last_mut() {

@@ -61,7 +61,8 @@ impl Destination {
     /// Counts the `keys` that are gone, other than by expiry. It asks in transactions, because
     /// those never read stale data.
     pub fn missing(&mut self, keys: &[Key], progress: &mut Progress) -> Result<u64> {
-        let (mut missing, mut checked) = (0_u64, 0_usize);
+        let mut missing = 0_u64;
+        let mut checked = 0_usize;
         let databases = keys.chunk_by(|one, next| one.database == next.database);
         for some in databases.flat_map(|keys| keys.chunks(TOGETHER)) {
             let soon = now_ms() + SOON_MS;

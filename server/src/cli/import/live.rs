@@ -120,7 +120,8 @@ impl Database<'_> {
     fn read(&mut self) -> Result<()> {
         self.redis.ask(&["SELECT", &self.number.to_string()])?;
         // SCAN may return a key twice.
-        let (mut cursor, mut seen) = ("0".to_owned(), HashSet::new());
+        let mut cursor = "0".to_owned();
+        let mut seen = HashSet::new();
         loop {
             let page = self.redis.ask(&["SCAN", &cursor, "COUNT", "100"])?;
             let (next, mut names) = headed(&page, string).context("SCAN")?;
@@ -214,7 +215,8 @@ impl Database<'_> {
 
     /// Reports all members of a collection, given its first `page`.
     fn read_members(&mut self, name: &Bytes, kind: Kind, mut page: Value) -> Result<()> {
-        let (mut count, mut read) = (FIRST_PAGE, 0);
+        let mut count = FIRST_PAGE;
+        let mut read = 0;
         loop {
             let (cursor, members) = kind.members(&page)?;
             if kind == Kind::Hash && self.any_expires(name, &members)? {

@@ -151,7 +151,8 @@ impl Reader<'_> {
                 (self.each)(Found::Other(MODULE_DATA))?;
             }
             code::TEMPLATE if !self.is_valkey => {
-                let (number, fields) = (self.length()?, self.list(Self::string)?);
+                let number = self.length()?;
+                let fields = self.list(Self::string)?;
                 self.templates.insert(number, fields);
             }
             code::IDLE => self.pass("l")?,
@@ -160,7 +161,8 @@ impl Reader<'_> {
             code::SIZES => self.pass("ll")?,
             0x80.. => return Err(self.unknown(kind)),
             kind => {
-                let (name, expires) = (self.string()?, self.expires.take());
+                let name = self.string()?;
+                let expires = self.expires.take();
                 let key = Key {
                     database: self.database,
                     name,
@@ -245,7 +247,8 @@ impl Reader<'_> {
         if len > MAX_STRING_BYTES {
             return self.pass_long_string(len, len);
         }
-        let (len, mut bytes) = (len as usize, Vec::<u8>::new());
+        let len = len as usize;
+        let mut bytes = Vec::<u8>::new();
         while bytes.len() < len {
             let read = bytes.len();
             bytes.resize(len.min(read + PIECE_BYTES), 0);
@@ -291,7 +294,8 @@ impl Reader<'_> {
             Length::Encoding(0xc1) => Ok(word(i16::from_le_bytes(self.array()?))),
             Length::Encoding(0xc2) => Ok(word(i32::from_le_bytes(self.array()?))),
             Length::Encoding(0xc3) => {
-                let (stored, whole) = (self.length()?, self.length()?);
+                let stored = self.length()?;
+                let whole = self.length()?;
                 if whole > MAX_STRING_BYTES {
                     return self.pass_long_string(stored, whole);
                 }

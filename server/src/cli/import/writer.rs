@@ -154,7 +154,8 @@ impl Writer {
             Err(error) => return self.stop(error),
         };
         drop(self.progress);
-        let (present, left_out) = (self.taken.len() as u64 - missing, self.left_out);
+        let present = self.taken.len() as u64 - missing;
+        let left_out = self.left_out;
         print(&format!(
             "Imported {present} keys. {} had expired.\n",
             self.expired
@@ -226,7 +227,8 @@ impl Writer {
     /// Leaves the open key out if `word` is too long. The check can't be left to the server, which
     /// may close the connection at a word that is far too long.
     fn check_length(&mut self, word: &Bytes) -> Result<()> {
-        let (bytes, limit) = (word.len() as u64, self.destination.value_bytes);
+        let bytes = word.len() as u64;
+        let limit = self.destination.value_bytes;
         if bytes > limit {
             self.give_up(&too_long(bytes, limit))
         } else {
@@ -311,7 +313,8 @@ impl Writer {
         commands.extend(open.take_piece(name));
         commands.push(command("EXPIRE", [name, &TEMPORARY_SECONDS.into()]));
         commands.extend(then);
-        let (taken, database) = (self.taken.len(), open.key.database);
+        let taken = self.taken.len();
+        let database = open.key.database;
         self.progress.show(|| {
             format!(
                 "imported {taken} keys, and {} members of the next",
@@ -354,9 +357,10 @@ impl Writer {
             key: open.key,
             commands,
         });
-        match self.waiting.len() >= TOGETHER || self.waiting_bytes >= TOGETHER_BYTES {
-            true => self.send(),
-            false => Ok(()),
+        if self.waiting.len() >= TOGETHER || self.waiting_bytes >= TOGETHER_BYTES {
+            self.send()
+        } else {
+            Ok(())
         }
     }
 

@@ -31,7 +31,8 @@ impl Address {
             return Ok(Address { name: None, socket });
         }
         let (host, port) = text.rsplit_once(':').ok_or(FORMAT)?;
-        let (host, port) = (host.to_ascii_lowercase(), port.parse().map_err(|_| FORMAT)?);
+        let host = host.to_ascii_lowercase();
+        let port = port.parse().map_err(|_| FORMAT)?;
         let is_name = host
             .chars()
             .all(|letter| letter.is_ascii_alphanumeric() || ".-_".contains(letter))

@@ -61,7 +61,8 @@ impl Given {
         servers_source: &str,
     ) -> Result<(), SettingsError> {
         let is_open = self.optional("open_to_anyone", false, values::switch)?;
-        let (has_tls, has_password) = (settings.tls_dir.is_some(), settings.passwords.are_set());
+        let has_tls = settings.tls_dir.is_some();
+        let has_password = settings.passwords.are_set();
         let is_protected = has_tls && settings.tls_clients && has_password;
         let for_clients = |text: &str| listening(text, is_open || is_protected);
         settings.listen = self.required("listen", "for example 127.0.0.1:7001", for_clients)?;
@@ -203,9 +204,10 @@ impl Given {
         default: T,
         read: impl FnOnce(&str) -> Result<T, String>,
     ) -> Result<T, SettingsError> {
-        match self.texts.contains_key(name) {
-            true => self.required(name, "", read),
-            false => Ok(default),
+        if self.texts.contains_key(name) {
+            self.required(name, "", read)
+        } else {
+            Ok(default)
         }
     }
 

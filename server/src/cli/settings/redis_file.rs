@@ -106,7 +106,8 @@ fn is_valid(name: &str, value: &str) -> bool {
 
 /// Lists the directives that don't carry over, in one line for each piece of advice.
 fn others(directives: &Directives<'_>) -> String {
-    let (mut groups, own) = (BTreeMap::<&str, Vec<&str>>::new(), names());
+    let mut groups = BTreeMap::<&str, Vec<&str>>::new();
+    let own = names();
     for name in directives.keys() {
         let advice = match &**name {
             "dir" => "give `dir` an empty folder, and read the data with `flotilla import`",

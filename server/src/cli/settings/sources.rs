@@ -32,9 +32,12 @@ const PREFIX: &str = "FLOTILLA_";
 
 /// Lists the environment variables that look like settings.
 pub(crate) fn variables() -> Vec<String> {
-    let all = std::env::vars_os().map(|(name, _)| match cfg!(windows) {
-        true => name.to_string_lossy().to_ascii_uppercase(),
-        false => name.to_string_lossy().into_owned(),
+    let all = std::env::vars_os().map(|(name, _)| {
+        if cfg!(windows) {
+            name.to_string_lossy().to_ascii_uppercase()
+        } else {
+            name.to_string_lossy().into_owned()
+        }
     });
     Vec::from_iter(all.filter(|name| {
         name.to_ascii_uppercase().starts_with(PREFIX) && *name != variable("address")
@@ -150,9 +153,10 @@ impl Given {
 
     fn insert(&mut self, name: &str, text: String, source: &str) {
         let is_variable = |source: &str| source.starts_with(PREFIX) && !source.contains('.');
-        let (written, place) = match is_variable(source) {
-            true => (source, "the environment"),
-            false => (name, source),
+        let (written, place) = if is_variable(source) {
+            (source, "the environment")
+        } else {
+            (name, source)
         };
         if let Some(doubt) = other_meaning(name, &text) {
             self.warnings.push(format!("{place}: `{written}` {doubt}"));
@@ -174,13 +178,12 @@ impl Given {
                 self.warnings
                     .push(format!("{from}: `{former}` is no setting, and is ignored"));
             } else if is_same_source {
-                self.warnings.push(match former == written {
-                    true => {
-                        format!("{place}: `{written}` is given twice, and only the last counts")
-                    }
-                    false => format!(
+                self.warnings.push(if former == written {
+                    format!("{place}: `{written}` is given twice, and only the last counts")
+                } else {
+                    format!(
                         "{place}: `{former}` has no effect beside `{written}`. Remove one of them"
-                    ),
+                    )
                 });
             }
         }

@@ -208,11 +208,9 @@ fn a_file_turns_on_keyspace_notifications_by_the_name_in_redis() -> Result<(), S
 
 #[test]
 fn beyond_loopback_a_server_needs_tls_and_a_password_or_the_flag() {
-    let (anywhere, tls, password) = (
-        ("listen", "0.0.0.0:1"),
-        ("tls.dir", "certs"),
-        ("password_read", "secret"),
-    );
+    let anywhere = ("listen", "0.0.0.0:1");
+    let tls = ("tls.dir", "certs");
+    let password = ("password_read", "secret");
     let named = ("servers", "a.example:1,b.example:1");
     for (flags, is_accepted) in [
         (&[anywhere, tls][..], false),

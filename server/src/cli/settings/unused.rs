@@ -55,9 +55,12 @@ impl Given {
             }
         }
 
-        let as_given = |name: &str| match self.texts.contains_key(name) {
-            true => name.into(),
-            false => format!("{name}_file"),
+        let as_given = |name: &str| {
+            if self.texts.contains_key(name) {
+                name.into()
+            } else {
+                format!("{name}_file")
+            }
         };
         for (right, name) in Right::ALL {
             let granted = settings

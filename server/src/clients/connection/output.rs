@@ -24,7 +24,8 @@ impl Output {
 
     /// Returns how many replies of these lengths an empty output takes, and their bytes.
     pub(super) fn fitting(lengths: impl Iterator<Item = usize>) -> (usize, usize) {
-        let (mut count, mut bytes) = (0, 0);
+        let mut count = 0;
+        let mut bytes = 0;
         for length in lengths {
             (count, bytes) = (count + 1, bytes + length);
             if bytes >= MAX_UNSENT {

@@ -25,9 +25,11 @@ struct Client {
 
 impl Client {
     fn new() -> Client {
-        let ((inbox, events), address) = (inbox(), ([127, 0, 0, 1], 7001).into());
+        let (inbox, events) = inbox();
+        let address = ([127, 0, 0, 1], 7001).into();
         let registry = Registry::new(address, 1, Budget::new(1 << 30), Default::default(), inbox);
-        let (config, node) = (Config::for_servers(), NodeId(1));
+        let config = Config::for_servers();
+        let node = NodeId(1);
         let connections = ConnectionsConfig::new(node, 1, config.cache.clone());
         let folder = tempfile::tempdir().expect("a folder");
         let disk = flotilla_storage::Directory::open(folder.path()).expect("it is empty");

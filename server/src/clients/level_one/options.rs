@@ -157,7 +157,8 @@ impl Filter {
 
 /// Parses the options of SCAN into a filter and the number of keys to look at.
 pub fn scan_options(words: &[Bytes]) -> Result<(Filter, u32), Reply> {
-    let (mut filter, mut limit) = (Filter::default(), 10);
+    let mut filter = Filter::default();
+    let mut limit = 10;
     let (pairs, rest) = words.as_chunks::<2>();
     if !rest.is_empty() {
         return Err(syntax_error());

@@ -60,7 +60,8 @@ fn translated(operation: &Operation) -> Option<Translation> {
 }
 
 fn command(command: &RedisCommand) -> Option<Translation> {
-    let (words, row) = (&command.words, find(&command.words).ok()?);
+    let words = &command.words;
+    let row = find(&command.words).ok()?;
     // Release 0.1.0 has the EXPIRE commands, but not their options NX, XX, GT and LT.
     let has_new_options = row.syntax.contains("GT|LT") && words.len() > 3;
     if row.level > Level::ONE || command.database != 0 || has_new_options {
@@ -75,7 +76,9 @@ fn command(command: &RedisCommand) -> Option<Translation> {
 
 /// Translates a transaction into one flat batch.
 fn transaction(all: &[Operation]) -> Option<Translation> {
-    let (mut operations, mut commands, mut watched) = (Vec::new(), Vec::new(), 0);
+    let mut operations = Vec::new();
+    let mut commands = Vec::new();
+    let mut watched = 0;
     for one in all {
         let question = match one {
             Operation::Unchanged {
@@ -124,12 +127,13 @@ fn transaction(all: &[Operation]) -> Option<Translation> {
     }
 
     let then = Then::Transaction { watched, commands };
-    Some(match operations.is_empty() {
-        true => Translation::Reply(then.reply(Answer::Batch(Vec::new()))),
-        false => Translation::Ask(Question {
+    Some(if operations.is_empty() {
+        Translation::Reply(then.reply(Answer::Batch(Vec::new())))
+    } else {
+        Translation::Ask(Question {
             ask: Ask::Write(Operation::Batch(operations)),
             then,
-        }),
+        })
     })
 }
 
@@ -171,7 +175,9 @@ mod tests {
 
     #[test]
     fn the_commands_of_the_first_release_travel_as_its_operations() {
-        let (database, key, seen) = (0, Bytes::from("k"), Seen::Version(7));
+        let database = 0;
+        let key = Bytes::from("k");
+        let seen = Seen::Version(7);
         let watch = Operation::Read(Query::Watch {
             database,
             keys: vec![key.clone()],

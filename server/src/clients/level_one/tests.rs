@@ -55,7 +55,8 @@ fn described(left: Option<Option<u64>>) -> Answer {
 
 #[test]
 fn set_takes_its_options_in_any_order() {
-    let (key, value): (Bytes, Bytes) = ("k".into(), "v".into());
+    let key: Bytes = "k".into();
+    let value: Bytes = "v".into();
     let put = |ttl: Option<u64>| Operation::Put {
         key: key.clone(),
         value: value.clone(),
@@ -119,7 +120,8 @@ fn set_takes_its_options_in_any_order() {
 fn a_calendar_time_counts_from_1970() {
     let now = SystemTime::UNIX_EPOCH.elapsed().expect("after 1970");
     let soon = now.as_secs() + 100;
-    let (key, at) = ("k".into(), CalendarTime(soon * 1_000_000));
+    let key = "k".into();
+    let at = CalendarTime(soon * 1_000_000);
     let expected = Operation::ExpireAt { key, at };
     assert_eq!(operation(&format!("EXPIREAT k {soon}")), expected);
     assert_eq!(operation(&format!("PEXPIREAT k {soon}000")), expected);

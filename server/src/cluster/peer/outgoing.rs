@@ -48,7 +48,9 @@ pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
     let Hello { to, traffic, .. } = hello;
     // Only one of the two connections to a server reports failures, so that each appears once.
     let reports = traffic == Traffic::Messages;
-    let (mut logged, mut failures, mut since) = (Vec::new(), 0_u64, Instant::now());
+    let mut logged = Vec::new();
+    let mut failures = 0_u64;
+    let mut since = Instant::now();
     loop {
         let opened = open_newest(hello, &network).await;
         failures += 1;
@@ -224,9 +226,10 @@ mod tests {
                 let version = greeting[8] + damage;
                 let why = format!("n1 is too old for version {version} of the protocol: upgrade");
                 let mut answer = Vec::new();
-                match version > newest {
-                    true => encode_in(FIRST_RELEASED, &Frame::Refused(why), &mut answer),
-                    false => encode_in(version, &Frame::Echo, &mut answer),
+                if version > newest {
+                    encode_in(FIRST_RELEASED, &Frame::Refused(why), &mut answer)
+                } else {
+                    encode_in(version, &Frame::Echo, &mut answer)
                 }
                 socket.write_all(&answer)?;
                 socket.read_to_end(&mut Vec::new())?;

@@ -90,13 +90,13 @@ impl ClientNotes {
         let own = self.connections.entry(client.id).or_default();
         own.describe(client, self.beginning, &mut self.notes);
         for words in commands {
-            let (public, is) = (public_words(words), |name: &[u8]| {
-                words[0].eq_ignore_ascii_case(name)
-            });
+            let public = public_words(words);
+            let is = |name: &[u8]| words[0].eq_ignore_ascii_case(name);
             own.had_private = public.is_some() || (own.had_private && !is(b"multi"));
             own.unanswered
                 .push_back(public.is_some() || (own.had_private && is(b"exec")));
-            let (connection, words) = (client.id.0 as u64, cut(words, public.unwrap_or(MAX_WORDS)));
+            let connection = client.id.0 as u64;
+            let words = cut(words, public.unwrap_or(MAX_WORDS));
             encode(&Note::Sent { connection, words }, &mut self.notes);
         }
     }

@@ -117,10 +117,8 @@ impl Merger {
             self.servers.entry(node).or_default().runs_on = true;
             return;
         }
-        let (server, item) = (
-            self.servers.entry(node).or_default(),
-            Item::new(node, time, record),
-        );
+        let server = self.servers.entry(node).or_default();
+        let item = Item::new(node, time, record);
 
         if let Record::Begin(begin) = record {
             self.zeros += begin
@@ -254,7 +252,8 @@ impl Merger {
     fn is_past_end(&self, node: NodeId) -> bool {
         let next = self.servers.get(&node).and_then(|own| own.items.front());
         next.iter().flat_map(|item| &item.received).any(|key| {
-            let (sender, message) = (self.servers.get(&key.0), self.messages.get(key));
+            let sender = self.servers.get(&key.0);
+            let message = self.messages.get(key);
             sender.is_some_and(|sender| sender.runs_on && sender.items.is_empty())
                 && message.is_none_or(|message| message.copies.is_empty())
         })
@@ -332,11 +331,9 @@ mod tests {
     fn merged(skew: impl Fn(u64) -> i64) -> Vec<Timed> {
         let mut merger = Merger::default();
         for turn in 0..1_000 {
-            let (node, other, time) = (
-                turn as u32 % 2 + 1,
-                2 - turn as u32 % 2,
-                10_000_000 + 100 * turn,
-            );
+            let node = turn as u32 % 2 + 1;
+            let other = 2 - turn as u32 % 2;
+            let time = 10_000_000 + 100 * turn;
             let inputs =
                 Vec::from_iter((turn > 0).then(|| Input::Message(envelope(other, node, turn - 1))));
             let sent = vec![(NodeId(other), message_key(&envelope(node, other, turn)))];
@@ -353,7 +350,9 @@ mod tests {
         }
         merger.align();
         merger.order(CalendarTime(u64::MAX));
-        let (mut file, mut offset, mut all) = (Vec::new(), 0, Vec::new());
+        let mut file = Vec::new();
+        let mut offset = 0;
+        let mut all = Vec::new();
         merger.write((CalendarTime(0), CalendarTime(u64::MAX)), &mut file);
         while let Ok((frame, next)) = frame_at(&file, offset) {
             all.extend(decode::<Timed>(frame));
@@ -385,16 +384,15 @@ mod tests {
 
     #[test]
     fn an_acknowledgement_right_after_a_checkpoint_is_sent_before_it_arrives() {
-        let (mut merger, message) = (Merger::default(), envelope(2, 1, 0));
+        let mut merger = Merger::default();
+        let message = envelope(2, 1, 0);
         merger.servers.entry(NodeId(2)).or_default().checkpoint = Some(0);
         let write = WriteId {
             queue: DiskQueue::Log,
             number: 1,
         };
-        let (sent, inputs) = (
-            vec![(NodeId(1), message_key(&message))],
-            vec![Input::Durable(write)],
-        );
+        let sent = vec![(NodeId(1), message_key(&message))];
+        let inputs = vec![Input::Durable(write)];
         merger.push(
             NodeId(2),
             CalendarTime(900),

@@ -107,7 +107,8 @@ impl Folder {
     ) -> io::Result<()> {
         let mut new = Unfinished::create(&self.0.join(name(number, "begin")))
             .map_err(|error| io::Error::other(error.root_cause().to_string()))?;
-        let (mut len, mut checksum) = (0, 0);
+        let mut len = 0;
+        let mut checksum = 0;
         // Leave room for the length and the checksum, which are known only at the end.
         new.file.seek(SeekFrom::Start(8))?;
         for piece in pieces {
@@ -128,7 +129,8 @@ impl Folder {
         files.sort_by_key(|(name, _)| split(name).map(|(number, _)| std::cmp::Reverse(number)));
         let mut kept = BTreeSet::from_iter(to_keep.iter().map(|file| &*file.name));
         let mut bytes: u64 = to_keep.iter().map(|file| file.len).sum();
-        let (mut newest, mut too_old) = (None, None);
+        let mut newest = None;
+        let mut too_old = None;
         for (name, len) in &files {
             let Some((number, ending)) = split(name) else {
                 continue;
@@ -167,7 +169,8 @@ impl Folder {
     /// Reads a range of a file, but at most [`PIECE_BYTES`].
     pub fn read(&self, name: &str, offset: u64, len: u64) -> io::Result<Bytes> {
         split(name).ok_or(io::ErrorKind::NotFound)?;
-        let (mut file, mut bytes) = (File::open(self.0.join(name))?, Vec::new());
+        let mut file = File::open(self.0.join(name))?;
+        let mut bytes = Vec::new();
         file.seek(SeekFrom::Start(offset))?;
         file.take(len.min(PIECE_BYTES)).read_to_end(&mut bytes)?;
         Ok(bytes.into())

@@ -164,7 +164,8 @@ impl Reader {
             } else {
                 u64::MAX
             };
-            let (bytes, mut offset) = (self.whole(&name(number, "steps"), self.next.1, len)?, 0);
+            let bytes = self.whole(&name(number, "steps"), self.next.1, len)?;
+            let mut offset = 0;
             while let Ok((frame, next)) = frame_at(&bytes, offset) {
                 let step: Step = decode(frame)
                     .context("a step can't be read: use the release that recorded it")?;

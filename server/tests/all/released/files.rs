@@ -61,7 +61,8 @@ fn while_it_runs(mut serve: Command, check: impl FnOnce() -> Result<()>) -> Resu
 /// Prepares a cluster of one server with `verb`, and compares its replies with those in the file
 /// `data`.
 fn compare_data(verb: &str, from: &Path, flags: &[&str], data: &Path) -> Result<()> {
-    let (place, cluster) = (tempfile::tempdir()?, "00000000000000f3");
+    let place = tempfile::tempdir()?;
+    let cluster = "00000000000000f3";
     output(
         server(verb, place.path(), cluster, 1)
             .0

@@ -100,10 +100,8 @@ fn settings_of(path: &Path) -> Result<()> {
     let file: toml::Table = fs::read_to_string(path)?.parse()?;
     for (table, values) in &file {
         for (name, value) in values.as_table().into_iter().flatten() {
-            let (name, expected) = (
-                format!("{table}.{name}"),
-                value.to_string().replace('"', ""),
-            );
+            let name = format!("{table}.{name}");
+            let expected = value.to_string().replace('"', "");
             assert_eq!(
                 found.get(&name),
                 Some(&expected),

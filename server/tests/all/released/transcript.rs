@@ -40,8 +40,10 @@ pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
         mutants: Mutants::default(),
         snapshots_in_files: false,
     };
-    let (disk, mut effects) = (DirectoryReader::open(folder)?, Effects::default());
-    let (lua, start) = (Arc::new(Lua), (Instant(0), &mut effects));
+    let disk = DirectoryReader::open(folder)?;
+    let mut effects = Effects::default();
+    let lua = Arc::new(Lua);
+    let start = (Instant(0), &mut effects);
     let mut replica =
         Replica::start_with_scripts(Some(lua), config.into(), member, 1, &disk, start)?;
     let mut digests = BTreeMap::new();
@@ -77,7 +79,8 @@ pub fn transcript(folder: &Path) -> Result<String> {
     let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
         flotilla_redis::execute(keyspace, command, Some(&Lua))
     };
-    let (mut cache, digests) = (Cache::new(Default::default()), digests(folder)?);
+    let mut cache = Cache::new(Default::default());
+    let digests = digests(folder)?;
     let mut text = String::new();
     for (index, stamped, is_comparison) in commands(folder)? {
         let mut notices = Vec::new();
@@ -88,7 +91,8 @@ pub fn transcript(folder: &Path) -> Result<String> {
             Command::Apply(apply) => operation(&apply.operation),
             other => variant(other),
         };
-        let (asked, answer) = (cut(&asked), cut(&answer(&applied.answer)));
+        let asked = cut(&asked);
+        let answer = cut(&answer(&applied.answer));
         text += &format!("{index} work={work} {digests} {asked} => {answer}");
         for removed in &applied.removed {
             text += &format!(" {}:{}", variant(&removed.why), removed.key.escape_ascii());

@@ -10,11 +10,13 @@ use std::thread;
 fn waiting_writes_nothing_to_the_log_and_one_element_one_attempt() -> Result<()> {
     let (cluster, _place) = three(&["cache.session_timeout=3600s"])?;
     let leader = cluster.wait_for_leader()?;
-    let (follower, entries) = (leader % 3 + 1, || number(&cluster, leader, "raft_applied"));
+    let follower = leader % 3 + 1;
+    let entries = || number(&cluster, leader, "raft_applied");
     for node in cluster.nodes() {
         ensure!(ask(&cluster, node, "SET opens-a-session 1")? == "OK");
     }
-    let (before, term) = (entries()?, number(&cluster, leader, "raft_term")?);
+    let before = entries()?;
+    let term = number(&cluster, leader, "raft_term")?;
     let mut idle = Vec::new();
     for _ in 0..50 {
         idle.push(Client::to(cluster.port(follower))?);
@@ -129,7 +131,8 @@ fn each_element_goes_to_one_client_while_leaders_change() -> Result<()> {
     const JOBS: usize = 300;
     let (mut cluster, _place) = three(&["request_timeout=60s"])?;
     let work = |port: u16| -> Result<Vec<String>> {
-        let (mut client, mut taken) = (Client::to(port)?, Vec::new());
+        let mut client = Client::to(port)?;
+        let mut taken = Vec::new();
         loop {
             match client.ask("BLMOVE jobs done LEFT RIGHT 0")? {
                 end if end == "end" => return Ok(taken),

@@ -42,7 +42,8 @@ fn a_pipeline_of_subscriptions_does_not_wait_for_an_entry_for_each() -> Result<(
 #[test]
 fn what_is_undone_publishes_nothing_and_a_message_passes_a_blocked_command() -> Result<()> {
     let (cluster, _place) = servers(1, &["cache.found_bytes=65536"])?;
-    let (mut both, mut other) = (Client::to(cluster.port(1))?, Client::to(cluster.port(1))?);
+    let mut both = Client::to(cluster.port(1))?;
+    let mut other = Client::to(cluster.port(1))?;
     both.ask("HELLO 3")?;
     assert_eq!(
         both.ask("SUBSCRIBE news; BLPOP jobs 0")?,
@@ -144,10 +145,8 @@ fn a_server_that_is_silent_for_a_session_timeout_loses_its_subscribers() -> Resu
     let (mut cluster, _place) = three(&["cache.session_timeout=2s"])?;
     let leader = cluster.wait_for_leader()?;
     let follower = leader % 3 + 1;
-    let (mut paused, mut alone) = (
-        subscriber(&cluster, follower)?,
-        Client::to(cluster.port(follower))?,
-    );
+    let mut paused = subscriber(&cluster, follower)?;
+    let mut alone = Client::to(cluster.port(follower))?;
     cluster.signal(follower, "STOP")?;
     wait_for_count(&cluster, leader, 0)?;
     cluster.signal(follower, "CONT")?;

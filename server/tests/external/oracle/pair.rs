@@ -61,7 +61,8 @@ impl Pair<'_> {
 
     /// What Flotilla counts for the keys of a command, in a full cache.
     fn memory(&mut self, words: &[Bytes]) -> Result<i64> {
-        let (row, mut sum) = (find(words).ok().filter(|_| self.is_full), 0);
+        let row = find(words).ok().filter(|_| self.is_full);
+        let mut sum = 0;
         for key in std::collections::BTreeSet::from_iter(row.iter().flat_map(|row| row.keys(words)))
         {
             if let Value::Integer(bytes) =
@@ -97,7 +98,8 @@ impl Pair<'_> {
     /// Runs `ask` while Redis has no memory limit.
     fn with_room<T>(&mut self, ask: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
         self.theirs.ask("CONFIG SET maxmemory 0")?;
-        let (answer, limit) = (ask(self), u8::from(self.is_full));
+        let answer = ask(self);
+        let limit = u8::from(self.is_full);
         self.theirs
             .ask(&format!("CONFIG SET maxmemory {limit}"))
             .and(answer)
@@ -184,7 +186,8 @@ impl Pair<'_> {
     /// Sends a command to both, compares the replies, and returns Flotilla's.
     pub fn compare(&mut self, words: &[Bytes]) -> Result<Value> {
         let memory = self.memory(words)?;
-        let (row, ours) = (find(words).ok(), self.ours.ask_words(words)?);
+        let row = find(words).ok();
+        let ours = self.ours.ask_words(words)?;
         let name = row.map_or("", |row| row.name);
         if is_declared(&ours) && name != "exec" {
             return Ok(ours);
@@ -334,7 +337,8 @@ fn is_oom(reply: &Value) -> bool {
 
 /// The keys of all pages.
 fn scan(connection: &mut Connection, words: &[Bytes]) -> Result<Vec<String>> {
-    let (mut words, mut keys) = (words.to_vec(), Vec::new());
+    let mut words = words.to_vec();
+    let mut keys = Vec::new();
     let (at, width) = match words[0][0].to_ascii_lowercase() {
         _ if words[0].len() == 4 => (1, 1),
         b's' => (2, 1),

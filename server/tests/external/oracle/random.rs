@@ -15,7 +15,8 @@ use std::collections::BTreeSet;
 
 /// The rows that both have, and for which the manual declares no difference.
 fn compared_rows(oracle: &Oracle) -> Result<Vec<&'static Command>> {
-    let (mut pair, mut rows) = (oracle.pair(1)?, Vec::new());
+    let mut pair = oracle.pair(1)?;
+    let mut rows = Vec::new();
     for row in COMMANDS {
         // Redis describes each subcommand by itself.
         let name = match row.name {
@@ -97,7 +98,8 @@ fn run(
     let oracle = Oracle::start()?;
     let mut rows = compared_rows(&oracle)?;
     let weighted = Vec::from_iter(rows.iter().flat_map(|row| vec![*row; weight(row)]));
-    let (mut sent, mut succeeded) = (BTreeSet::new(), BTreeSet::new());
+    let mut sent = BTreeSet::new();
+    let mut succeeded = BTreeSet::new();
     let events = if oracle.release.is_other_for("keyspace notifications") {
         None
     } else {
@@ -107,7 +109,8 @@ fn run(
     for seed in
         0..std::env::var("FLOTILLA_ORACLE_SEEDS").map_or(Ok(seeds), |seeds| seeds.parse())?
     {
-        let (mut rng, mut pairs) = (Rng::new(seed), [oracle.pair(1)?, oracle.pair(2)?]);
+        let mut rng = Rng::new(seed);
+        let mut pairs = [oracle.pair(1)?, oracle.pair(2)?];
         for pair in &mut pairs {
             pair.events = events.as_ref();
         }
@@ -119,10 +122,8 @@ fn run(
                 events.borrow_mut().draw_setting()?;
             }
             prepare(&mut pairs, step)?;
-            let (pair, row) = (
-                &mut pairs[usize::from(rng.chance(300_000))],
-                pick(&weighted, &mut rng),
-            );
+            let pair = &mut pairs[usize::from(rng.chance(300_000))];
+            let row = pick(&weighted, &mut rng);
             if step % 50 == 0 && !pair.is_in_multi {
                 pair.both(&format!("HELLO {}", 2 + rng.below(2)))?;
             }

@@ -75,8 +75,8 @@ impl Release {
 
 impl Drop for Release {
     fn drop(&mut self) {
-        let ([major, minor], cases) =
-            (self.number, Vec::from_iter(self.left_out.take()).join("; "));
+        let [major, minor] = self.number;
+        let cases = Vec::from_iter(self.left_out.take()).join("; ");
         if !cases.is_empty() {
             note(&format!(
                 "the oracle is Redis {major}.{minor}.{}, so these cases were left out: {cases}",

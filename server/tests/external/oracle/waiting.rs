@@ -27,10 +27,8 @@ fn compare(cluster: &Cluster, dialogue: &str) -> Result<()> {
             .map(str::trim)
             .filter(|line| !line.is_empty())
         {
-            let (at, mut words) = (
-                usize::from(line.as_bytes()[0] - b'a'),
-                line[2..].splitn(2, ' '),
-            );
+            let at = usize::from(line.as_bytes()[0] - b'a');
+            let mut words = line[2..].splitn(2, ' ');
             let Ok(replies) = words.next().unwrap_or_default().parse() else {
                 wait_for_blocked(ports[at], 1).context(line.to_owned())?;
                 continue;
@@ -50,7 +48,8 @@ fn compare(cluster: &Cluster, dialogue: &str) -> Result<()> {
         Ok(transcript)
     };
     for version in [2, 3] {
-        let (theirs, ours) = (run(&[redis.1; 3], version)?, run(cluster.ports(), version)?);
+        let theirs = run(&[redis.1; 3], version)?;
+        let ours = run(cluster.ports(), version)?;
         for (ours, theirs) in ours.iter().zip(&theirs) {
             ensure!(
                 ours == theirs,

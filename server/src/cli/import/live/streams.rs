@@ -17,7 +17,8 @@ impl Database<'_> {
             .as_ref()
             .map_or(StreamId::MAX, |stream| stream.last_id);
         (self.each)(Found::Stream(stream.unwrap_or_default()))?;
-        let (mut next, mut count) = (Some(StreamId::MIN), FIRST_PAGE);
+        let mut next = Some(StreamId::MIN);
+        let mut count = FIRST_PAGE;
         while let Some(from) = next.take().filter(|from| *from <= last) {
             let page = self.ask(command(
                 "XRANGE",
@@ -63,7 +64,8 @@ impl Database<'_> {
     }
 
     fn pending(&mut self, key: &Bytes, group: &Bytes) -> Result<Vec<Pending>> {
-        let (mut all, mut next) = (Vec::<Pending>::new(), Some(StreamId::MIN));
+        let mut all = Vec::<Pending>::new();
+        let mut next = Some(StreamId::MIN);
         while let Some(from) = next {
             let page = self.list(command(
                 "XPENDING",

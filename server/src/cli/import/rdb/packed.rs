@@ -213,7 +213,8 @@ pub struct Entry {
 
 impl Node {
     pub fn new(id: StreamId, mut packed: Packed) -> Option<Node> {
-        let (_valid, _deleted) = (packed.integer()?, packed.integer()?);
+        let _valid = packed.integer()?;
+        let _deleted = packed.integer()?;
         let fields = packed.counted(1)?;
         (packed.integer()? == 0).then_some(Node { packed, id, fields })
     }

@@ -34,7 +34,8 @@ impl Reader<'_> {
             let id = id.map_err(|_| reader.damage("an id of a stream does not have 16 bytes"))?;
             Ok((stream_id(id), reader.packed(Form::Listpack)?))
         })?;
-        let (counted, mut entries) = (self.length()?, 0_u64);
+        let counted = self.length()?;
+        let mut entries = 0_u64;
         let stream = self.after_entries(format)?;
         (self.each)(Found::Stream(stream))?;
         for (id, packed) in nodes {
@@ -85,7 +86,8 @@ impl Reader<'_> {
     }
 
     fn group(&mut self, format: Format) -> Result<Group> {
-        let (name, last_delivered) = (self.string()?, self.id()?);
+        let name = self.string()?;
+        let last_delivered = self.id()?;
         let entries_read = (format >= Format::Counts)
             .then(|| self.length())
             .transpose()?;

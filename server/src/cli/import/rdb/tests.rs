@@ -4,7 +4,8 @@ use anyhow::Result;
 /// What a file with these items reports, and a string `z` after them. It has no checksum.
 fn found(head: &str, items: &[u8], tail: &[u8]) -> Result<String> {
     let end = b"\0\x01z\x01v\xff\0\0\0\0\0\0\0\0";
-    let (file, mut all) = ([head.as_bytes(), items, end, tail].concat(), Vec::new());
+    let file = [head.as_bytes(), items, end, tail].concat();
+    let mut all = Vec::new();
     read(&mut &file[..], &mut |found| {
         all.push(match found {
             Found::Key(key) => key.name.escape_ascii().to_string(),

@@ -45,7 +45,8 @@ impl Reader<'_> {
             20 => self.packed_members(Form::Listpack, "SADD"),
             21 => self.stream(Format::ActiveTime),
             22 if self.is_valkey => self.counted(|reader| {
-                let (pair, expires) = ([reader.string()?, reader.string()?], reader.time()?);
+                let pair = [reader.string()?, reader.string()?];
+                let expires = reader.time()?;
                 reader.field(pair, (expires != -1).then_some(expires))
             }),
             _ if self.is_valkey => Err(self.unknown(kind)),
@@ -89,7 +90,8 @@ impl Reader<'_> {
     }
 
     fn scored(&mut self, score: fn(&mut Self) -> Result<Bytes>) -> Result<()> {
-        let (member, score) = (self.string()?, score(self)?);
+        let member = self.string()?;
+        let score = score(self)?;
         (self.each)(Found::Member("ZADD", vec![score, member]))
     }
 
@@ -160,7 +162,8 @@ impl Reader<'_> {
     /// encoding after its last expiry is removed.
     fn packed_hash_with_expiries(&mut self) -> Result<()> {
         self.unpack(Form::Listpack, |packed| {
-            let (pair, expires) = ([packed.element()?, packed.element()?], packed.integer()?);
+            let pair = [packed.element()?, packed.element()?];
+            let expires = packed.integer()?;
             Some(field(pair, (expires != 0).then_some(expires)))
         })
     }

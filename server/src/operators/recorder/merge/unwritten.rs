@@ -19,7 +19,8 @@ impl Merger {
         let arrivals = self.unsent_arrivals();
         for (node, server) in &mut self.servers {
             for place in 0..server.items.len() {
-                let (item, next) = (&server.items[place], server.items.get(place + 1));
+                let item = &server.items[place];
+                let next = server.items.get(place + 1);
                 let falls_silent = next.is_none() && !server.runs_on && !item.is_gap;
                 if !item.is_kill && !falls_silent {
                     continue;
