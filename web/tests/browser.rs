@@ -259,7 +259,9 @@ fn servers_and_messages_have_details() {
 fn memory_grows_seldom_and_by_much() {
     let mut playground = playground("rough-weather");
     let size = core::arch::wasm32::memory_size::<0>;
-    let (begun, mut before, mut leaps) = (size(), size(), 0);
+    let begun = size();
+    let mut before = size();
+    let mut leaps = 0;
     while !playground.run_until(60.0 * SECOND, 100) {
         leaps += usize::from(size() > before);
         before = size();
