@@ -85,11 +85,9 @@ fn other_readings(chosen: &Reading, found: Option<&Contradiction>) -> Vec<(Readi
         nil_read,
         initial: initial.map(Into::into),
     };
-    let (cas, nil, initial) = (
-        chosen.failed_cas,
-        chosen.nil_read,
-        chosen.initial.as_deref(),
-    );
+    let cas = chosen.failed_cas;
+    let nil = chosen.nil_read;
+    let initial = chosen.initial.as_deref();
     let zero = initial.or(Some("0"));
     let mut others = match found {
         None => vec![(with(FailedCas::Mismatch, nil, initial), CAS.into())],
@@ -159,7 +157,8 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
     let rows: Vec<[String; 4]> = places
         .iter()
         .map(|place| {
-            let (call, source) = (&history.calls[*place], &history.sources[*place]);
+            let call = &history.calls[*place];
+            let source = &history.sources[*place];
             let lines = match source.lines {
                 Some((line, Some(end))) => format!("lines {line}, {end}"),
                 Some((line, None)) => format!("line {line}"),
@@ -180,7 +179,9 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
         let cells = rows.iter().map(|row| row[column].chars().count());
         cells.max().unwrap_or(0)
     };
-    let (first, second, third) = (width(0), width(1), width(2));
+    let first = width(0);
+    let second = width(1);
+    let third = width(2);
     let draw = |[lines, client, says, bar]: &[String; 4]| {
         format!("  {lines:first$}  {client:second$}  {says:third$}  {bar}")
     };

@@ -376,7 +376,8 @@ fn shard(text: &str) -> Result<Shard, String> {
 fn setting(text: &str) -> Result<SettingChange, String> {
     let wrong = "write PATH=VALUE, for example raft.election_timeout=500ms";
     let (path, value) = text.rsplit_once('=').ok_or(wrong)?;
-    let (path, value) = (path.trim().into(), value.into());
+    let path = path.trim().into();
+    let value = value.into();
     Ok(SettingChange { path, value })
 }
 

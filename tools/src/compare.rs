@@ -72,7 +72,8 @@ fn outcomes(experiment: &Experiment, threads: Option<NonZeroUsize>) -> Vec<RunOu
     let runs = 2 * experiment.setup().seeds;
     let threads = threads.or_else(|| thread::available_parallelism().ok());
     let threads = threads.map_or(1, NonZeroUsize::get).min(runs as usize);
-    let (next, bar) = (AtomicU32::new(0), pool::bar(runs.into(), false));
+    let next = AtomicU32::new(0);
+    let bar = pool::bar(runs.into(), false);
     let work = || {
         let places = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
         let own = places.take_while(|place| *place < runs);

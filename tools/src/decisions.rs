@@ -21,7 +21,8 @@ pub struct Decisions {
 
 impl Decisions {
     pub fn of(checker: &Checker) -> Decisions {
-        let (undecided, given_up) = (checker.undecided_answers(), checker.undecided());
+        let undecided = checker.undecided_answers();
+        let given_up = checker.undecided();
         // The answer at which a search gave up counts as both compared and undecided, so subtract
         // it once.
         let answers = checker.comparisons(Check::Linearizable) + undecided - given_up;

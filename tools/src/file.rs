@@ -50,9 +50,10 @@ pub struct Opened {
 impl Opened {
     /// Opens a file. `-` stands for standard input.
     pub fn new(path: &Path) -> io::Result<Opened> {
-        let (mut rest, len): (Box<dyn Read>, u64) = match path.as_os_str() == "-" {
-            true => (Box::new(io::stdin()), 0),
-            false => (Box::new(File::open(path)?), path.metadata()?.len()),
+        let (mut rest, len): (Box<dyn Read>, u64) = if path.as_os_str() == "-" {
+            (Box::new(io::stdin()), 0)
+        } else {
+            (Box::new(File::open(path)?), path.metadata()?.len())
         };
         let head = files::head(&mut rest)?;
         Ok(Opened { head, rest, len })
@@ -110,9 +111,10 @@ pub fn read(path: &Path, input: Input) -> Result<String> {
 
 /// Writes a file of `kind`, unless that would replace one of another kind. `path` may be a pipe.
 pub fn write(path: &Path, kind: FileKind, content: impl AsRef<[u8]>) -> io::Result<()> {
-    let head = match path.is_file() {
-        true => files::head(File::open(path)?)?,
-        false => Vec::new(),
+    let head = if path.is_file() {
+        files::head(File::open(path)?)?
+    } else {
+        Vec::new()
     };
     files::check_output(path, &head, kind)?;
     fs::write(path, content)

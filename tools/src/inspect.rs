@@ -8,9 +8,10 @@ use crate::cli::InspectArgs;
 /// Prints the directory's contents. Returns false if the data is damaged or can't be trusted.
 pub fn run(args: &InspectArgs) -> Result<bool> {
     let found = DirectoryInspection::of(&args.dir, args.verify)?;
-    let text = match args.json {
-        true => format!("{:#}\n", serde_json::to_value(&found)?),
-        false => found.text(),
+    let text = if args.json {
+        format!("{:#}\n", serde_json::to_value(&found)?)
+    } else {
+        found.text()
     };
     crate::output::print_lines(&text);
     Ok(found.sound)

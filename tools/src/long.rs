@@ -62,9 +62,10 @@ pub fn run(args: &LongArgs) -> Result<bool> {
         took: began.elapsed(),
         in_use,
     };
-    match args.json {
-        true => println!("{}", as_json(&endurance, &result)),
-        false => print(&endurance, &result),
+    if args.json {
+        println!("{}", as_json(&endurance, &result))
+    } else {
+        print(&endurance, &result)
     }
     Ok(result.failure.is_none())
 }
@@ -85,7 +86,8 @@ fn megabytes(bytes: u64) -> String {
 }
 
 fn print(endurance: &Endurance, result: &LongRun) {
-    let (world, seconds) = (result.run.world(), result.took.as_secs_f64().max(1e-9));
+    let world = result.run.world();
+    let seconds = result.took.as_secs_f64().max(1e-9);
     let simulated = world.now().0 as f64 / SECOND as f64;
     let Duration(faults) = endurance.between_faults;
     println!(

@@ -46,7 +46,8 @@ impl Named {
         };
         let end = scenario.end;
         let mut world = World::of(Arc::new(scenario));
-        let (mut latest, mut steps) = (None, 0);
+        let mut latest = None;
+        let mut steps = 0;
         while steps < failing && world.next_time().is_some_and(|next| next <= end) {
             // The run may end with a panic of the core.
             let step = panic::catch_unwind(AssertUnwindSafe(|| world.take_step()));
@@ -75,7 +76,8 @@ pub fn run(args: &MutantsArgs) -> Result<bool> {
         some => some,
     };
     let jobs = jobs(args.seeds);
-    let (mut missed, mut rows) = (0, Vec::new());
+    let mut missed = 0;
+    let mut rows = Vec::new();
     for bug in mutants {
         let bar = pool::bar(jobs.len() as u64, args.json);
         bar.set_message(bug.name());

@@ -17,9 +17,10 @@ pub(crate) use print_line as println;
 /// Escapes `text`, which was made from `format`. If a value has added a line end, the whole text
 /// becomes one line.
 pub fn escaped(format: &str, text: &str) -> String {
-    match text.matches('\n').count() == format.matches('\n').count() {
-        true => terminal::lines(text),
-        false => terminal::one_line(text.trim_matches('\n')),
+    if text.matches('\n').count() == format.matches('\n').count() {
+        terminal::lines(text)
+    } else {
+        terminal::one_line(text.trim_matches('\n'))
     }
 }
 

@@ -43,9 +43,10 @@ impl Job {
 impl fmt::Display for Job {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.mode.name(), self.seed)?;
-        match self.level == RunMode::level_of(self.seed) {
-            true => Ok(()),
-            false => write!(f, " {}", self.level),
+        if self.level == RunMode::level_of(self.seed) {
+            Ok(())
+        } else {
+            write!(f, " {}", self.level)
         }
     }
 }

@@ -26,7 +26,9 @@ pub fn run(args: &RunArgs) -> Result<bool> {
         Tell::Detail => Weight::Detail,
         Tell::All => Weight::Trace,
     };
-    let (name, seed, servers) = (&scenario.name, scenario.seed, scenario.nodes);
+    let name = &scenario.name;
+    let seed = scenario.seed;
+    let servers = scenario.nodes;
     println!("# {name}, seed {seed}, {servers} servers");
     for line in scenario.notice.lines() {
         println!("# {line}");
@@ -45,7 +47,8 @@ pub fn run(args: &RunArgs) -> Result<bool> {
         }
     });
 
-    let (world, checker) = (timeline.world(), timeline.observer());
+    let world = timeline.world();
+    let checker = timeline.observer();
     println!("\n# at {end}, after {} steps", world.steps());
     warnings.extend(file.unreached(world));
     warnings.extend(missed_steps(&file, &text));
@@ -64,11 +67,14 @@ pub fn run(args: &RunArgs) -> Result<bool> {
         let Some(first) = seen().next() else {
             continue;
         };
-        let result = match unexpected.contains(&rule) {
-            true => "FAILED",
-            false => "failed as expected",
+        let result = if unexpected.contains(&rule) {
+            "FAILED"
+        } else {
+            "failed as expected"
         };
-        let (name, step, times) = (rule.name(), first.step, seen().count());
+        let name = rule.name();
+        let step = first.step;
+        let times = seen().count();
         println!(
             "{result}: {name} at step {step}: {} ({times} times)",
             first.seen

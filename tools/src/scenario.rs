@@ -25,7 +25,8 @@ pub fn check(path: &Path, text: &str) -> anyhow::Result<()> {
 /// Returns warnings for refused and unreached actions. Runs the file as far as its last action,
 /// unless that takes more than about a second.
 fn refusals(file: &ScenarioFile) -> Vec<Warning> {
-    let (mut world, mut refusals) = (file.world(), Vec::new());
+    let mut world = file.world();
+    let mut refusals = Vec::new();
     while world.actions_done() < file.scenario.actions.len()
         && world.next_time().is_some_and(|next| next <= file.end())
         && let Some(step) = world.take_step()

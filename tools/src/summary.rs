@@ -106,9 +106,12 @@ fn print_commands(session: &mut Session, mut query: SentQuery) -> usize {
 }
 
 fn text(phrases: &[Phrase]) -> String {
-    let all = phrases.iter().map(|it| match it.is_code {
-        true => format!("`{}`", it.text),
-        false => it.text.clone(),
+    let all = phrases.iter().map(|it| {
+        if it.is_code {
+            format!("`{}`", it.text)
+        } else {
+            it.text.clone()
+        }
     });
     all.collect()
 }

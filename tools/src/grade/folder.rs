@@ -33,7 +33,8 @@ fn walk(folder: &Path, prefix: &str, exercise: Option<&Path>, found: &mut Found)
         entries.with_context(|| format!("can't read the folder {}", folder.display()))?;
     entries.sort_by_key(fs::DirEntry::file_name);
     for entry in entries {
-        let (path, own_name) = (entry.path(), entry.file_name());
+        let path = entry.path();
+        let own_name = entry.file_name();
         let name = format!("{prefix}{}", own_name.to_string_lossy());
         let lower = own_name.to_string_lossy().to_lowercase();
         let is_of_system = lower.starts_with('.')

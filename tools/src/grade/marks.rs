@@ -255,8 +255,10 @@ impl Teacher {
         file: &ScenarioFile,
     ) -> Result<(World, Checker, Vec<Warning>)> {
         let mut refusals = Vec::new();
-        let (end, max) = (scenario.end, self.max_steps);
-        let (mut world, mut checker) = (World::of(Arc::new(scenario)), Checker::default());
+        let end = scenario.end;
+        let max = self.max_steps;
+        let mut world = World::of(Arc::new(scenario));
+        let mut checker = Checker::default();
         while world.next_time().is_some_and(|next| next <= end) {
             if world.steps() >= max {
                 bail!("the run takes more than {max} steps (--max-steps)");

@@ -51,16 +51,18 @@ pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
     lines.extend(aligned(&table));
     let graded = || rows.iter().filter_map(|row| row.marks.as_ref());
     let full = graded().filter(|marks| points(marks) == most).count();
-    let (graded, all) = (graded().count(), rows.len());
+    let graded = graded().count();
+    let all = rows.len();
     lines.push(format!(
         "\nGraded: {graded} of {all}. With all points: {full}."
     ));
 
     for (question, number) in teacher.exercise.questions.iter().zip(1..) {
         if question.right.is_none() {
-            let why = match question.choices.is_empty() {
-                true => "--csv has the answers",
-                false => "is this the students' copy?",
+            let why = if question.choices.is_empty() {
+                "--csv has the answers"
+            } else {
+                "is this the students' copy?"
             };
             lines.push(format!(
                 "Question {number} has no `right` answer, so it gives no point: {why}"
@@ -99,7 +101,8 @@ fn printable(text: &str, width: usize) -> String {
 
 /// Formats the grades as in RFC 4180, with the byte order mark by which Excel recognizes UTF-8.
 pub fn csv(teacher: &Teacher, rows: &[Row]) -> String {
-    let (most, questions) = (teacher.parts.len(), teacher.exercise.questions.len());
+    let most = teacher.parts.len();
+    let questions = teacher.exercise.questions.len();
     let mut header = ["file", "student", "points", "of"]
         .map(String::from)
         .to_vec();

@@ -27,7 +27,8 @@ pub fn is_map(text: &str) -> bool {
 }
 
 pub fn read(text: &str) -> Result<Content<'_>> {
-    let (mut events, mut notes) = (Vec::new(), Notes::default());
+    let mut events = Vec::new();
+    let mut notes = Notes::default();
     let mut items = Items::new(text);
     while let Some(rest) = items.next()? {
         let line = items.line;

@@ -163,7 +163,8 @@ fn pairs<'e>(events: &'e [Event<'e>], notes: &mut Notes) -> Result<Vec<Pair<'e>>
     let mut pairs: Vec<Pair> = Vec::new();
     // By client, the place in `pairs` of its request without an answer.
     let mut open: BTreeMap<&str, usize> = BTreeMap::new();
-    let (mut index, mut written_time) = (None, None);
+    let mut index = None;
+    let mut written_time = None;
 
     for (time, event) in (0..).zip(events) {
         let Event { line, client, .. } = event;

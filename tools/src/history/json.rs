@@ -67,14 +67,16 @@ pub fn read(text: &str) -> Result<Content<'static>> {
     let first: Option<(usize, Map<String, Value>)> = next(&mut Items::new(text))?;
     let mut items = Items::new(text);
     if first.is_some_and(|(_, first)| first.contains_key("f") && !first.contains_key("op")) {
-        let (mut events, mut notes) = (Vec::new(), Notes::default());
+        let mut events = Vec::new();
+        let mut notes = Notes::default();
         while let Some((line, object)) = next(&mut items)? {
             let event = as_map(object).and_then(|map| edn::event(line, &as_edn(map), &mut notes));
             events.push(event.with_context(|| format!("line {line}"))?);
         }
         return Ok(Content::Events(events, notes));
     }
-    let (mut history, mut all) = (History::default(), Vec::<(usize, Fields)>::new());
+    let mut history = History::default();
+    let mut all = Vec::<(usize, Fields)>::new();
     while let Some((line, fields)) = next::<Fields>(&mut items)? {
         let first = all.first().map_or(&fields, |(_, first)| first);
         let call = call(&fields, line, &first.start, &mut history.notes);
@@ -100,7 +102,8 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
 
     // Rewrite a copy of each call to its second meaning. `why` describes the first such change.
     let has_keys = calls.iter().any(|call| !call.key.is_empty());
-    let (mut calls, mut why) = (calls.to_vec(), None);
+    let mut calls = calls.to_vec();
+    let mut why = None;
     for ((line, fields), call) in all.iter().zip(&mut calls) {
         let is_outcome = |name: &str| OUTCOMES.contains(&&*name.to_lowercase());
         // The unknown fields that could stand for a missing `key`, `end` and `result`.

@@ -26,7 +26,8 @@ pub fn has_events(text: &str) -> bool {
 pub fn read(text: &str) -> Result<Content<'_>> {
     // In a log, read only lines with a logger's name, because its final report quotes events again.
     let is_log = has_logged_events(text);
-    let (mut events, mut notes) = (Vec::new(), Notes::default());
+    let mut events = Vec::new();
+    let mut notes = Notes::default();
     for (number, line) in (1..).zip(text.lines()) {
         let columns = if is_log { message(line) } else { Some(line) };
         match columns.filter(|columns| is_event(columns)) {

@@ -45,9 +45,10 @@ impl fmt::Display for Reading {
             initial.map(|value| format!("--initial {value}")),
         ];
         let options: Vec<String> = options.into_iter().flatten().collect();
-        match options.is_empty() {
-            true => write!(f, "--failed-cas no-effect"),
-            false => write!(f, "{}", options.join(" ")),
+        if options.is_empty() {
+            write!(f, "--failed-cas no-effect")
+        } else {
+            write!(f, "{}", options.join(" "))
         }
     }
 }

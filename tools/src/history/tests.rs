@@ -37,7 +37,8 @@ fn a_misspelled_doubled_or_dropped_field_gets_a_message_or_changes_nothing() {
         let expected = read(&sample, form).expect("it is valid");
         assert_eq!(expected.notes.to_string(), "");
         for seed in 0..500 {
-            let (mut rng, mut lines) = (Rng::new(seed), sample.clone());
+            let mut rng = Rng::new(seed);
+            let mut lines = sample.clone();
             let mut pick = |count: usize| rng.below(count as u64) as usize;
             let line = pick(lines.len());
             let fields = &mut lines[line];

@@ -107,7 +107,8 @@ impl Values {
     pub fn answer(&self, pair: &Pair, event: &Event, reading: &Reading) -> Result<Option<Answer>> {
         let (_, request) = pair.request;
         let (key, asked) = self.split(request)?;
-        let (sent, got) = (&request.value, &event.value);
+        let sent = &request.value;
+        let got = &event.value;
         let mismatch = || {
             format!(
                 "the answer {got} does not fit the request {sent} in line {}",

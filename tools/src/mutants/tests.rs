@@ -82,7 +82,8 @@ fn catching(bug: KnownBug, mut jobs: &[Job]) -> Result<Option<Job>> {
 #[test]
 fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
     let stored = fs::read_to_string(STORED)?;
-    let (mut lines, mut missed) = (String::new(), Vec::new());
+    let mut lines = String::new();
+    let mut missed = Vec::new();
     for &bug in KnownBug::ALL {
         if is_caught_by_scenario(bug)? {
             continue;

@@ -105,9 +105,10 @@ pub fn own_name() -> &'static str {
 /// Windows.
 pub fn quoted(word: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || "+,-./:=@\\_".contains(c);
-    match !word.is_empty() && word.chars().all(is_plain) {
-        true => word.into(),
-        false => format!("\"{}\"", word.replace('"', "\\\"")),
+    if !word.is_empty() && word.chars().all(is_plain) {
+        word.into()
+    } else {
+        format!("\"{}\"", word.replace('"', "\\\""))
     }
 }
 

@@ -228,9 +228,10 @@ impl Calm {
 }
 
 fn deposed(leader: &Leader, node: usize, server: &Server, names: &[String]) -> End {
-    let what = match server.term > leader.term {
-        true => format!("{} moves to term {}", names[node], server.term.0),
-        false => "it steps down".into(),
+    let what = if server.term > leader.term {
+        format!("{} moves to term {}", names[node], server.term.0)
+    } else {
+        "it steps down".into()
     };
     End::Failed(Verdict {
         failed: Check::LeaderStays.id().into(),

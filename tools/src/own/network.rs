@@ -90,7 +90,9 @@ impl Network {
         let mut rng = rng_for(self.seed, &[now, from as u64, to as u64, place as u64]);
         let on_time = (now + rng.between(1, MAX_LATENCY)).max(self.last_arrival[from][to]);
 
-        let (mut route, mut delay, mut copy) = (Route::default(), None, None);
+        let mut route = Route::default();
+        let mut delay = None;
+        let mut copy = None;
         let waiting = self.waiting.iter().position(|(own, ..)| *own == link);
         if let Some(place) = waiting.filter(|_| now < self.until) {
             let (_, kind, span) = self.waiting.remove(place);

@@ -149,7 +149,8 @@ impl Plan {
     pub fn draw(run: u64, choices: &Choices) -> Plan {
         let mut rng = Rng::new(run);
         let servers = if rng.below(4) == 0 { 5 } else { 3 };
-        let (unit, units) = (choices.unit, rng.between(6, MAX_UNITS));
+        let unit = choices.unit;
+        let units = rng.between(6, MAX_UNITS);
         let mut draw = Draw {
             rng,
             servers,
@@ -158,7 +159,8 @@ impl Plan {
         };
         let mut faults = choices.faults.clone();
         faults.retain(|kind| *kind != FaultKind::Crash || choices.restarts);
-        let (faults, triggers) = (draw.some(&faults), draw.some(&choices.triggers()));
+        let faults = draw.some(&faults);
+        let triggers = draw.some(&choices.triggers());
         let triggered_percent = draw.one(&[20, 60, 90]);
 
         let mut actions = Vec::new();
@@ -171,15 +173,14 @@ impl Plan {
             draw.rng.between(2, units)
         } {
             let is_triggered = !triggers.is_empty() && draw.rng.below(100) < triggered_percent;
-            let (kind, after) = (draw.one(&faults), is_triggered.then(|| draw.one(&triggers)));
+            let kind = draw.one(&faults);
+            let after = is_triggered.then(|| draw.one(&triggers));
             actions.push(draw.fault(kind, after));
         }
         // In a quarter of the runs, a minority crashes for good during the second half.
         if choices.faults.contains(&FaultKind::Crash) && draw.rng.below(4) == 0 {
-            let (at, on) = (
-                draw.rng.between(draw.until / 2, draw.until - 1),
-                draw.minority(),
-            );
+            let at = draw.rng.between(draw.until / 2, draw.until - 1);
+            let on = draw.minority();
             actions.push(Action {
                 at,
                 kind: Kind::Fault(FaultKind::Crash),
@@ -286,9 +287,10 @@ impl Draw {
 
     fn minority(&mut self) -> Vec<usize> {
         let first = self.server();
-        match self.servers > 3 && self.rng.below(2) == 0 {
-            true => vec![first, first + self.other()],
-            false => vec![first],
+        if self.servers > 3 && self.rng.below(2) == 0 {
+            vec![first, first + self.other()]
+        } else {
+            vec![first]
         }
     }
 

@@ -178,7 +178,8 @@ impl Process {
         nodes: &[String],
         notes: &mut VecDeque<String>,
     ) -> Result<Result<Answer, Silence>> {
-        let (mut bytes, mut left) = (Vec::new(), MAX_STEP_BYTES);
+        let mut bytes = Vec::new();
+        let mut left = MAX_STEP_BYTES;
         while left > 0 {
             bytes.clear();
             self.read_line(&mut bytes, left);
@@ -229,7 +230,8 @@ impl Process {
             self.output.consume(count);
             // Output that resembles an answer shows that the program has started, so cut the long
             // timeout for a start down to that of a step.
-            let (left, usual) = (&self.watched.ticks_left, ticks(SECONDS_FOR_STEP));
+            let left = &self.watched.ticks_left;
+            let usual = ticks(SECONDS_FOR_STEP);
             if left.load(SeqCst) > usual && says_done(&String::from_utf8_lossy(line)) {
                 left.fetch_min(usual, SeqCst);
             }

@@ -186,7 +186,8 @@ impl<'a> Report<'a> {
     }
 
     fn failure(&self, survey: &Survey, shrunk: &Shrunk) -> Result<Value> {
-        let (args, plan) = (self.args, &shrunk.run.plan);
+        let args = self.args;
+        let plan = &shrunk.run.plan;
         // Only the plan of a run with faults has a unit of time.
         let (run, file) = match plan.unit {
             Some(_) => (
@@ -195,7 +196,8 @@ impl<'a> Report<'a> {
             ),
             None => ("without faults".into(), "raft-calm.jsonl".into()),
         };
-        let (path, program) = (args.out.join(file), args.program_text());
+        let path = args.out.join(file);
+        let program = args.program_text();
         let without = String::from_iter(
             args.without
                 .iter()
@@ -227,12 +229,13 @@ impl<'a> Report<'a> {
             )
         })?;
         let link = link::trace_link(&args.page, &text);
-        let watch = match text.len() <= MAX_BYTES {
-            true => watch(args, &path, link.as_deref()),
-            false => format!(
+        let watch = if text.len() <= MAX_BYTES {
+            watch(args, &path, link.as_deref())
+        } else {
+            format!(
                 "The page and --trace can't open this trace, because it has more than {} MiB.",
                 MAX_BYTES >> 20
-            ),
+            )
         };
         self.say(&format!("Repeat: {}\n{watch}", printable(&repeat)));
 
@@ -255,7 +258,8 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
             .into_iter()
             .filter(|check| args.omits_check(*check)),
     );
-    let (on, failure) = (trace.checks(), trace.failure());
+    let on = trace.checks();
+    let failure = trace.failure();
     let doubt = trace.warnings().first_doubt().filter(|_| failure.is_none());
     let warnings = trace
         .warnings()
@@ -294,18 +298,14 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
         );
         println!("{json}");
     } else {
-        let (lines, servers) = (
-            count_in_digits(trace.lines().len() as u64, "line"),
-            count_in_digits(trace.header().nodes.len() as u64, "server"),
-        );
+        let lines = count_in_digits(trace.lines().len() as u64, "line");
+        let servers = count_in_digits(trace.header().nodes.len() as u64, "server");
         let tell = |failure: &Failure| failure::text(&trace, failure, &args.page);
         let verdict = failure
             .as_ref()
             .map_or_else(|| format!("No check fails.{}", coverage::text(&gaps)), tell);
-        let (checks, watch) = (
-            checks(args, &on, trace.fields()),
-            watch(args, path, link.as_deref()),
-        );
+        let checks = checks(args, &on, trace.fields());
+        let watch = watch(args, path, link.as_deref());
         print(&format!(
             "The trace has {lines} and {servers}. {checks}\n\n{verdict}\n\n{watch}"
         ));
@@ -354,18 +354,20 @@ fn shrinking(shrunk: &Shrunk) -> String {
     }
     let mut text = format!("Run {} fails.", plan.run);
     if let Some(is_finished) = shrunk.is_finished {
-        let (faults, left) = (plan.faults(), plan.actions.len());
+        let faults = plan.faults();
+        let left = plan.actions.len();
         let parts = format!(
             "{} and {}",
             count_in_digits(faults as u64, "fault"),
             count_in_digits((left - faults) as u64, "command")
         );
-        text += &match left < shrunk.actions_before {
-            true => format!(
+        text += &if left < shrunk.actions_before {
+            format!(
                 " Shrunk from {} to {left}: {parts}.",
                 count_in_digits(shrunk.actions_before as u64, "action")
-            ),
-            false => format!(" It has {parts}."),
+            )
+        } else {
+            format!(" It has {parts}.")
         };
         if !is_finished {
             text += " --again shrinks it further.";
@@ -381,9 +383,10 @@ fn shrinking(shrunk: &Shrunk) -> String {
 
 /// Returns instructions for watching the trace in the page.
 fn watch(args: &TestRaftArgs, file: &Path, link: Option<&str>) -> String {
-    let serve = match args.page == crate::address::LOCAL_PAGE {
-        true => "Watch:  serve the page with `flotilla play` or `cargo xtask play`",
-        false => "Watch:  start a browser",
+    let serve = if args.page == crate::address::LOCAL_PAGE {
+        "Watch:  serve the page with `flotilla play` or `cargo xtask play`"
+    } else {
+        "Watch:  start a browser"
     };
     match link.filter(|link| link.len() <= MAX_PRINTED_LINK) {
         Some(link) => format!("{serve}, and open\n{link}"),

@@ -178,7 +178,8 @@ struct Running<'a, 'p> {
 /// The program can't be started, or breaks the protocol.
 pub fn run(cluster: &mut Cluster, setup: &Setup, plan: Plan) -> Result<Run> {
     cluster.prepare(plan.servers)?;
-    let (names, checks) = (plan.nodes(), setup.checks.as_deref());
+    let names = plan.nodes();
+    let checks = setup.checks.as_deref();
     let mut running = Running {
         plan: &plan,
         setup,
@@ -218,7 +219,8 @@ pub fn run(cluster: &mut Cluster, setup: &Setup, plan: Plan) -> Result<Run> {
     } = running;
     seen.fields = traits.fields;
     traits.stores |= cluster.has_files();
-    let (first_applied, first_elected) = (calm.first_applied(), calm.first_elected());
+    let first_applied = calm.first_applied();
+    let first_elected = calm.first_elected();
     Ok(Run {
         plan,
         lines,

@@ -118,7 +118,9 @@ impl Search<'_> {
     /// Tries random plans until one fails or a limit is reached. Returns the number of runs, and
     /// the failed one.
     fn find_failure(&mut self, setup: &Setup, choices: &Choices) -> Result<(u64, Option<Run>)> {
-        let (args, began, bar) = (self.args, self.began, self.report.bar());
+        let args = self.args;
+        let began = self.began;
+        let bar = self.report.bar();
         let seconds = args.seconds.or(args.runs.is_none().then_some(SECONDS));
         let plan = |place: usize| {
             let has_runs = args.runs.is_none_or(|runs| place < runs as usize);

@@ -58,7 +58,8 @@ impl Shrinking<'_, '_> {
         let actions = self.best.plan.actions.len();
         self.bar
             .set_message(format!("Shrinking the run: {actions} actions"));
-        let (deadline, failed) = (self.deadline, &self.best.failed);
+        let deadline = self.deadline;
+        let failed = &self.best.failed;
         let plan = |place: usize| {
             plans
                 .get(place)
@@ -80,7 +81,8 @@ impl Shrinking<'_, '_> {
     /// Removes halves, then quarters, and at last single actions.
     fn remove_parts(&mut self) {
         let mut size = self.best.plan.actions.len().div_ceil(2).max(1);
-        let (mut first, mut is_smaller) = (0, false);
+        let mut first = 0;
+        let mut is_smaller = false;
         loop {
             let plan = &self.best.plan;
             let starts = (first..plan.actions.len()).step_by(size);
@@ -117,10 +119,8 @@ fn changed(plan: &Plan, plans: impl IntoIterator<Item = Plan>) -> Vec<Plan> {
 /// Returns the plan without the actions after the failure. It leaves time for a smaller plan to
 /// fail a little later.
 fn without_later_actions(run: &Run) -> Vec<Plan> {
-    let (plan, end) = (
-        &run.plan,
-        run.lines.last().map_or(0, |line| line.at.0 / 1_000),
-    );
+    let plan = &run.plan;
+    let end = run.lines.last().map_or(0, |line| line.at.0 / 1_000);
     let until = plan.until.min(end + 2 * plan.unit.unwrap_or(0));
     let shorter = without(plan, |place| plan.actions[place].at > end);
     changed(plan, [Plan { until, ..shorter }])
@@ -145,7 +145,8 @@ fn with_one_delay(plan: &Plan) -> Vec<Plan> {
     let (Some(place), Some(unit)) = (plan.actions.iter().position(is_flaky), plan.unit) else {
         return Vec::new();
     };
-    let (at, mut plans) = (plan.actions[place].at, Vec::new());
+    let at = plan.actions[place].at;
+    let mut plans = Vec::new();
     for after in [Trigger::Election, Trigger::Append, Trigger::Commit].map(Some) {
         // Try a short and a long delay, from the triggering server (offset 0) to the next one and
         // back.

@@ -44,7 +44,8 @@ impl Survey {
             "no check can run. Report `apply` in the answers, even while it is empty, or `term` and `role`: see {}",
             crate::address::protocol()
         );
-        let (mut applied, mut elected) = (Vec::new(), Vec::new());
+        let mut applied = Vec::new();
+        let mut elected = Vec::new();
         for number in 1..=CALM_RUNS {
             let run = workers.run(&survey.setup, Plan::calm(number))?;
             if run.failed.is_some() {
@@ -116,7 +117,8 @@ fn median(mut times: Vec<u64>) -> Option<u64> {
 /// The first lines in which two runs of one plan differ. Notes may differ: they often have the real
 /// time.
 pub fn difference(one: &Run, other: &Run) -> Option<[String; 2]> {
-    let (mut ones, mut others) = (without_notes(one), without_notes(other));
+    let mut ones = without_notes(one);
+    let mut others = without_notes(other);
     loop {
         match [ones.next(), others.next()] {
             [None, None] => return None,

@@ -47,7 +47,8 @@ impl<'a> Workers<'a> {
         plan: impl Fn(usize) -> Option<Plan> + Sync,
         is_wanted: impl Fn(&Result<Run>) -> bool + Sync,
     ) -> Option<(usize, Result<Run>)> {
-        let (next, is_found) = (AtomicUsize::new(0), AtomicBool::new(false));
+        let next = AtomicUsize::new(0);
+        let is_found = AtomicBool::new(false);
         let seen = Mutex::new(&mut self.seen);
         let work = |cluster: &mut Cluster| {
             while !is_found.load(SeqCst) {

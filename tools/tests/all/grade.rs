@@ -267,7 +267,8 @@ fn a_students_text_stays_text() {
 
 #[test]
 fn a_teachers_mistakes_are_named() {
-    let (teachers, folder) = (exercise("stale-read"), answers("stale-read"));
+    let teachers = exercise("stale-read");
+    let folder = answers("stale-read");
     let handout = fs::read_to_string(&teachers).expect("it exists");
     let other = folder_of(&[(
         "answers.zip",

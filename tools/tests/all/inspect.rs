@@ -93,9 +93,10 @@ fn image(path: &Path) -> BTreeMap<String, (Vec<u8>, SystemTime)> {
         .map(|entry| entry.expect("it can be listed").path())
         .map(|file| {
             // On Windows, a locked file can't be read.
-            let content = match cfg!(windows) && file.ends_with("LOCK") {
-                true => Vec::new(),
-                false => fs::read(&file).expect("it can be read"),
+            let content = if cfg!(windows) && file.ends_with("LOCK") {
+                Vec::new()
+            } else {
+                fs::read(&file).expect("it can be read")
             };
             (file.display().to_string(), (content, modified(&file)))
         })
@@ -301,9 +302,10 @@ fn a_server_that_runs_is_named_and_not_disturbed() {
     let (code, printed) = text(place.path(), &["--verify"]);
     assert_eq!(code, 0, "{printed}");
     // On Windows, the locked file with the number can't be read.
-    let holder = match cfg!(windows) {
-        true => "in use by another process".into(),
-        false => format!("in use by process {}", std::process::id()),
+    let holder = if cfg!(windows) {
+        "in use by another process".into()
+    } else {
+        format!("in use by process {}", std::process::id())
     };
     assert!(printed.contains(&holder), "{printed}");
     assert_eq!(image(place.path()), before);

@@ -46,7 +46,8 @@ pub fn summary(on: &[Check], fields: Fields, has_failed: bool) -> Value {
 
 /// Like `Trace::not_covered`, for all runs of a search.
 pub fn not_covered(args: &TestRaftArgs, survey: &Survey, outcome: &Outcome) -> Vec<String> {
-    let (seen, fields) = (&outcome.seen, survey.traits.fields);
+    let seen = &outcome.seen;
+    let fields = survey.traits.fields;
     let mut gaps = seen.coverage.gaps();
     // If no server took a snapshot, the last sentence is the one about snapshots.
     if let (Some(gap), Some(advice)) = (gaps.last_mut(), &survey.advice.snapshots)

@@ -63,7 +63,8 @@ fn details(trace: &Trace, failure: &Failure, line: usize) -> String {
         .filter(|_| failure.check == Some(Check::Progress));
     for message in received.into_iter().chain(answer) {
         if let Some(body) = trace.content(message).body.as_ref().map(Json::text) {
-            let (label, body) = (trace.label(message), shorten(body, MAX_CHARS));
+            let label = trace.label(message);
+            let body = shorten(body, MAX_CHARS);
             text += &format!("\nThe body of {}: {}", printable(&label), printable(&body));
         }
     }

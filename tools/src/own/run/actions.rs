@@ -66,7 +66,8 @@ impl Running<'_, '_> {
 
     /// Carries out an action, whose servers are offsets from the server `first`.
     pub(super) fn act(&mut self, action: &Action, first: usize) -> Result<(), Stop> {
-        let (servers, left) = (self.plan.servers, self.plan.until.saturating_sub(self.now));
+        let servers = self.plan.servers;
+        let left = self.plan.until.saturating_sub(self.now);
         if left == 0 {
             return Ok(());
         }

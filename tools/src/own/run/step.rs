@@ -137,12 +137,11 @@ impl Running<'_, '_> {
         let or_null = |json: &Option<Json>| json.as_ref().map_or("null", Json::text).to_owned();
         let (name, rest) = match request {
             Request::Start => {
-                let (stored, folder) = (
-                    or_null(&self.hosts[node].stored),
-                    self.cluster.folder(node).to_string_lossy(),
-                );
-                let (own, all, folder) =
-                    (json!(self.names[node]), json!(self.names), json!(folder));
+                let stored = or_null(&self.hosts[node].stored);
+                let folder = self.cluster.folder(node).to_string_lossy();
+                let own = json!(self.names[node]);
+                let all = json!(self.names);
+                let folder = json!(folder);
                 (
                     "start",
                     format!(r#","node":{own},"nodes":{all},"stored":{stored},"folder":{folder}"#),
@@ -150,7 +149,8 @@ impl Running<'_, '_> {
             }
             Request::Wake => ("wake", String::new()),
             Request::Receive(message) => {
-                let (from, body) = (&self.names[message.from], or_null(&message.body));
+                let from = &self.names[message.from];
+                let body = or_null(&message.body);
                 ("receive", format!(r#","from":"{from}","body":{body}"#))
             }
             Request::Propose(command) => ("propose", format!(r#","command":"{command}""#)),
@@ -160,7 +160,8 @@ impl Running<'_, '_> {
 
     /// Takes from an answer what is not part of the trace.
     fn keep(&mut self, step: &Step, answer: &mut Answer) {
-        let (node, traits) = (step.node, &mut self.traits);
+        let node = step.node;
+        let traits = &mut self.traits;
         traits.has_answered = true;
         traits.fields = traits.fields.union(answer.fields);
         traits.stores |= answer.store.is_some();
