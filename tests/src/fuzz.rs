@@ -127,13 +127,15 @@ pub fn commands(bytes: &[u8]) {
     if let Ok(stamped) = StampedCommand::decode(bytes) {
         assert_eq!(StampedCommand::decode(&stamped.encode()), Ok(stamped));
     }
-    let (mut rest, mut log) = (bytes, Vec::new());
+    let mut rest = bytes;
+    let mut log = Vec::new();
     while let Ok((stamped, more)) = postcard::take_from_bytes::<StampedCommand>(rest) {
         log.push(stamped);
         rest = more;
     }
     let config = small_cache();
-    let (mut one, mut other) = (Cache::new(config.clone()), Cache::new(config.clone()));
+    let mut one = Cache::new(config.clone());
+    let mut other = Cache::new(config.clone());
     for (at, stamped) in log.iter().enumerate() {
         if at == log.len() / 2 {
             let saved = other.snapshot();

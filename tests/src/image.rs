@@ -133,7 +133,8 @@ fn record(body: &[u8]) -> Bytes {
 }
 
 fn snapshot_file(covers: Position) -> String {
-    let (index, term) = (covers.index, covers.term);
+    let index = covers.index;
+    let term = covers.term;
     format!("snapshot-{:020}-{:010}.snap", index.0, term.0)
 }
 

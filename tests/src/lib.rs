@@ -124,7 +124,8 @@ impl Run {
     /// Runs a scenario and passes each explained event to `watch`.
     #[must_use]
     pub fn of(scenario: Scenario, mut watch: impl FnMut(&Explanation)) -> Run {
-        let (end, mut text) = (scenario.end, String::new());
+        let end = scenario.end;
+        let mut text = String::new();
         let mut timeline = Timeline::new(scenario, Checker::default());
         timeline.run_until(end, u64::MAX, &mut |_, step| {
             for event in &step.events {
@@ -136,7 +137,8 @@ impl Run {
             }
         });
 
-        let (world, checker) = (timeline.world(), timeline.observer());
+        let world = timeline.world();
+        let checker = timeline.observer();
         let _ = writeln!(
             text,
             "{end} end step={} {}",
@@ -146,7 +148,8 @@ impl Run {
         for rule in Check::ALL {
             let mut seen = checker.failed().iter().filter(|seen| seen.check == rule);
             if let Some(first) = seen.next() {
-                let (rule, nodes) = (record::text(&rule), record::text(&first.nodes));
+                let rule = record::text(&rule);
+                let nodes = record::text(&first.nodes);
                 let _ = writeln!(text, "broken {rule} step={} nodes={nodes}", first.step);
             }
         }

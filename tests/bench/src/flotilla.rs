@@ -31,7 +31,8 @@ pub(crate) fn run(level: EventLevel, servers: u64, window: u64, proposals: u64) 
         server
     };
     let servers = ids.iter().map(start).collect();
-    let (mail, mut out) = (VecDeque::new(), Output::default());
+    let mail = VecDeque::new();
+    let mut out = Output::default();
     out.level = level;
     let mut cluster = Cluster {
         servers,
@@ -43,7 +44,8 @@ pub(crate) fn run(level: EventLevel, servers: u64, window: u64, proposals: u64) 
 
     let payload = Bytes::from(vec![7; 128]);
     let first = cluster.servers[0].commit().0;
-    let (mut proposed, mut committed) = (0, 0);
+    let mut proposed = 0;
+    let mut committed = 0;
     while committed < proposals {
         let room = (window - (proposed - committed)).min(proposals - proposed);
         cluster.propose(&payload, room);

@@ -122,7 +122,8 @@ fn leader_of(scenario: &Scenario) -> NodeId {
 
 /// Messages between servers, and the latency of each read.
 fn messages(scenario: Scenario, start: Instant, end: Instant) -> (u64, Vec<Duration>) {
-    let (mut sent, mut waits) = (0, Vec::new());
+    let mut sent = 0;
+    let mut waits = Vec::new();
     let mut timeline = Timeline::new(scenario, ());
     timeline.run_until(end, u64::MAX, &mut |_, step| {
         let peer = |what: &SimEventKind| {
@@ -268,7 +269,8 @@ impl Cluster {
     }
 
     fn ask(&mut self, body: RequestBody) {
-        let (client, id) = (ClientId(1), 1);
+        let client = ClientId(1);
+        let id = 1;
         self.feed(0, Input::Request(Request { client, id, body }));
     }
 

@@ -18,7 +18,9 @@ const WASM: &str = concat!(
 pub(crate) fn compare(seconds: u64, rounds: usize) {
     let text = scenario(seconds);
     let has_wasm = Path::new(WASM).exists();
-    let (mut native, mut wasm, mut steps) = (Vec::new(), Vec::new(), 0);
+    let mut native = Vec::new();
+    let mut wasm = Vec::new();
+    let mut steps = 0;
     for _ in 0..rounds {
         let (rate, count) = run(&text, seconds);
         steps = count;

@@ -32,7 +32,8 @@ impl Bulk {
     pub fn start(ports: &[u16]) -> Bulk {
         let shared = Arc::new(Shared::default());
         let start = |&port: &u16| {
-            let (shared, mut rng) = (Arc::clone(&shared), Rng::new(port.into()));
+            let shared = Arc::clone(&shared);
+            let mut rng = Rng::new(port.into());
             thread::spawn(move || {
                 while !shared.is_over.load(Ordering::Relaxed) {
                     // The server may be down.
@@ -62,10 +63,8 @@ fn write(port: u16, rng: &mut Rng, shared: &Shared) -> io::Result<()> {
     let (bytes, count) = SIZES[rng.below(SIZES.len() as u64) as usize];
     let value = "x".repeat(bytes);
     for _ in 0..count {
-        let (key, seconds) = (
-            format!("bulk:{}", rng.below(1_000_000)),
-            rng.between(1, 120),
-        );
+        let key = format!("bulk:{}", rng.below(1_000_000));
+        let seconds = rng.between(1, 120);
         client.send(&["SET", &key, &value, "EX", &seconds.to_string()])?;
     }
     for _ in 0..count {

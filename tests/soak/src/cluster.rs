@@ -149,7 +149,8 @@ impl Cluster {
 
     /// Starts a server in a shell that has run these commands.
     pub fn start_after(&mut self, node: usize, commands: &str) -> Result<()> {
-        let (mut shell, serve) = (Command::new("sh"), self.command("serve", node));
+        let mut shell = Command::new("sh");
+        let serve = self.command("serve", node);
         shell.args(["-c", &format!("{commands}; exec \"$0\" \"$@\"")]);
         shell.arg(serve.get_program()).args(serve.get_args());
         self.spawn(node, shell)

@@ -156,7 +156,8 @@ pub fn run(store: &mut dyn Store, plan: Plan) -> Result<Outcome> {
     })?;
     failovers.sort_unstable();
 
-    let (acknowledged, done) = (locked(&shared.acknowledged), locked(&shared.done));
+    let acknowledged = locked(&shared.acknowledged);
+    let done = locked(&shared.done);
     Ok(Outcome {
         plan,
         acknowledged: acknowledged.len(),
@@ -176,7 +177,8 @@ fn list_of(worker: usize) -> String {
 
 /// Lets the leaders fail. After each share of the jobs, it waits until the store has none left.
 fn direct(store: &mut dyn Store, plan: Plan, shared: &Shared) -> Result<Vec<Duration>> {
-    let (share, mut failovers) = (plan.jobs / plan.failures, Vec::new());
+    let share = plan.jobs / plan.failures;
+    let mut failovers = Vec::new();
     let wait_for_jobs = |count: usize| {
         let begin = Instant::now();
         while locked(&shared.acknowledged).len() < count {

@@ -26,7 +26,8 @@ pub struct Verdict {
 impl Verdict {
     /// Fails if answers contradict each other, or if too few were checked to say that they don't.
     pub fn ensure_linearizable(&self) -> Result<()> {
-        let (answers, undecided) = (self.answers, self.undecided);
+        let answers = self.answers;
+        let undecided = self.undecided;
         if let Some(contradiction) = &self.contradiction {
             bail!("answers contradict each other: {contradiction}");
         }
@@ -95,7 +96,8 @@ mod tests {
 
     /// Asks at `from` and gets the answer at `to`, in milliseconds.
     fn call(from: u64, to: u64, operation: Operation, result: OperationResult) -> [Noted; 2] {
-        let (from, to) = (Instant(from * 1_000), Instant(to * 1_000));
+        let from = Instant(from * 1_000);
+        let to = Instant(to * 1_000);
         let client = ClientId(1);
         let operation = Arc::new(operation);
         let asked = What::Asked(Arc::clone(&operation));
@@ -110,14 +112,18 @@ mod tests {
     }
 
     fn set(at: u64) -> [Noted; 2] {
-        let (key, value, ttl) = ("k".into(), "v".into(), None);
+        let key = "k".into();
+        let value = "v".into();
+        let ttl = None;
         let answer = Answer::Written { version: 0 };
         let written = OperationResult::Applied { index: 0, answer };
         call(at, at + 1, Operation::Put { key, value, ttl }, written)
     }
 
     fn get(at: u64, value: Option<&'static str>) -> [Noted; 2] {
-        let (key, node, path) = ("k".into(), None, ReadPath::Log);
+        let key = "k".into();
+        let node = None;
+        let path = ReadPath::Log;
         let found = OperationResult::Found {
             value: value.map(Into::into),
             index: 0,

@@ -49,8 +49,10 @@ pub fn run(plan: &Plan) -> Result<()> {
     ensure!(cfg!(target_os = "linux"), "lasting faults need Linux");
     let rows = Case::rows(plan.only);
     ensure!(!rows.is_empty(), "no round has such a name");
-    let (mut servers, mut rng) = (Servers::new(plan.set)?, Rng::new(plan.seed));
-    let (begin, mut outcomes) = (Instant::now(), BTreeMap::<_, Vec<_>>::new());
+    let mut servers = Servers::new(plan.set)?;
+    let mut rng = Rng::new(plan.seed);
+    let begin = Instant::now();
+    let mut outcomes = BTreeMap::<_, Vec<_>>::new();
     for (number, row) in rows.iter().cycle().enumerate() {
         if number >= rows.len() && begin.elapsed() >= plan.time {
             break;
@@ -109,7 +111,8 @@ fn round(servers: &mut Servers, case: Case) -> Result<Outcome> {
         sleep(Duration::from_secs(1));
         load.spread();
     }
-    let (during, seen) = (begin..Instant::now(), watch.seen());
+    let during = begin..Instant::now();
+    let seen = watch.seen();
     drop(overload);
     let ended = fault.and_then(|throttle| servers.end_fault(case, throttle));
 

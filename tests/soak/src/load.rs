@@ -109,9 +109,11 @@ impl Load {
                 own: 0,
                 notes: Vec::new(),
             };
-            let (stop, spreads) = (Arc::clone(&stop), Arc::clone(&spreads));
+            let stop = Arc::clone(&stop);
+            let spreads = Arc::clone(&spreads);
             thread::spawn(move || {
-                let (first, mut seen) = (worker.server, 0);
+                let first = worker.server;
+                let mut seen = 0;
                 while !stop.load(Ordering::Relaxed) {
                     if seen < spreads.load(Ordering::Relaxed) {
                         seen += 1;
@@ -162,7 +164,8 @@ impl Load {
 }
 
 fn get(key: String) -> Operation {
-    let (node, path) = (None, ReadPath::Log);
+    let node = None;
+    let path = ReadPath::Log;
     Operation::Get { key, node, path }
 }
 
@@ -179,7 +182,8 @@ impl Worker {
             value: self.new_value(),
             ttl: None,
         };
-        let (put_a, put_b) = (put(a.clone()), put(b.clone()));
+        let put_a = put(a.clone());
+        let put_b = put(b.clone());
         let operations = match self.rng.below(23) {
             0 => vec![put_a, put_b],
             1 => vec![get(a), put_b, get(b)],
@@ -218,7 +222,8 @@ impl Worker {
     }
 
     fn draw(&mut self) -> Operation {
-        let (kind, place) = (self.rng.below(20), self.rng.below(SHARED));
+        let kind = self.rng.below(20);
+        let place = self.rng.below(SHARED);
         // Numbers and texts have keys of their own, so that no request fails.
         let number = format!("{}:number:{place}", self.name);
         let key = format!("{}:text:{place}", self.name);
@@ -435,7 +440,8 @@ fn result(operation: &Operation, reply: Option<Reply>) -> OperationResult {
 }
 
 fn answer_in_batch(reply: Reply) -> Answer {
-    let (version, expires) = (0, None);
+    let version = 0;
+    let expires = None;
     match reply {
         Reply::Bulk(value) => Answer::Found(Found::Value(Some(VersionedValue {
             value,

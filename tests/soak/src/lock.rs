@@ -34,7 +34,8 @@ impl Lockers {
     pub fn start(ports: &[u16]) -> Lockers {
         let is_over = Arc::new(AtomicBool::new(false));
         let start = |first: usize| {
-            let (is_over, ports) = (Arc::clone(&is_over), ports.to_vec());
+            let is_over = Arc::clone(&is_over);
+            let ports = ports.to_vec();
             thread::spawn(move || {
                 Locker {
                     ports,
@@ -89,11 +90,9 @@ impl Locker {
     /// Increments under the lock until `is_over`, and returns the numbers that it wrote. The client
     /// keeps one name, because a request without an answer may still take the lock.
     fn run(mut self, number: usize, is_over: &AtomicBool) -> Result<Vec<i64>> {
-        let (name, own, mut written) = (
-            format!("client{number}"),
-            format!("lock:written:{number}"),
-            Vec::new(),
-        );
+        let name = format!("client{number}");
+        let own = format!("lock:written:{number}");
+        let mut written = Vec::new();
         while !is_over.load(Ordering::Relaxed) {
             thread::sleep(PAUSE);
             let Reply::Integer(counter) = self.ask(&["EVAL", ACQUIRE, "0", &name])? else {

@@ -81,13 +81,19 @@ fn main() -> Result<()> {
     let mut cluster = Cluster::new(&built_server()?, dir.path(), cli.servers, &set)?;
     cluster.start_all()?;
 
-    let (mut rng, begin) = (Rng::new(cli.seed), Instant::now());
-    let (mut rounds, mut answers, mut late) = (0, 0, Vec::new());
-    let (mut silence, max_silence) = (Micros::ZERO, max_silence(cli.servers));
+    let mut rng = Rng::new(cli.seed);
+    let begin = Instant::now();
+    let mut rounds = 0;
+    let mut answers = 0;
+    let mut late = Vec::new();
+    let mut silence = Micros::ZERO;
+    let max_silence = max_silence(cli.servers);
     cluster.wait_until_whole()?;
-    let (bulk, term) = (Bulk::start(cluster.ports()), cluster.info(1, "raft_term"));
+    let bulk = Bulk::start(cluster.ports());
+    let term = cluster.info(1, "raft_term");
     let lockers = Lockers::start(cluster.ports());
-    let (mut usage, mut periods) = (Usage::default(), Vec::new());
+    let mut usage = Usage::default();
+    let mut periods = Vec::new();
     while begin.elapsed() < Duration::from_secs(cli.minutes * 60) {
         let fault = Fault::ALL[rng.below(Fault::ALL.len() as u64) as usize];
         let fault = if cli.no_faults { Fault::None } else { fault };
@@ -147,10 +153,8 @@ fn run_jobs(cli: &Cli) -> Result<()> {
             Failure::Kill
         },
     };
-    let (dir, mut set) = (
-        tempfile::tempdir()?,
-        Vec::from_iter(cli.set.iter().map(String::as_str)),
-    );
+    let dir = tempfile::tempdir()?;
+    let mut set = Vec::from_iter(cli.set.iter().map(String::as_str));
     let outcome = if cli.sentinel {
         jobs::run(&mut Sentinel::start(dir.path(), &set)?, plan)?
     } else {
@@ -193,7 +197,8 @@ fn report(periods: &[Usage]) -> Result<()> {
 
 /// Deletes the keys of earlier rounds. They have no expiry, so they would fill the cache.
 fn delete_checked_keys(cluster: &Cluster) -> Result<()> {
-    let (mut client, mut cursor) = (cluster.client(1)?, "0".to_owned());
+    let mut client = cluster.client(1)?;
+    let mut cursor = "0".to_owned();
     let text = |reply: &Reply| match reply {
         Reply::Bulk(bytes) => String::from_utf8_lossy(bytes).into_owned(),
         _ => String::new(),

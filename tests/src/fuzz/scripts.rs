@@ -112,12 +112,10 @@ fn expand(rule: &str, depth: u32, choices: &mut &[u8], out: &mut String) {
         if letter == '$'
             && let Some(symbol) = letters.next()
         {
-            let (rules, choice) = (
-                rules(symbol),
-                choices
-                    .split_off_first()
-                    .map_or(0, |byte| usize::from(*byte)),
-            );
+            let rules = rules(symbol);
+            let choice = choices
+                .split_off_first()
+                .map_or(0, |byte| usize::from(*byte));
             let chosen = rules[choice % rules.len()];
             let is_too_deep = depth > MAX_DEPTH && chosen.contains('$');
             expand(
@@ -134,7 +132,8 @@ fn expand(rule: &str, depth: u32, choices: &mut &[u8], out: &mut String) {
 
 fn run(source: &[u8]) -> (Result<Value, ScriptError>, Context) {
     let words: [Bytes; 2] = ["one".into(), "2".into()];
-    let (mut script, mut context) = (Script::new(source, "fuzz"), Context::default());
+    let mut script = Script::new(source, "fuzz");
+    let mut context = Context::default();
     (script.keys, script.arguments) = (&words, &words);
     script.level = Level::NEWEST;
     (Lua.run(&script, &mut context), context)

@@ -46,10 +46,8 @@ fn run(commands: &[Command]) {
     );
 
     for (words, index) in commands.iter().zip(3..) {
-        let (sequence, operation) = (
-            Sequence(index),
-            Operation::Redis(RedisCommand::new(words.clone())),
-        );
+        let sequence = Sequence(index);
+        let operation = Operation::Redis(RedisCommand::new(words.clone()));
         let apply = cache::Command::Apply(Apply {
             session: SessionId(2),
             sequence,
@@ -74,7 +72,9 @@ fn run(commands: &[Command]) {
 
 /// The commands, and the error that ends them. The stream comes in pieces of this length.
 fn commands(bytes: &[u8], piece: usize) -> (Vec<Command>, Option<ProtocolError>) {
-    let (mut parser, mut input, mut found) = (Parser::default(), BytesMut::new(), Vec::new());
+    let mut parser = Parser::default();
+    let mut input = BytesMut::new();
+    let mut found = Vec::new();
     for piece in bytes.chunks(piece.max(1)) {
         input.extend_from_slice(piece);
         loop {
@@ -105,7 +105,8 @@ pub fn frame(bytes: &[u8]) {
 }
 
 fn frames(bytes: &[u8], piece: usize) -> (Vec<Frame>, Option<FrameError>) {
-    let (mut input, mut found) = (BytesMut::new(), Vec::new());
+    let mut input = BytesMut::new();
+    let mut found = Vec::new();
     for piece in bytes.chunks(piece.max(1)) {
         input.extend_from_slice(piece);
         loop {

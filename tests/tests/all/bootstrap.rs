@@ -164,12 +164,11 @@ impl Cluster<'_> {
     fn boot(&mut self, id: NodeId) {
         let server = self.server(id);
         let files = server.disk.list();
-        match files.iter().any(|file| Bootstrap::is_data(&file.name)) {
-            true => self.serve(id),
-            false => {
-                let listed = (1..=server.listed).map(NodeId);
-                server.process = Process::Bootstraps(Bootstrap::new(id, listed));
-            }
+        if files.iter().any(|file| Bootstrap::is_data(&file.name)) {
+            self.serve(id)
+        } else {
+            let listed = (1..=server.listed).map(NodeId);
+            server.process = Process::Bootstraps(Bootstrap::new(id, listed));
         }
     }
 
@@ -189,7 +188,8 @@ impl Cluster<'_> {
 
     fn crash(&mut self, id: NodeId) {
         self.stop(id);
-        let (bytes, names) = (self.rng.below(200), self.rng.below(3));
+        let bytes = self.rng.below(200);
+        let names = self.rng.below(3);
         let disk = &mut self.server(id).disk;
         disk.crash(&Survivors::first(&disk.unsynced(), bytes, names));
         if self.may_be_wiped.contains(&id) && self.rng.below(2) == 0 {
@@ -220,7 +220,9 @@ impl Cluster<'_> {
     }
 
     fn serve(&mut self, id: NodeId) {
-        let (config, seed, now) = (Arc::clone(&self.config), self.rng.bits(), self.now);
+        let config = Arc::clone(&self.config);
+        let seed = self.rng.bits();
+        let now = self.now;
         let server = self.server(id);
         let founders = server.founders.get_or_insert(Founders::new(server.listed));
         let member = Member {
@@ -347,13 +349,16 @@ impl Cluster<'_> {
     }
 
     fn step(&mut self, id: NodeId, input: Input) {
-        let (now, seed, mut effects) = (self.now, self.seed, Effects::default());
+        let now = self.now;
+        let seed = self.seed;
+        let mut effects = Effects::default();
         let Process::Serves(replica) = &mut self.server(id).process else {
             return;
         };
         replica.take_step(now, [input], &mut effects);
         assert_eq!(replica.failure(), None, "seed {seed}: {id} stops");
-        let (founding, superseded) = (replica.founding(), replica.superseded());
+        let founding = replica.founding();
+        let superseded = replica.superseded();
         if let Some(own) = founding {
             let first = *self.founding.get_or_insert(own);
             assert_eq!(own, first, "seed {seed}: a second founding is committed");
@@ -416,7 +421,8 @@ impl Cluster<'_> {
 #[test]
 fn one_cluster_is_founded_and_loses_nothing_whatever_happens_to_a_minority_of_disks() {
     const SEEDS: u64 = 300;
-    let (mut seen, mut working) = (Seen::default(), 0);
+    let mut seen = Seen::default();
+    let mut working = 0;
     for seed in 0..SEEDS {
         let mut cluster = Cluster::new(seed, &mut seen);
         cluster.run();

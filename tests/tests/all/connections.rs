@@ -61,8 +61,11 @@ fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
     let mut scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
     scenario.server = Config::for_servers();
     change(&mut scenario);
-    let (end, mut world) = (scenario.end, World::of(Arc::new(scenario)));
-    let (mut traffic, mut operations, mut snapshots) = (Vec::new(), 0, 0);
+    let end = scenario.end;
+    let mut world = World::of(Arc::new(scenario));
+    let mut traffic = Vec::new();
+    let mut operations = 0;
+    let mut snapshots = 0;
     while let Some(step) = world.take_step().filter(|step| step.time < end) {
         let events = step.traffic();
         traffic.extend(events.map(|it| (step.time, it.client.0, it.traffic.clone())));

@@ -79,7 +79,8 @@ impl Server {
             mutants: Mutants::default(),
             snapshots_in_files: false,
         };
-        let (disk, mut effects) = (SimDisk::default(), Effects::default());
+        let disk = SimDisk::default();
+        let mut effects = Effects::default();
         let start = (Instant::ZERO, &mut effects);
         let replica = Replica::start(Arc::clone(config), member, 1, &disk, start);
         let mut server = Server {
@@ -123,7 +124,8 @@ impl Server {
         let Some(write) = self.snapshots.front() else {
             return;
         };
-        let (id, ops) = (write.id, write.ops.len());
+        let id = write.id;
+        let ops = write.ops.len();
         write.ops[self.done]
             .execute(&mut self.disk)
             .expect("there is no end to it");
@@ -182,7 +184,8 @@ fn a_million_writes_need_no_more_disk_than_the_configuration_says() {
             server.disk.files().collect::<Vec<_>>()
         );
     }
-    let (most, applied) = (server.most, server.replica.applied().index.0);
+    let most = server.most;
+    let applied = server.replica.applied().index.0;
     println!(
         "{WRITES} writes of {written} bytes to {KEYS} keys: at most {most} bytes of disk, bound {bound}"
     );

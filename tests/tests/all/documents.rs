@@ -26,9 +26,10 @@ fn table(head: &str, rows: impl IntoIterator<Item = String>) -> String {
 /// The sources outside this manual, in brackets.
 fn cited(sources: &str) -> String {
     let others = Vec::from_iter(sources.split("; ").filter(|it| !it.starts_with("docs/")));
-    match others.is_empty() {
-        true => String::new(),
-        false => format!(" ({})", others.join("; ")),
+    if others.is_empty() {
+        String::new()
+    } else {
+        format!(" ({})", others.join("; "))
     }
 }
 
@@ -185,9 +186,10 @@ fn options(row: &Command, level: Level) -> Vec<&'static str> {
     let row = commands_at(level).find(|it| it.name == row.name);
     let syntax = row.expect("no level removes a command").syntax;
     // The translation for level 1 lacks the conditions of EXPIRE.
-    let syntax = match level == Level::ONE {
-        true => syntax.trim_end_matches("[NX|XX|GT|LT]"),
-        false => syntax,
+    let syntax = if level == Level::ONE {
+        syntax.trim_end_matches("[NX|XX|GT|LT]")
+    } else {
+        syntax
     };
     let words = syntax.split(|it: char| !it.is_ascii_uppercase());
     words.filter(|word| !word.is_empty()).collect()
@@ -269,7 +271,10 @@ fn every_check_known_bug_and_mode_is_documented() {
             cited(it.source())
         )
     };
-    let bugs = table("injected bug | what goes wrong", KnownBug::ALL.iter().map(bug));
+    let bugs = table(
+        "injected bug | what goes wrong",
+        KnownBug::ALL.iter().map(bug),
+    );
     check(page, "the bugs", &bugs);
     let mode = |it: &RunMode| format!("`{}` | {}", it.name(), it.description());
     let modes = table("mode | what happens", RunMode::ALL.iter().map(mode));
@@ -296,7 +301,8 @@ fn every_alert_is_documented() {
         };
         let cause = defaults.iter().fold(kind.cause(), with_default);
         let severity = format!("{:?}", kind.severity());
-        let (name, advice) = (kind.name(), kind.advice());
+        let name = kind.name();
+        let advice = kind.advice();
         format!("## `{name}`\n\n**{severity}.** {cause}\n\n{advice}\n\n")
     };
     let text: String = AlertKind::ALL.iter().map(row).collect();
@@ -305,7 +311,8 @@ fn every_alert_is_documented() {
 
 #[test]
 fn the_manual_and_the_help_name_the_newest_level() {
-    let (level, release) = (Level::NEWEST, Release::NEWEST);
+    let level = Level::NEWEST;
+    let release = Release::NEWEST;
     let upgrade = include_str!("../../../docs/operate/upgrade.md");
     let levels = include_str!("../../../docs/reference/levels.md");
     let scenarios = include_str!("../../../docs/experiment/scenarios.md");

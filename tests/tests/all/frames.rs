@@ -76,7 +76,8 @@ fn frames() -> Vec<Frame> {
         traffic: Traffic::Requests,
     });
     let messages = messages().into_iter().map(enveloped);
-    let (client, id) = (ClientId(2), 6);
+    let client = ClientId(2);
+    let id = 6;
     let requests = bodies()
         .into_iter()
         .map(|body| Frame::Request(Request { client, id, body }));
@@ -94,7 +95,8 @@ fn frames() -> Vec<Frame> {
 }
 
 fn of_version_3() -> Vec<Frame> {
-    let (at, settings) = (CalendarTime(27), vec![("policy".into(), "lru".into())]);
+    let at = CalendarTime(27);
+    let settings = vec![("policy".into(), "lru".into())];
     let operations = vec![
         Operation::ExpireAt {
             key: "k".into(),
@@ -174,14 +176,14 @@ fn of_subscriptions() -> Frame {
         acknowledged: Sequence(20),
         operation: Operation::Series(changes.map(|it| Operation::Subscriptions(it.into())).into()),
     }));
-    let (client, id) = (ClientId(2), 7);
+    let client = ClientId(2);
+    let id = 7;
     Frame::Request(Request { client, id, body })
 }
 
 fn of_redis_commands() -> [Frame; 2] {
-    let (mut command, key) = (RedisCommand::new(vec!["GET".into(), "k".into()]), || {
-        "k".into()
-    });
+    let mut command = RedisCommand::new(vec!["GET".into(), "k".into()]);
+    let key = || "k".into();
     (command.database, command.resp3) = (3, true);
     let seen = vec![Seen::Version(17), Seen::Absent(EntryId(22))];
     let operation = Operation::Batch(vec![
@@ -198,7 +200,9 @@ fn of_redis_commands() -> [Frame; 2] {
         }),
         Operation::Read(Query::Copies(Index(8))),
     ]);
-    let (client, id, sequence) = (ClientId(2), 6, Sequence(20));
+    let client = ClientId(2);
+    let id = 6;
+    let sequence = Sequence(20);
     let body = RequestBody::Command(Command::Apply(Apply {
         session: SessionId(18),
         sequence,
@@ -242,7 +246,9 @@ fn position() -> Position {
 }
 
 fn messages() -> Vec<Message> {
-    let (term, last, covers) = (Term(7), position(), position());
+    let term = Term(7);
+    let last = position();
+    let covers = position();
     let stamped = StampedCommand {
         time: LogTime(23),
         reads: vec![ReadCount {
@@ -337,7 +343,8 @@ fn messages() -> Vec<Message> {
 }
 
 fn operations() -> Vec<Operation> {
-    let (key, value) = (|| "k".into(), || "v".into());
+    let key = || "k".into();
+    let value = || "v".into();
     let ttl = Some(TimeToLive(16));
     vec![
         Operation::Put {

@@ -40,7 +40,8 @@ fn every_scenario_runs_as_recorded_and_does_what_it_expects() {
         });
     };
     for file in FILES {
-        let (id, scenario) = (file.id, file.scenario());
+        let id = file.id;
+        let scenario = file.scenario();
         assert_ne!(scenario.expect, Expect::default(), "{id} expects nothing");
         let run = Run::of(scenario, &mut example);
         assert!(run.failures.is_empty(), "{id}: {:#?}", run.failures);
@@ -123,7 +124,8 @@ fn links() -> Vec<(String, World)> {
 fn rare() -> Vec<SimEvent> {
     use raft::internal::Event as Raft;
     use replica::internal::Event as Replica;
-    let (first, second) = (NodeId(1), NodeId(2));
+    let first = NodeId(1);
+    let second = NodeId(2);
     let covers = Position::new(Term(2), Index(13));
     let message = MessageId(7);
     let raft = |event| SimEventKind::Replica(Replica::Raft(event));

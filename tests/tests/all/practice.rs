@@ -14,7 +14,8 @@ fn scenario(id: &str) -> Scenario {
 
 /// How many terms had a leader, and the captions of the clients' answers.
 fn run(scenario: Scenario) -> (u64, Vec<String>) {
-    let (end, mut answers) = (scenario.end, Vec::new());
+    let end = scenario.end;
+    let mut answers = Vec::new();
     let mut world = World::of(Arc::new(scenario));
     while world.now() < end
         && let Some(step) = world.take_step()

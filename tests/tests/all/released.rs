@@ -93,7 +93,8 @@ fn every_checkpoint_is_decoded_and_encoded_to_the_same_bytes() {
                 && let Some(stored) = &begin.checkpoint
             {
                 let place = format!("{version}, at byte {offset}");
-                let (disk, scripts) = (SimDisk::default(), RecordedScripts::default());
+                let disk = SimDisk::default();
+                let scripts = RecordedScripts::default();
                 let replica = begin.replica(&disk, &scripts, &mut Effects::default());
                 let encoded = replica.expect(&place).checkpoint().expect(&place);
                 assert!(encoded == *stored, "{place}: the bytes differ");

@@ -48,9 +48,11 @@ impl Operator {
     }
 
     fn poll(&mut self) {
-        let (until, seed) = (self.timeline.cursor() + POLL, self.seed);
+        let until = self.timeline.cursor() + POLL;
+        let seed = self.seed;
         self.timeline.run_until(until, u64::MAX, &mut |world, _| {
-            let (working, needed) = (working(world), majority(world.nodes().len()));
+            let working = working(world);
+            let needed = majority(world.nodes().len());
             let has_booted = world.nodes().iter().all(|node| node.runs() > 0);
             assert!(
                 working >= needed || !has_booted,
@@ -83,7 +85,8 @@ impl Operator {
 
     fn is_ready(&self, id: NodeId) -> bool {
         let world = self.timeline.world();
-        let (node, readiness) = (world.node(id), &self.readiness[id.0 as usize - 1]);
+        let node = world.node(id);
+        let readiness = &self.readiness[id.0 as usize - 1];
         let now = node.clock().at(self.timeline.cursor());
         node.replica()
             .is_some_and(|replica| readiness.not_ready(replica, now).is_none())
@@ -102,7 +105,8 @@ impl Operator {
         self.next_report = Instant::ZERO;
         let limit = self.timeline.cursor() + Duration::secs(30);
         while !self.is_ready(node) {
-            let (now, seed) = (self.timeline.cursor(), self.seed);
+            let now = self.timeline.cursor();
+            let seed = self.seed;
             assert!(now < limit, "seed {seed}: {node} never gets ready");
             self.poll();
         }
@@ -126,7 +130,8 @@ fn working(world: &World) -> usize {
 fn a_rolling_restart_that_waits_for_readiness_keeps_a_majority_and_fails_no_request() {
     let mut wiped = 0;
     for seed in 0..12 {
-        let (nodes, mut rng) = (if seed % 4 == 3 { 5 } else { 3 }, Rng::new(seed));
+        let nodes = if seed % 4 == 3 { 5 } else { 3 };
+        let mut rng = Rng::new(seed);
         let mut operator = Operator::new(seed, nodes);
         operator.wait(Duration::secs(2));
         for node in (1..=nodes).map(NodeId) {

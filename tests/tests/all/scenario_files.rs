@@ -342,9 +342,11 @@ fn add_fields(fields: &mut Vec<Field>, table: &str, value: &DeValue<'_>) {
 
 #[test]
 fn a_misspelled_doubled_or_dropped_field_gets_a_message_or_changes_nothing() {
-    let (mut rng, mut dropped) = (Rng::new(1), 0);
+    let mut rng = Rng::new(1);
+    let mut dropped = 0;
     for text in samples() {
-        let (right, mut fields) = (open(&text), Vec::new());
+        let right = open(&text);
+        let mut fields = Vec::new();
         let file = DeValue::Table(DeTable::parse(&text).expect("it is TOML").into_inner());
         add_fields(&mut fields, "", &file);
         for _ in 0..12 {
@@ -353,8 +355,9 @@ fn a_misspelled_doubled_or_dropped_field_gets_a_message_or_changes_nothing() {
                 end,
                 is_required,
             } = &fields[rng.below(fields.len() as u64) as usize];
-            let (before, field, after) =
-                (&text[..name.start], &text[name.start..*end], &text[*end..]);
+            let before = &text[..name.start];
+            let field = &text[name.start..*end];
+            let after = &text[*end..];
             let at = name.start + rng.below(name.len() as u64) as usize;
             let letter = &text[at..=at];
             let typed = ["", &letter.repeat(2), &letter.to_uppercase(), "-"][rng.below(4) as usize]

@@ -49,7 +49,8 @@ pub(super) fn size_aware(trace: &Trace, capacity: u64) -> Missed {
     let mut missed = Missed::default();
     let mut held: HashMap<u64, (u64, u64)> = HashMap::new();
     let mut objects: Vec<u64> = Vec::new();
-    let (mut rng, mut bytes) = (Rng::new(capacity), 0);
+    let mut rng = Rng::new(capacity);
+    let mut bytes = 0;
     let requests = trace.requests.iter().zip(trace.next_requests());
 
     for (now, (asked, next)) in (0_u64..).zip(requests) {

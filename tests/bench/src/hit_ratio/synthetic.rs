@@ -38,7 +38,8 @@ fn sized(object: u64) -> Request {
 }
 
 fn zipf() -> Trace {
-    let (mut rng, popular) = (Rng::new(1), Zipf::new(OBJECTS));
+    let mut rng = Rng::new(1);
+    let popular = Zipf::new(OBJECTS);
     let draws = (0..REQUESTS).map(|_| sized(popular.draw(&mut rng)));
     Trace {
         name: "Zipf".into(),
@@ -48,7 +49,8 @@ fn zipf() -> Trace {
 
 /// A Zipf load with scans: now and then, many objects are read once each.
 fn zipf_with_scans() -> Trace {
-    let (mut rng, popular) = (Rng::new(2), Zipf::new(OBJECTS));
+    let mut rng = Rng::new(2);
+    let popular = Zipf::new(OBJECTS);
     let mut requests = Vec::new();
     let mut scanned = OBJECTS;
     while (requests.len() as u64) < REQUESTS {
@@ -68,7 +70,8 @@ fn zipf_with_scans() -> Trace {
 
 /// A Zipf load in which the popular objects change from time to time.
 fn shifting_zipf() -> Trace {
-    let (mut rng, popular) = (Rng::new(3), Zipf::new(OBJECTS));
+    let mut rng = Rng::new(3);
+    let popular = Zipf::new(OBJECTS);
     let draws = (0..REQUESTS).map(|number| {
         let shift = number / 20_000 * 1_000;
         sized((popular.draw(&mut rng) + shift) % OBJECTS)

@@ -52,7 +52,8 @@ pub fn run() -> Result<()> {
 }
 
 fn measure(options: &Options, link: Link) -> Result<()> {
-    let (place, keys) = (super::place()?, options.megabytes * (1_000_000 / VALUE));
+    let place = super::place()?;
+    let keys = options.megabytes * (1_000_000 / VALUE);
     let mut cluster = Cluster::new(&built_server()?, place.path(), 3, &["maxmemory=8gb"])?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
@@ -63,10 +64,13 @@ fn measure(options: &Options, link: Link) -> Result<()> {
     until(|| cluster.nodes().all(is_idle))?;
 
     let leader = cluster.wait_for_leader()?;
-    let (follower, term) = (leader % 3 + 1, work::number(&cluster, leader, "raft_term")?);
-    let (mut client, is_done) = (cluster.client(leader)?, AtomicBool::new(false));
+    let follower = leader % 3 + 1;
+    let term = work::number(&cluster, leader, "raft_term")?;
+    let mut client = cluster.client(leader)?;
+    let is_done = AtomicBool::new(false);
     cluster.wipe(follower)?;
-    let (relay, begin) = (Relay::start(&mut cluster, follower, link)?, Instant::now());
+    let relay = Relay::start(&mut cluster, follower, link)?;
+    let begin = Instant::now();
     let (took, writes) = thread::scope(|scope| {
         let writer = scope.spawn(|| overwrite(&mut client, keys, options.writes, &is_done));
         let took = until(|| has_caught_up(&cluster, follower, keys)).map(|()| begin.elapsed());
@@ -76,10 +80,8 @@ fn measure(options: &Options, link: Link) -> Result<()> {
 
     let (simulated_bytes, simulated_time) = simulated::catch_up(link, keys, options.writes)?;
     let [data, written] = [keys, writes].map(|count| f64::from(count) * f64::from(VALUE) / 1e6);
-    let (sent, mbits) = (
-        relay.bytes() as f64 / 1e6,
-        link.bits_per_second as f64 / 1e6,
-    );
+    let sent = relay.bytes() as f64 / 1e6;
+    let mbits = link.bits_per_second as f64 / 1e6;
     println!(
         "| {mbits} Mbit/s | {} ms | {data} MB | {written:.1} MB | {sent:.1} MB | {:.2} | {:.1} s | {:.1} s | {} | {:.1} MB | {:.1} s |",
         link.round_trip.as_millis(),
@@ -108,7 +110,8 @@ fn set(client: &mut Client, key: u32) -> Result<()> {
 
 /// Overwrites values at a fixed rate until `is_done`, and returns how many it wrote.
 fn overwrite(client: &mut Client, keys: u32, per_second: u32, is_done: &AtomicBool) -> Result<u32> {
-    let (begin, mut count) = (Instant::now(), 0);
+    let begin = Instant::now();
+    let mut count = 0;
     while !is_done.load(Relaxed) {
         set(client, count % keys)?;
         count += 1;

@@ -23,14 +23,18 @@ const RUN: Duration = Duration::from_millis(400);
 pub fn compare(place: &Path) -> Result<()> {
     let files = [1, 2, 3].map(|number| prepared(&place.join(format!("writer-{number}"))));
     let files = files.into_iter().collect::<Result<Vec<_>>>()?;
-    let (mut alone, mut shared, mut ratios) = (Vec::new(), Vec::new(), Vec::new());
+    let mut alone = Vec::new();
+    let mut shared = Vec::new();
+    let mut ratios = Vec::new();
     for _ in 0..PAIRS {
-        let (one, three) = (rate_of_each(&files[..1])?, rate_of_each(&files)?);
+        let one = rate_of_each(&files[..1])?;
+        let three = rate_of_each(&files)?;
         alone.push(one);
         shared.push(three);
         ratios.push(three / one);
     }
-    let ([_, alone, _], [_, shared, _]) = (quartiles(alone), quartiles(shared));
+    let [_, alone, _] = quartiles(alone);
+    let [_, shared, _] = quartiles(shared);
     let [low, middle, high] = quartiles(ratios);
     println!("| syncs/s of one writer | of each of three writers | ratio | its quartiles |");
     println!("|--:|--:|--:|--:|");
@@ -68,7 +72,8 @@ fn rate_of_each(files: &[File]) -> Result<f64> {
 
 /// The time of each write with its sync.
 fn syncs(mut file: &File) -> Result<Vec<Duration>> {
-    let (begin, mut times) = (Instant::now(), Vec::new());
+    let begin = Instant::now();
+    let mut times = Vec::new();
     while begin.elapsed() < RUN {
         if times.len() % BLOCKS == 0 {
             file.rewind()?;

@@ -29,7 +29,8 @@ pub fn start(place: &Path, servers: usize) -> Result<(Vec<Child>, u16)> {
         .collect();
 
     let start = |place_of: usize| {
-        let (client, peer) = (address(&clients[place_of]), address(&peers[place_of]));
+        let client = address(&clients[place_of]);
+        let peer = address(&peers[place_of]);
         let name = format!("n{}", place_of + 1);
         let mut command = Command::new("etcd");
         command.arg("--data-dir").arg(place.join(&name));

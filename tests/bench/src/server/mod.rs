@@ -108,7 +108,8 @@ pub fn run() -> Result<()> {
     println!("{}\n", conditions()?);
     let place = place()?;
     let option = |name| std::env::args().skip_while(|arg| arg != name).nth(1);
-    let (place, only) = (place.path(), option("--only").unwrap_or_default());
+    let place = place.path();
+    let only = option("--only").unwrap_or_default();
 
     let replicated = || {
         disk::compare(place)?;

@@ -43,7 +43,8 @@ pub fn run(place: &Path, other: &str, only: &str) -> Result<()> {
     print_head();
     let loads = loads().into_iter().map(|(load, _)| load);
     for load in loads.filter(|load| is_paired(*load) && cells(*load).contains(only)) {
-        let ([own, _], [second, _]) = (own.subjects(load)?, second.subjects(load)?);
+        let [own, _] = own.subjects(load)?;
+        let [second, _] = second.subjects(load)?;
         let sides = Vec::from_iter(
             [own, second]
                 .into_iter()
@@ -68,7 +69,8 @@ pub fn run_single(place: &Path, only: &str) -> Result<()> {
     let mut cluster = Cluster::new(&built_server()?, place, 1, &[])?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
-    let ([own, _], redis) = (subjects_of(&cluster)?, redis::start(place)?);
+    let [own, _] = subjects_of(&cluster)?;
+    let redis = redis::start(place)?;
     let sides = [own, redis::subject(&redis)];
     for side in &sides {
         work::fill(&mut Client::connect(side.port, PATIENCE)?, KEYS)?;
@@ -95,7 +97,8 @@ pub fn print_head() {
 pub fn print_rows(load: Load, sides: &[Subject], runs: &[Vec<Run>]) {
     let (theirs, ours) = runs.split_last().expect("there are two or three");
     for (side, runs) in sides.iter().zip(ours) {
-        let (servers, ratios) = (side.processes.len(), compare(runs, theirs));
+        let servers = side.processes.len();
+        let ratios = compare(runs, theirs);
         println!("{} {servers} | {ratios} |", cells(load));
     }
 }
@@ -135,7 +138,8 @@ pub fn in_turn(
     let mut runs = vec![Vec::new(); sides.len()];
     // The sides take turns at going first.
     for at in (0..pairs).flat_map(|first| (first..first + sides.len()).map(|at| at % sides.len())) {
-        let (side, leader) = (&sides[at], &sides[at].processes[..1]);
+        let side = &sides[at];
+        let leader = &sides[at].processes[..1];
         let before = Usage::of(leader)?.processor;
         let seen = run(side)?;
         wait_until_idle(side)?;

@@ -48,7 +48,9 @@ impl Usage {
                 Ok(text.context("a field is missing")?.parse()?)
             };
             // Linux counts 100 ticks a second and pages of 4 KiB on the usual processors.
-            let (user, system, pages) = (field(14)?, field(15)?, field(24)?);
+            let user = field(14)?;
+            let system = field(15)?;
+            let pages = field(24)?;
             all.processor += Duration::from_millis((user + system) * 10);
             all.memory += pages * 4_096;
         }

@@ -50,7 +50,8 @@ fn run_for(port: u16, load: Load, wanted: f64) -> Result<Seen> {
     // redis-benchmark takes a number of requests instead of a time. It may fail at the end if the
     // last batch is smaller than the others.
     let batch = u64::from(load.connections * load.pipeline);
-    let (mut batches, mut requests) = (4, 0);
+    let mut batches = 4;
+    let mut requests = 0;
     loop {
         let seen = benchmark(port, load, batches * batch)?;
         requests += seen.requests;
@@ -112,7 +113,8 @@ fn read(table: &str, requests: u64) -> Option<Seen> {
     let mut lines = table
         .lines()
         .map(|line| line.split("\",\"").map(|one| one.trim_matches('"')));
-    let (names, values) = (lines.next()?, lines.next()?);
+    let names = lines.next()?;
+    let values = lines.next()?;
     let fields: Vec<(&str, &str)> = names.zip(values).collect();
     let number = |name: &str| -> Option<f64> {
         let (_, value) = fields.iter().find(|(found, _)| *found == name)?;

@@ -33,7 +33,8 @@ fn flotilla(place: &Path, keys: u32) -> Result<()> {
     cluster.start_all()?;
     cluster.wait_until_whole()?;
     let leader = cluster.wait_for_leader()?;
-    let (port, other) = (cluster.port(leader), leader % 3 + 1);
+    let port = cluster.port(leader);
+    let other = leader % 3 + 1;
     let term = work::number(&cluster, leader, "raft_term")?;
     row(
         "writing them",
@@ -53,7 +54,8 @@ fn flotilla(place: &Path, keys: u32) -> Result<()> {
     };
     until(|| cluster.nodes().all(is_idle))?;
     // The log must grow until a snapshot is due.
-    let (mut client, large) = (cluster.client(leader)?, "z".repeat(500_000));
+    let mut client = cluster.client(leader)?;
+    let large = "z".repeat(500_000);
     while is_idle(leader) {
         client.ask(&["SET", &work::key(0), &large])?;
     }
@@ -153,7 +155,8 @@ fn under_load(port: u16, keys: u32, task: impl FnOnce() -> Result<()>) -> Result
             waits.extend(writer.join().expect("it does not panic")?);
         }
         waits.sort_unstable();
-        let (count, slow) = (waits.len(), waits[waits.len() * 999 / 1_000]);
+        let count = waits.len();
+        let slow = waits[waits.len() * 999 / 1_000];
         Ok(format!(
             "{}; of {count} writes, 99.9% take at most {slow:.1?}, and all {:.1?}",
             took?,
@@ -163,10 +166,13 @@ fn under_load(port: u16, keys: u32, task: impl FnOnce() -> Result<()>) -> Result
 }
 
 fn write(port: u16, keys: u32, seed: u64, is_done: &AtomicBool) -> Result<Vec<Duration>> {
-    let (mut client, mut rng) = (Client::connect(port, PATIENCE)?, Rng::new(seed));
-    let (value, mut waits) = ("y".repeat(VALUE), Vec::new());
+    let mut client = Client::connect(port, PATIENCE)?;
+    let mut rng = Rng::new(seed);
+    let value = "y".repeat(VALUE);
+    let mut waits = Vec::new();
     while waits.is_empty() || !is_done.load(Relaxed) {
-        let (key, begin) = (work::key(rng.below(keys.into()) as u32), Instant::now());
+        let key = work::key(rng.below(keys.into()) as u32);
+        let begin = Instant::now();
         let reply = client.ask(&["SET", &key, &value])?;
         ensure!(matches!(reply, Reply::Status(_)), "SET: {reply:?}");
         waits.push(begin.elapsed());

@@ -37,7 +37,8 @@ pub fn run() -> Result<()> {
     println!("Miss ratios, each with the number of keys at the end.\n");
     println!("| maxmemory | s3-fifo | learned | Redis, LRU | Redis, LFU |\n|--:|--:|--:|--:|--:|");
     for percent in PERCENTS {
-        let (memory, mut cells) = (whole * percent / 100, Vec::new());
+        let memory = whole * percent / 100;
+        let mut cells = Vec::new();
         for policy in ["s3-fifo", "learned"] {
             let place = tempfile::tempdir()?;
             let mut cluster = Cluster::new(&built_server()?, place.path(), 3, &[])?;
@@ -89,7 +90,8 @@ fn replay(mut client: Client, trace: &Trace, memory: u64, policy: &str) -> Resul
             .map(|request| ["GET".into(), request.object.to_string()]);
         client.send_all(&Vec::from_iter(reads))?;
         // Without a pipeline, a repeated request would have been a hit.
-        let (mut missed, mut writes) = (BTreeSet::new(), Vec::new());
+        let mut missed = BTreeSet::new();
+        let mut writes = Vec::new();
         for request in requests {
             if client.receive()? == Reply::Nil && missed.insert(request.object) {
                 writes.push([

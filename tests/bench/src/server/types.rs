@@ -164,17 +164,13 @@ fn measure(kind: &Type, size: u64, place: &Path, tables: &mut Tables) -> Result<
     cluster.start_all()?;
     cluster.wait_until_whole()?;
     let (redis, redis_port) = redis::start(place)?;
-    let (port, cells) = (
-        cluster.port(cluster.wait_for_leader()?),
-        format!("| {} | {size} |", kind.name),
-    );
-    let (words, mut elections) = (
-        &mut Words {
-            size,
-            rng: Rng::new(1),
-        },
-        Vec::new(),
-    );
+    let port = cluster.port(cluster.wait_for_leader()?);
+    let cells = format!("| {} | {size} |", kind.name);
+    let words = &mut Words {
+        size,
+        rng: Rng::new(1),
+    };
+    let mut elections = Vec::new();
     let mut phase = |name: &'static str, work: &mut dyn FnMut() -> Result<()>| {
         let before = term(&cluster)?;
         let wait = longest_wait(port, work).context(name)?;
@@ -192,8 +188,8 @@ fn measure(kind: &Type, size: u64, place: &Path, tables: &mut Tables) -> Result<
     let other = memory(&sides[1])?;
     let each =
         |full: [f64; 2], empty: [f64; 2]| [0, 1].map(|at| (full[at] - empty[at]) / size as f64);
-    let ([resident, counted], [redis_resident, redis_counted]) =
-        (each(own, empty[0]), each(other, empty[1]));
+    let [resident, counted] = each(own, empty[0]);
+    let [redis_resident, redis_counted] = each(other, empty[1]);
     let ratio = resident / redis_resident;
     tables.memory += &format!(
         "{cells} {resident:.0} | {redis_resident:.0} | {ratio:.2} | {counted:.0} | {redis_counted:.0} |\n"
@@ -291,7 +287,8 @@ fn receive(client: &mut Client, replies: usize) -> Result<()> {
 /// Runs `work`, and returns the longest wait of a client that reads another key meanwhile, in
 /// milliseconds.
 fn longest_wait(port: u16, work: &mut dyn FnMut() -> Result<()>) -> Result<f64> {
-    let (mut client, is_over) = (Client::connect(port, PATIENCE)?, AtomicBool::new(false));
+    let mut client = Client::connect(port, PATIENCE)?;
+    let is_over = AtomicBool::new(false);
     thread::scope(|scope| {
         let watcher = scope.spawn(|| {
             let mut longest = Duration::ZERO;
@@ -311,7 +308,8 @@ fn longest_wait(port: u16, work: &mut dyn FnMut() -> Result<()>) -> Result<f64> 
 
 /// Adds all members to the value, and returns members per second.
 fn fill(port: u16, kind: &Type, words: &mut Words) -> Result<f64> {
-    let (mut client, begin) = (Client::connect(port, PATIENCE)?, Instant::now());
+    let mut client = Client::connect(port, PATIENCE)?;
+    let begin = Instant::now();
     let together = if kind.add.0 == "XADD" {
         1
     } else {
@@ -337,7 +335,8 @@ fn rate(port: u16, patterns: &[&str], words: &mut Words) -> Result<f64> {
     let mut clients = (0..CONNECTIONS)
         .map(connect)
         .collect::<Result<Vec<_>, _>>()?;
-    let (begin, mut rounds) = (Instant::now(), 0);
+    let begin = Instant::now();
+    let mut rounds = 0;
     while begin.elapsed() < MEASURED {
         for client in &mut clients {
             receive(client, if rounds == 0 { 0 } else { PIPELINE })?;
@@ -369,7 +368,8 @@ fn wait_for_snapshots(cluster: &Cluster, port: u16) -> Result<()> {
         });
         entries.any(|entry| entry >= filled)
     };
-    let (value, begin) = ("x".repeat(1 << 20), Instant::now());
+    let value = "x".repeat(1 << 20);
+    let begin = Instant::now();
     while !cluster.nodes().all(has_snapshot) {
         ensure!(begin.elapsed() < 2 * PATIENCE, "not all servers take one");
         ask(port, &["SET", "filler", &value])?;

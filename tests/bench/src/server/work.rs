@@ -116,7 +116,9 @@ fn kill_leader(cluster: &mut Cluster) -> Result<u64> {
     let leader = cluster.wait_for_leader()?;
     let other = cluster.nodes().find(|node| *node != leader);
     let mut client = cluster.client(other.context("there are three")?)?;
-    let (begin, mut last, mut longest) = (Instant::now(), Instant::now(), 0);
+    let begin = Instant::now();
+    let mut last = Instant::now();
+    let mut longest = 0;
     let mut killed = false;
     while begin.elapsed() < WATCHED {
         if !killed && begin.elapsed() > WATCHED / 4 {

@@ -161,7 +161,8 @@ mod processes {
 
     #[test]
     fn a_hang_is_reported_and_ends_the_programs_children_too() {
-        let (folder, began) = (Folder::new(), Instant::now());
+        let folder = Folder::new();
+        let began = Instant::now();
         let ended = folder.run("", &[SERVER, "hangs"]);
         ended.says(
             1,
@@ -177,7 +178,8 @@ mod processes {
 
     #[test]
     fn nothing_is_left_when_the_tool_is_killed() {
-        let (folder, temporary) = (Folder::new(), Folder::new());
+        let folder = Folder::new();
+        let temporary = Folder::new();
         let mut command = folder.command("", &[SERVER, "hangs"]);
         let mut tool = command
             .env("TMPDIR", temporary.path(""))

@@ -22,7 +22,8 @@ fn each_released_trace_has_the_same_verdict() {
 
 #[test]
 fn a_failure_can_be_checked_repeated_and_opened() {
-    let (folder, program) = (Folder::new(), [SERVER, "append-clears-vote"]);
+    let folder = Folder::new();
+    let program = [SERVER, "append-clears-vote"];
     let failure = folder.json("--page https://example.org/", &program)["failure"].take();
     let file = failure["file"].as_str().expect("it has a file");
     let text = fs::read_to_string(folder.path(file)).expect("it was written");
@@ -49,7 +50,8 @@ fn a_failure_can_be_checked_repeated_and_opened() {
 
 #[test]
 fn a_file_that_is_no_trace_or_has_no_plan_is_refused() {
-    let (folder, header) = (Folder::new(), r#"{"raft_trace":1,"nodes":["n1"]"#);
+    let folder = Folder::new();
+    let header = r#"{"raft_trace":1,"nodes":["n1"]"#;
     let plan = r#","plan":{"run":1,"seed":1,"servers":0,"unit":1,"until":1,"actions":[]}"#;
     for (text, options, error) in [
         ("PASS".into(), "--trace", "it has no line like"),
@@ -72,7 +74,8 @@ fn a_file_that_is_no_trace_or_has_no_plan_is_refused() {
 #[test]
 fn a_starter_overwrites_nothing() {
     for (starter, file) in [("python", "raft.py"), ("go-6.5840", "raft-6.5840/state.go")] {
-        let (folder, option) = (Folder::new(), format!("--new {starter}"));
+        let folder = Folder::new();
+        let option = format!("--new {starter}");
         folder.run(&option, &[]).says(0, &["Wrote "]);
         fs::write(folder.path(file), "mine").expect("it can be written");
         folder

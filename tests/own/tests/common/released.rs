@@ -41,9 +41,10 @@ fn compare_at(place: &str, released: &Value, found: &Value) {
     for (name, released) in fields {
         let place = format!("{place}, {name}");
         let found = found.get(name).expect(&place);
-        match FREE.contains(&name.as_str()) {
-            true => assert_eq!(discriminant(found), discriminant(released), "{place}"),
-            false => compare_at(&place, released, found),
+        if FREE.contains(&name.as_str()) {
+            assert_eq!(discriminant(found), discriminant(released), "{place}")
+        } else {
+            compare_at(&place, released, found)
         }
     }
 }

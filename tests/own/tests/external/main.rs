@@ -37,7 +37,8 @@ fn the_crate_raft_survives() {
 
 #[test]
 fn the_python_starter_fails_until_it_is_mended() {
-    let (folder, program) = (Folder::new(), ["python3", "raft.py"]);
+    let folder = Folder::new();
+    let program = ["python3", "raft.py"];
     folder
         .run("--new python", &[])
         .says(0, &["python3 raft.py"]);
@@ -112,10 +113,8 @@ fn pysyncobj_forgets_its_term_until_release_0_3_17() {
 fn a_raft_with_goroutines_runs_in_the_adapter() {
     let folder = Folder::new();
     folder.run("--new go-6.5840", &[]).says(0, &["go build"]);
-    let (module, installed) = (
-        folder.path("raft-6.5840"),
-        in_project("target/tools/go/bin/go"),
-    );
+    let module = folder.path("raft-6.5840");
+    let installed = in_project("target/tools/go/bin/go");
     for file in ["raft.go", "flotilla.go"] {
         fs::copy(
             in_project("tests/own/go").join(file),

@@ -146,9 +146,10 @@ impl Case {
 
 impl fmt::Display for Case {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let load = match self.is_overloaded {
-            true => "overload",
-            false => "light load",
+        let load = if self.is_overloaded {
+            "overload"
+        } else {
+            "light load"
         };
         write!(f, "{}, at {} ms, {load}", self.row(), self.distance_ms)
     }

@@ -22,7 +22,8 @@ pub const BOUND: Duration = Duration::from_secs(10);
 
 /// Checks service, readiness and alerts during a fault. `seen` ends with the fault.
 pub fn judge(case: Case, broken: &[usize], seen: &[Seen], during: &Range<Instant>) -> Outcome {
-    let (mut outage, mut failures) = (None, Vec::new());
+    let mut outage = None;
+    let mut failures = Vec::new();
     for (node, seen) in (1..).zip(seen) {
         if is_healthy(case, broken, node) {
             for (bytes, successes) in SIZES.iter().zip(&seen.successes) {
@@ -66,7 +67,8 @@ pub fn judge(case: Case, broken: &[usize], seen: &[Seen], during: &Range<Instant
 /// install a snapshot.
 pub fn memory(peak: u64) -> Result<()> {
     let plan = 2 * MAXMEMORY + 200_000_000 + MAXMEMORY_CLIENTS;
-    let (used, planned) = (peak >> 20, plan >> 20);
+    let used = peak >> 20;
+    let planned = plan >> 20;
     ensure!(
         peak <= plan,
         "memory: {used} MB, where {planned} are planned"

@@ -204,7 +204,8 @@ impl Throttle {
         // One shell sends all signals: starting one for each would take too long on a busy machine.
         let mut shell = Command::new("sh").stdin(Stdio::piped()).spawn()?;
         let mut input = shell.stdin.take().expect("it is piped");
-        let (id, (running, ended)) = (process.id(), mpsc::channel());
+        let id = process.id();
+        let (running, ended) = mpsc::channel();
         let thread = thread::spawn(move || {
             while ended.recv_timeout(Duration::from_millis(30)) == Err(RecvTimeoutError::Timeout) {
                 writeln!(input, "kill -STOP {id}")?;

@@ -66,8 +66,9 @@ impl Seen {
 
 impl fmt::Display for Health {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (readiness, critical, warnings) =
-            (self.readiness.trim(), &self.critical, &self.warnings);
+        let readiness = self.readiness.trim();
+        let critical = &self.critical;
+        let warnings = &self.warnings;
         write!(
             f,
             "{readiness}; critical: {critical:?}; warnings: {warnings:?}"

@@ -31,11 +31,12 @@ fn there_is_service_exactly_if_two_servers_are_connected_both_ways() {
         let pairs = Vec::from_iter(LINKS.into_iter().filter(is_whole));
         let serving = serving(&cuts);
         // Of two such pairs, one may lack the leader.
-        let is_right = match pairs.is_empty() {
-            true => serving.is_empty(),
-            false => pairs
+        let is_right = if pairs.is_empty() {
+            serving.is_empty()
+        } else {
+            pairs
                 .iter()
-                .any(|(a, b)| serving.contains(a) && serving.contains(b)),
+                .any(|(a, b)| serving.contains(a) && serving.contains(b))
         };
         assert!(is_right, "with the cuts {cuts:?}, these serve: {serving:?}");
     }

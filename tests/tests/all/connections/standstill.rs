@@ -21,9 +21,12 @@ fn former(actions: &[String]) -> Run {
 
 /// Joins a client's replies, with errors shortened to their code.
 fn replies(run: &Run, client: u32) -> String {
-    let short = |reply: &String| match reply.starts_with('-') {
-        true => reply.split(' ').take(1).collect(),
-        false => reply.clone(),
+    let short = |reply: &String| {
+        if reply.starts_with('-') {
+            reply.split(' ').take(1).collect()
+        } else {
+            reply.clone()
+        }
     };
     Vec::from_iter(run.replies(client).iter().map(short)).join(", ")
 }

@@ -109,7 +109,8 @@ impl Cluster {
     }
 
     pub fn start(&mut self, id: NodeId) {
-        let (config, now) = (Arc::new(self.config.clone()), self.now);
+        let config = Arc::new(self.config.clone());
+        let now = self.now;
         let member = self.bootstrap.voters.contains(&id);
         let bootstrap = if member {
             self.bootstrap.clone()
@@ -282,7 +283,8 @@ impl Cluster {
 
     pub fn snapshot(&mut self, id: NodeId) {
         let machine = self.machine(id);
-        let (applied, state) = (machine.applied, machine.state.join(","));
+        let applied = machine.applied;
+        let state = machine.state.join(",");
         let server = self.server(id);
         let covers = Position::new(server.log().term_at(applied).expect("applied"), applied);
         let membership = Arc::clone(server.membership_at(applied));

@@ -130,10 +130,8 @@ impl goldenscript::Runner for Script {
 
 fn begin(args: &mut Args) -> Result<Cluster, Box<dyn Error>> {
     let number = |text: Option<String>, usual: u32| text.map_or(Ok(usual), |text| text.parse());
-    let (voters, spares) = (
-        number(args.take("nodes"), 3)?,
-        number(args.take("spares"), 0)?,
-    );
+    let voters = number(args.take("nodes"), 3)?;
+    let spares = number(args.take("spares"), 0)?;
     // Time jumps from one deadline to the next; only scripts about clocks mind.
     let mut config = Config {
         clock_jump_bound: Duration::secs(3_600),
@@ -230,7 +228,8 @@ fn time(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
 }
 
 fn run(cluster: &mut Cluster, span: Duration) -> Outcome {
-    let (until, mut output) = (cluster.now + span, String::new());
+    let until = cluster.now + span;
+    let mut output = String::new();
     for _ in 0..MAX_REPEATS {
         stabilize(cluster, &mut output)?;
         if !wake_next(cluster, until) {
@@ -303,7 +302,8 @@ fn ask(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
         }
         _ => {
             let list = |text: Option<String>| nodes(&text.unwrap_or_default());
-            let (voters, learners) = (list(args.take("voters"))?, list(args.take("learners"))?);
+            let voters = list(args.take("voters"))?;
+            let learners = list(args.take("learners"))?;
             let change = MembershipChange { voters, learners };
             let begun = cluster.with(id, |s, now, out| s.begin_change(now, change, out));
             return Ok(refusal(id, begun.err()));
@@ -447,7 +447,8 @@ fn look(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
         "state" => {
             let ids: Vec<NodeId> = cluster.machines.keys().copied().collect();
             let line = |id: NodeId| {
-                let (state, waiting) = (cluster.applied_state(id), cluster.waiting(id));
+                let state = cluster.applied_state(id);
+                let waiting = cluster.waiting(id);
                 format!("{id} has applied [{state}], {waiting} records wait for its disk")
             };
             ids.into_iter().map(line).collect::<Vec<_>>().join("\n")

@@ -48,7 +48,8 @@ fn entry(entry: &Entry) -> String {
                 learners => format!("+{}", numbers(learners)),
             };
             let returned = membership.incarnations.iter().map(|r| {
-                let (node, incarnation) = (r.address.node.0, r.address.incarnation);
+                let node = r.address.node.0;
+                let incarnation = r.address.incarnation;
                 let hold = if r.has_vote { "" } else { " on hold" };
                 format!(" {node}#{incarnation}{hold}")
             });
@@ -189,7 +190,9 @@ pub fn progress(progress: &Progress) -> String {
     } else {
         ""
     };
-    let (node, matched, next) = (progress.node, progress.matched, progress.next);
+    let node = progress.node;
+    let matched = progress.matched;
+    let next = progress.next;
     format!("{node} match {matched} next {next}: {state}{leaving}")
 }
 

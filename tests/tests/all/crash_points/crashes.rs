@@ -124,7 +124,8 @@ impl<'a> Crashes<'a> {
 
     /// Every different disk that a power cut may leave.
     fn crashed(&mut self, disk: &SimDisk, place: &Place) -> Vec<(SimDisk, Place)> {
-        let (mut seen, mut left) = (BTreeSet::new(), Vec::new());
+        let mut seen = BTreeSet::new();
+        let mut left = Vec::new();
         for survivors in survivors::all(disk) {
             self.tally.crashes += 1;
             let mut crashed = disk.clone();
@@ -177,7 +178,8 @@ impl<'a> Crashes<'a> {
         if !met {
             let wanted = match expected {
                 Expected::AfterRecords(range) => {
-                    let (low, high) = (*range.start(), *range.end());
+                    let low = *range.start();
+                    let high = *range.end();
                     let first = describe(&self.run.memories[low]);
                     format!("records {low} to {high}, {first} or later")
                 }
@@ -248,7 +250,8 @@ impl<'a> Crashes<'a> {
     }
 
     fn any_of(&mut self, disk: &SimDisk, allowed: &[Expected], place: &Place) {
-        let (crashes, disks) = (self.tally.crashes, self.tally.disks);
+        let crashes = self.tally.crashes;
+        let disks = self.tally.disks;
         for (crashed, place) in self.crashed(disk, place) {
             let before = self.tally.failures.len();
             let met = allowed.iter().any(|expected| {
@@ -292,7 +295,9 @@ impl Place {
 
 fn describe(memory: &Memory) -> String {
     let HardState { term, vote } = memory.hard_state;
-    let (covers, commit, last) = (memory.covers, memory.commit, memory.last());
+    let covers = memory.covers;
+    let commit = memory.commit;
+    let last = memory.last();
     format!("term {term} vote {vote:?} snapshot {covers} commit {commit} last {last}")
 }
 

@@ -64,7 +64,8 @@ impl Memory {
 
 /// The records in `bytes`, each with the offset of its end.
 pub fn records(bytes: &[u8]) -> Vec<(Record, usize)> {
-    let (mut all, mut offset) = (Vec::new(), 0);
+    let mut all = Vec::new();
+    let mut offset = 0;
     while let Ok((record, len)) = Record::decode(&bytes[offset..]) {
         offset += len;
         all.push((record, offset));

@@ -91,7 +91,8 @@ impl Run {
     }
 
     pub fn summary(&self) -> String {
-        let (steps, records) = (self.steps.len(), self.memories.len() - 1);
+        let steps = self.steps.len();
+        let records = self.memories.len() - 1;
         let counts = CoverageMark::ALL.map(|mark| {
             let times = self.marks().filter(|seen| *seen == mark).count();
             format!("{mark:?} {times}")
@@ -158,8 +159,10 @@ impl Cluster {
                 mutants: Mutants::default(),
                 snapshots_in_files: false,
             };
-            let (disk, mut effects) = (SimDisk::default(), Effects::default());
-            let (config, seed) = (Arc::clone(&config), u64::from(node.0));
+            let disk = SimDisk::default();
+            let mut effects = Effects::default();
+            let config = Arc::clone(&config);
+            let seed = u64::from(node.0);
             let replica = Replica::start_from(
                 Setup::new(config, member, seed),
                 &disk,
@@ -282,7 +285,8 @@ impl Cluster {
     }
 
     fn feed(&mut self, id: NodeId, input: Input) {
-        let (now, mut effects) = (self.now, Effects::default());
+        let now = self.now;
+        let mut effects = Effects::default();
         self.server(id)
             .replica
             .take_step(now, [input], &mut effects);
@@ -307,11 +311,9 @@ impl Cluster {
             .find(|lane| !server.lanes[*lane].is_empty());
         let Some(lane) = lane else { return false };
         let write = &server.lanes[lane][0];
-        let (name, ops, op) = (
-            write.id,
-            write.ops.len(),
-            write.ops[server.done[lane]].clone(),
-        );
+        let name = write.id;
+        let ops = write.ops.len();
+        let op = write.ops[server.done[lane]].clone();
         op.execute(&mut server.disk).expect("there is room");
         server.done[lane] += 1;
         let done = server.done[lane] == ops;

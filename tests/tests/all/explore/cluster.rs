@@ -215,7 +215,8 @@ impl State {
 
     fn is_ignored(&self, envelope: &Envelope) -> bool {
         let server = self.server(envelope.to);
-        let (raft, term) = (server.replica.raft(), envelope.message.term());
+        let raft = server.replica.raft();
+        let term = envelope.message.term();
         // A crash may lose a term that is not durable, and the same term may start again.
         if term > raft.term() || term > server.durable.hard_state.term {
             return false;
@@ -350,7 +351,8 @@ impl Cluster {
             return None;
         }
         let matters = rafts().flat_map(|raft| {
-            let (deadline, lease) = (raft.deadline(), raft.lease_until());
+            let deadline = raft.deadline();
+            let lease = raft.lease_until();
             [deadline, lease, Some(raft.stickiness().until)]
         });
         let next = matters.flatten().filter(|at| *at > state.now).min();

@@ -58,7 +58,8 @@ fn real(name: &'static str) -> Cluster {
 
 /// Explores all states, prints the figures, and fails with the shortest path to a broken rule.
 pub fn explore(cluster: Cluster) {
-    let (name, began) = (cluster.name, std::time::Instant::now());
+    let name = cluster.name;
+    let began = std::time::Instant::now();
     let checker = cluster.clone().checker();
     let checker = checker.finish_when(HasDiscoveries::AnyFailures);
     let checker = checker.spawn_bfs().join();

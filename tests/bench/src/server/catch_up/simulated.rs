@@ -18,11 +18,10 @@ const FILLING: u32 = 500;
 
 /// Returns the bytes that were sent to the follower, and the time.
 pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
-    let (filled, delay) = (
-        u64::from(keys) * 1_000 / u64::from(FILLING),
-        link.round_trip.as_micros() / 2 + 100,
-    );
-    let (begin, bits) = (filled + 5_000, link.bits_per_second);
+    let filled = u64::from(keys) * 1_000 / u64::from(FILLING);
+    let delay = link.round_trip.as_micros() / 2 + 100;
+    let begin = filled + 5_000;
+    let bits = link.bits_per_second;
     let values = format!(
         r#"do = "workload", keys = {keys}, reads_percent = 0, distribution = "scan", gaps = "constant", value_least = {VALUE}, value_most = {VALUE}"#
     );
@@ -51,10 +50,13 @@ pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
 
     scenario.server = Config::for_servers();
     scenario.server.cache.capacity_bytes = 8 << 30;
-    let (begin, end) = (Instant(begin * 1_000 + 10), scenario.end);
-    let (mut world, mut bytes) = (World::of(Arc::new(scenario)), 0);
+    let begin = Instant(begin * 1_000 + 10);
+    let end = scenario.end;
+    let mut world = World::of(Arc::new(scenario));
+    let mut bytes = 0;
     let has_caught_up = |world: &World| {
-        let (leader, follower) = (world.member(world.leader()?)?, world.member(FOLLOWER)?);
+        let leader = world.member(world.leader()?)?;
+        let follower = world.member(FOLLOWER)?;
         Some(
             follower.cache().len() == leader.cache().len()
                 && follower.raft().standing() == Standing::Voter,

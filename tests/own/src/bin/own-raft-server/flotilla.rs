@@ -152,7 +152,8 @@ impl Host {
     }
 
     fn answer(&mut self) -> Value {
-        let (raft, log) = (&self.raft, self.raft.log());
+        let raft = &self.raft;
+        let log = self.raft.log();
         let (role, progress) = match raft.role() {
             Role::Follower(_) => ("follower", &[][..]),
             Role::PreCandidate(_) => ("pre-candidate", &[][..]),
@@ -177,7 +178,8 @@ impl Host {
 
 impl Server for Host {
     fn step(&mut self, input: &Input) -> Value {
-        let (now, mut out) = (Instant(input.now * 1_000), Output::default());
+        let now = Instant(input.now * 1_000);
+        let mut out = Output::default();
         let records = self.raft.records_issued();
         match input.action {
             Action::Start => {}

@@ -59,8 +59,9 @@ fn number(name: &str) -> u32 {
 }
 
 fn main() -> io::Result<()> {
-    let (mut library, mut mistakes, mut quirks) =
-        (None, Vec::<Mistake>::new(), Vec::<Quirk>::new());
+    let mut library = None;
+    let mut mistakes = Vec::<Mistake>::new();
+    let mut quirks = Vec::<Quirk>::new();
     for name in std::env::args().skip(1) {
         match (name.parse(), name.parse()) {
             (Ok(mistake), _) => mistakes.push(mistake),

@@ -141,7 +141,8 @@ impl Host {
     }
 
     fn carry_out(&mut self) -> Result<()> {
-        let (mut ready, storage) = (self.node.ready(), self.node.store().clone());
+        let mut ready = self.node.ready();
+        let storage = self.node.store().clone();
         let mut messages = ready.take_messages();
         if !ready.snapshot().is_empty() {
             let covers = ready.snapshot().get_metadata();
@@ -181,7 +182,8 @@ impl Host {
     }
 
     fn entries_after(&self, index: u64) -> Result<Vec<Entry>> {
-        let (storage, context) = (self.node.store(), GetEntriesContext::empty(false));
+        let storage = self.node.store();
+        let context = GetEntriesContext::empty(false);
         match storage.last_index()? {
             last if last > index => Ok(storage.entries(index + 1, last + 1, None, context)?),
             _ => Ok(Vec::new()),
@@ -190,7 +192,8 @@ impl Host {
 
     fn compact(&mut self) -> Result<()> {
         if self.applied >= self.base.0 + SNAPSHOT_INTERVAL {
-            let (storage, entries) = (self.node.store(), self.entries_after(self.applied)?);
+            let storage = self.node.store();
+            let entries = self.entries_after(self.applied)?;
             self.base = (self.applied, storage.term(self.applied)?);
             let state = storage.rl().hard_state().clone();
             fill(storage, &self.members, self.base, &entries, state)?;
@@ -205,7 +208,8 @@ impl Host {
                 .iter()
                 .map(|entry| json!([entry.term, command(entry)])),
         );
-        let (raft, stored) = (&self.node.raft, self.node.store().rl().hard_state().clone());
+        let raft = &self.node.raft;
+        let stored = self.node.store().rl().hard_state().clone();
         // The crate sends to its followers in the order of a hash table.
         self.send.sort_by_key(|sent| sent["to"].to_string());
         Ok(json!({

@@ -135,7 +135,8 @@ impl Raft {
         self.state.vote = Some(self.name.clone());
         (self.role, self.votes) = (Role::Candidate, vec![self.name.clone()]);
         self.reset_election_timer();
-        let (last, last_term) = (self.last(), self.term_at(self.last()).unwrap_or(0));
+        let last = self.last();
+        let last_term = self.term_at(self.last()).unwrap_or(0);
         for other in self.others.clone() {
             self.send(&other, &Body::VoteRequest { last, last_term });
         }
@@ -202,9 +203,10 @@ impl Raft {
 
     fn on_vote_request(&mut self, candidate: &str, is_current: bool, theirs: (u64, usize)) {
         let own = (self.term_at(self.last()).unwrap_or(0), self.last());
-        let is_up_to_date = match self.has(Mistake::VotesForLongerLog) {
-            true => theirs.1 >= own.1,
-            false => theirs >= own || self.has(Mistake::VotesForAnyLog),
+        let is_up_to_date = if self.has(Mistake::VotesForLongerLog) {
+            theirs.1 >= own.1
+        } else {
+            theirs >= own || self.has(Mistake::VotesForAnyLog)
         };
         let is_free = self
             .state
@@ -306,9 +308,10 @@ impl Raft {
         if base.0 <= self.commit && !self.has(Mistake::InstallsOldSnapshot) {
             return;
         }
-        match self.term_at(base.0) == Some(base.1) {
-            true => drop(self.state.log.drain(..base.0 - self.state.base.0)),
-            false => self.state.log.clear(),
+        if self.term_at(base.0) == Some(base.1) {
+            drop(self.state.log.drain(..base.0 - self.state.base.0))
+        } else {
+            self.state.log.clear()
         }
         (self.state.base, self.commit, self.applied) = (base, base.0, base.0);
         self.apply.push(json!([base.0]));
@@ -397,13 +400,12 @@ impl Raft {
         if self.has(Mistake::VoteNotStored) {
             state.vote = None;
         }
-        let is_skipped = match state.log == self.on_disk.log {
-            true => self.has(Mistake::TermNotStored) && state.vote.is_none(),
-            false => {
-                self.has(Mistake::EntriesNotStored)
-                    && self.role != Role::Leader
-                    && state.term == self.on_disk.term
-            }
+        let is_skipped = if state.log == self.on_disk.log {
+            self.has(Mistake::TermNotStored) && state.vote.is_none()
+        } else {
+            self.has(Mistake::EntriesNotStored)
+                && self.role != Role::Leader
+                && state.term == self.on_disk.term
         };
         (state != self.on_disk && !is_skipped).then(|| {
             self.on_disk = state;
