@@ -61,9 +61,12 @@ impl Address {
     /// Each way in which a file names this address.
     fn mentions(&self) -> [String; 5] {
         let Address { repository, site } = self;
-        let install = |folder, package| match repository.is_empty() {
-            true => format!("cargo install --locked --path {folder}"),
-            false => format!("cargo install --locked --git {repository} {package}"),
+        let install = |folder, package| {
+            if repository.is_empty() {
+                format!("cargo install --locked --path {folder}")
+            } else {
+                format!("cargo install --locked --git {repository} {package}")
+            }
         };
         [
             format!("\nrepository = \"{repository}\""),
@@ -105,9 +108,10 @@ fn github_pages(repository: &str) -> Option<String> {
         return None;
     }
     let host = format!("{}.github.io", owner.to_lowercase());
-    Some(match name.eq_ignore_ascii_case(&host) {
-        true => format!("https://{host}/"),
-        false => format!("https://{host}/{name}/"),
+    Some(if name.eq_ignore_ascii_case(&host) {
+        format!("https://{host}/")
+    } else {
+        format!("https://{host}/{name}/")
     })
 }
 

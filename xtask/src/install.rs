@@ -95,7 +95,8 @@ pub(crate) fn wasm_pack<'a>(sh: &'a Shell, args: &[&str]) -> Result<Cmd<'a>> {
     let runner = bindgen_programs(sh, &["wasm-bindgen", "wasm-bindgen-test-runner"])?;
     let path = env::var_os("PATH").unwrap_or_default();
     let path = env::join_paths([runner].into_iter().chain(env::split_paths(&path)))?;
-    let (name, version) = ("wasm-pack", "0.14.0");
+    let name = "wasm-pack";
+    let version = "0.14.0";
     let program = prebuilt(sh, name, version).map_or_else(|| compile(sh, name, version), Ok)?;
 
     // wasm-pack names the runner by its full path, which Cargo would split at spaces.
@@ -198,7 +199,8 @@ pub(crate) fn cargo_fuzz(sh: &Shell) -> Result<()> {
 
 /// Installs the Redis clients that the tests of the server use.
 pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
-    let (wanted, folder) = ("server/tests/clients", TOOLS);
+    let wanted = "server/tests/clients";
+    let folder = TOOLS;
     let python = format!("{folder}/python");
     if !sh.path_exists(format!("{python}/bin/pip")) {
         let create = cmd!(sh, "python3 -m venv {python}");

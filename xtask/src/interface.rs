@@ -55,11 +55,9 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
     let checker = install::semver_checks(sh)?;
     // All workspaces can use one target folder because their packages have different versions.
     let folder = sh.current_dir().join("target/interface");
-    let (target, old, new) = (
-        folder.join("target"),
-        folder.join("released"),
-        folder.join("current"),
-    );
+    let target = folder.join("target");
+    let old = folder.join("released");
+    let new = folder.join("current");
     describe(sh, &target, &new)?;
     for (name, release) in unpacked {
         describe(&release, &target, &old)?;
@@ -74,7 +72,8 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
             if check.run().is_err() {
                 broken.push(package.to_owned());
             }
-            let (had, has) = (features(&release, package)?, features(sh, package)?);
+            let had = features(&release, package)?;
+            let has = features(sh, package)?;
             let lost = had.iter().filter(|feature| !has.contains(feature));
             broken
                 .extend(lost.map(|feature| format!("{package} (its feature `{feature}` is gone)")));

@@ -181,9 +181,10 @@ fn run() -> Result<()> {
             return delegate("flotilla-tools", "release", Some(command), args);
         }
         "soak" => {
-            match env::args().any(|arg| arg == "--sentinel") {
-                true => require(&[&REDIS])?,
-                false => build_server()?,
+            if env::args().any(|arg| arg == "--sentinel") {
+                require(&[&REDIS])?
+            } else {
+                build_server()?
             }
             return delegate("flotilla-soak", "release", None, args);
         }
@@ -233,15 +234,16 @@ fn run() -> Result<()> {
                 open: !args.contains("--no-open"),
                 fast: args.contains("--fast"),
             };
-            match args.contains("--real") {
-                true => Box::new(move |sh| {
+            if args.contains("--real") {
+                Box::new(move |sh| {
                     require(&[&C_COMPILER, &NODE])?;
                     play::run_real(sh, &options)
-                }),
-                false => Box::new(move |sh| {
+                })
+            } else {
+                Box::new(move |sh| {
                     require(&[&NODE])?;
                     play::run(sh, &options)
-                }),
+                })
             }
         }
         "test" => {
@@ -254,9 +256,10 @@ fn run() -> Result<()> {
             Ok(())
         }),
         "build" => {
-            let build = match args.contains("--if-changed") {
-                true => site::build_if_changed,
-                false => site::build,
+            let build = if args.contains("--if-changed") {
+                site::build_if_changed
+            } else {
+                site::build
             };
             Box::new(move |sh| {
                 require(&[&NODE])?;

@@ -23,7 +23,8 @@ const ENDINGS: [&str; 8] = [
 /// Lists the names and imports that would break on such a file system. `files` are names with their
 /// texts.
 fn faults(files: &[(&str, &str)]) -> Vec<String> {
-    let (mut faults, mut known) = (Vec::new(), BTreeMap::new());
+    let mut faults = Vec::new();
+    let mut known = BTreeMap::new();
     for (file, _) in files {
         let folders = file.match_indices('/').map(|(end, _)| &file[..end]);
         for path in folders.chain([*file]) {
@@ -84,9 +85,10 @@ fn no_name_or_import_of_the_project_depends_on_case() -> std::io::Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let mut all = Vec::new();
     for name in files::below(&root)? {
-        let text = match SCRIPTS.iter().any(|ending| name.ends_with(ending)) {
-            true => String::from_utf8_lossy(&fs::read(root.join(&name))?).into_owned(),
-            false => String::new(),
+        let text = if SCRIPTS.iter().any(|ending| name.ends_with(ending)) {
+            String::from_utf8_lossy(&fs::read(root.join(&name))?).into_owned()
+        } else {
+            String::new()
         };
         all.push((name, text));
     }

@@ -32,7 +32,8 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     let program = install(sh, &names, &target)?;
     try_dev(&program, outside.path())?;
     try_play(&program, &index)?;
-    let (count, folder) = (names.len(), target.join("package"));
+    let count = names.len();
+    let folder = target.join("package");
     println!(
         "Installed from the {count} packages in {}, `flotilla dev` answered SET and GET, and `flotilla play` served the page and the manual.",
         folder.display()
@@ -93,7 +94,8 @@ fn pack(sh: &Shell, copy: &Path, target: &Path) -> Result<Vec<String>> {
 /// keep theirs, so no source changes.
 fn renamed(manifest: &str) -> String {
     let published = |name: &str| name.replacen(SERVER, PUBLISHED, 1);
-    let (mut text, mut library) = (String::new(), String::new());
+    let mut text = String::new();
+    let mut library = String::new();
     for line in manifest.lines() {
         text += &match line.split_once(" = ") {
             Some(("name", name)) if name.contains(SERVER) && library.is_empty() => {

@@ -95,7 +95,8 @@ mod tests {
 
     #[test]
     fn the_default_and_the_rest_run_each_stage_once() {
-        let (default, rest) = (stages(""), stages("--all --rest"));
+        let default = stages("");
+        let rest = stages("--all --rest");
         assert_eq!(default, ["native", "wasm-node", "page-main"]);
         for name in STAGES.iter().map(|stage| stage.name) {
             assert_ne!(default.contains(&name), rest.contains(&name), "{name}");

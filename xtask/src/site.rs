@@ -104,9 +104,10 @@ fn source_digest(sh: &Shell) -> Result<String> {
     let mut names = Vec::new();
     for top in SOURCE {
         let path = sh.current_dir().join(top);
-        match path.is_dir() {
-            true => names.extend(files::below(&path)?.iter().map(|it| format!("{top}/{it}"))),
-            false => names.push(top.to_owned()),
+        if path.is_dir() {
+            names.extend(files::below(&path)?.iter().map(|it| format!("{top}/{it}")))
+        } else {
+            names.push(top.to_owned())
         }
     }
     // Leave out the generated bindings, and the hidden files of editors and file managers.

@@ -294,9 +294,10 @@ impl System {
     fn report(self, missing: &[&Need]) -> String {
         let mut text = "this command needs programs that are missing:\n".to_owned();
         for need in missing {
-            text += &match self.packages(&[need]).is_empty() {
-                true => format!("  - {}: {}\n", need.name, need.elsewhere),
-                false => format!("  - {}\n", need.name),
+            text += &if self.packages(&[need]).is_empty() {
+                format!("  - {}: {}\n", need.name, need.elsewhere)
+            } else {
+                format!("  - {}\n", need.name)
             };
         }
         let packages = self.packages(missing).join(" ");

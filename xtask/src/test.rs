@@ -358,9 +358,10 @@ fn optimized_wasm(sh: &Shell, args: &[&str], filter: &[&str]) -> Result<usize> {
 
 fn page_check(sh: &Shell, plan: &Plan) -> Result<()> {
     // Both cores have the same types, so this takes one that is compiled anyway.
-    let core = match plan.has("wasm-size") || plan.has("page-e2e") {
-        true => Core::Published,
-        false => Core::Unoptimized,
+    let core = if plan.has("wasm-size") || plan.has("page-e2e") {
+        Core::Published
+    } else {
+        Core::Unoptimized
     };
     let _bindings = site::bindings(sh, core)?;
     job::run(

@@ -20,7 +20,8 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
         eprintln!("\n== From release {}", release.name);
         let inside = release.unpack(sh)?;
         cmd!(inside, "cargo {build...}").run()?;
-        let (old, level) = (inside.current_dir().join(server), release.level.to_string());
+        let old = inside.current_dir().join(server);
+        let level = release.level.to_string();
         cmd!(sh, "{upgrade} {old} {new} {level}").run()?;
     }
     interface::run(sh, None)

@@ -35,7 +35,8 @@ const TIMERS: [&str; 4] = [
 pub(crate) fn run(sh: &Shell) -> Result<()> {
     let root = sh.current_dir();
     let target = root.join("target/windows");
-    let (programs, python) = (build(sh, &target)?, install::windows_python(sh)?);
+    let programs = build(sh, &target)?;
+    let python = install::windows_python(sh)?;
     // The name has a space, like that of many a user's folder.
     let folder = target.join("last trial");
     sh.remove_path(&folder)?;
