@@ -12,6 +12,7 @@ mod level_one;
 mod reads;
 mod recent;
 mod reply_room;
+mod series;
 mod write_window;
 mod writes;
 
@@ -119,11 +120,18 @@ struct Question<T, W> {
 
 #[derive(Clone, Debug)]
 enum InFlight<W> {
-    /// How many operations belong to each waiter.
-    Writes(Vec<(usize, W)>),
+    Writes(Writers<W>),
     Reads(Vec<Question<Query, W>>),
     /// A read of the limits, for these writes.
     Limits(Vec<Question<Operation, W>>),
+}
+
+/// Who waits for a request with writes.
+#[derive(Clone, Debug)]
+struct Writers<W> {
+    /// Each waiter, after the number of operations that belong to it.
+    waiters: Vec<(usize, W)>,
+    is_series: bool,
 }
 
 impl<W> Calls<W> {
@@ -208,7 +216,7 @@ impl<W> Calls<W> {
                 if is_level_one {
                     parts
                         .iter_mut()
-                        .for_each(|one| level_one::operation(one, calendar));
+                        .for_each(|operation| level_one::operation(operation, calendar));
                 }
                 self.ask_writes(Question {
                     parts,
@@ -250,9 +258,9 @@ impl<W> Calls<W> {
             .last()
             .copied()
             .max(replica.raft().leader());
-        newest
-            .into_iter()
-            .for_each(|server| self.client.add_server(server));
+        if let Some(server) = newest {
+            self.client.add_server(server);
+        }
 
         let limits = replica.cache().config();
         if *limits != self.replica_limits {
@@ -260,7 +268,8 @@ impl<W> Calls<W> {
                 self.client
                     .set_keep_alive(Duration(limits.session_timeout.0 / 3));
             }
-            (self.limits, self.replica_limits) = (limits.clone(), limits.clone());
+            self.limits = limits.clone();
+            self.replica_limits = limits.clone();
         }
 
         self.client.set_leader(replica.raft().leader());
@@ -407,7 +416,7 @@ impl<W> Calls<W> {
             .reads
             .values()
             .filter_map(|waiting| Some(waiting.front()?.since));
-        let others = reads.chain(self.too_large.front().map(|one| one.since));
+        let others = reads.chain(self.too_large.front().map(|question| question.since));
         let others = others.map(|since| since + self.client.config().deadline);
         let writes = Lane::ALL.into_iter().filter_map(|lane| {
             let first = self.writes[lane as usize].front()?;
@@ -485,7 +494,7 @@ impl<W> Calls<W> {
                 continue;
             };
             match self.in_flight.remove(&call) {
-                Some(InFlight::Writes(waiters)) => self.written(now, waiters, result),
+                Some(InFlight::Writes(writers)) => self.written(now, writers, result),
                 Some(InFlight::Reads(questions)) => self.read(questions, result),
                 Some(InFlight::Limits(questions)) => self.limits_read(questions, result),
                 None => {}
@@ -499,8 +508,11 @@ fn take_late<T, W>(
     is_late: impl Fn(Instant) -> bool,
     late: &mut Vec<W>,
 ) {
-    while waiting.front().is_some_and(|one| is_late(one.since)) {
-        late.extend(waiting.pop_front().map(|one| one.waiter));
+    while waiting
+        .front()
+        .is_some_and(|question| is_late(question.since))
+    {
+        late.extend(waiting.pop_front().map(|question| question.waiter));
     }
 }
 

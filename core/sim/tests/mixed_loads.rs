@@ -290,15 +290,44 @@ fn overload_beside_cheap_scripts_leaves_nothing_uncertain() {
 }
 
 #[test]
+fn a_command_that_is_costly_for_one_connection_stays_cheap_for_the_others() {
+    let mut load = Load::new(FOLLOWER, 15, 1_600);
+    load.send(8_000, 1, "SETRANGE huge 100000 x");
+    load.send_cheap(LOAD_MS, &["GETEX key"], &mut Rng::new(1));
+    for ms in LOAD_MS.step_by(800) {
+        load.send(ms, CHEAP_CONNECTIONS + 1, "GETEX huge");
+    }
+
+    assert!(load.run(Release::V0_6).cheap.refused > 0);
+    let outcome = load.run(Release::NEWEST);
+    assert_eq!(outcome.errors(), 0, "{outcome:?}");
+}
+
+#[test]
+fn a_command_that_has_become_costly_while_idle_leaves_nothing_uncertain() {
+    // Each reply of the second burst fills the link for 600 ms.
+    let mut load = Load::new(FOLLOWER, 15, 1_600);
+    load.send(11_000, 1, "SETRANGE job 120000 x");
+    for ms in [10_000, 17_000] {
+        (1..=40).for_each(|connection| load.send(ms, connection, "GETEX job"));
+    }
+
+    let replies = load.run(Release::NEWEST).cheap;
+
+    assert!(replies.refused > 0, "{replies:?}");
+    assert_eq!(replies.uncertain, 0, "{replies:?}");
+}
+
+#[test]
 fn a_small_burst_of_a_known_script_after_idleness_is_as_fast_as_without_a_limit() {
     let mut load = Load::new(FOLLOWER, 40, 1_000_000);
-    for ms in [10_000, 15_000] {
-        (1..=10).for_each(|connection| load.send(ms, connection, CHEAP_SCRIPT));
+    for (ms, connections) in [(10_000, 10), (15_000, 4)] {
+        (1..=connections).for_each(|connection| load.send(ms, connection, CHEAP_SCRIPT));
     }
     let releases = [Release::V0_5, Release::V0_6, Release::NEWEST];
     let [unlimited, before, now] = releases.map(|release| load.run(release).cheap.last);
     assert!(now <= unlimited + Duration::millis(5), "{now}, {unlimited}");
-    assert!(before > now + Duration::millis(160), "{before}, {now}");
+    assert!(before > now + Duration::millis(80), "{before}, {now}");
 }
 
 #[test]

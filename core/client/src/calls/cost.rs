@@ -4,33 +4,23 @@
 //! need much work, so it is expected to cost what earlier ones of its [`Kind`] did. That is never
 //! judged by latency, which one slow request raises for all.
 
+use super::lane::Lane;
 use crate::ConnectionId;
 use bytes::Bytes;
 use flotilla_cache::{Answer, Operation};
 use flotilla_redis::{Family, Flag, find};
 use flotilla_types::internal::StableHash;
 use flotilla_types::{Duration, Instant};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The largest reply of a cheap operation.
 const CHEAP_REPLY_BYTES: u64 = 1 << 10;
 
-/// How long a cost counts as unclear after it has changed.
-const UNSETTLED_FOR: Duration = Duration::secs(60);
+/// How long one costly operation makes its kind count as costly.
+const COSTLY_FOR: Duration = Duration::secs(60);
 
 /// The most costs that a server remembers, in about 2 MB. At this number, it forgets them all.
 const MAX_REMEMBERED: usize = 16 << 10;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Cost {
-    /// The reply was small, and the work did not end its series.
-    Cheap,
-    /// The replies were small but have not revealed the work, or they disagree.
-    Unclear,
-    /// No operation of its kind has been answered.
-    Untried,
-    Costly,
-}
 
 /// A hash of what decides an operation's cost: its commands, with their scripts or lists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -42,7 +32,7 @@ impl Kind {
         match operation {
             Operation::Batch(all) => {
                 let kinds = all.iter().filter_map(Kind::of);
-                kinds.reduce(|one, other| Kind(StableHash::of(one.0).number(other.0).finish()))
+                kinds.reduce(|left, right| Kind(StableHash::of(left.0).number(right.0).finish()))
             }
             Operation::Redis(command) => Kind::of_command(&command.words),
             Operation::Read(_) | Operation::Series(_) => Some(Kind(0)),
@@ -73,7 +63,7 @@ impl Kind {
     }
 }
 
-/// The operations of one kind from one connection, or from any if that is `None`.
+/// The operations of one kind from one connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Flow {
     kind: Kind,
@@ -85,106 +75,85 @@ impl Flow {
     pub(super) fn of(operation: &Operation, connection: Option<ConnectionId>) -> Option<Flow> {
         Kind::of(operation).map(|kind| Flow { kind, connection })
     }
-
-    fn of_any_connection(self) -> Flow {
-        Flow {
-            connection: None,
-            ..self
-        }
-    }
 }
 
-/// The cost of each kind of operation. While the replies for a kind disagree, each connection is
-/// judged by its own.
+/// What replies have shown about the cost of each kind of operation.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Costs {
-    seen: BTreeMap<Flow, Seen>,
+    kinds: BTreeMap<Kind, CheapFor>,
+    /// How many connections were added since `kinds` was last emptied.
+    added_connections: usize,
     has_changed: bool,
 }
 
-#[derive(Clone, Copy, Debug)]
-struct Seen {
-    latest: Cost,
-    unsettled_until: Option<Instant>,
-}
-
-impl Seen {
-    fn cost(&self) -> Cost {
-        match self.unsettled_until {
-            Some(_) => Cost::Unclear,
-            None => self.latest,
-        }
-    }
+#[derive(Clone, Debug)]
+enum CheapFor {
+    Everyone,
+    /// The kind was costly recently, so each connection is judged by its own latest reply.
+    Only {
+        connections: BTreeSet<Option<ConnectionId>>,
+        until: Instant,
+    },
 }
 
 impl Costs {
-    pub(super) fn expected(&self, flow: Flow) -> Cost {
-        if self.is_disputed(flow) {
-            self.seen.get(&flow).map_or(Cost::Unclear, Seen::cost)
-        } else {
-            self.get(flow.of_any_connection())
+    pub(super) fn lane(&self, flow: Flow) -> Lane {
+        match self.kinds.get(&flow.kind) {
+            None => Lane::Untried,
+            Some(CheapFor::Only { connections, .. }) if !connections.contains(&flow.connection) => {
+                Lane::Costly
+            }
+            Some(_) => Lane::Cheap,
         }
     }
 
-    /// Tells whether recent replies disagree about the flow's kind.
-    fn is_disputed(&self, flow: Flow) -> bool {
-        let of_kind = self.seen.get(&flow.of_any_connection());
-        of_kind.is_some_and(|seen| seen.unsettled_until.is_some())
-    }
-
-    fn get(&self, flow: Flow) -> Cost {
-        self.seen.get(&flow).map_or(Cost::Untried, Seen::cost)
-    }
-
-    /// Tells whether the cost of a kind has changed since the last call.
+    /// Tells whether the cost of a flow has changed since the last call.
     pub(super) fn take_change(&mut self) -> bool {
         std::mem::take(&mut self.has_changed)
     }
 
     /// Learns from the answers to a series. `flows` has an element for each of its operations.
     pub(super) fn learn(&mut self, now: Instant, flows: &[Option<Flow>], answers: &[Answer]) {
-        for (place, (flow, answer)) in flows.iter().zip(answers).enumerate() {
+        if self.kinds.len() + self.added_connections >= MAX_REMEMBERED {
+            *self = Costs::default();
+        }
+
+        for (position, (flow, answer)) in flows.iter().zip(answers).enumerate() {
             let Some(flow) = *flow else { continue };
+            let lane_before = self.lane(flow);
 
             // The cluster ends a series after an operation that needed much work. So the work of
             // the last one is not revealed, nor is that of one that has failed, as with NOSCRIPT.
-            let is_last = place + 1 == answers.len();
+            let is_last = position + 1 == answers.len();
             let has_ended_series = is_last && answers.len() < flows.len();
-            let cost = if has_ended_series || answer.found_bytes() > CHEAP_REPLY_BYTES {
-                Cost::Costly
-            } else if is_last || is_error(answer) {
-                Cost::Unclear
-            } else {
-                Cost::Cheap
-            };
-
-            let before = self.get(flow.of_any_connection());
-            let after = self.note(now, flow.of_any_connection(), cost);
-            self.has_changed |= before != after;
-            if self.is_disputed(flow) {
-                self.note(now, flow, cost);
+            if has_ended_series || answer.found_bytes() > CHEAP_REPLY_BYTES {
+                self.note_costly(now, flow);
+            } else if !is_last && !is_error(answer) {
+                self.note_cheap(now, flow);
             }
+            self.has_changed |= self.lane(flow) != lane_before;
         }
     }
 
-    /// Records the cost of one operation, and returns that of its flow.
-    fn note(&mut self, now: Instant, flow: Flow, cost: Cost) -> Cost {
-        if self.seen.len() >= MAX_REMEMBERED {
-            self.seen.clear();
-        }
-
-        let seen = self.seen.entry(flow).or_insert(Seen {
-            latest: cost,
-            unsettled_until: None,
-        });
-        seen.unsettled_until.take_if(|until| *until <= now);
-        if cost != Cost::Unclear {
-            let before = std::mem::replace(&mut seen.latest, cost);
-            if before != cost && before != Cost::Unclear {
-                seen.unsettled_until = Some(now + UNSETTLED_FOR);
+    fn note_cheap(&mut self, now: Instant, flow: Flow) {
+        match self.kinds.entry(flow.kind).or_insert(CheapFor::Everyone) {
+            CheapFor::Only { connections, until } if now < *until => {
+                self.added_connections += usize::from(connections.insert(flow.connection));
             }
+            cheap_for => *cheap_for = CheapFor::Everyone,
         }
-        seen.cost()
+    }
+
+    fn note_costly(&mut self, now: Instant, flow: Flow) {
+        let mut connections = match self.kinds.remove(&flow.kind) {
+            Some(CheapFor::Only { connections, .. }) => connections,
+            Some(CheapFor::Everyone) | None => BTreeSet::new(),
+        };
+        connections.remove(&flow.connection);
+
+        let until = now + COSTLY_FOR;
+        self.kinds
+            .insert(flow.kind, CheapFor::Only { connections, until });
     }
 }
 
@@ -228,16 +197,17 @@ mod tests {
     #[test]
     fn the_replies_to_a_series_show_the_cost_of_its_script() {
         let large = "x".repeat(2_000);
-        for (replies, cost) in [
-            (&[":1", "+OK"][..], Cost::Cheap),
-            (&[":1"], Cost::Costly),
-            (&[&large, "+OK"], Cost::Costly),
-            (&["-NOSCRIPT", "+OK"], Cost::Unclear),
+        for (replies, lane) in [
+            (&[":1", "+OK"][..], Lane::Cheap),
+            (&[":1"], Lane::Costly),
+            (&[&large, "+OK"], Lane::Costly),
+            (&["-NOSCRIPT", "+OK"], Lane::Untried),
         ] {
             let mut costs = Costs::default();
             learn(&mut costs, Instant::ZERO, flow("EVAL one 1 a", 1), replies);
-            assert_eq!(costs.expected(flow("EVAL one 1 b", 2)), cost);
-            assert_eq!(costs.expected(flow("EVAL other 1 a", 1)), Cost::Untried);
+
+            assert_eq!(costs.lane(flow("EVAL one 1 b", 2)), lane);
+            assert_eq!(costs.lane(flow("EVAL other 1 a", 1)), Lane::Untried);
         }
     }
 
@@ -249,15 +219,17 @@ mod tests {
             learn(&mut costs, Instant::ZERO, flows[0], &[":1"]);
             learn(&mut costs, Instant::ZERO, flows[1], &[":1", "+OK"]);
         }
-        let expected = flows.map(|flow| costs.expected(flow));
-        assert_eq!(expected, [Cost::Costly, Cost::Cheap, Cost::Unclear]);
+        assert_eq!(
+            flows.map(|flow| costs.lane(flow)),
+            [Lane::Costly, Lane::Cheap, Lane::Costly]
+        );
 
         learn(
             &mut costs,
-            Instant::ZERO + UNSETTLED_FOR,
+            Instant::ZERO + COSTLY_FOR,
             flows[1],
             &[":1", "+OK"],
         );
-        assert_eq!(costs.expected(flows[2]), Cost::Cheap);
+        assert_eq!(costs.lane(flows[2]), Lane::Cheap);
     }
 }

@@ -7,7 +7,7 @@ use flotilla_types::CalendarTime;
 /// Replaces an operation's calendar times by durations from `now`, this server's calendar time.
 pub(super) fn operation(operation: &mut Operation, now: CalendarTime) {
     match operation {
-        Operation::Batch(all) => all.iter_mut().for_each(|one| self::operation(one, now)),
+        Operation::Batch(all) => all.iter_mut().for_each(|part| self::operation(part, now)),
         Operation::Read(read) => query(read),
         Operation::PutWhen { expiry, .. } => {
             if let Expiry::At(at) = *expiry {

@@ -119,7 +119,7 @@ impl<W> Calls<W> {
 
     /// Divides the result of a combined read among its questions.
     pub(super) fn read(&mut self, mut questions: Vec<Question<Query, W>>, result: CallResult) {
-        let parts: usize = questions.iter().map(|one| one.parts.len()).sum();
+        let parts: usize = questions.iter().map(|question| question.parts.len()).sum();
         let (found, index) = match result {
             Ok(Reply::Found { found, index, .. }) => (found, index),
             Err(CallError::Refused(_)) if parts > 1 => {
@@ -130,7 +130,9 @@ impl<W> Calls<W> {
                 }
                 let alone = self.reads.get_or_default(ReadKind::Other);
                 alone.extend(questions);
-                return alone.make_contiguous().sort_by_key(|one| one.since);
+                return alone
+                    .make_contiguous()
+                    .sort_by_key(|question| question.since);
             }
             other => {
                 let (answers, index) = answers(other);
@@ -154,25 +156,26 @@ impl<W> Calls<W> {
             }
             Found::Values(all) if parts > 1 => {
                 let mut all = all.into_iter();
-                self.share((questions, index), |query| match query {
+                self.share(questions, index, |query| match query {
                     Query::Get { .. } => Found::Value(all.next().flatten()),
                     _ => Found::Values(all.by_ref().take(query.keys().len()).collect()),
                 });
             }
             Found::Described(all) if parts > 1 => {
                 let mut all = all.into_iter();
-                self.share((questions, index), |query| {
+                self.share(questions, index, |query| {
                     Found::Described(all.by_ref().take(query.keys().len()).collect())
                 });
             }
-            one => self.share((questions, index), |_| one.clone()),
+            one => self.share(questions, index, |_| one.clone()),
         }
     }
 
     /// Gives each question its part of what was found.
     fn share(
         &mut self,
-        (questions, index): (Vec<Question<Query, W>>, Index),
+        questions: Vec<Question<Query, W>>,
+        index: Index,
         mut next: impl FnMut(&Query) -> Found,
     ) {
         for Question { parts, waiter, .. } in questions {
@@ -184,18 +187,19 @@ impl<W> Calls<W> {
 
 /// Combines the queries of all questions into one.
 fn joined<W>(questions: &[Question<Query, W>]) -> Query {
-    let mut all = questions.iter().flat_map(|one| &one.parts);
+    let mut all = questions.iter().flat_map(|question| &question.parts);
     if let (Some(only), None) = (all.next(), all.next()) {
         return only.clone();
     }
-    let all = questions.iter().flat_map(|one| &one.parts);
+    let all = questions.iter().flat_map(|question| &question.parts);
     let kind = all.clone().next().map(ReadKind::of);
     if kind == Some(ReadKind::Commands) {
         let commands = all.flat_map(|query| match query {
             Query::Redis(commands) => &commands[..],
             _ => &[],
         });
-        let mut joined = Vec::with_capacity(questions.iter().map(|one| one.parts.len()).sum());
+        let mut joined =
+            Vec::with_capacity(questions.iter().map(|question| question.parts.len()).sum());
         joined.extend(commands.cloned());
         return Query::Redis(joined);
     }

@@ -39,15 +39,14 @@ pub(super) struct Load {
 pub(super) struct OperationRoom {
     pub(super) limit: u64,
     pub(super) free: u64,
-    /// A series waits until it can have this many.
-    pub(super) shortest_series: u64,
+
     /// A series with this many takes no further connection's writes.
     pub(super) longest_series: u64,
 }
 
 /// How long the writes in flight should take, if a single one takes `alone`. If that is long, as
 /// with slow syncs, a smaller window would not make them faster.
-pub(super) fn allowed_delay(request_timeout: Duration, alone: Duration) -> Duration {
+fn allowed_delay(request_timeout: Duration, alone: Duration) -> Duration {
     let fifth = request_timeout.0 / 5;
     Duration((3 * alone.0).clamp(fifth, 2 * fifth))
 }
@@ -81,8 +80,7 @@ struct Write {
     sent_at: Instant,
     /// The writes that were in flight already.
     ahead: Load,
-    /// Whether it has one script or pop, and at most cheap ones were in flight.
-    is_lone: bool,
+
     /// The flow of each operation. It is empty in the lane of small writes, which are all plain.
     flows: Vec<Option<Flow>>,
     departure: Departure,
@@ -136,7 +134,7 @@ impl WriteWindow {
             (Lane::Small, _) => has_bytes,
             (Lane::Large, _) if self.awaits_first_answer => false,
             (Lane::Large, count) => count < self.most_slow && self.load().bytes < self.bytes,
-            (Lane::Untried | Lane::Unclear | Lane::Cheap | Lane::Costly, _) => {
+            (Lane::Cheap | Lane::Untried | Lane::Costly, _) => {
                 let all = Lane::BY_COST.iter().flat_map(|lane| self.in_lane(*lane));
                 has_bytes && (!self.is_overloaded(lane) || all.count() < self.most_slow)
             }
@@ -163,26 +161,11 @@ impl WriteWindow {
         let pace = &self.paces[lane as usize];
         let in_flight: u64 = self.in_lane(lane).map(|write| write.load.operations).sum();
 
-        // An operation that is sent alone doesn't reveal its work. So where costly ones may hide,
-        // series have room for a pair, and only pairs join a crowded lane.
-        let may_hide = matches!(lane, Lane::Unclear | Lane::Cheap);
-        let least = if may_hide { 2 } else { 1 };
-        let is_crowded =
-            (in_flight > 0 && self.is_overloaded(lane)) || (in_flight > 1 && lane == Lane::Unclear);
-
         let limit = pace.limit();
         OperationRoom {
             limit,
             free: limit.saturating_sub(in_flight),
-            shortest_series: if is_crowded { least } else { 1 },
-            longest_series: limit.div_ceil(2).max(least),
-        }
-    }
-
-    /// Notes that queued writes move to another lane.
-    pub(super) fn on_lane_changed(&mut self, from: Lane, to: Lane) {
-        if let Ok([from, to]) = self.paces.get_disjoint_mut([from as usize, to as usize]) {
-            to.inherit(from);
+            longest_series: limit.div_ceil(2),
         }
     }
 
@@ -235,17 +218,11 @@ impl WriteWindow {
         load: Load,
         flows: Vec<Option<Flow>>,
     ) {
-        let is_lone = load.operations == 1
-            && self
-                .in_flight
-                .values()
-                .all(|write| write.load.operations == 0 || write.lane == Lane::Cheap);
         let write = Write {
             lane,
             load,
             sent_at: now,
             ahead: self.load(),
-            is_lone,
             flows,
             departure: self.paces[lane as usize].departure(),
             former: self.former.departure(),
@@ -309,11 +286,9 @@ impl WriteWindow {
                 Answer::Series(all) => &all[..],
                 only => std::slice::from_ref(only),
             };
+            let allowed = self.allowed_delay();
             let pace = &mut self.paces[write.lane as usize];
-            if write.is_lone {
-                pace.note_lone_delay(delay);
-            }
-            pace.adapt_limit(write.departure, delay, write.load, answers);
+            pace.adapt_limit(write.departure, write.load.operations, answers, allowed);
             self.costs.learn(now, &write.flows, answers);
         }
     }
@@ -368,11 +343,12 @@ impl WriteWindow {
 mod tests {
     use super::{Answer, CallId, Duration, Instant, Lane, Load, Release, WriteWindow};
 
-    fn plain(bytes: u64) -> Load {
-        Load {
+    fn send_plain(window: &mut WriteWindow, call: CallId, lane: Lane, bytes: u64) {
+        let load = Load {
             bytes,
             operations: 0,
-        }
+        };
+        window.on_sent(Instant::ZERO, call, lane, load, Vec::new());
     }
 
     /// Returns a window with a request timeout of 1 s, after writes of 100 kB have taken these
@@ -381,13 +357,7 @@ mod tests {
         let mut window =
             WriteWindow::new(crate::testing::calls().client().config(), Release::NEWEST);
         for delay in delays {
-            window.on_sent(
-                Instant::ZERO,
-                CallId(1),
-                Lane::Large,
-                plain(100_000),
-                Vec::new(),
-            );
+            send_plain(&mut window, CallId(1), Lane::Large, 100_000);
             window.on_applied(Instant(1_000 * delay), CallId(1), &Answer::Advanced);
         }
         window
@@ -397,13 +367,7 @@ mod tests {
         let mut count = 0;
         while window.has_room(lane) {
             count += 1;
-            window.on_sent(
-                Instant::ZERO,
-                CallId(bytes + count),
-                lane,
-                plain(bytes),
-                Vec::new(),
-            );
+            send_plain(window, CallId(bytes + count), lane, bytes);
         }
         count
     }
@@ -473,13 +437,7 @@ mod tests {
     #[test]
     fn a_write_that_was_given_up_keeps_its_room_while_it_is_on_its_way() {
         let mut window = after(&[]);
-        window.on_sent(
-            Instant::ZERO,
-            CallId(1),
-            Lane::Large,
-            plain(100_000),
-            Vec::new(),
-        );
+        send_plain(&mut window, CallId(1), Lane::Large, 100_000);
         window.on_failed(CallId(1), Some(7));
         window.forget_unanswered(Instant(3_000_000));
         assert!(!window.has_room(Lane::Large));

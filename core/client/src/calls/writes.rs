@@ -1,46 +1,36 @@
-//! Queues the writes of a server's connections, and sends them as far as the write window allows.
+//! Queues the writes of a server's connections in their lanes, and hands out the answers.
 //!
 //! A *question* is what one connection, its *waiter*, asks for at once. Queued questions are
 //! combined into a *series*: one entry of the log, whose operations run one after the other. A
 //! waiter asks again for the operations that got no answer.
 
 use super::cost::{Flow, Kind};
+use super::lane::SMALL_BYTES;
 use super::{
-    Answered, Calls, InFlight, Lane, Load, MAX_TOGETHER, MAX_TOGETHER_BYTES, NOT_SENT, Question,
-    RELEASE_AFTER, RELEASED_BYTES, answers, take_late,
+    Answered, Calls, InFlight, Lane, MAX_TOGETHER, NOT_SENT, Question, RELEASE_AFTER,
+    RELEASED_BYTES, Writers, answers, take_late,
 };
 use crate::{Call, CallError, CallResult, Event, Reply};
 use flotilla_cache::internal::{later_policy, with_policy_of};
 use flotilla_cache::{Answer, Found, Operation, Query, RedisCommand, Refusal};
-use flotilla_redis::internal::ALL_COMMANDS;
-use flotilla_redis::operation_level;
 use flotilla_replica::Consistency;
 use flotilla_types::{Duration, Index, Instant, Level};
 use std::collections::VecDeque;
 
-fn ping() -> Operation {
+pub(super) fn ping() -> Operation {
     Operation::Redis(RedisCommand::new(vec!["PING".into()]))
 }
 
-fn bytes_of(operations: &[Operation]) -> u64 {
+pub(super) fn bytes_of(operations: &[Operation]) -> u64 {
     operations.iter().map(Operation::size).sum()
-}
-
-/// Keeps the first operations that have at most so many bytes, and at least one. The rest is asked
-/// again.
-fn keep_bytes(operations: &mut Vec<Operation>, most: u64) {
-    let mut bytes = 0;
-    let fitting = operations.iter().take_while(|one| {
-        bytes += one.size();
-        bytes <= most
-    });
-    operations.truncate(fitting.count().max(1));
 }
 
 impl<W> Question<Operation, W> {
     /// Returns the flow of each operation, or `None` for a plain one.
-    fn flows(&self) -> impl Iterator<Item = Option<Flow>> {
-        self.parts.iter().map(|one| Flow::of(one, self.connection))
+    pub(super) fn flows(&self) -> impl Iterator<Item = Option<Flow>> {
+        self.parts
+            .iter()
+            .map(|operation| Flow::of(operation, self.connection))
     }
 }
 
@@ -49,7 +39,7 @@ impl<W> Calls<W> {
     /// checks its limits again, but only once the request is in the log of every server.
     pub(super) fn ask_writes(&mut self, mut question: Question<Operation, W>) {
         let parts = &mut question.parts;
-        let is_settings = |one: &Operation| *one == Operation::Read(Query::Settings);
+        let is_settings = |operation: &Operation| *operation == Operation::Read(Query::Settings);
         if self.level == Level::ONE && parts.first().is_some_and(is_settings) {
             return self.answer(question.waiter, self.own_settings(), Index::ZERO);
         }
@@ -57,13 +47,13 @@ impl<W> Calls<W> {
         // The cluster may have higher limits, or a higher level, than this server knows. So from
         // level 2 on, a write that seems to exceed them waits in `too_large` until they were read
         // anew.
-        let lacks_policy = |one: &Operation| {
-            matches!(one, Operation::Configure(changes)
+        let lacks_policy = |operation: &Operation| {
+            matches!(operation, Operation::Configure(changes)
                 if later_policy(changes).is_some_and(|policy| policy.at(self.level) != policy))
         };
-        let bad = parts
-            .iter()
-            .position(|one| self.limits.rejection(one).is_some() || lacks_policy(one));
+        let bad = parts.iter().position(|operation| {
+            self.limits.rejection(operation).is_some() || lacks_policy(operation)
+        });
         if bad == Some(0) {
             parts.truncate(1);
             return match self.level {
@@ -73,7 +63,7 @@ impl<W> Calls<W> {
         }
 
         parts.truncate(bad.unwrap_or(parts.len()));
-        parts.truncate(self.fitting(parts, (0, 0)).max(1));
+        parts.truncate(self.fitting(parts, 0, 0).max(1));
         if question.parts.len() > self.series_length {
             let length = self.series_length_in(self.lane_of(&question));
             question.parts.truncate(length);
@@ -82,7 +72,7 @@ impl<W> Calls<W> {
     }
 
     /// The most operations in a series. Costly operations don't shorten the series of cheap ones.
-    fn series_length_in(&self, lane: Lane) -> usize {
+    pub(super) fn series_length_in(&self, lane: Lane) -> usize {
         match (&self.window, lane) {
             (Some(window), Lane::Small | Lane::Cheap) if !window.is_former() => MAX_TOGETHER,
             _ => self.series_length,
@@ -90,18 +80,11 @@ impl<W> Calls<W> {
     }
 
     /// Tells whether the operation counts for the window's limit on operations.
-    fn is_counted(&self, operation: &Operation) -> bool {
+    pub(super) fn is_counted(&self, operation: &Operation) -> bool {
         self.window
             .as_ref()
-            .is_some_and(|it| !it.counts_only_bytes())
+            .is_some_and(|window| !window.counts_only_bytes())
             && Kind::of(operation).is_some()
-    }
-
-    fn load_of(&self, parts: &[Operation]) -> Load {
-        Load {
-            bytes: bytes_of(parts),
-            operations: parts.iter().filter(|one| self.is_counted(one)).count() as u64,
-        }
     }
 
     /// Returns the lane for the size of a question and its most costly operation.
@@ -109,15 +92,18 @@ impl<W> Calls<W> {
         let Some(window) = &self.window else {
             return Lane::Small;
         };
-        let bytes = bytes_of(&question.parts);
-        if window.counts_only_bytes() {
-            return Lane::of(bytes, None);
+        if bytes_of(&question.parts) > SMALL_BYTES {
+            return Lane::Large;
         }
-        let costs = question
+
+        if window.counts_only_bytes() {
+            return Lane::Small;
+        }
+        let lanes = question
             .flows()
             .flatten()
-            .map(|flow| window.costs.expected(flow));
-        Lane::of(bytes, costs.max())
+            .map(|flow| window.costs.lane(flow));
+        lanes.max().unwrap_or(Lane::Small)
     }
 
     fn queue_for(
@@ -139,17 +125,11 @@ impl<W> Calls<W> {
 
         let mut queued = Vec::new();
         for lane in Lane::BY_COST {
-            let questions = self.writes[lane as usize].drain(..);
-            queued.extend(questions.map(|question| (lane, question)));
+            queued.extend(self.writes[lane as usize].drain(..));
         }
-        queued.sort_by_key(|(_, question)| question.since);
-
-        for (from, question) in queued {
-            let to = self.lane_of(&question);
-            self.writes[to as usize].push_back(question);
-            if let Some(window) = &mut self.window {
-                window.on_lane_changed(from, to);
-            }
+        queued.sort_by_key(|question| question.since);
+        for question in queued {
+            self.queue_for(&question).push_back(question);
         }
     }
 
@@ -172,51 +152,17 @@ impl<W> Calls<W> {
         if !window.has_room(lane) || self.client.has_waiting() {
             return false;
         }
-        if !first.parts.iter().any(|one| self.is_counted(one)) {
-            return true;
-        }
-
-        let room = window.operation_room(lane);
-        let least_queued = (first.parts.len() + queue.len() - 1) as u64;
-        room.free.min(least_queued) >= room.shortest_series
-    }
-
-    /// Returns how many bytes of the first question in this queue may be sent, or `None` for all.
-    /// Pipelines that don't fit into the window get equal shares, so all of them slow down before
-    /// one of them fails. `queued` keeps the bytes of the queue once they are counted, because it
-    /// may hold thousands of pipelines.
-    fn share_of_first(&self, lane: Lane, queued: &mut Option<u64>) -> Option<u64> {
-        let window = self.window.as_ref()?;
-        let queue = &self.writes[lane as usize];
-        let first = queue.front().filter(|first| first.parts.len() > 1)?;
-        let limit = window.byte_limit();
-        if window.is_overloaded(lane) {
-            return Some(limit / self.writers() as u64);
-        }
-        let share = limit / queue.len() as u64;
-        let count = || queue.iter().map(|one| bytes_of(&one.parts)).sum();
-        (bytes_of(&first.parts) > share && *queued.get_or_insert_with(count) > limit)
-            .then_some(share)
-    }
-
-    /// How many of a question's first operations may be sent, if `room` more scripts or pops fit.
-    /// Under overload, pipelines get equal shares of those too.
-    fn admitted(&self, lane: Lane, parts: &[Operation], mut room: u64) -> usize {
-        if let Some(window) = &self.window
-            && parts.len() > 1
-            && window.is_overloaded(lane)
-        {
-            let limit = window.operation_room(lane).limit;
-            room = room.min(limit.div_ceil(self.writers() as u64));
-        }
-        let mut counted = (0..parts.len()).filter(|at| self.is_counted(&parts[*at]));
-        counted.nth(room as usize).unwrap_or(parts.len())
+        let is_plain = !first
+            .parts
+            .iter()
+            .any(|operation| self.is_counted(operation));
+        is_plain || window.operation_room(lane).free > 0
     }
 
     /// How many waiters have asked for writes, sent or not.
     pub(super) fn writers(&self) -> usize {
         let sent = self.in_flight.values().map(|call| match call {
-            InFlight::Writes(waiters) => waiters.len(),
+            InFlight::Writes(writers) => writers.waiters.len(),
             InFlight::Reads(_) | InFlight::Limits(_) => 0,
         });
         sent.chain(self.writes.iter().map(VecDeque::len)).sum()
@@ -241,7 +187,7 @@ impl<W> Calls<W> {
         let is_overloaded = self
             .window
             .as_ref()
-            .is_some_and(|it| it.is_load_to_blame(now));
+            .is_some_and(|window| window.is_load_to_blame(now));
         self.answers.extend(late.into_iter().map(|waiter| Answered {
             waiter,
             answers: Err(NOT_SENT),
@@ -308,99 +254,14 @@ impl<W> Calls<W> {
         }
     }
 
-    /// How many operations fit into a series, if that already has `count` operations with `bytes`
-    /// bytes.
-    fn fitting(&self, operations: &[Operation], (mut count, mut bytes): (usize, u64)) -> usize {
-        let most = self.most_together();
-        let fits = operations.iter().take_while(|one| {
-            count += one.count();
-            bytes += one.size();
-            let is_alone = matches!(one, Operation::Configure(_) | Operation::RaiseLevel)
-                || (self.level < ALL_COMMANDS && operation_level(one) > self.level);
-            count <= most && bytes <= self.limits.batch_bytes.min(MAX_TOGETHER_BYTES) && !is_alone
-        });
-        fits.count()
-    }
-
-    /// Sends one series from the queue of this lane. Returns false if that is empty.
-    pub(super) fn send_writes(&mut self, now: Instant, lane: Lane) -> bool {
-        let queue = lane as usize;
-        let unlimited = Load {
-            bytes: u64::MAX,
-            operations: u64::MAX,
-        };
-        let limit = self
-            .window
-            .as_ref()
-            .map_or(unlimited, |window| window.series_limit(lane));
-        let free = self
-            .window
-            .as_ref()
-            .map_or(u64::MAX, |window| window.operation_room(lane).free);
-
-        let mut all = Vec::new();
-        let mut waiters = Vec::new();
-        let mut flows = Vec::new();
-        let mut oldest = now;
-        let mut count = 0;
-        let mut load = Load::default();
-        let mut queued = None;
-        while load.bytes < limit.bytes
-            && load.operations < limit.operations
-            && !self.writes[queue].is_empty()
-        {
-            let share = self.share_of_first(lane, &mut queued);
-            queued = queued.map(|all| all - bytes_of(&self.writes[queue][0].parts));
-            if let Some(share) = share {
-                keep_bytes(&mut self.writes[queue][0].parts, share);
-            }
-            let parts = &self.writes[queue][0].parts;
-            let length = self.admitted(lane, parts, free - load.operations);
-            let fits = self.fitting(&parts[..length], (count, load.bytes)) == length
-                && all.len() + length <= self.series_length_in(lane);
-            if (!fits || length == 0) && !all.is_empty() {
-                break;
-            }
-
-            let Some(mut next) = self.writes[queue].pop_front() else {
-                break;
-            };
-            next.parts.truncate(length);
-            let added = self.load_of(&next.parts);
-            load.bytes += added.bytes;
-            load.operations += added.operations;
-            count += next.parts.iter().map(Operation::count).sum::<usize>();
-            oldest = oldest.min(next.since);
-            if lane != Lane::Small {
-                flows.extend(next.flows());
-            }
-            waiters.push((next.parts.len(), next.waiter));
-            all.extend(next.parts);
-            if !fits {
-                break;
-            }
-        }
-
-        let operation = match all.len() {
-            0 => return false,
-            1 => all.remove(0),
-            _ => Operation::Series(all),
-        };
-        let call = Call::Write(operation);
-        let id = self
-            .client
-            .call_since((now, oldest), call, &mut self.output);
-        self.in_flight.insert(id, InFlight::Writes(waiters));
-        if let Some(window) = &mut self.window {
-            window.on_sent(now, id, lane, load, flows);
-        }
-        true
-    }
-
     /// Sends a write that only acknowledges the answers so far.
     pub(super) fn release(&mut self, now: Instant) {
         let id = self.client.call(now, Call::Write(ping()), &mut self.output);
-        self.in_flight.insert(id, InFlight::Writes(Vec::new()));
+        let nobody = Writers {
+            waiters: Vec::new(),
+            is_series: false,
+        };
+        self.in_flight.insert(id, InFlight::Writes(nobody));
     }
 
     /// Adapts the length of a series to how many of `sent` operations were answered. After large
@@ -418,10 +279,10 @@ impl<W> Calls<W> {
         }
     }
 
-    /// Gives each waiter the answers to its operations, whose number stands beside it.
-    pub(super) fn written(&mut self, now: Instant, waiters: Vec<(usize, W)>, result: CallResult) {
+    /// Gives each waiter the answers to its operations.
+    pub(super) fn written(&mut self, now: Instant, writers: Writers<W>, result: CallResult) {
+        let Writers { waiters, is_series } = writers;
         let sent = waiters.iter().map(|(count, _)| count).sum::<usize>();
-        let is_series = sent > 1;
         let is_applied = result.is_ok();
         let (answers, index) = match result {
             Err(CallError::Refused(refusal)) if is_series && self.lower_limit(&refusal) => {
@@ -457,7 +318,7 @@ impl<W> Calls<W> {
             }
         }
         for (call, in_flight) in self.in_flight.iter() {
-            let InFlight::Writes(waiters) = in_flight else {
+            let InFlight::Writes(Writers { waiters, .. }) = in_flight else {
                 continue;
             };
             let mut first = 0;
@@ -487,7 +348,7 @@ impl<W> Calls<W> {
 
     /// Asks for the present limits. Returns false if no write needs them.
     pub(super) fn send_limits(&mut self, now: Instant) -> bool {
-        let Some(oldest) = self.too_large.front().map(|one| one.since) else {
+        let Some(oldest) = self.too_large.front().map(|question| question.since) else {
             return false;
         };
         let call = Call::Read {
@@ -579,7 +440,7 @@ mod tests {
     }
 
     /// How many operations each entry gets, if each of `waiters` asks for a batch.
-    fn entries(waiters: u32, (keys, bytes): (usize, usize)) -> Vec<usize> {
+    fn entries(waiters: u32, keys: usize, bytes: usize) -> Vec<usize> {
         let mut calls = calls();
         for _ in 0..waiters {
             let batch = Operation::Batch(vec![put(bytes); keys]);
@@ -591,8 +452,8 @@ mod tests {
 
     #[test]
     fn writes_share_an_entry_up_to_its_bounds() {
-        assert_eq!(entries(51, (50, 1)), [vec![100; 25], vec![50]].concat());
-        assert_eq!(entries(5, (1, 200_000)), [2, 2, 1]);
+        assert_eq!(entries(51, 50, 1), [vec![100; 25], vec![50]].concat());
+        assert_eq!(entries(5, 1, 200_000), [2, 2, 1]);
     }
 
     /// The window has 32,768 bytes, and a series ends at 4,096.

@@ -314,7 +314,7 @@ fn errors(cluster: &Cluster, writes: &[Write]) -> Result<String> {
     }
 
     let is_applied = |write: &&Write| copies.contains_key(write.name.as_bytes());
-    let with = |outcome| writes.iter().filter(move |it| it.outcome == outcome);
+    let with = |outcome| writes.iter().filter(move |write| write.outcome == outcome);
     if let Some(write) = with(Outcome::Refused).find(is_applied) {
         bail!("the write {} was refused, and is applied", write.name);
     }
@@ -323,7 +323,7 @@ fn errors(cluster: &Cluster, writes: &[Write]) -> Result<String> {
         with(Outcome::Uncertain).count(),
         with(Outcome::Uncertain).filter(is_applied).count(),
         with(Outcome::Succeeded)
-            .filter(|it| !is_applied(it))
+            .filter(|write| !is_applied(write))
             .count(),
         writes
             .iter()

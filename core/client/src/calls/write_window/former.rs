@@ -52,7 +52,6 @@ impl Former {
         OperationRoom {
             limit,
             free: limit.saturating_sub(in_flight).max(lone_series),
-            shortest_series: 1,
             longest_series: limit.div_ceil(2).max(lone_series),
         }
     }

@@ -7,7 +7,7 @@ use crate::calls::recent::RecentPeak;
 use flotilla_cache::Answer;
 use flotilla_types::{Duration, Instant};
 
-/// The limit is at most so many times what one round trip has carried lately.
+/// The maximum factor by which the limit grows per round trip.
 const MAX_GROWTH: u64 = 4;
 
 /// Replies of so many bytes fill no link.

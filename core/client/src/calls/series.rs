@@ -1,0 +1,213 @@
+//! Combines the queued writes of a lane into one request, as far as the write window allows.
+
+use super::cost::Flow;
+use super::writes::{bytes_of, ping};
+use super::{Calls, InFlight, Lane, Load, MAX_TOGETHER_BYTES, Writers};
+use crate::Call;
+use flotilla_cache::Operation;
+use flotilla_redis::internal::ALL_COMMANDS;
+use flotilla_redis::operation_level;
+use flotilla_types::{Instant, Level};
+
+/// The writes that will share one log entry.
+struct Series<W> {
+    operations: Vec<Operation>,
+    /// The flow of each operation. It stays empty in the lane of small writes, which are all plain.
+    flows: Vec<Option<Flow>>,
+    waiters: Vec<(usize, W)>,
+    /// When its oldest question was asked.
+    since: Instant,
+    /// The number of operations, including those inside transactions.
+    count: usize,
+    load: Load,
+}
+
+impl<W> Calls<W> {
+    /// Sends one series from the queue of this lane. Returns false if that is empty.
+    pub(super) fn send_writes(&mut self, now: Instant, lane: Lane) -> bool {
+        let mut series = self.take_series(now, lane);
+        if series.operations.is_empty() {
+            return false;
+        }
+        if self.needs_probe(lane) {
+            self.add_probe(&mut series);
+        }
+
+        let is_series = series.operations.len() > 1;
+        let operation = if is_series {
+            Operation::Series(series.operations)
+        } else {
+            series.operations.remove(0)
+        };
+        let call = Call::Write(operation);
+        let id = self
+            .client
+            .call_since((now, series.since), call, &mut self.output);
+
+        let writers = Writers {
+            waiters: series.waiters,
+            is_series,
+        };
+        self.in_flight.insert(id, InFlight::Writes(writers));
+        if let Some(window) = &mut self.window {
+            window.on_sent(now, id, lane, series.load, series.flows);
+        }
+        true
+    }
+
+    /// Takes questions from the front of a lane's queue, until a series is full.
+    fn take_series(&mut self, now: Instant, lane: Lane) -> Series<W> {
+        let queue = lane as usize;
+        let unlimited = Load {
+            bytes: u64::MAX,
+            operations: u64::MAX,
+        };
+        let window = self.window.as_ref();
+        let limit = window.map_or(unlimited, |window| window.series_limit(lane));
+        let free = window.map_or(u64::MAX, |window| window.operation_room(lane).free);
+
+        let mut series = Series {
+            operations: Vec::new(),
+            flows: Vec::new(),
+            waiters: Vec::new(),
+            since: now,
+            count: 0,
+            load: Load::default(),
+        };
+        let mut queued_bytes = None;
+        while series.load.bytes < limit.bytes
+            && series.load.operations < limit.operations
+            && !self.writes[queue].is_empty()
+        {
+            let share = self.share_of_first(lane, &mut queued_bytes);
+            queued_bytes = queued_bytes.map(|bytes| bytes - bytes_of(&self.writes[queue][0].parts));
+            if let Some(share) = share {
+                keep_bytes(&mut self.writes[queue][0].parts, share);
+            }
+
+            // A question that doesn't fit waits for the next series, unless it is the first.
+            let parts = &self.writes[queue][0].parts;
+            let length = self.admitted(lane, parts, free - series.load.operations);
+            let fits = self.fitting(&parts[..length], series.count, series.load.bytes) == length
+                && series.operations.len() + length <= self.series_length_in(lane);
+            if (!fits || length == 0) && !series.operations.is_empty() {
+                break;
+            }
+
+            let Some(mut next) = self.writes[queue].pop_front() else {
+                break;
+            };
+            next.parts.truncate(length);
+            let added = self.load_of(&next.parts);
+            series.load.bytes += added.bytes;
+            series.load.operations += added.operations;
+            series.count += next.parts.iter().map(Operation::count).sum::<usize>();
+            series.since = series.since.min(next.since);
+            if lane != Lane::Small {
+                series.flows.extend(next.flows());
+            }
+            series.waiters.push((next.parts.len(), next.waiter));
+            series.operations.extend(next.parts);
+            if !fits {
+                break;
+            }
+        }
+        series
+    }
+
+    /// Tells whether a lane needs to learn its costs. They matter only while writes compete.
+    fn needs_probe(&self, lane: Lane) -> bool {
+        let Some(window) = &self.window else {
+            return false;
+        };
+        let can_probe = self.level > Level::ONE && !window.is_former();
+        let is_congested = !self.writes[lane as usize].is_empty() || window.is_overloaded(lane);
+        can_probe && is_congested && Lane::BY_COST.contains(&lane)
+    }
+
+    /// Ends a series with a `PING`, if that fits. The cluster skips it if the operation before it
+    /// needed much work, which that operation's reply doesn't show.
+    fn add_probe(&self, series: &mut Series<W>) {
+        series.operations.push(ping());
+        if self.fitting(&series.operations, 0, 0) == series.operations.len() {
+            series.flows.push(None);
+        } else {
+            series.operations.pop();
+        }
+    }
+
+    fn load_of(&self, parts: &[Operation]) -> Load {
+        Load {
+            bytes: bytes_of(parts),
+            operations: parts
+                .iter()
+                .filter(|operation| self.is_counted(operation))
+                .count() as u64,
+        }
+    }
+
+    /// Returns how many bytes of the first question in this queue may be sent, or `None` for all.
+    /// Pipelines that don't fit into the window get equal shares, so all of them slow down before
+    /// one of them fails. `queued` keeps the bytes of the queue once they are counted, because it
+    /// may hold thousands of pipelines.
+    fn share_of_first(&self, lane: Lane, queued: &mut Option<u64>) -> Option<u64> {
+        let window = self.window.as_ref()?;
+        let queue = &self.writes[lane as usize];
+        let first = queue.front().filter(|first| first.parts.len() > 1)?;
+        let limit = window.byte_limit();
+        if window.is_overloaded(lane) {
+            return Some(limit / self.writers() as u64);
+        }
+        let share = limit / queue.len() as u64;
+        if bytes_of(&first.parts) <= share {
+            return None;
+        }
+        let count_bytes = || queue.iter().map(|question| bytes_of(&question.parts)).sum();
+        let is_window_full = *queued.get_or_insert_with(count_bytes) > limit;
+        is_window_full.then_some(share)
+    }
+
+    /// How many of a question's first operations may be sent, if `room` more scripts or pops fit.
+    /// Under overload, pipelines get equal shares of those too.
+    fn admitted(&self, lane: Lane, parts: &[Operation], mut room: u64) -> usize {
+        if let Some(window) = &self.window
+            && parts.len() > 1
+            && window.is_overloaded(lane)
+        {
+            let limit = window.operation_room(lane).limit;
+            room = room.min(limit.div_ceil(self.writers() as u64));
+        }
+        let mut counted = (0..parts.len()).filter(|at| self.is_counted(&parts[*at]));
+        counted.nth(room as usize).unwrap_or(parts.len())
+    }
+
+    /// How many operations fit into a series, if that already has `count` operations with `bytes`
+    /// bytes.
+    pub(super) fn fitting(
+        &self,
+        operations: &[Operation],
+        mut count: usize,
+        mut bytes: u64,
+    ) -> usize {
+        let most = self.most_together();
+        let fits = operations.iter().take_while(|operation| {
+            count += operation.count();
+            bytes += operation.size();
+            let is_alone = matches!(operation, Operation::Configure(_) | Operation::RaiseLevel)
+                || (self.level < ALL_COMMANDS && operation_level(operation) > self.level);
+            count <= most && bytes <= self.limits.batch_bytes.min(MAX_TOGETHER_BYTES) && !is_alone
+        });
+        fits.count()
+    }
+}
+
+/// Keeps the first operations that have at most `most` bytes, and at least one. The rest is asked
+/// again.
+fn keep_bytes(operations: &mut Vec<Operation>, most: u64) {
+    let mut bytes = 0;
+    let fitting = operations.iter().take_while(|operation| {
+        bytes += operation.size();
+        bytes <= most
+    });
+    operations.truncate(fitting.count().max(1));
+}
