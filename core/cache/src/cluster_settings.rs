@@ -41,7 +41,8 @@ impl AddedConfig {
     #[must_use]
     pub fn named(&self) -> NamedSettings {
         let all = self.settings().into_iter();
-        all.map(|one| (one.name.into(), one.given)).collect()
+        all.map(|setting| (setting.name.into(), setting.given))
+            .collect()
     }
 
     #[must_use]
@@ -57,8 +58,11 @@ pub fn later_policy(named: &[(String, String)]) -> Option<EvictionPolicy> {
 }
 
 fn later_policy_in((name, value): &(String, String)) -> Option<EvictionPolicy> {
-    let policy = (name == POLICY).then(|| EvictionPolicy::read(Level::NEWEST, value));
-    policy?.ok().filter(|policy| policy.is_later())
+    if name != POLICY {
+        return None;
+    }
+    let policy = EvictionPolicy::read(Level::NEWEST, value);
+    policy.ok().filter(|policy| policy.is_later())
 }
 
 /// Replaces a policy that the level lacks.
@@ -167,7 +171,10 @@ impl ClusterSettings {
         }
         self.config.set(name, value).map_err(|mut error| {
             // This text is the result of a log entry, so every release must suggest the same name.
-            let nearest = nearest(name, self.config.settings().iter().map(|it| it.name));
+            let nearest = nearest(
+                name,
+                self.config.settings().iter().map(|setting| setting.name),
+            );
             if nearest != name {
                 error.accepted = format!("a known name, perhaps {nearest}");
             }
@@ -189,7 +196,10 @@ impl Config {
                 // `validate` at this field, so that it can't report a later one.
                 let mut wrong = self.clone();
                 wrong.batch_operations = 0;
-                let earlier = wrong.validate().err().filter(|it| it.field != OPERATIONS);
+                let earlier = wrong
+                    .validate()
+                    .err()
+                    .filter(|error| error.field != OPERATIONS);
                 Err(earlier.unwrap_or(error))
             }
             _ => self.validate(),
@@ -213,7 +223,9 @@ mod tests {
     use flotilla_types::Level;
 
     fn with(level: Level, changes: &str) -> Result<ClusterSettings, String> {
-        let mut all = changes.split(' ').filter_map(|it| it.split_once('='));
+        let mut all = changes
+            .split(' ')
+            .filter_map(|change| change.split_once('='));
         all.try_fold(ClusterSettings::default(), |settings, (name, value)| {
             let changed = settings.with(level, &[(name.into(), value.into())]);
             changed.map_err(|refusal| refusal.to_string())

@@ -32,7 +32,7 @@ pub struct DecodeError {
 }
 
 /// The bytes to reserve for a command besides its keys and values. Few need more.
-const MOST_METADATA: usize = 32;
+const COMMAND_METADATA: usize = 32;
 /// The bytes to reserve for each operation besides its key and value.
 const OPERATION_METADATA: usize = 24;
 
@@ -53,7 +53,8 @@ impl StampedCommand {
             }
             _ => 0,
         };
-        let mut bytes = Vec::with_capacity(data + MOST_METADATA);
+        let mut bytes = Vec::with_capacity(data + COMMAND_METADATA);
+
         let written = match &self.command {
             LogCommand::Compare | LogCommand::SetParameters(_) => {
                 let stored: Command = self
@@ -66,6 +67,7 @@ impl StampedCommand {
             _ => postcard::to_io(self, &mut bytes),
         };
         written.expect("every command can be encoded");
+
         match &self.command {
             LogCommand::Found(founding) => bytes.extend(founding.suffix()),
             LogCommand::Compare => bytes.push(COMPARISON_TAG),

@@ -268,7 +268,8 @@ impl Collection {
             rank = self.rank_in_intset(name).unwrap_or(rank);
         }
 
-        (self.bytes, self.changes) = (self.bytes + item.len(), self.changes + 1);
+        self.bytes += item.len();
+        self.changes += 1;
         if is_new {
             self.insert_item(rank, item);
         } else {
@@ -300,7 +301,8 @@ impl Collection {
     pub fn insert(&mut self, rank: usize, element: &[u8]) {
         // A list is not sorted, so all its items have the sort key 0.
         self.insert_item(rank, Item::new(0, element, &[]));
-        (self.bytes, self.changes) = (self.bytes + element.len() as u64, self.changes + 1);
+        self.bytes += element.len() as u64;
+        self.changes += 1;
     }
 
     fn insert_item(&mut self, rank: usize, item: Item) {
@@ -369,7 +371,10 @@ impl Collection {
     /// Creates an empty collection to restore into. Returns `None` if `last_id` doesn't fit the
     /// kind.
     pub(crate) fn restored(kind: Kind, last_id: StreamId) -> Option<Collection> {
-        (kind == Kind::Stream || last_id == StreamId::MIN).then(|| Collection {
+        if kind != Kind::Stream && last_id != StreamId::MIN {
+            return None;
+        }
+        Some(Collection {
             last_id,
             ..Collection::new(kind)
         })

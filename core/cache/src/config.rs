@@ -40,7 +40,10 @@ impl Config {
         let Operation::Batch(operations) = operation else {
             return None;
         };
-        let mut refusals = operations.iter().map(|one| self.refusal(one)).zip(0..);
+        let mut refusals = operations
+            .iter()
+            .map(|operation| self.refusal(operation))
+            .zip(0..);
         refusals.find_map(|(refusal, at)| {
             let answer = Box::new(Answer::Refused(refusal?));
             Some(Answer::BatchNotDone { at, answer })
@@ -94,9 +97,11 @@ impl Config {
                 .or_else(|| self.check_key_length(after.as_ref()?)),
             Query::Scan { limit, .. } => self.check_page(*limit),
             Query::Count | Query::Settings | Query::Copies(_) => None,
-            Query::Redis(commands) => self
-                .check_count(commands.len())
-                .or_else(|| commands.iter().find_map(|one| self.command_refusal(one))),
+            Query::Redis(commands) => self.check_count(commands.len()).or_else(|| {
+                commands
+                    .iter()
+                    .find_map(|command| self.command_refusal(command))
+            }),
             Query::Watch { database, keys } => {
                 self.check_count(keys.len()).or(check_database(*database))
             }

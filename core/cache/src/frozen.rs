@@ -191,7 +191,7 @@ impl FrozenContents {
 #[cfg(test)]
 mod tests {
     use super::{FrozenContents, ROW_WORK};
-    use crate::store::Apart;
+    use crate::store::{Apart, Content};
     use crate::{
         Apply, Cache, Collection, Command, Config, EntryId, HashSecret, Kind, Operation, Scope,
         Sequence, SessionId, StampedCommand, SubscriptionChange,
@@ -237,8 +237,8 @@ mod tests {
             hash.put(&field.to_le_bytes(), value.as_bytes());
         }
         let store = &mut cache.state.store;
-        store.update(EntryId(2), |it| {
-            it.apart = Some(Apart::Collection(hash).into())
+        store.update(EntryId(2), |entry| {
+            entry.apart = Some(Apart::Collection(hash).into())
         });
     }
 
@@ -282,6 +282,7 @@ mod tests {
         let mut frozen = FrozenContents::of(&cache);
         put(&mut cache, 4, "b", "3");
         set_hash(&mut cache, 0..1, "w");
+
         let mut parts = 0;
         let found = loop {
             let before = frozen.work();
@@ -292,6 +293,7 @@ mod tests {
                 break found;
             }
         };
+
         assert!(found == whole && parts > 100, "{parts}");
     }
 
@@ -301,16 +303,23 @@ mod tests {
             |_| {},
             |cache| {
                 let store = &mut cache.state.store;
-                store.update(EntryId(3), |it| {
-                    drop(it.overwrite((b"3", it.version, None)))
+                store.update(EntryId(3), |entry| {
+                    entry.overwrite(Content {
+                        value: b"3",
+                        version: entry.version,
+                        expires: None,
+                    });
                 });
             },
             |cache| {
-                cache.state.store.update(EntryId(1), |it| it.version += 1);
+                cache
+                    .state
+                    .store
+                    .update(EntryId(1), |entry| entry.version += 1);
             },
             |cache| {
                 let store = &mut cache.state.store;
-                store.update(EntryId(1), |it| it.expires = Some(LogTime(0)));
+                store.update(EntryId(1), |entry| entry.expires = Some(LogTime(0)));
             },
             |cache| set_hash(cache, 0..1_000, "w"),
             |cache| set_hash(cache, 1..1_001, "v"),
@@ -318,13 +327,15 @@ mod tests {
             |cache| cache.state.scripts.keep(b"other", b"return 1", false),
             |cache| subscribe(cache, "other"),
         ];
+
         let digests = changes.map(|change| {
             let mut cache = filled(HashSecret::default());
             change(&mut cache);
             digest(&cache)
         });
-        for (place, one) in digests.iter().enumerate() {
-            assert!(!digests[..place].contains(one), "change {place}");
+
+        for (place, digest) in digests.iter().enumerate() {
+            assert!(!digests[..place].contains(digest), "change {place}");
         }
     }
 }

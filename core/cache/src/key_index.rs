@@ -192,6 +192,7 @@ mod tests {
     fn entries_with_equal_hashes_are_found_and_removed_one_by_one() {
         let hash = |entry: u64| Fingerprint::of(&(entry / 3));
         let mut index = KeyIndex::default();
+
         for entry in 0..9_000 {
             assert_eq!(index.get(hash(entry)).count() as u64, entry % 3);
             index.insert(hash(entry), EntryId(entry));
@@ -202,11 +203,13 @@ mod tests {
                 .values()
                 .all(|shard| shard.len() < 4 * PER_SHARD)
         );
+
         for middle in (1..9_000).step_by(3) {
             index.remove(hash(middle), EntryId(middle));
             let left = [middle + 1, middle - 1].map(EntryId);
             assert!(index.get(hash(middle)).eq(left));
         }
+
         for entry in (0..9_000).filter(|entry| entry % 3 != 1) {
             index.remove(hash(entry), EntryId(entry));
         }

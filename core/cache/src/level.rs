@@ -137,7 +137,8 @@ impl Config {
     #[must_use]
     pub fn named(&self) -> NamedSettings {
         let all = self.settings().into_iter();
-        all.map(|one| (one.name.into(), one.given)).collect()
+        all.map(|setting| (setting.name.into(), setting.given))
+            .collect()
     }
 
     /// Returns the settings whose values differ from those of `other`.
@@ -270,6 +271,7 @@ mod tests {
             let restored = Cache::restore(Config::default(), &snapshot);
             assert_eq!(restored.map(|cache| cache.level()), Ok(level));
         }
+
         let newer = [&[12, 0], &cache.snapshot()[2..]].concat();
         let restored = Cache::restore(Config::default(), &newer);
         assert_eq!(restored, Err(RestoreError::Format { given: 12 }));

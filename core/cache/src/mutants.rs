@@ -4,6 +4,7 @@
 use super::command::{Sequence, SessionId};
 use super::session::Sessions;
 use super::state::Cache;
+use super::store::Content;
 
 impl Cache {
     /// Forgets that a request was applied, so that a copy is applied again. Returns whether it was.
@@ -22,12 +23,20 @@ impl Cache {
         let Some((id, entry)) = self.state.store.find(0, key) else {
             return false;
         };
+        if entry.collection().is_some() {
+            return false;
+        }
         let mut value = entry.value().to_vec();
-        let Some(last) = value.last_mut().filter(|_| entry.collection().is_none()) else {
+        let Some(last) = value.last_mut() else {
             return false;
         };
+
         *last ^= 1;
-        let content = (&value[..], entry.version, entry.expires);
+        let content = Content {
+            value: &value,
+            version: entry.version,
+            expires: entry.expires,
+        };
         self.state
             .store
             .update(id, |entry| drop(entry.overwrite(content)));

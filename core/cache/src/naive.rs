@@ -127,17 +127,17 @@ impl NaiveCache {
         }
 
         let mut evicted = Evicted::new();
-        for one in removed {
-            match one.why {
+        for removal in removed {
+            match removal.why {
                 RemovalReason::Expired
-                    if self.keys.contains_key(&one.key) && !may_name_past(&stamped.command) =>
+                    if self.keys.contains_key(&removal.key) && !may_name_past(&stamped.command) =>
                 {
-                    let why = format!("{:?} has not expired", one.key);
+                    let why = format!("{:?} has not expired", removal.key);
                     return Err(Incomparable::Wrong(why));
                 }
                 RemovalReason::Expired => {}
                 RemovalReason::Evicted(_) | RemovalReason::EvictedByModel => {
-                    evicted.push_back(one.key.clone());
+                    evicted.push_back(removal.key.clone());
                 }
             }
         }
@@ -172,6 +172,7 @@ impl NaiveCache {
                     let id = *silent.expect("there are some").0;
                     self.sessions.remove(&id);
                 }
+
                 let session = NaiveSession {
                     active: (time, index),
                     acknowledged: 0,
@@ -216,7 +217,8 @@ impl NaiveCache {
                     self.settings.config.capacity_bytes = capacity;
                     self.settings.has_auto_capacity = false;
                 }
-                if self.make_room((&Bytes::new(), 0), evicted).is_err() {
+
+                if self.make_room(&Bytes::new(), 0, evicted).is_err() {
                     return Err(Incomparable::wrong(TOO_FULL));
                 }
                 Answer::Configured
@@ -252,7 +254,7 @@ impl NaiveCache {
             Ok(settings) => self.settings = settings,
             Err(refusal) => return Ok(Answer::Refused(refusal)),
         }
-        self.make_room((&Bytes::new(), 0), evicted)?;
+        self.make_room(&Bytes::new(), 0, evicted)?;
         Ok(Answer::Configured)
     }
 
@@ -364,11 +366,7 @@ impl NaiveCache {
     /// Replays the real cache's evictions until a write of `given` bytes fits. That cache makes
     /// room before it writes, so the former value still counts. An empty key with 0 bytes only
     /// enforces the capacity.
-    fn make_room(
-        &mut self,
-        (key, given): (&Bytes, u64),
-        evicted: &mut Evicted,
-    ) -> Result<(), Stop> {
+    fn make_room(&mut self, key: &Bytes, given: u64, evicted: &mut Evicted) -> Result<(), Stop> {
         loop {
             let before = self
                 .keys
@@ -378,6 +376,7 @@ impl NaiveCache {
             if self.bytes() + more <= self.settings.config.capacity_bytes {
                 return Ok(());
             }
+
             if self.refuses() {
                 if self.evictable(key).next().is_none() {
                     return Ok(());
@@ -385,8 +384,11 @@ impl NaiveCache {
                 let is_allowed = self
                     .evictable(key)
                     .any(|(known, _)| Some(known) == evicted.front());
-                is_allowed.then_some(()).ok_or(Stop::NoRoom)?;
+                if !is_allowed {
+                    return Err(Stop::NoRoom);
+                }
             }
+
             let gone = evicted.pop_front().and_then(|key| self.keys.remove(&key));
             gone.ok_or(Stop::NoRoom)?;
         }
@@ -416,6 +418,7 @@ impl NaiveCache {
             let refusal = Refusal::LargerThanCache { given, capacity };
             return Err(Stop::NotDone(Answer::Refused(refusal)));
         }
+
         let before = self
             .keys
             .get(key)
@@ -428,7 +431,8 @@ impl NaiveCache {
         {
             return Err(Stop::NotDone(Answer::Refused(Refusal::OutOfMemory)));
         }
-        self.make_room((key, given), evicted)?;
+
+        self.make_room(key, given, evicted)?;
         let version = cached.version;
         self.keys.insert(key.clone(), cached);
         self.remove_expired();
@@ -448,6 +452,7 @@ impl NaiveCache {
             expires,
         };
         let refuse = |refusal| Err(Stop::NotDone(Answer::Refused(refusal)));
+
         match operation {
             Operation::Put { key, value, ttl } => {
                 self.write(key, written(value.clone(), self.expires(*ttl)), evicted)
@@ -484,16 +489,20 @@ impl NaiveCache {
                     Some(b'0') => text == "0",
                     _ => false,
                 };
-                let number = text.parse::<i64>().ok().filter(|_| plain);
-                let Some(number) = number else {
+                if !plain {
+                    return refuse(Refusal::NotANumber);
+                }
+                let Ok(number) = text.parse::<i64>() else {
                     return refuse(Refusal::NotANumber);
                 };
+
                 let Some(value) = number.checked_add(*by) else {
                     return refuse(Refusal::Overflow {
                         value: number,
                         by: *by,
                     });
                 };
+
                 let expires = before.and_then(|cached| cached.expires);
                 self.write(key, written(value.to_string().into(), expires), evicted)?;
                 Ok(Answer::Counted {
@@ -511,6 +520,7 @@ impl NaiveCache {
                 if given > limit {
                     return refuse(Refusal::ValueTooLong { given, limit });
                 }
+
                 self.write(key, written(whole.into(), expires), evicted)?;
                 Ok(Answer::Appended {
                     bytes: given,
@@ -530,6 +540,7 @@ impl NaiveCache {
                 {
                     return Ok(Answer::NotSwapped { current });
                 }
+
                 let expires = match expiry {
                     Expiry::Kept => before.and_then(|cached| cached.expires),
                     Expiry::Never => None,
@@ -574,15 +585,17 @@ impl NaiveCache {
         let mut answers = Vec::new();
         let mut found = 0;
         let limit = self.settings.config.found_bytes;
+
         for (operation, at) in operations.iter().zip(0..) {
             let mut done = self.execute(index, operation, evicted);
-            if let Ok(Answer::Found(what)) = &done {
-                found += bytes_of(what);
+            if let Ok(Answer::Found(read)) = &done {
+                found += bytes_of(read);
                 if found > limit {
                     let refusal = Refusal::FoundTooLarge { found, limit };
                     done = Err(Stop::NotDone(Answer::Refused(refusal)));
                 }
             }
+
             match done {
                 Ok(answer) => answers.push(answer),
                 Err(Stop::NotDone(answer)) => {
@@ -608,6 +621,7 @@ impl NaiveCache {
             if found >= self.settings.config.found_bytes {
                 break;
             }
+
             let before = evicted.len();
             let answer = match self.settings.config.rejection(operation) {
                 Some(answer) => answer,
@@ -622,13 +636,14 @@ impl NaiveCache {
                 // none for a batch that failed. So there is nothing sure to compare with.
                 return Err(Stop::Unknown);
             }
+
             let inner = match &answer {
                 Answer::Batch(inner) => inner,
-                one => std::slice::from_ref(one),
+                single => std::slice::from_ref(single),
             };
-            for one in inner {
-                if let Answer::Found(what) = one {
-                    found += bytes_of(what);
+            for part in inner {
+                if let Answer::Found(read) = part {
+                    found += bytes_of(read);
                 }
             }
             answers.push(answer);
@@ -663,6 +678,7 @@ impl NaiveCache {
                         all.push((key.clone(), cached.version));
                     }
                 }
+
                 let whole = all.len();
                 all.truncate(*limit as usize);
                 while all.len() > 1

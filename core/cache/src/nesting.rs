@@ -28,7 +28,7 @@ impl Operation {
     pub fn is_too_deep(&self) -> bool {
         fn exceeds(operation: &Operation, levels: u8) -> bool {
             operation.inner().is_some_and(|inner| {
-                levels == 0 || inner.iter().any(|one| exceeds(one, levels - 1))
+                levels == 0 || inner.iter().any(|part| exceeds(part, levels - 1))
             })
         }
         exceeds(self, LEVELS)

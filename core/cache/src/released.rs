@@ -69,7 +69,7 @@ impl StampedCommand {
     pub fn is_comparison(&self, payload: &[u8]) -> bool {
         self.command == Command::Advance
             && open::StampedCommand::decode(payload)
-                .is_ok_and(|it| it.command == open::LogCommand::Compare)
+                .is_ok_and(|stamped| stamped.command == open::LogCommand::Compare)
     }
 
     /// Reads what [`StampedCommand::encode`] wrote.

@@ -36,7 +36,7 @@ pub(super) enum Lookup {
 }
 
 impl Session {
-    fn new((active, active_index): (LogTime, u64)) -> Session {
+    fn new(active: LogTime, active_index: u64) -> Session {
         Session {
             forgotten: 0,
             answers: SmallMap::new(),
@@ -64,10 +64,12 @@ impl Session {
         if sequence.0 <= self.forgotten {
             return Lookup::Duplicate(Answer::Refused(Refusal::AnswerForgotten { sequence }));
         }
+
         let limit = config.answers;
         if sequence.0 - self.forgotten > limit {
             return Lookup::Refused(Refusal::WindowExceeded { sequence, limit });
         }
+
         let bytes = self.bytes;
         let limit = config.answer_bytes;
         // The oldest open request is exempt from the limit. Without its answer, the client can't
@@ -184,9 +186,9 @@ impl Sessions {
     }
 
     /// Opens a session, whose id is the log index `index`.
-    pub(super) fn open(&mut self, (time, index): (LogTime, u64)) -> SessionId {
+    pub(super) fn open(&mut self, time: LogTime, index: u64) -> SessionId {
         let id = SessionId(index);
-        self.insert(id, Session::new((time, index)));
+        self.insert(id, Session::new(time, index));
         id
     }
 
@@ -208,13 +210,14 @@ impl Sessions {
     }
 
     /// Renews a session's timeout. Returns false if the session is not open.
-    pub(super) fn record_activity(&mut self, id: SessionId, (time, index): (LogTime, u64)) -> bool {
+    pub(super) fn record_activity(&mut self, id: SessionId, time: LogTime, index: u64) -> bool {
         let Some(session) = self.open.get_mut(id.0) else {
             return false;
         };
         self.order
             .remove(&(session.active, session.active_index, id));
-        (session.active, session.active_index) = (time, index);
+        session.active = time;
+        session.active_index = index;
         self.order.insert((time, index, id));
         true
     }
@@ -224,7 +227,8 @@ impl Sessions {
     pub(super) fn look_up(
         &mut self,
         id: SessionId,
-        (sequence, acknowledged): (Sequence, Sequence),
+        sequence: Sequence,
+        acknowledged: Sequence,
         config: &Config,
     ) -> Lookup {
         let Some(session) = self.open.get_mut(id.0) else {
@@ -307,18 +311,21 @@ impl Sessions {
 impl Sessions {
     /// Panics if an invariant of the sessions is broken.
     pub(super) fn check_invariants(&self, limits: Option<&Config>) {
-        let (sessions, answers) =
-            limits.map_or((u64::MAX, u64::MAX), |it| (it.sessions, it.answers));
+        let (sessions, answers) = limits.map_or((u64::MAX, u64::MAX), |config| {
+            (config.sessions, config.answers)
+        });
         assert!(self.open.len() as u64 <= sessions);
+
         let order = self
             .open
             .iter()
-            .map(|(id, one)| (one.active, one.active_index, SessionId(id)));
+            .map(|(id, session)| (session.active, session.active_index, SessionId(id)));
         assert_eq!(self.order, order.collect());
         assert_eq!(
             self.memory,
             self.open.values().map(Session::memory).sum::<u64>()
         );
+
         for session in self.open.values() {
             assert_eq!(
                 session.bytes,

@@ -231,17 +231,14 @@ impl SnapshotWriter {
         let state = &self.state;
         match &self.place {
             Place::Head => {
-                let time = state.time;
-                let capacity = state.capacity;
-                let entries_created = state.entries_created;
-                let eviction = Box::new(state.eviction.clone());
                 let head = Row::Head {
-                    time,
-                    capacity,
-                    entries_created,
-                    eviction,
+                    time: state.time,
+                    capacity: state.capacity,
+                    entries_created: state.entries_created,
+                    eviction: Box::new(state.eviction.clone()),
                 };
                 encode(&head, &mut self.rest);
+
                 if let Some(calendar) = state.calendar {
                     encode(
                         &Row::Settings(calendar, state.settings(&self.config).stored()),
@@ -256,6 +253,7 @@ impl SnapshotWriter {
                     };
                     encode(&row, &mut self.rest);
                 }
+
                 self.place = Place::Keys(EntryId(0));
             }
             Place::Keys(last) => {
@@ -286,11 +284,13 @@ impl SnapshotWriter {
                         },
                     };
                     encode(&row, &mut self.rest);
+
                     if let Some(collection) = known.collection() {
                         if collection.encoding().is_compact() {
                             encode(&Row::Encoding(collection.encoding()), &mut self.rest);
                         }
-                        (self.items, next) = (ItemWriter::new(collection), Place::Items(entry));
+                        self.items = ItemWriter::new(collection);
+                        next = Place::Items(entry);
                         break;
                     }
                     if self.rest.len() >= max_bytes {
@@ -298,6 +298,7 @@ impl SnapshotWriter {
                         break;
                     }
                 }
+
                 if let Place::Items(entry) = next {
                     self.entries.remove(entry.0);
                 }
@@ -440,11 +441,11 @@ impl SnapshotReader {
         let fits = self.cache.bytes() <= self.cache.capacity() || self.cache.policy().refuses();
         let has_settings = self.cache.calendar().is_some();
         let needs_settings = self.cache.level() > Level::ONE;
-        let is_policy_whole = self.cache.state.eviction.is_whole()
+        let is_policy_consistent = self.cache.state.eviction.is_consistent()
             && self.cache.parameters().is_some() == self.cache.wants_parameters()
             && self.cache.state.eviction.is_volatile_lru()
                 == (self.cache.eviction_policy() == EvictionPolicy::VolatileLru);
-        if !fits || has_settings != needs_settings || !is_policy_whole {
+        if !fits || has_settings != needs_settings || !is_policy_consistent {
             return Err(RestoreError::Contradiction);
         }
         Ok(self.cache)
@@ -463,6 +464,7 @@ impl SnapshotReader {
             self.stage = Stage::Nothing;
             read = format.len();
         }
+
         while let Some((len, behind)) = bytes[read..].split_first_chunk() {
             let len = u32::from_le_bytes(*len) as usize;
             let Some(row) = behind.get(..len) else {
@@ -476,6 +478,7 @@ impl SnapshotReader {
                 self.store_keys()?;
             }
         }
+
         self.store_keys()?;
         Ok(read)
     }
@@ -535,17 +538,18 @@ impl SnapshotReader {
 
     fn restore_key(&mut self, id: EntryId, entry: Entry, kept: Kept) -> bool {
         let state = &mut self.cache.state;
-        let for_policy = (id, key_hash(entry.key()), entry.size());
+        let hash = key_hash(entry.key());
+        let size = entry.size();
         let is_possible =
             (1..=state.entries_created).contains(&id.0) && entry.is_in_right_queue(&state.eviction);
         self.keys.push((id, entry));
-        is_possible && state.eviction.restore(for_policy, kept)
+        is_possible && state.eviction.restore(id, hash, size, kept)
     }
 
     /// Restores the open key if it has all its items.
     fn close_key(&mut self) -> bool {
-        let is_whole = |open: &mut OpenKey| open.collection.rows() as u64 == open.len;
-        self.open.take_if(is_whole).is_none_or(|mut open| {
+        let is_complete = |open: &mut OpenKey| open.collection.rows() as u64 == open.len;
+        self.open.take_if(is_complete).is_none_or(|mut open| {
             let exists = open.collection.exists();
             open.entry.apart = Some(Arc::new(Apart::Collection(open.collection)));
             exists && self.restore_key(open.id, open.entry, open.kept)
@@ -567,10 +571,11 @@ impl SnapshotReader {
                 if state.level == Level::ONE {
                     eviction.set_capacity(capacity);
                 }
-                (state.time, state.capacity, state.entries_created) =
-                    (time, capacity, entries_created);
-                (self.cache.config.capacity_bytes, self.cache.config.policy) =
-                    (capacity, eviction.kind());
+                state.time = time;
+                state.capacity = capacity;
+                state.entries_created = entries_created;
+                self.cache.config.capacity_bytes = capacity;
+                self.cache.config.policy = eviction.kind();
                 state.eviction = *eviction;
                 true
             }
@@ -617,8 +622,9 @@ impl SnapshotReader {
                 name,
                 value,
             } => {
-                let open = self.open.as_mut().filter(|_| state.level >= Level::THREE);
-                open.is_some_and(|open| open.collection.restore_record(section, name, value))
+                let open = self.open.as_mut();
+                state.level >= Level::THREE
+                    && open.is_some_and(|open| open.collection.restore_record(section, name, value))
                     && self.close_key()
             }
             Row::Commands {
@@ -647,22 +653,23 @@ impl SnapshotReader {
                 session.is_some_and(|session| state.sessions.has(session))
             }
             Row::Session(id, session) => {
-                let session = session.validated();
-                session.is_some_and(|session| {
-                    state.sessions.insert(id, session);
-                    true
-                })
+                let Some(session) = session.validated() else {
+                    return false;
+                };
+                state.sessions.insert(id, session);
+                true
             }
             Row::Remnant(remnant) => state.eviction.remember(&remnant),
             Row::End(keys) => keys == self.keys_read() as u64,
             Row::Settings(calendar, settings) => {
                 state.calendar = Some(calendar);
                 let own = state.settings(&self.cache.config);
-                own.with(state.level, &settings).is_ok_and(|settings| {
-                    state.limits = Limits::of(&settings);
-                    self.cache.config = settings.config;
-                    true
-                })
+                let Ok(settings) = own.with(state.level, &settings) else {
+                    return false;
+                };
+                state.limits = Limits::of(&settings);
+                self.cache.config = settings.config;
+                true
             }
         }
     }

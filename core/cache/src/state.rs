@@ -190,13 +190,13 @@ impl Cache {
             }
         }
 
-        let now = (self.state.time, index.0);
+        let now = self.state.time;
         let answer = match &stamped.command {
             LogCommand::OpenSession => {
                 while let Some(silent) = self.state.sessions.make_room(&self.config) {
                     out.sessions_expired.push(silent);
                 }
-                Answer::SessionOpened(self.state.sessions.open(now))
+                Answer::SessionOpened(self.state.sessions.open(now, index.0))
             }
             LogCommand::KeepAlive(session) => self.keep_alive(*session, index),
             LogCommand::CloseSession(session) => {
@@ -267,12 +267,7 @@ impl Cache {
     fn keep_alive(&mut self, session: SessionId, index: Index) -> Answer {
         let time = self.state.time;
         let expired = self.state.sessions.is_expired(session, time, &self.config);
-        if expired
-            || !self
-                .state
-                .sessions
-                .record_activity(session, (time, index.0))
-        {
+        if expired || !self.state.sessions.record_activity(session, time, index.0) {
             return Answer::Refused(Refusal::SessionExpired { session });
         }
         Answer::SessionKept
@@ -299,17 +294,17 @@ impl Cache {
             ref operation,
         } = *apply;
 
-        let now = (self.state.time, index.0);
-        if self.state.sessions.is_expired(session, now.0, &self.config) {
+        let now = self.state.time;
+        if self.state.sessions.is_expired(session, now, &self.config) {
             out.execution = Execution::Refused;
             return Answer::Refused(Refusal::SessionExpired { session });
         }
-        self.state.sessions.record_activity(session, now);
+        self.state.sessions.record_activity(session, now, index.0);
 
         let lookup = self
             .state
             .sessions
-            .look_up(session, (sequence, acknowledged), &self.config);
+            .look_up(session, sequence, acknowledged, &self.config);
         match lookup {
             Lookup::Duplicate(answer) => {
                 out.execution = Execution::Duplicate;
@@ -390,7 +385,7 @@ impl Cache {
     /// # Errors
     /// The result is larger than one answer may be.
     pub fn find(&self, query: &Query, now: LogTime) -> Result<Found, Refusal> {
-        self.state.find(query, (now, &self.config))
+        self.state.find(query, now, &self.config)
     }
 
     /// Like [`Cache::find`], without the keys that have expired at `now`, though no entry says so
@@ -406,7 +401,7 @@ impl Cache {
             time: now,
             ..self.state.clone()
         };
-        later.find(query, (now, &self.config))
+        later.find(query, now, &self.config)
     }
 
     /// Tells whether a key that the read finds now will have expired at `until`.
@@ -656,10 +651,9 @@ impl Cache {
             }
             digest.write(entry.key());
             digest.write(entry.value());
-            entry
-                .collection()
-                .iter()
-                .for_each(|it| it.hash(&mut digest));
+            if let Some(collection) = entry.collection() {
+                collection.hash(&mut digest);
+            }
         }
         digest.finish()
     }

@@ -50,28 +50,37 @@ impl Hash for Entry {
         }
         (self.key_len, self.database).hash(state);
         (self.version, self.expires, self.position).hash(state);
-        self.collection().iter().for_each(|it| it.hash(state));
+        if let Some(collection) = self.collection() {
+            collection.hash(state);
+        }
     }
 }
 
 /// A value with its version and its expiry.
-pub(super) type Content<'a> = (&'a [u8], u64, Option<LogTime>);
+#[derive(Clone, Copy)]
+pub(super) struct Content<'a> {
+    pub(super) value: &'a [u8],
+    pub(super) version: u64,
+    pub(super) expires: Option<LogTime>,
+}
 
 impl Entry {
-    pub(super) fn new(
-        database: u8,
-        key: &[u8],
-        (value, version, expires): Content<'_>,
-        position: Position,
-    ) -> Entry {
+    pub(super) fn new(database: u8, key: &[u8], content: Content<'_>, position: Position) -> Entry {
+        let Content {
+            value,
+            version,
+            expires,
+        } = content;
         let (short, apart) = if value.len() < LONG_BYTES {
             (value, None)
         } else {
             (&[][..], Some(Apart::String(value.to_vec()).into()))
         };
+
         let mut bytes = EcoBytes::with_capacity(key.len() + short.len());
         bytes.extend_from_slice(key);
         bytes.extend_from_slice(short);
+
         Entry {
             bytes,
             key_len: key.len() as u32,
@@ -86,7 +95,11 @@ impl Entry {
     /// Replaces the value with a string: in place, if it is as long as before and no clone shares
     /// it. Otherwise returns the former long string or collection, if any.
     pub(super) fn overwrite(&mut self, content: Content<'_>) -> Option<Arc<Apart>> {
-        let (value, version, expires) = content;
+        let Content {
+            value,
+            version,
+            expires,
+        } = content;
         let is_as_long = value.len() == self.value().len();
         let string = match self.apart.as_mut().map(Arc::get_mut) {
             None if is_as_long => &mut self.bytes.make_mut()[self.key_len as usize..],
@@ -97,7 +110,8 @@ impl Entry {
             }
         };
         string.copy_from_slice(value);
-        (self.version, self.expires) = (version, expires);
+        self.version = version;
+        self.expires = expires;
         None
     }
 
@@ -121,7 +135,7 @@ impl Entry {
     }
 
     pub(super) fn long_string(&self) -> Option<&Arc<Apart>> {
-        self.apart.as_ref().filter(|it| it.string().is_some())
+        self.apart.as_ref().filter(|apart| apart.string().is_some())
     }
 
     /// Returns the entry's collection, or `None` for a string.
@@ -133,7 +147,8 @@ impl Entry {
     /// Returns the name that TYPE replies.
     #[must_use]
     pub fn type_name(&self) -> &'static str {
-        self.collection().map_or("string", |it| it.kind().name())
+        self.collection()
+            .map_or("string", |collection| collection.kind().name())
     }
 
     pub(super) fn as_string(&self) -> Result<&Entry, Refusal> {
@@ -142,7 +157,9 @@ impl Entry {
     }
 
     pub(super) fn as_collection(&self, kind: Kind) -> Result<&Collection, Refusal> {
-        let collection = self.collection().filter(|it| it.kind() == kind);
+        let collection = self
+            .collection()
+            .filter(|collection| collection.kind() == kind);
         collection.ok_or(Refusal::WrongType)
     }
 
@@ -184,7 +201,7 @@ impl Entry {
     pub(super) fn count_write(&mut self, id: EntryId, eviction: &mut Eviction) {
         let (size, position) = self.known();
         let position = eviction.access(id, (size, position));
-        self.position = eviction.note_expiry(id, (size, position), self.expires.is_some());
+        self.position = eviction.note_expiry(id, size, position, self.expires.is_some());
     }
 
     pub(super) fn is_in_right_queue(&self, eviction: &Eviction) -> bool {
@@ -350,6 +367,7 @@ impl Store {
         change(entry);
         let expires = entry.expires;
         self.bytes = self.bytes - size + entry.size();
+
         if former != expires {
             let count = &mut self.counts[usize::from(entry.database)];
             if let Some(former) = former {
@@ -484,7 +502,7 @@ impl Store {
         assert_eq!(self.hashes.len(), self.len());
         assert!(entries().all(|(id, entry)| {
             self.find(entry.database, entry.key())
-                .is_some_and(|it| it.0 == id)
+                .is_some_and(|found| found.0 == id)
         }));
         let mortal = entries().filter_map(|(id, entry)| Some((entry.expires?, id)));
         assert_eq!(self.expiries, mortal.collect());

@@ -105,7 +105,9 @@ impl Subscriptions {
     /// Returns how many subscribers the name has.
     #[must_use]
     pub fn count(&self, scope: Scope, name: &[u8]) -> u64 {
-        self.counts.get(&key(&[], scope, name)).map_or(0, |it| *it)
+        self.counts
+            .get(&key(&[], scope, name))
+            .map_or(0, |count| *count)
     }
 
     /// Lists the subscribed names in order, with the numbers of their subscribers.
@@ -148,8 +150,11 @@ impl Subscriptions {
     /// Restores a subscription of a snapshot. Returns its session, or `None` if it is invalid.
     pub(crate) fn restore(&mut self, key: &[u8], server: u64) -> Option<SessionId> {
         let has_scope = *key.get(OWNER_BYTES)? <= Scope::Shard as u8;
-        (has_scope && self.insert(Bytes::copy_from_slice(key), server))
-            .then(|| SessionId(number(key)))
+        if !has_scope {
+            return None;
+        }
+        let is_new = self.insert(Bytes::copy_from_slice(key), server);
+        is_new.then(|| SessionId(number(key)))
     }
 
     /// Applies a change. Returns how many subscriptions it has looked at. After a refusal, nothing

@@ -8,7 +8,7 @@ use flotilla_types::Duration;
 use flotilla_types::Instant;
 
 /// How many parts of a list are shown.
-const TOLD: usize = 3;
+const MAX_SHOWN_PARTS: usize = 3;
 /// How many characters of a key or a value are shown.
 const TEXT: usize = 40;
 
@@ -115,11 +115,11 @@ impl Display for Operation {
                     Operation::Batch(_) => "batch: ",
                     _ => "",
                 })?;
-                for (place, operation) in operations.iter().take(TOLD).enumerate() {
+                for (place, operation) in operations.iter().take(MAX_SHOWN_PARTS).enumerate() {
                     let comma = if place == 0 { "" } else { "; " };
                     write!(f, "{comma}{operation}")?;
                 }
-                match operations.len().saturating_sub(TOLD) {
+                match operations.len().saturating_sub(MAX_SHOWN_PARTS) {
                     0 => Ok(()),
                     more => write!(f, " and {more} more"),
                 }
@@ -168,14 +168,14 @@ impl Display for Query {
 
 impl Display for RedisCommand {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        for (place, word) in self.words.iter().take(2 * TOLD).enumerate() {
+        for (place, word) in self.words.iter().take(2 * MAX_SHOWN_PARTS).enumerate() {
             match (place, text(word)) {
                 (0, name) => f.write_str(&name.to_ascii_uppercase())?,
                 (_, word) if word.is_empty() || word.contains(' ') => write!(f, " \"{word}\"")?,
                 (_, word) => write!(f, " {word}")?,
             }
         }
-        if self.words.len() > 2 * TOLD {
+        if self.words.len() > 2 * MAX_SHOWN_PARTS {
             f.write_str(" …")?;
         }
         match self.database {
@@ -187,9 +187,13 @@ impl Display for RedisCommand {
 
 /// Formats the first few keys.
 fn first(keys: &[Bytes]) -> String {
-    let told: Vec<String> = keys.iter().take(TOLD).map(text).collect();
-    let more = if keys.len() > TOLD { ", …" } else { "" };
-    told.join(", ") + more
+    let shown: Vec<String> = keys.iter().take(MAX_SHOWN_PARTS).map(text).collect();
+    let more = if keys.len() > MAX_SHOWN_PARTS {
+        ", …"
+    } else {
+        ""
+    };
+    shown.join(", ") + more
 }
 
 struct ExpiresAfter(Option<TimeToLive>);

@@ -22,9 +22,11 @@ const MAX_COMPACT_BYTES: usize = 64;
 /// How a collection orders its items. Snapshots and digests store the variant's position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Encoding {
-    /// For any size. Hashes and sets are listed by the hashes of their names.
+    /// The encoding for collections of any size. Hashes and sets are listed by the hashes of their
+    /// names.
     General,
-    /// Hashes and sets are listed in insertion order, and sorted sets are scanned by score.
+    /// The compact encoding for few, short items. Hashes and sets are listed in insertion order,
+    /// and sorted sets are scanned by score.
     Listpack,
     /// A set of integers, in ascending order.
     Intset,

@@ -211,7 +211,7 @@ impl<'a> Pending<'a> {
         // Find the only record of the consumer's first section. The closure says which records of
         // that section to skip: none.
         let (_, record) = self.stream.second.search(self.consumer.0, &|_| false);
-        record.map_or(&[], |it| it.read().name())
+        record.map_or(&[], |slot| slot.read().name())
     }
 }
 

@@ -24,11 +24,14 @@ impl Packed {
             Kind::List => item.order == 0,
             _ => item.name().len() == size_of::<StreamId>(),
         };
-        let lengths = || {
-            items
-                .iter()
-                .map(|item| u8::try_from(item.len()).ok().filter(|_| suits(item)))
+        let packed_len = |item: &Item| {
+            if !suits(item) {
+                return None;
+            }
+            u8::try_from(item.len()).ok()
         };
+        let lengths = || items.iter().map(packed_len);
+
         let total: Option<usize> = lengths().map(|len| Some(1 + usize::from(len?))).sum();
         let mut bytes = Vec::with_capacity(total?);
         bytes.extend(lengths().flatten());
@@ -36,6 +39,7 @@ impl Packed {
             bytes.extend_from_slice(item.name());
             bytes.extend_from_slice(item.value());
         }
+
         Some(Packed {
             bytes: bytes.into(),
             len: items.len() as u8,

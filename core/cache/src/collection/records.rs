@@ -137,8 +137,12 @@ impl Collection {
 
     /// Returns the ranks of the records with these ids as their names.
     pub(super) fn between(&self, section: Section, ids: RangeInclusive<StreamId>) -> Range<usize> {
-        let (start, _) = self.second.search(section.0, &|it| it.id() < *ids.start());
-        let (end, _) = self.second.search(section.0, &|it| it.id() <= *ids.end());
+        let (start, _) = self
+            .second
+            .search(section.0, &|record| record.id() < *ids.start());
+        let (end, _) = self
+            .second
+            .search(section.0, &|record| record.id() <= *ids.end());
         start..end
     }
 
@@ -174,7 +178,10 @@ impl Collection {
     pub(super) fn pop_record(&mut self, section: Section) -> Option<Item> {
         // The closure is false, so the search skips no record of the section.
         let (rank, first) = self.second.search(section.0, &|_| false);
-        (first?.read().order == section.0).then(|| self.remove_record_at(rank))
+        if first?.read().order != section.0 {
+            return None;
+        }
+        Some(self.remove_record_at(rank))
     }
 
     fn remove_record_at(&mut self, rank: usize) -> Item {

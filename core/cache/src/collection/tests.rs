@@ -15,6 +15,7 @@ fn a_list_agrees_with_a_vector_and_leaves_its_clones_alone() {
     let mut naive = Vec::new();
     let mut clones = Vec::new();
     let mut deepest = 0;
+
     for step in 0..24_000_u32 {
         let len = naive.len();
         let rank = [0, len, rng.below(len as u64 + 1) as usize][rng.below(3) as usize];
@@ -32,6 +33,7 @@ fn a_list_agrees_with_a_vector_and_leaves_its_clones_alone() {
             clones.push((list.clone(), naive.clone()));
         }
     }
+
     assert_eq!((deepest, list.items.shape().0), (3, 1));
     for (list, naive) in clones {
         assert!(list.iter().map(|item| item.name()).eq(&naive));
@@ -48,6 +50,7 @@ fn a_sorted_set_agrees_with_a_sorted_vector() {
     let mut rng = Rng::new(2);
     let mut set = Collection::new(Kind::SortedSet);
     let mut naive = BTreeMap::new();
+
     for _ in 0..20_000 {
         let name = rng.below(3_000).to_string();
         let score = scores[rng.below(7) as usize];
@@ -59,6 +62,7 @@ fn a_sorted_set_agrees_with_a_sorted_vector() {
             ),
         }
     }
+
     let mut sorted = Vec::from_iter(naive);
     sorted.sort_by(|one, other| one.1.partial_cmp(&other.1).expect("numbers"));
     assert_eq!((set.second.shape().0, set.len()), (3, sorted.len()));
@@ -67,10 +71,14 @@ fn a_sorted_set_agrees_with_a_sorted_vector() {
         let found = set.get(rank).map(|item| item.score().to_bits());
         assert_eq!(found, Some(score.to_bits()));
     }
+
     for score in scores {
         let below = [false, true].map(|or_equal| set.below_score(score, or_equal));
-        let lower = sorted.partition_point(|it| it.1 < score);
-        assert_eq!(below, [lower, sorted.partition_point(|it| it.1 <= score)]);
+        let lower = sorted.partition_point(|member| member.1 < score);
+        assert_eq!(
+            below,
+            [lower, sorted.partition_point(|member| member.1 <= score)]
+        );
     }
 }
 
@@ -94,14 +102,17 @@ fn a_packed_stream_finds_and_removes_its_entries() {
             "x".repeat(if at == 100 { 300 } else { at % 40 }).into(),
         ]
     };
+
     let mut stream = Collection::new(Kind::Stream);
     (0..3_000).for_each(|at| stream.put_entry(id(at), &fields(at)));
     assert_eq!(stream.items.packed_items(), 3_000 - 60);
+
     for at in 0..3_000 {
         assert_eq!(stream.below_id(id(at)), at);
         assert_eq!(stream.read_entry(id(at)).unwrap().fields(), fields(at));
         assert_eq!(stream.read_entry(id(at).next().unwrap()), None);
     }
+
     assert!(
         (0..3_000)
             .step_by(50)

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 /// A node is split when it has this many items or children. With its header, a leaf then takes
 /// 1 KiB.
-const FULL: usize = 31;
+const NODE_CAPACITY: usize = 31;
 
 /// Invariants: all leaves are equally deep, and only the root may be empty.
 #[derive(Clone, Debug)]
@@ -115,7 +115,7 @@ impl Tree {
                 Node::Packed(packed) => {
                     // A packed leaf is not a slice, so do the binary search on an array of its
                     // indexes.
-                    let places: [usize; FULL] = core::array::from_fn(|at| at);
+                    let places: [usize; NODE_CAPACITY] = core::array::from_fn(|at| at);
                     let at = places[..packed.len()].partition_point(|at| {
                         let item = packed.read(*at);
                         item.order < order || (item.order == order && is_below(item))
@@ -169,8 +169,8 @@ impl Tree {
         // the new item, which leaves the other node full instead of half empty.
         let cut = match rank {
             0 => 1,
-            _ if rank == self.len => FULL - 1,
-            _ => FULL / 2,
+            _ if rank == self.len => NODE_CAPACITY - 1,
+            _ => NODE_CAPACITY / 2,
         };
         if let Some(right) = self.insert_below(rank, item, cut, kind) {
             let left = core::mem::replace(self, Tree::new());
@@ -200,10 +200,12 @@ impl Tree {
                 split(children, cut).map(Node::Branch)
             }
         };
+
         if let (Some(right), Some(kind)) = (&mut right, kind) {
             self.node.pack(kind);
             right.pack(kind);
         }
+
         let right = right.map(Tree::of);
         self.len = self.len + 1 - right.as_ref().map_or(0, Tree::len);
         self.last = self.node.last();
@@ -239,7 +241,7 @@ impl Tree {
                 let item = children.make_mut()[at].remove_below(rank);
                 if children[at].len == 0 {
                     remove_and_shrink(children, at);
-                } else if children[at].node.width() < FULL / 2 {
+                } else if children[at].node.width() < NODE_CAPACITY / 2 {
                     merge(children, at + 1);
                     merge(children, at);
                 }
@@ -255,7 +257,7 @@ impl Tree {
 impl Node {
     fn pack(&mut self, kind: Kind) {
         if let Node::Leaf(items) = self
-            && items.len() == FULL - 1
+            && items.len() == NODE_CAPACITY - 1
             && let Some(packed) = Packed::of(items, kind)
         {
             *self = Node::Packed(packed.into());
@@ -305,7 +307,7 @@ fn child_at(children: &[Tree], rank: &mut usize) -> usize {
 fn reserve<T: Clone>(node: &mut EcoVec<T>, more: usize) -> &mut EcoVec<T> {
     let needed = node.len() + more;
     if needed > node.capacity() {
-        let mut larger = EcoVec::with_capacity(FULL.min(2 * needed - 1));
+        let mut larger = EcoVec::with_capacity(NODE_CAPACITY.min(2 * needed - 1));
         larger.extend(core::mem::take(node));
         *node = larger;
     }
@@ -313,18 +315,20 @@ fn reserve<T: Clone>(node: &mut EcoVec<T>, more: usize) -> &mut EcoVec<T> {
 }
 
 fn split<T: Clone>(left: &mut EcoVec<T>, cut: usize) -> Option<EcoVec<T>> {
-    (left.len() == FULL).then(|| {
-        let mut right = EcoVec::with_capacity(FULL);
-        right.extend_from_slice(&left[cut..]);
-        left.truncate(cut);
-        right
-    })
+    if left.len() != NODE_CAPACITY {
+        return None;
+    }
+
+    let mut right = EcoVec::with_capacity(NODE_CAPACITY);
+    right.extend_from_slice(&left[cut..]);
+    left.truncate(cut);
+    Some(right)
 }
 
 /// Joins a child to its left neighbor, if that leaves room for some more.
 fn merge(children: &mut EcoVec<Tree>, right: usize) {
     if !(1..children.len()).contains(&right)
-        || children[right - 1].node.width() + children[right].node.width() > FULL / 4 * 3
+        || children[right - 1].node.width() + children[right].node.width() > NODE_CAPACITY / 4 * 3
     {
         return;
     }
@@ -335,7 +339,8 @@ fn merge(children: &mut EcoVec<Tree>, right: usize) {
         (Node::Branch(all), Node::Branch(more)) => reserve(all, more.len()).extend_from_slice(more),
         _ => unreachable!("all leaves are equally deep, and a packed one is too full to be joined"),
     }
-    (left.len, left.last) = (left.len + gone.len, gone.last);
+    left.len += gone.len;
+    left.last = gone.last;
 }
 
 /// Takes trees apart leaf by leaf, so that no step frees a large one at once.
@@ -364,7 +369,7 @@ impl Leaves {
 
     /// Frees about `items` items. Nodes that another tree shares are skipped.
     pub(crate) fn free(&mut self, items: u64) {
-        for _ in 0..items.div_ceil(FULL as u64) {
+        for _ in 0..items.div_ceil(NODE_CAPACITY as u64) {
             let Some(tree) = self.0.pop() else {
                 return;
             };
@@ -389,8 +394,8 @@ impl Tree {
     pub(super) fn shape(&self) -> (usize, usize) {
         let fresh = Tree::of(self.node.clone());
         assert_eq!((self.len, self.last), (fresh.len, fresh.last));
-        assert!(self.node.width() < FULL);
-        assert!(!matches!(&self.node, Node::Leaf(items) if items.capacity() > FULL));
+        assert!(self.node.width() < NODE_CAPACITY);
+        assert!(!matches!(&self.node, Node::Leaf(items) if items.capacity() > NODE_CAPACITY));
         let Node::Branch(children) = &self.node else {
             return (1, 1);
         };

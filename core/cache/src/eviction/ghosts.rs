@@ -10,13 +10,20 @@ pub(super) struct Ghosts {
     /// The place of each key hash.
     #[serde(skip)]
     places: Map<u64, u64>,
-    /// The key hash and the entry's size at each place.
+    /// The key at each place.
     #[serde(skip)]
-    order: NumberMap<(u64, u64)>,
+    order: NumberMap<Ghost>,
     /// The place that the next key gets.
     next: u64,
     #[serde(skip)]
     bytes: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Ghost {
+    pub(super) key_hash: u64,
+    /// The size that its entry had.
+    pub(super) size: u64,
 }
 
 impl Ghosts {
@@ -25,25 +32,25 @@ impl Ghosts {
     pub(super) fn insert(&mut self, key_hash: u64, size: u64, bound: u64) {
         if size <= bound && !self.places.contains_key(&key_hash) {
             self.places.insert(key_hash, self.next);
-            self.order.insert(self.next, (key_hash, size));
+            self.order.insert(self.next, Ghost { key_hash, size });
             self.next += 1;
             self.bytes += size;
         }
     }
 
-    /// Returns the first key at `place` or after it: its place, hash and size.
-    pub(super) fn at_or_after(&self, place: u64) -> Option<(u64, (u64, u64))> {
+    /// Returns the first key at `place` or after it, with its place.
+    pub(super) fn at_or_after(&self, place: u64) -> Option<(u64, Ghost)> {
         let mut rest = self.order.range(place..=u64::MAX);
         rest.next().map(|(place, ghost)| (place, *ghost))
     }
 
     /// Restores a key at its former place; false if that is impossible.
-    pub(super) fn restore(&mut self, place: u64, (key_hash, size): (u64, u64)) -> bool {
+    pub(super) fn restore(&mut self, place: u64, key_hash: u64, size: u64) -> bool {
         let Some(bytes) = self.bytes.checked_add(size) else {
             return false;
         };
         self.bytes = bytes;
-        let vacant = self.order.insert(place, (key_hash, size)).is_none();
+        let vacant = self.order.insert(place, Ghost { key_hash, size }).is_none();
         self.places.insert(key_hash, place).is_none() && vacant && place < self.next
     }
 
@@ -60,19 +67,18 @@ impl Ghosts {
         let Some(place) = self.places.remove(&key_hash) else {
             return false;
         };
-        let (_, size) = self.order.remove(place).expect("every place is in order");
-        self.bytes -= size;
+        let ghost = self.order.remove(place).expect("every place is in order");
+        self.bytes -= ghost.size;
         true
     }
 
     /// Forgets the oldest keys until the limits `bytes` and `keys` hold, but at most `at_once` of
     /// them.
-    pub(super) fn shrink(&mut self, (bytes, keys): (u64, u64), at_once: u64) {
+    pub(super) fn shrink(&mut self, bytes: u64, keys: u64, at_once: u64) {
         let kept = self.len().saturating_sub(at_once);
         while self.len() > kept && (self.bytes > bytes || self.len() > keys) {
-            let (_, (oldest, _)) = self.order.first().expect("it has keys");
-            let oldest = *oldest;
-            self.take(oldest);
+            let (_, oldest) = self.order.first().expect("it has keys");
+            self.take(oldest.key_hash);
         }
     }
 }

@@ -15,8 +15,9 @@ const MIN_GHOSTS: usize = 4_096;
 /// At this number of uses, the counts and the age of a key are halved. So old uses count less and
 /// less, and what a model learned about counts stays true as a cache gets older.
 const USES_TO_HALVE: u32 = 64;
-/// Uses of a key count as one return if they are at most `live entries / BURST_PART` ticks apart.
-const BURST_PART: u64 = 64;
+/// Uses of a key count as one return if they are at most `live entries / BURST_DIVISOR` ticks
+/// apart.
+const BURST_DIVISOR: u64 = 64;
 
 /// What the model learns about an entry. Ticks count uses of the whole cache.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -119,6 +120,7 @@ impl History {
         self.tick += 1;
         let tick = self.tick;
         let burst = self.burst();
+
         let past = match self.ghosts.remove(&key_hash) {
             Some(mut past) => {
                 self.ghost_order.remove(&(past.last, key_hash));
@@ -133,6 +135,7 @@ impl History {
                 gaps: [None; GAPS],
             },
         };
+
         let slot = self.slots.len() as u64;
         self.slots.insert(slot, entry);
         let usage = Usage {
@@ -170,6 +173,7 @@ impl History {
             return;
         };
         self.classes.remove(&usage.place(entry));
+
         // Keep the slots consecutive: the entry of the last slot moves into the freed one.
         let last = self.slots.remove(self.slots.len() as u64 - 1);
         let newest = last.expect("slots have consecutive numbers");
@@ -178,10 +182,12 @@ impl History {
             let moved = self.live.get_mut(newest.0);
             moved.expect("what has a slot is live").slot = usage.slot;
         }
+
         if let Some(former) = self.ghosts.insert(usage.key_hash, usage.past) {
             self.ghost_order.remove(&(former.last, usage.key_hash));
         }
         self.ghost_order.insert((usage.past.last, usage.key_hash));
+
         let bound = MIN_GHOSTS.max(GHOSTS_PER_ENTRY * self.live.len());
         while self.ghosts.len() > bound {
             let oldest = *self.ghost_order.first().expect("it has every ghost");
@@ -192,7 +198,7 @@ impl History {
 
     /// Returns the number of ticks within which uses count as one return.
     fn burst(&self) -> u64 {
-        self.live.len() as u64 / BURST_PART
+        self.live.len() as u64 / BURST_DIVISOR
     }
 
     /// Returns the bytes that count towards `maxmemory`: a fixed estimate for each entry and ghost.
@@ -275,7 +281,9 @@ impl History {
     /// Restores a live entry; false if that is impossible.
     pub(super) fn restore(
         &mut self,
-        (entry, key_hash, size): (EntryId, u64, u64),
+        entry: EntryId,
+        key_hash: u64,
+        size: u64,
         usage: Usage,
     ) -> bool {
         let usage = Usage {
@@ -300,7 +308,7 @@ impl History {
     }
 
     /// Tells whether the slots have consecutive numbers.
-    pub(super) fn is_whole(&self) -> bool {
+    pub(super) fn is_consistent(&self) -> bool {
         let last = self.slots.last().map(|(slot, _)| slot);
         last.is_none_or(|last| last == self.slots.len() as u64 - 1)
     }

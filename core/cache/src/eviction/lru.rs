@@ -25,16 +25,16 @@ impl Policy for Lru {
         at(self.queue.push(entry, size))
     }
 
-    fn access(&mut self, entry: EntryId, known: (u64, Position)) -> Position {
-        self.remove(known);
-        at(self.queue.push(entry, known.0))
+    fn access(&mut self, entry: EntryId, size: u64, position: Position) -> Position {
+        self.remove(size, position);
+        at(self.queue.push(entry, size))
     }
 
     fn resize(&mut self, _: Position, from: u64, to: u64) {
         self.queue.resize(from, to);
     }
 
-    fn remove(&mut self, (size, position): (u64, Position)) {
+    fn remove(&mut self, size: u64, position: Position) {
         self.queue.remove(position.place, size);
     }
 
@@ -44,7 +44,7 @@ impl Policy for Lru {
 
     fn set_capacity(&mut self, _: u64) {}
 
-    fn restore(&mut self, entry: EntryId, (size, position): (u64, Position)) -> bool {
+    fn restore(&mut self, entry: EntryId, size: u64, position: Position) -> bool {
         let place = position.place;
         self.queue.restore(place, entry, size) && position == at(place)
     }

@@ -68,11 +68,11 @@ const UNCOUNTED_HISTORY: u64 = 32 << 20;
 trait Policy {
     /// Adds an entry, and returns its position.
     fn insert(&mut self, entry: EntryId, key_hash: u64, size: u64) -> Position;
-    /// Counts a use, and returns the new position. `known` is the entry's size and position.
-    fn access(&mut self, entry: EntryId, known: (u64, Position)) -> Position;
+    /// Counts a use, and returns the new position.
+    fn access(&mut self, entry: EntryId, size: u64, position: Position) -> Position;
     fn resize(&mut self, position: Position, from: u64, to: u64);
     /// Removes an entry that was evicted or deleted, or has expired.
-    fn remove(&mut self, known: (u64, Position));
+    fn remove(&mut self, size: u64, position: Position);
     /// Chooses the entry to evict. Called again before that entry is removed, it returns the same
     /// one.
     fn victim(&mut self, entries: &mut dyn Entries) -> Option<EntryId>;
@@ -80,7 +80,7 @@ trait Policy {
     fn set_capacity(&mut self, capacity: u64);
 
     /// Restores an entry of a snapshot; false if its position is impossible.
-    fn restore(&mut self, entry: EntryId, known: (u64, Position)) -> bool;
+    fn restore(&mut self, entry: EntryId, size: u64, position: Position) -> bool;
     /// Returns the next record of an evicted key for a snapshot, and the `from` of the following
     /// call. The first call passes 0.
     fn remnant_from(&self, _from: u64) -> Option<(u64, Remnant)> {
@@ -95,7 +95,7 @@ trait Policy {
         0
     }
     /// Tells whether the restored pieces are consistent.
-    fn is_whole(&self) -> bool {
+    fn is_consistent(&self) -> bool {
         true
     }
 }
@@ -177,7 +177,8 @@ impl Eviction {
         if let Some(history) = &mut self.history {
             history.access(entry);
         }
-        self.active.policy().access(entry, known)
+        let (size, position) = known;
+        self.active.policy().access(entry, size, position)
     }
 
     pub fn resize(&mut self, entry: EntryId, position: Position, (from, to): (u64, u64)) {
@@ -196,7 +197,8 @@ impl Eviction {
             // and each call of `next_victims` would have to repeat all those moves on its copy.
             self.active.policy().victim(entries);
         }
-        self.active.policy().remove(entries.known(entry));
+        let (size, position) = entries.known(entry);
+        self.active.policy().remove(size, position);
     }
 
     /// Chooses the entry to evict. The caller then removes it, and calls again if it needs more
@@ -213,7 +215,8 @@ impl Eviction {
         let policy = active.policy();
         let next = std::iter::from_fn(|| {
             let victim = policy.victim(&mut entries)?;
-            policy.remove(entries.known(victim));
+            let (size, position) = entries.known(victim);
+            policy.remove(size, position);
             Some(victim)
         });
         next.take(count).collect()
@@ -300,7 +303,8 @@ impl Eviction {
     pub(super) fn learn_parameters(&mut self) {
         if let ActivePolicy::S3Fifo(active) = &self.active {
             self.active = ActivePolicy::Learned(active.clone().with_parameters());
-            (self.kind, self.history) = (PolicyKind::Learned, None);
+            self.kind = PolicyKind::Learned;
+            self.history = None;
         }
     }
 

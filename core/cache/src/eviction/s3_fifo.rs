@@ -10,7 +10,7 @@
 //! the main queue until the first eviction: a cache that fills for the first time says little about
 //! its keys. The learned policy chooses other [`Parameters`].
 
-use super::ghosts::Ghosts;
+use super::ghosts::{Ghost, Ghosts};
 use super::queue::Queue;
 use super::{Entries, Parameters, Policy, Position, Remnant};
 use crate::EntryId;
@@ -114,12 +114,12 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
             u64::MAX
         };
         let at_once = self.learned.into().map_or(u64::MAX, |_| FORGOTTEN_AT_ONCE);
-        self.ghosts.shrink((self.ghost_bound(), keys), at_once);
+        self.ghosts.shrink(self.ghost_bound(), keys, at_once);
     }
 
     pub(super) fn halve_ghosts(&mut self) {
         self.ghosts
-            .shrink((u64::MAX, self.ghosts.len() / 2), u64::MAX);
+            .shrink(u64::MAX, self.ghosts.len() / 2, u64::MAX);
     }
 
     /// Returns the uses that a small key is credited, and the extra uses that a large key needs. At
@@ -160,7 +160,7 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
         }
     }
 
-    fn access(&mut self, _: EntryId, (_, position): (u64, Position)) -> Position {
+    fn access(&mut self, _: EntryId, _: u64, position: Position) -> Position {
         let is_ignored = self.parameters().ignores_bursts
             && position.queue == SMALL
             && self.small.is_in_newest_quarter(position.place);
@@ -174,7 +174,7 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
         self.queue(position.queue).resize(from, to);
     }
 
-    fn remove(&mut self, (size, position): (u64, Position)) {
+    fn remove(&mut self, size: u64, position: Position) {
         self.queue(position.queue).remove(position.place, size);
     }
 
@@ -186,25 +186,25 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
             let entry = queue.oldest()?;
             let (size, position) = entries.known(entry);
             let (given, needed) = self.uses_for(size);
+
             // Return the entry as the victim, or compute the uses with which it goes to the back of
             // the main queue.
-            let uses = match from_main {
-                true if position.uses <= needed => return Some(entry),
-                true => position.uses - needed - 1,
-                false
-                    if position.uses + given
-                        >= self.parameters().uses_to_stay.saturating_add(needed) =>
-                {
-                    given
-                }
-                false => {
-                    let bound = self.ghost_bound();
-                    self.ghosts.insert(entries.key_hash(entry), size, bound);
-                    self.shrink_ghosts();
+            let uses_to_stay = self.parameters().uses_to_stay.saturating_add(needed);
+            let uses = if from_main {
+                if position.uses <= needed {
                     return Some(entry);
                 }
+                position.uses - needed - 1
+            } else if position.uses + given >= uses_to_stay {
+                given
+            } else {
+                let bound = self.ghost_bound();
+                self.ghosts.insert(entries.key_hash(entry), size, bound);
+                self.shrink_ghosts();
+                return Some(entry);
             };
-            self.remove((size, position));
+
+            self.remove(size, position);
             let place = self.main.push(entry, size);
             let queue = MAIN;
             entries.set_position(entry, Position { queue, place, uses });
@@ -216,7 +216,7 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
         self.shrink_ghosts();
     }
 
-    fn restore(&mut self, entry: EntryId, (size, position): (u64, Position)) -> bool {
+    fn restore(&mut self, entry: EntryId, size: u64, position: Position) -> bool {
         let Position { queue, place, uses } = position;
         let most = self.learned.into().map_or(USES_COUNTED, |_| USES_FOR_SIZE);
         let possible = queue <= MAIN && uses <= most;
@@ -224,7 +224,7 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
     }
 
     fn remnant_from(&self, from: u64) -> Option<(u64, Remnant)> {
-        let (place, (key_hash, size)) = self.ghosts.at_or_after(from)?;
+        let (place, Ghost { key_hash, size }) = self.ghosts.at_or_after(from)?;
         let ghost = Remnant::Evicted {
             place,
             key_hash,
@@ -242,14 +242,14 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
         else {
             return false;
         };
-        self.ghosts.restore(place, (key_hash, size))
+        self.ghosts.restore(place, key_hash, size)
     }
 
     fn ghosts(&self) -> u64 {
         self.ghosts.len()
     }
 
-    fn is_whole(&self) -> bool {
+    fn is_consistent(&self) -> bool {
         match self.learned.into() {
             Some(parameters) => parameters.are_possible(),
             None => self.ghosts.bytes() <= self.ghost_bound(),

@@ -23,7 +23,7 @@ const COUNT: usize = 10;
 
 /// The parameters of the shadow caches: first plain S3-FIFO (the *usual* ones), then from those
 /// that favor frequent keys to those that favor recent ones.
-const TRIED: [Parameters; COUNT] = {
+const CANDIDATES: [Parameters; COUNT] = {
     const fn with(small_percent: u8, has_ghosts: bool, ignores_bursts: bool) -> Parameters {
         Parameters {
             small_percent,
@@ -52,7 +52,7 @@ const TRIED: [Parameters; COUNT] = {
         by_size(with(70, false, false)),
     ]
 };
-/// The index of the usual parameters in `TRIED`.
+/// The index of the usual parameters in `CANDIDATES`.
 const USUAL: usize = 0;
 
 /// The sample is halved when the usual shadow cache has more than `MAX_KEYS` keys, or all together
@@ -64,9 +64,9 @@ const MIN_KEYS: usize = 512;
 /// The most halvings of the sample. By then, its share of any limit is 0.
 const MAX_HALVINGS: u8 = 48;
 
-/// The choice is reviewed whenever misses have replaced `1 / REVIEWED_PART` of a shadow cache's
+/// The choice is reviewed whenever misses have replaced `1 / REVIEW_DIVISOR` of a shadow cache's
 /// keys, but not before `MIN_MISSES` misses.
-const REVIEWED_PART: u64 = 8;
+const REVIEW_DIVISOR: u64 = 8;
 const MIN_MISSES: u64 = 16;
 
 /// The shadow caches and their scores. Cloning is cheap.
@@ -116,24 +116,26 @@ impl Shadows {
     /// parameters prove better.
     #[must_use]
     pub fn new(present: Parameters, keys: u64) -> Shadows {
-        let chosen = TRIED.iter().position(|tried| *tried == present);
+        let chosen = CANDIDATES
+            .iter()
+            .position(|candidate| *candidate == present);
         Shadows {
             halvings: (keys / MAX_KEYS).checked_ilog2().unwrap_or(0) as u8,
             keys: Map::new(),
-            policies: TRIED.map(|parameters| S3Fifo::with(parameters, u64::MAX)),
+            policies: CANDIDATES.map(|parameters| S3Fifo::with(parameters, u64::MAX)),
             scores: Scores::new(chosen.unwrap_or(USUAL)),
         }
     }
 
     #[must_use]
     pub fn chosen(&self) -> Parameters {
-        TRIED[self.scores.chosen]
+        CANDIDATES[self.scores.chosen]
     }
 
     /// Returns the parameters of each shadow cache, and how many of a thousand recent requests it
     /// has missed.
     pub fn miss_ratios(&self) -> impl Iterator<Item = (Parameters, u32)> {
-        TRIED.into_iter().zip(self.scores.miss_ratios())
+        CANDIDATES.into_iter().zip(self.scores.miss_ratios())
     }
 
     /// Tells whether a key is in the sample.
@@ -148,23 +150,30 @@ impl Shadows {
         if !self.samples(key_hash) {
             return;
         }
+
         // Like the cache, the shadow caches refuse a key that alone exceeds a limit.
         let smallest = self
             .share(limits.maxmemory)
             .min(self.share(limits.capacity_bytes));
-        let Some(size) = u32::try_from(size).ok().filter(|_| size <= smallest) else {
+        if size > smallest {
+            return self.remove(key_hash);
+        }
+        let Ok(size) = u32::try_from(size) else {
             return self.remove(key_hash);
         };
+
         let before = self.use_key(key_hash, size);
         let missed = before.positions.map(|position| position.is_none());
         let mut is_full = false;
         for shadow in (0..COUNT).filter(|shadow| missed[*shadow] || size > before.size) {
             is_full |= self.make_room(shadow, limits);
         }
+
         self.scores.count(missed);
         let usual_keys = self.policies[USUAL].size().keys;
         self.scores
-            .review_after(MIN_MISSES.max(usual_keys / REVIEWED_PART));
+            .review_after(MIN_MISSES.max(usual_keys / REVIEW_DIVISOR));
+
         if usual_keys > MAX_KEYS || self.remembered() > MAX_REMEMBERED {
             self.halve_sample();
         } else if is_full && self.keys.len() < MIN_KEYS && self.remembered() < MAX_KEYS {
@@ -177,7 +186,7 @@ impl Shadows {
         let key = self.keys.remove(&key_hash).unwrap_or_default();
         for (policy, position) in self.policies.iter_mut().zip(key.positions) {
             if let Some(position) = position {
-                policy.remove((key.size.into(), position));
+                policy.remove(key.size.into(), position);
             }
         }
     }
@@ -206,7 +215,7 @@ impl Shadows {
                 return Some(policy.insert(entry, key_hash, bytes));
             };
             policy.resize(position, before.size.into(), bytes);
-            Some(policy.access(entry, (bytes, position)))
+            Some(policy.access(entry, bytes, position))
         });
         self.keys.insert(key_hash, Key { size, positions });
         before
@@ -218,6 +227,7 @@ impl Shadows {
         let memory = self.share(limits.maxmemory);
         let policy = &mut self.policies[shadow];
         let before = policy.size();
+
         while policy.size().bytes > bytes
             || policy.size().memory() + GHOST_MEMORY * policy.ghosts() > memory
         {
@@ -229,11 +239,12 @@ impl Shadows {
             };
             let key = self.keys.get_mut(&victim.0).expect("it is in a queue");
             let position = key.positions[shadow].take().expect("it is in this queue");
-            policy.remove((key.size.into(), position));
+            policy.remove(key.size.into(), position);
             if key.positions == [None; COUNT] {
                 self.keys.remove(&victim.0);
             }
         }
+
         policy.size() != before
     }
 

@@ -67,11 +67,10 @@ impl Eviction {
     }
 
     /// Restores an entry, given the hash of its key and its size; false if that is impossible.
-    pub(crate) fn restore(&mut self, entry: (EntryId, u64, u64), kept: Kept) -> bool {
-        let (id, _, size) = entry;
-        let restored = self.active.policy().restore(id, (size, kept.position));
+    pub(crate) fn restore(&mut self, id: EntryId, key_hash: u64, size: u64, kept: Kept) -> bool {
+        let restored = self.active.policy().restore(id, size, kept.position);
         let usage = match (&mut self.history, kept.usage) {
-            (Some(history), Some(usage)) => history.restore(entry, usage),
+            (Some(history), Some(usage)) => history.restore(id, key_hash, size, usage),
             (Some(_), None) => false,
             (None, _) => true,
         };
@@ -90,12 +89,12 @@ impl Eviction {
     }
 
     /// Tells whether the restored parts are consistent.
-    pub(crate) fn is_whole(&self) -> bool {
+    pub(crate) fn is_consistent(&self) -> bool {
         let learned = self.kind == PolicyKind::Learned;
         self.history.is_some() == (learned && self.parameters().is_none())
-            && self.history.as_ref().is_none_or(History::is_whole)
+            && self.history.as_ref().is_none_or(History::is_consistent)
             && self.active.is_of(self.kind)
-            && self.active.as_policy().is_whole()
+            && self.active.as_policy().is_consistent()
     }
 }
 

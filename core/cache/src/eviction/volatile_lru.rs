@@ -34,16 +34,16 @@ impl Policy for VolatileLru {
         self.push(PERSISTENT, entry, size)
     }
 
-    fn access(&mut self, entry: EntryId, known: (u64, Position)) -> Position {
-        self.remove(known);
-        self.push(known.1.queue, entry, known.0)
+    fn access(&mut self, entry: EntryId, size: u64, position: Position) -> Position {
+        self.remove(size, position);
+        self.push(position.queue, entry, size)
     }
 
     fn resize(&mut self, position: Position, from: u64, to: u64) {
         self.queue(position.queue).resize(from, to);
     }
 
-    fn remove(&mut self, (size, position): (u64, Position)) {
+    fn remove(&mut self, size: u64, position: Position) {
         self.queue(position.queue).remove(position.place, size);
     }
 
@@ -55,7 +55,7 @@ impl Policy for VolatileLru {
 
     fn set_capacity(&mut self, _: u64) {}
 
-    fn restore(&mut self, entry: EntryId, (size, position): (u64, Position)) -> bool {
+    fn restore(&mut self, entry: EntryId, size: u64, position: Position) -> bool {
         let queue = self.queues.get_mut(usize::from(position.queue));
         position.uses == 0 && queue.is_some_and(|queue| queue.restore(position.place, entry, size))
     }
@@ -113,12 +113,13 @@ impl Eviction {
     pub(crate) fn note_expiry(
         &mut self,
         entry: EntryId,
-        (size, position): (u64, Position),
+        size: u64,
+        position: Position,
         has_expiry: bool,
     ) -> Position {
         match &mut self.active {
             ActivePolicy::VolatileLru(active) if position.has_expiry() != has_expiry => {
-                active.remove((size, position));
+                active.remove(size, position);
                 active.push(if has_expiry { EXPIRING } else { PERSISTENT }, entry, size)
             }
             _ => position,
@@ -146,7 +147,7 @@ mod tests {
         for (id, has_expiry) in [(1, true), (2, false), (3, true)] {
             let entry = EntryId(id);
             let position = afterwards.insert(entry, id, 10);
-            let position = afterwards.note_expiry(entry, (10, position), has_expiry);
+            let position = afterwards.note_expiry(entry, 10, position, has_expiry);
             assert_eq!(
                 at_once.insert_by_expiry(entry, id, 10, has_expiry),
                 position

@@ -41,6 +41,7 @@ pub(super) fn bins(features: &Features) -> [usize; TABLES] {
     let expiry = features.time_to_expiry.map_or(SIDE - 1, half_octave);
     // This feature says most while the popularity of keys does not change.
     let mean_gap = features.age / u64::from(features.frequency.max(1));
+
     let crossed = [
         (recency, uses),
         (recency, returns),
@@ -51,6 +52,7 @@ pub(super) fn bins(features: &Features) -> [usize; TABLES] {
         (expiry, uses),
         (half_octave(mean_gap), recency),
     ];
+
     let mut weights = [0; TABLES];
     for (table, (row, column)) in crossed.into_iter().enumerate() {
         weights[table] = table * TABLE + row * SIDE + column;

@@ -40,6 +40,7 @@ impl Model {
         if found != FORMAT {
             return Err(DecodeError::Format { found });
         }
+
         let ((samples, moved), rest) =
             postcard::take_from_bytes::<(u64, Vec<(u32, i32, u32)>)>(rest).map_err(malformed)?;
         let mut model = Model {
@@ -50,6 +51,7 @@ impl Model {
         if !rest.is_empty() || !in_order {
             return Err(DecodeError::Malformed);
         }
+
         for (bin, value, moved) in moved {
             let weight = Weight { value, moved };
             let possible = i64::from(value).abs() <= MAX_WEIGHT && weight != Weight::default();

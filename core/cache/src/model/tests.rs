@@ -89,9 +89,11 @@ fn what_is_no_model_is_refused() {
     let of_another = postcard::to_allocvec(&9_u16).expect("integers have an encoding");
     let found = DecodeError::Format { found: 9 };
     assert_eq!(Model::decode(&of_another), Err(found));
+
     for length in 1..good.len().min(200) {
         assert_eq!(Model::decode(&good[..length]), Err(DecodeError::Malformed));
     }
+
     let bad = [
         (vec![(1_u32, 0_i32, 0_u32)]),
         vec![(2, 1, 1), (1, 1, 1)],
@@ -101,6 +103,7 @@ fn what_is_no_model_is_refused() {
         let bytes = postcard::to_allocvec(&(1_u16, 0_u64, weights)).expect("so have these");
         assert_eq!(Model::decode(&bytes), Err(DecodeError::Malformed));
     }
+
     let longer = [good, vec![0]].concat();
     assert_eq!(Model::decode(&longer), Err(DecodeError::Malformed));
 }

@@ -4,6 +4,7 @@
 use super::{KeyRow, Row, encode};
 use crate::collection::Leaves;
 use crate::eviction::Kept;
+use crate::store::Content;
 use crate::{Collection, Entry, EntryId, Item};
 use ecow::EcoVec;
 
@@ -41,16 +42,19 @@ impl ItemWriter {
             } else {
                 items
             };
-            (self.leaf, self.written) = (from.next_leaf().unwrap_or_default(), 0);
+            self.leaf = from.next_leaf().unwrap_or_default();
+            self.written = 0;
             if !self.has_records {
                 // A sorted set's index is not written, so release it alongside. Its leaves may be
                 // half empty, hence the factor 2.
                 second.free(2 * self.leaf.len() as u64);
             }
         }
+
         let Some(item) = self.leaf.get(self.written) else {
             return false;
         };
+
         let section = item.cursor();
         let name = item.name();
         let value = item.value();
@@ -63,6 +67,7 @@ impl ItemWriter {
             _ => Row::Item { name, value },
         };
         encode(&row, out);
+
         self.items_left = self.items_left.saturating_sub(1);
         self.written += 1;
         true
@@ -82,7 +87,11 @@ pub(super) struct OpenKey {
 
 impl KeyRow<'_> {
     pub(super) fn entry(&self, database: u8, kept: &Kept) -> Entry {
-        let content = (self.value, self.version, self.expires);
+        let content = Content {
+            value: self.value,
+            version: self.version,
+            expires: self.expires,
+        };
         Entry::new(database, self.key, content, kept.position)
     }
 }

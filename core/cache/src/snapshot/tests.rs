@@ -16,6 +16,7 @@ fn used(policy: PolicyKind, requests: u64) -> Cache {
         ..Config::default()
     };
     let mut cache = Cache::new(config);
+
     for number in 1..=requests {
         let key = Bytes::from(format!("key-{}", (number * number) % 37));
         let operation = match number % 4 {
@@ -26,6 +27,7 @@ fn used(policy: PolicyKind, requests: u64) -> Cache {
                 ttl: (number % 5 == 0).then_some(TimeToLive(number * 3)),
             },
         };
+
         let command = match number {
             1 | 2 => Command::OpenSession,
             _ => Command::Apply(Apply {
@@ -35,6 +37,7 @@ fn used(policy: PolicyKind, requests: u64) -> Cache {
                 operation,
             }),
         };
+
         let touched = cache
             .random_entry()
             .map(|entry| ReadCount { entry, times: 1 });
@@ -116,6 +119,7 @@ fn a_snapshot_contains_the_state_at_its_start() {
     let before = cache.clone();
     let whole = cache.snapshot();
     let longest_row = 300;
+
     let mut writer = SnapshotWriter::new(&cache);
     let mut written = Vec::new();
     let mut index = 300;
@@ -136,6 +140,7 @@ fn a_snapshot_contains_the_state_at_its_start() {
             &StampedCommand::without_stamp(Command::Apply(apply)),
         );
     }
+
     assert!(written.len() > 500, "{}", written.len());
     assert_ne!(cache, before);
     assert_eq!(written, whole);
@@ -146,14 +151,17 @@ fn other_versions_and_cut_snapshots_are_refused() {
     let cache = used(PolicyKind::S3Fifo, 60);
     let good = cache.snapshot();
     let restore = |bytes: &[u8]| Cache::restore(cache.config().clone(), bytes);
+
     let mut newer = good.to_vec();
     newer[0] = 99;
     assert_eq!(restore(&newer), Err(RestoreError::Format { given: 99 }));
+
     for cut in 0..good.len() {
         let error = restore(&good[..cut]).expect_err("it was cut");
         let expected = matches!(error, RestoreError::CutShort { .. });
         assert!(expected, "cut at {cut}: {error}");
     }
+
     let mut longer = good.to_vec();
     longer.push(0);
     assert!(matches!(
@@ -238,10 +246,12 @@ fn a_key_that_comes_twice_is_refused() {
         let command = StampedCommand::without_stamp(Command::Apply(apply));
         cache.apply(Index(sequence + 1), &command);
     }
+
     let mut bytes = cache.snapshot().to_vec();
     let place = bytes.windows(3).position(|word| word == b"two");
     let place = place.expect("the key is in the snapshot");
     bytes[place..place + 3].copy_from_slice(b"one");
+
     let restored = Cache::restore(cache.config().clone(), &bytes);
     assert_eq!(restored, Err(RestoreError::Contradiction));
 }

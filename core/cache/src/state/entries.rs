@@ -126,12 +126,13 @@ impl State {
     pub(super) fn write(
         &mut self,
         place: Place<'_>,
-        content: Content<'_>,
+        string: &[u8],
+        version: u64,
+        expires: Option<LogTime>,
         out: &mut Output,
     ) -> Result<(), Refusal> {
-        let (string, version, expires) = content;
         let value = NewValue::String(string.into());
-        self.write_value(place, value, (version, expires), WhenFull::default(), out)
+        self.write_value(place, value, version, expires, WhenFull::default(), out)
     }
 
     /// Stores a value under a key, and evicts to make room unless `when_full` defers that.
@@ -139,7 +140,8 @@ impl State {
         &mut self,
         place: Place<'_>,
         value: NewValue<'_>,
-        (version, expires): (u64, Option<LogTime>),
+        version: u64,
+        expires: Option<LogTime>,
         when_full: WhenFull,
         out: &mut Output,
     ) -> Result<(), Refusal> {
@@ -179,7 +181,7 @@ impl State {
         };
 
         if let Some(id) = known {
-            self.replace_value(id, value, (version, expires));
+            self.replace_value(id, value, version, expires);
         } else {
             if !when_full.defers {
                 self.make_room(Size::of_key(given), None, out);
@@ -190,7 +192,11 @@ impl State {
                 self.eviction
                     .insert_by_expiry(id, key_hash(place.key), given, expires.is_some());
             let (string, apart) = value.whole();
-            let content = (&*string, version, expires);
+            let content = Content {
+                value: &string,
+                version,
+                expires,
+            };
             let mut entry = Entry::new(place.database, place.key, content, position);
             entry.apart = entry.apart.or(apart);
             let is_new = self.store.insert(id, entry);
@@ -204,7 +210,8 @@ impl State {
         &mut self,
         id: EntryId,
         value: NewValue<'_>,
-        (version, expires): (u64, Option<LogTime>),
+        version: u64,
+        expires: Option<LogTime>,
     ) {
         let mut former = None;
         let (entry, before) = if let NewValue::Patched(long, patch) = value {
@@ -213,16 +220,22 @@ impl State {
             let before = self.store.entries[id.0].size();
             self.store.patch(id, patch);
             let (entry, _) = self.store.update(id, |entry| {
-                (entry.version, entry.expires) = (version, expires)
+                entry.version = version;
+                entry.expires = expires;
             });
             (entry, before)
         } else {
             let (string, apart) = value.whole();
             self.store.update(id, |entry| {
-                former = entry.overwrite((&string, version, expires));
+                former = entry.overwrite(Content {
+                    value: &string,
+                    version,
+                    expires,
+                });
                 entry.apart = entry.apart.take().or(apart);
             })
         };
+
         self.eviction
             .resize(id, entry.position, (before, entry.size()));
         entry.count_write(id, &mut self.eviction);
@@ -265,10 +278,8 @@ impl State {
                     .iter()
                     .map(move |name| KeyEvent::of(kind, name)),
             );
-            (changes, exists) = (
-                core::mem::take(&mut collection.changes),
-                collection.exists(),
-            );
+            changes = core::mem::take(&mut collection.changes);
+            exists = collection.exists();
             if changes > 0 {
                 entry.version = version;
             }

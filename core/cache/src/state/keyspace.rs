@@ -401,7 +401,7 @@ impl Keyspace<'_> {
         let (place, before) = state.place(database, key);
         let expires = expiry(before.and_then(|entry| entry.expires));
         let value = NewValue::String(value.into());
-        let written = state.write_value(place, value, (index.0, expires), when_full, out);
+        let written = state.write_value(place, value, index.0, expires, when_full, out);
         written.map_err(|refusal| self.refuse(refusal))
     }
 
@@ -415,7 +415,8 @@ impl Keyspace<'_> {
             self.count(WRITE_WORK);
             let (state, _, index) = self.writable();
             let (entry, _) = state.store.update(id, |entry| {
-                (entry.version, entry.expires) = (index.0, expires)
+                entry.version = index.0;
+                entry.expires = expires;
             });
             entry.count_write(id, &mut state.eviction);
             let event = if expires.is_some() {

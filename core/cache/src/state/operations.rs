@@ -49,7 +49,7 @@ impl State {
             Operation::Put { key, value, ttl } => {
                 let expires = self.expiry(*ttl);
                 let (place, _) = self.place(0, key);
-                self.write(place, (value, index.0, expires), out)?;
+                self.write(place, value, index.0, expires, out)?;
                 self.notify_put(key, expires, out);
                 Ok(Answer::Written { version: index.0 })
             }
@@ -66,16 +66,18 @@ impl State {
                 database,
                 key,
                 seen,
-            } => match self.is_unchanged(*database, key, *seen) {
-                true => Ok(Answer::AsExpected),
-                false if applying.mutants.is_on(KnownBug::WatchIsBlind) => {
+            } => {
+                if self.is_unchanged(*database, key, *seen) {
+                    Ok(Answer::AsExpected)
+                } else if applying.mutants.is_on(KnownBug::WatchIsBlind) {
                     applying.bug = Some(KnownBug::WatchIsBlind);
                     Ok(Answer::AsExpected)
+                } else {
+                    Err(Answer::NotSwapped { current: None })
                 }
-                false => Err(Answer::NotSwapped { current: None }),
-            },
+            }
             Operation::Read(query) => {
-                let found = self.find(query, (self.time, config))?;
+                let found = self.find(query, self.time, config)?;
                 self.record_uses(query);
                 Ok(Answer::Found(found))
             }
@@ -97,14 +99,15 @@ impl State {
                 if current != *expected {
                     return Err(Answer::NotSwapped { current });
                 }
+
                 let expires = self.expiry(*ttl);
-                self.write(place, (value, index.0, expires), out)?;
+                self.write(place, value, index.0, expires, out)?;
                 self.notify_put(key, expires, out);
                 Ok(Answer::Written { version: index.0 })
             }
-            Operation::Increment { key, by } => self.increment(index, (key, *by), out),
+            Operation::Increment { key, by } => self.increment(index, key, *by, out),
             Operation::Batch(operations) => self.batch(applying, operations, out),
-            Operation::Append { key, value } => self.append((index, config), (key, value), out),
+            Operation::Append { key, value } => self.append(index, config, key, value, out),
             Operation::PutWhen {
                 key,
                 value,
@@ -121,13 +124,15 @@ impl State {
                 if !holds {
                     return Ok(Answer::NotSwapped { current });
                 }
+
                 let expires = match expiry {
                     Expiry::Kept => known.and_then(|cached| cached.expires),
                     Expiry::Never => None,
                     Expiry::After(ttl) => self.expiry(Some(*ttl)),
                     Expiry::At(at) => Some(self.expiry_at(*at, config)?),
                 };
-                self.write(place, (value, index.0, expires), out)?;
+
+                self.write(place, value, index.0, expires, out)?;
                 let new_expiry = if *expiry == Expiry::Kept {
                     None
                 } else {
@@ -156,7 +161,7 @@ impl State {
         }
     }
 
-    fn increment(&mut self, index: Index, (key, by): (&Bytes, i64), out: &mut Output) -> Executed {
+    fn increment(&mut self, index: Index, key: &Bytes, by: i64, out: &mut Output) -> Executed {
         let (place, cached) = self.place(0, key);
         let cached = cached.map(Entry::as_string).transpose()?;
         let expires = cached.and_then(|cached| cached.expires);
@@ -166,35 +171,40 @@ impl State {
         let Some(value) = before.checked_add(by) else {
             return Err(Answer::Refused(Refusal::Overflow { value: before, by }));
         };
+
         let text = value.to_string();
         let version = index.0;
-        self.write(place, (text.as_bytes(), version, expires), out)?;
+        self.write(place, text.as_bytes(), version, expires, out)?;
         self.notify(KeyEvent::INCRBY, 0, key, out);
         Ok(Answer::Counted { value, version })
     }
 
     fn append(
         &mut self,
-        (index, config): (Index, &Config),
-        (key, value): (&Bytes, &Bytes),
+        index: Index,
+        config: &Config,
+        key: &Bytes,
+        value: &Bytes,
         out: &mut Output,
     ) -> Executed {
         let (place, cached) = self.place(0, key);
         let cached = cached.map(Entry::as_string).transpose()?;
         let expires = cached.and_then(|cached| cached.expires);
         let before = cached.map_or(&[][..], Entry::value);
+
         let given = (before.len() + value.len()) as u64;
         let limit = config.value_bytes;
         if given > limit {
             return Err(Answer::Refused(Refusal::ValueTooLong { given, limit }));
         }
+
         let patch = Patch {
             len: given as usize,
             parts: &[(before.len(), value)],
         };
         let value = NewValue::patched(cached, patch);
         let version = index.0;
-        self.write_value(place, value, (version, expires), WhenFull::default(), out)?;
+        self.write_value(place, value, version, expires, WhenFull::default(), out)?;
         self.notify(KeyEvent::APPEND, 0, key, out);
         let bytes = given;
         Ok(Answer::Appended { bytes, version })
@@ -216,7 +226,7 @@ impl State {
         // it has written.
         let has_commands = operations
             .iter()
-            .any(|one| matches!(one, Operation::Redis(_)));
+            .any(|operation| matches!(operation, Operation::Redis(_)));
         let may_undo = has_commands || later.any(|operation| self.may_fail(operation));
         let savepoint = may_undo.then(|| self.begin_changes());
         let mark = out.mark();

@@ -132,13 +132,14 @@ fn stamped(batches: bool) -> impl Strategy<Value = Vec<StampedCommand>> {
     });
     // Sometimes several keys and sessions expire at once.
     let passes = prop_oneof![9 => 0..4u64, 1 => 15..40u64];
-    let one = (
+    let step = (
         passes,
         0..30u64,
         prop::collection::vec(reads, 0..2),
         command(batches),
     );
-    prop::collection::vec(one, 0..70).prop_map(|drawn| {
+
+    prop::collection::vec(step, 0..70).prop_map(|drawn| {
         let mut now = 20;
         let stamp = drawn.into_iter().map(|(passes, back, reads, command)| {
             now += passes;
@@ -177,7 +178,7 @@ fn same(cache: &Cache, naive: &NaiveCache) -> Result<(), TestCaseError> {
     let live = |key: &[u8]| cache.get(key).map(Entry::versioned);
     let keys = cache
         .iter()
-        .filter_map(|(_, one)| Some((Bytes::copy_from_slice(one.key()), live(one.key())?)));
+        .filter_map(|(_, entry)| Some((Bytes::copy_from_slice(entry.key()), live(entry.key())?)));
     let keys: Vec<(Bytes, VersionedValue)> = keys.collect();
     let known: Vec<(Bytes, VersionedValue)> = naive.keys().clone().into_iter().collect();
     prop_assert_eq!(keys, known);
@@ -249,7 +250,7 @@ proptest! {
         let (mut together, mut apart) = (Output::new(Vec::new()), Output::new(Vec::new()));
         let done: Result<Vec<Answer>, Answer> = operations
             .iter()
-            .map(|one| one_by_one.execute(&mut applying, one, &mut apart))
+            .map(|operation| one_by_one.execute(&mut applying, operation, &mut apart))
             .collect();
         let before = cache.state.clone();
         let answer = cache.state.execute(&mut applying, &operation, &mut together);

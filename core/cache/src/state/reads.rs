@@ -12,13 +12,15 @@ impl State {
     pub(super) fn find(
         &self,
         query: &Query,
-        (now, config): (LogTime, &Config),
+        now: LogTime,
+        config: &Config,
     ) -> Result<Found, Refusal> {
         let max_bytes = config.found_bytes;
         let value = |key: &Bytes| {
             let string = self.live(key).map(|(_, cached)| cached.as_string());
-            string.transpose().map(|it| it.map(Entry::versioned))
+            string.transpose().map(|entry| entry.map(Entry::versioned))
         };
+
         match query {
             // A single value needs no check, because `value_bytes` limited it when it was written.
             Query::Get { key } => Ok(Found::Value(value(key)?)),
@@ -41,7 +43,7 @@ impl State {
                 prefix,
                 after,
                 limit,
-            } => Ok(self.page(prefix, after.as_deref(), (*limit, max_bytes))),
+            } => Ok(self.page(prefix, after.as_deref(), *limit, max_bytes)),
             Query::Describe { keys } => {
                 let describe = |key: &Bytes| {
                     self.live(key).map(|(_, cached)| Description {
@@ -55,7 +57,7 @@ impl State {
             Query::Count => Ok(Found::Counted {
                 keys: self.store.count(0, self.time),
             }),
-            Query::Scan { after, limit } => Ok(self.scan(*after, (*limit, max_bytes))),
+            Query::Scan { after, limit } => Ok(self.scan(*after, *limit, max_bytes)),
             Query::Expiry { key } => {
                 let calendar = self.calendar.unwrap_or_default();
                 let expires = self.live(key).map(|(_, cached)| cached.expires);
@@ -76,7 +78,7 @@ impl State {
 
     /// Returns a page of keys in the order of their creation: at most `limit` keys and `max_bytes`
     /// bytes, but at least one entry. Expired keys count as well, so that a page never takes long.
-    fn scan(&self, after: EntryId, (limit, max_bytes): (u32, u64)) -> Found {
+    fn scan(&self, after: EntryId, limit: u32, max_bytes: u64) -> Found {
         let mut keys = Vec::new();
         let mut bytes = 0;
         let mut last = after;
@@ -96,23 +98,23 @@ impl State {
 
     /// Returns a sorted page of the keys with a prefix: at most `limit` keys and `max_bytes` bytes,
     /// but at least one key if there is any: a client could not continue after an empty page.
-    fn page(&self, prefix: &[u8], after: Option<&[u8]>, (limit, max_bytes): (u32, u64)) -> Found {
+    fn page(&self, prefix: &[u8], after: Option<&[u8]>, limit: u32, max_bytes: u64) -> Found {
         let all = self.store.with_prefix(prefix).into_iter();
         let later = all
             .map(|(_, known)| known)
             .filter(|known| after.is_none_or(|after| known.key() > after));
-        let mut found = later.filter(|known| known.database() == 0 && !known.is_expired(self.time));
+        let found = later.filter(|known| known.database() == 0 && !known.is_expired(self.time));
+
         let mut keys: Vec<(Bytes, u64)> = Vec::new();
         let mut bytes = 0;
-        let more = found.any(|known| {
+        for known in found {
             bytes += known.key().len() as u64;
             let full = keys.len() as u64 >= u64::from(limit);
             if full || (bytes > max_bytes && !keys.is_empty()) {
-                return true;
+                return Found::Page { keys, more: true };
             }
             keys.push((Bytes::copy_from_slice(known.key()), known.version));
-            false
-        });
-        Found::Page { keys, more }
+        }
+        Found::Page { keys, more: false }
     }
 }

@@ -56,10 +56,12 @@ impl Cache {
         let keeps_queues = (nearest.refuses() || self.policy().refuses())
             && nearest.tracked() == self.state.eviction.kind()
             && !self.state.eviction.is_volatile_lru();
+
         self.config.policy = nearest;
         if self.level() > Level::ONE {
             self.state.limits.refusing = nearest.refuses().then_some(policy);
         }
+
         let wants_parameters = self.wants_parameters();
         let eviction = &mut self.state.eviction;
         let entries = &mut self.state.store.entries;
@@ -93,7 +95,8 @@ impl Cache {
             self.set_policy(policy);
         }
         if let Some(capacity) = capacity {
-            (self.config.capacity_bytes, self.state.capacity) = (capacity, capacity);
+            self.config.capacity_bytes = capacity;
+            self.state.capacity = capacity;
             self.state.eviction.set_capacity(capacity);
             self.state.limits.has_auto_capacity = false;
         }
@@ -135,7 +138,8 @@ impl Cache {
             Err(refusal) => return Answer::Refused(refusal),
         };
         let policy = Some(settings.policy()).filter(|policy| *policy != self.eviction_policy());
-        (self.config, self.state.limits.added) = (settings.config, settings.added);
+        self.config = settings.config;
+        self.state.limits.added = settings.added;
         let capacity = Some(self.config.capacity_bytes)
             .filter(|capacity| *capacity != self.capacity() || maxmemory != self.config.maxmemory);
         let answer = self.change_limits(policy, capacity, out);

@@ -90,7 +90,9 @@ fn a_request_of_an_expired_session_is_never_applied() {
         Command::OpenSession,
         put(1, 1, "k", "a"),
     ];
+
     let (cache, answers) = run(config, &commands);
+
     let refusal = Refusal::SessionExpired {
         session: SessionId(1),
     };
@@ -132,6 +134,7 @@ fn requests_beyond_the_window_wait_for_acknowledgements() {
             Operation::Put { key, value, ttl },
         )
     };
+
     let commands = [
         Command::OpenSession,
         acknowledging(1, 1, "a"),
@@ -140,7 +143,9 @@ fn requests_beyond_the_window_wait_for_acknowledgements() {
         acknowledging(1, 1, "again"),
         acknowledging(2, 2, "b"),
     ];
+
     let (cache, answers) = run(config, &commands);
+
     let sequence = Sequence(3);
     let limit = 2;
     assert_eq!(
@@ -178,12 +183,14 @@ fn a_key_written_after_its_expiry_gets_a_new_entry_id() {
         reads: Vec::new(),
         command: command.clone(),
     };
+
     let commands = [Command::OpenSession, mortal(1, "a"), mortal(2, "b")];
     for (command, index) in commands.iter().zip(1..) {
         cache.apply(Index(index), &at(5, command));
     }
     let entry = |cache: &Cache| cache.entry_of(b"b");
     let first = entry(&cache);
+
     // Both have expired. One is removed because `expired_per_entry` is 1, the other because it is
     // written again. Both are reported.
     let applied = cache.apply(Index(4), &at(15, &mortal(3, "b")));
@@ -219,7 +226,9 @@ fn refusals_contain_the_limits() {
         put(1, 2, "ab", "abcd"),
         put(1, 3, "", "x"),
     ];
+
     let (_, answers) = run(config, &commands);
+
     let refusals = [
         Refusal::KeyTooLong { given: 3, limit: 2 },
         Refusal::ValueTooLong { given: 4, limit: 3 },

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 /// How many removed keys are remembered. If more keys came and went since WATCH, an absent key
 /// counts as changed.
-pub(super) const REMEMBERED: usize = 4_096;
+pub(super) const MAX_REMOVALS: usize = 4_096;
 
 /// The state of a key when WATCH read it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -43,7 +43,7 @@ impl Removals {
         }
         self.keys
             .insert(id.0, digest(entry.database(), entry.key()));
-        if self.keys.len() > REMEMBERED
+        if self.keys.len() > MAX_REMOVALS
             && let Some((oldest, _)) = self.keys.first()
         {
             self.forgotten = oldest;
@@ -71,7 +71,7 @@ impl State {
     /// Records that SWAPDB moved these entries into their database. Their ids are old, so each is
     /// remembered under a new one, as if it had been created there and removed.
     pub(super) fn note_arrivals(&mut self, entries: &[EntryId]) {
-        if entries.len() > REMEMBERED {
+        if entries.len() > MAX_REMOVALS {
             self.entries_created += 1;
             return self.forget_removals();
         }

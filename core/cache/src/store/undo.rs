@@ -202,8 +202,10 @@ impl Store {
             Undo::Notes(notes) => self.restore(notes),
             Undo::Copy(copy) => self.replace(Arc::unwrap_or_clone(copy)),
         }
-        (self.written, self.evicted_queues) = (before.written, before.evicted_queues);
-        (self.garbage, self.patched) = (before.garbage, before.patched);
+        self.written = before.written;
+        self.evicted_queues = before.evicted_queues;
+        self.garbage = before.garbage;
+        self.patched = before.patched;
     }
 
     /// Replaces each savepoint's notes with a clone of the store, which is cheaper if many keys are
@@ -253,6 +255,7 @@ impl Store {
                 self.insert(EntryId(*id), entry.clone());
             }
         }
+
         // Drop the notes' references to the long strings first, or patching them back would copy
         // them.
         drop(entries);

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 /// The weight of a new request. Counts are in fixed point, so that they can decay.
 const ONE: u32 = 256;
-/// Each review reduces all counts by `1 / FADING_PART`, so that old requests matter less.
-const FADING_PART: u32 = 64;
+/// Each review reduces all counts by `1 / DECAY_DIVISOR`, so that old requests matter less.
+const DECAY_DIVISOR: u32 = 64;
 
 /// The lead that a challenger needs over the usual parameters (plain S3-FIFO) and over the chosen
 /// ones, in standard deviations. The usual ones are chosen again as soon as they have any lead.
@@ -54,6 +54,7 @@ impl Scores {
         if u64::from(self.unreviewed) < misses && self.requests < u32::MAX / 2 {
             return;
         }
+
         if self.leads(USUAL, self.chosen, 0) {
             self.chosen = USUAL;
         }
@@ -63,13 +64,14 @@ impl Scores {
         if self.leads(best, USUAL, OVER_USUAL) && self.leads(best, self.chosen, OVER_CHOSEN) {
             self.chosen = best;
         }
+
         let counts = self
             .wins
             .as_flattened_mut()
             .iter_mut()
             .chain(&mut self.misses);
         for count in counts.chain([&mut self.requests]) {
-            *count -= count.div_ceil(FADING_PART);
+            *count -= count.div_ceil(DECAY_DIVISOR);
         }
         self.unreviewed = 0;
     }

@@ -46,26 +46,26 @@ impl TryFrom<Stored> for Shadows {
     type Error = &'static str;
 
     fn try_from(mut stored: Stored) -> Result<Shadows, &'static str> {
-        let mut is_whole = stored.halvings <= MAX_HALVINGS && stored.scores.chosen < COUNT;
+        let mut is_consistent = stored.halvings <= MAX_HALVINGS && stored.scores.chosen < COUNT;
         for (shadow, policy) in stored.policies.iter_mut().enumerate() {
             for (hash, key) in &stored.keys {
-                let restore =
-                    |position| policy.restore(EntryId(*hash), (key.size.into(), position));
-                is_whole &= key.positions[shadow].is_none_or(restore);
+                let restore = |position| policy.restore(EntryId(*hash), key.size.into(), position);
+                is_consistent &= key.positions[shadow].is_none_or(restore);
             }
-            is_whole &= stored.ghosts[shadow]
+            is_consistent &= stored.ghosts[shadow]
                 .iter()
                 .all(|ghost| policy.remember(ghost))
-                && policy.is_whole();
+                && policy.is_consistent();
         }
-        let shadows = Shadows {
+
+        if !is_consistent {
+            return Err("the shadow caches contradict each other");
+        }
+        Ok(Shadows {
             halvings: stored.halvings,
             keys: stored.keys,
             policies: stored.policies,
             scores: stored.scores,
-        };
-        is_whole
-            .then_some(shadows)
-            .ok_or("the shadow caches contradict each other")
+        })
     }
 }

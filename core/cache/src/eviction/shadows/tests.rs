@@ -1,4 +1,4 @@
-use super::{MAX_KEYS, Parameters, Shadows, TRIED, USUAL};
+use super::{CANDIDATES, MAX_KEYS, Parameters, Shadows, USUAL};
 use crate::Config;
 use flotilla_types::Rng;
 
@@ -23,8 +23,10 @@ fn scan_and_loop() -> impl Iterator<Item = (u64, u64)> {
 fn the_choice_follows_the_load() {
     let mut shadows = Shadows::new(Parameters::USUAL, 0);
     let mut rng = Rng::new(1);
+
     request(&mut shadows, 100_000, (0..5_000).map(|key| (key, 100)));
     assert_eq!(shadows.chosen(), Parameters::USUAL);
+
     let keys = (0..30_000).map(|_| rng.below(600));
     request(
         &mut shadows,
@@ -32,8 +34,10 @@ fn the_choice_follows_the_load() {
         keys.map(|key| (key, 10 + key % 2 * 3_000)),
     );
     assert!(shadows.chosen().prefers_small, "{}", shadows.chosen());
+
     request(&mut shadows, 100_000, scan_and_loop());
     assert!(shadows.chosen().small_percent <= 30, "{}", shadows.chosen());
+
     request(&mut shadows, 100_000, twice(20_000..30_000, 80));
     // Only the first of each key's two requests must miss.
     let ratios = Vec::from_iter(shadows.miss_ratios().map(|(_, ratio)| ratio));
@@ -46,8 +50,8 @@ fn the_choice_follows_the_load() {
 
 #[test]
 fn parameters_that_miss_more_than_the_usual_ones_are_given_up() {
-    let mut shadows = Shadows::new(TRIED[8], 0);
-    assert_eq!(shadows.chosen(), TRIED[8]);
+    let mut shadows = Shadows::new(CANDIDATES[8], 0);
+    assert_eq!(shadows.chosen(), CANDIDATES[8]);
     request(&mut shadows, 100_000, scan_and_loop());
     assert!(shadows.chosen().has_ghosts, "{}", shadows.chosen());
 }
@@ -70,7 +74,7 @@ fn shadow_caches_and_parameters_are_read_as_they_were_written() {
     let bytes = postcard::to_stdvec(&shadows).unwrap();
     assert_eq!(postcard::from_bytes(&bytes), Ok(shadows));
     assert_eq!(
-        TRIED.map(|it| Parameters::of(&it.command())),
-        TRIED.map(Some)
+        CANDIDATES.map(|parameters| Parameters::of(&parameters.command())),
+        CANDIDATES.map(Some)
     );
 }

@@ -203,14 +203,14 @@ fn through_a_snapshot(cache: &Cache) -> Eviction {
     let mut copy: Eviction = postcard::from_bytes(&head).expect("it was just encoded");
     for (id, entry) in &cache.live {
         let kept = original.kept(*id, entry.position);
-        assert!(copy.restore((*id, entry.key, entry.size), kept));
+        assert!(copy.restore(*id, entry.key, entry.size, kept));
     }
     let mut cursor = Cursor::START;
     while let Some((next, remnant)) = original.remnant(cursor) {
         assert!(copy.remember(&remnant));
         cursor = next;
     }
-    assert!(copy.is_whole());
+    assert!(copy.is_consistent());
     copy
 }
 
@@ -306,6 +306,7 @@ fn a_returning_key_continues_its_history() {
     cache.access(EntryId(2));
     cache.access(EntryId(2));
     cache.insert(77, 20);
+
     let known = cache.eviction.features(EntryId(3), Some(5));
     let expected = Features {
         recency: 0,
@@ -317,6 +318,7 @@ fn a_returning_key_continues_its_history() {
         time_to_expiry: Some(5),
     };
     assert_eq!(known, Some(expected));
+
     // A key that was never cached has no history.
     cache.insert(99, 20);
     let known = cache.eviction.features(EntryId(4), None);
@@ -367,6 +369,7 @@ fn feedback_reports_each_outcome() {
     let mut feedback = Feedback::default();
     feedback.observe(77, features, 100, 1);
     feedback.observe(78, features, 110, 1);
+
     assert_eq!(feedback.end_requested(79, 120), []);
     let outcome = Outcome::Requested { after: 30 };
     assert_eq!(
@@ -374,9 +377,11 @@ fn feedback_reports_each_outcome() {
         [Sample { features, outcome }]
     );
     assert_eq!(feedback.end_requested(77, 140), []);
+
     assert_eq!(feedback.end_overdue(610), []);
     let outcome = Outcome::NotRequested { within: 500 };
     assert_eq!(feedback.end_overdue(611), [Sample { features, outcome }]);
+
     assert_eq!(feedback, {
         let mut other = Feedback::default();
         other.observe(1, features, 0, 1);

@@ -139,7 +139,7 @@ mod tests {
         }
         let offset = 4_000 + rng.below(300) as usize;
         let part = vec![rng.below(256) as u8; 1 << rng.below(10)];
-        let len = keyspace.peek(&key).map_or(0, |it| it.value().len());
+        let len = keyspace.peek(&key).map_or(0, |entry| entry.value().len());
         keyspace
             .set_parts(&key, len.max(offset + part.len()), &[(offset, &part)])
             .unwrap();
@@ -162,20 +162,25 @@ mod tests {
             capacity_bytes: 10_000,
             ..Config::default()
         });
+
         for index in 1..2_000 {
             let fails = rng.chance(500_000);
             let mut expected = cache.clone();
             // Strings that the clone shares would not change in place.
-            for (id, entry) in cache.iter().filter(|_| index % 4 > 0) {
-                let own = entry.apart.as_deref().cloned().map(Into::into);
-                expected.state.store.update(id, |it| it.apart = own);
+            if index % 4 > 0 {
+                for (id, entry) in cache.iter() {
+                    let own = entry.apart.as_deref().cloned().map(Into::into);
+                    expected.state.store.update(id, |copy| copy.apart = own);
+                }
             }
+
             if !fails {
                 let mut rng = rng.clone();
                 with_keyspace(&mut expected, index, |keyspace| {
                     (0..10).for_each(|_| change(keyspace, &mut rng, true));
                 });
             }
+
             with_keyspace(&mut cache, index, |keyspace| {
                 let _ = keyspace.all_or_nothing(|keyspace| {
                     (0..10).for_each(|_| change(keyspace, &mut rng, false));
@@ -183,6 +188,7 @@ mod tests {
                     if fails { Err(()) } else { Ok(()) }
                 });
             });
+
             assert_eq!(cache, expected, "entry {index}");
             assert_eq!(cache.memory_written(), expected.memory_written());
             assert!(!cache.state.store.can_undo());
@@ -197,6 +203,7 @@ mod tests {
             (0..5_000_u16).for_each(|key| keyspace.set(&key.to_be_bytes(), b"", None).unwrap());
         });
         let before = cache.clone();
+
         with_keyspace(&mut cache, 2, |keyspace| {
             let _ = keyspace.all_or_nothing(|keyspace| {
                 keyspace.set(&[0, 7], b"changed", None).unwrap();
@@ -206,6 +213,7 @@ mod tests {
                 Err::<(), ()>(())
             });
         });
+
         assert_eq!(cache, before);
     }
 }

@@ -111,16 +111,19 @@ impl Keyspace<'_> {
             self.delete(key);
             return Ok(());
         }
+
         self.check_sizes(key, 0)?;
         self.count(WRITE_WORK);
+
         let database = self.database;
         let when_full = self.when_full;
         let kind = collection.kind();
         let (state, out, index) = self.writable();
         let (place, _) = state.place(database, key);
         let value = NewValue::Apart(Apart::Collection(collection).into());
-        let written = state.write_value(place, value, (index.0, expires), when_full, out);
+        let written = state.write_value(place, value, index.0, expires, when_full, out);
         written.map_err(|refusal| self.refuse(refusal))?;
+
         if is_awaited(kind)
             && let Some((entry, _)) = self.state().store.find(database, key)
         {

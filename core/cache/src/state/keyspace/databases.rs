@@ -3,7 +3,7 @@
 use super::{Keyspace, LOOKUP_WORK, PASS_WORK};
 use crate::notification::KeyEvent;
 use crate::state::room::Size;
-use crate::state::watch::REMEMBERED;
+use crate::state::watch::MAX_REMOVALS;
 use crate::{EntryId, Notice, Refusal};
 
 impl Keyspace<'_> {
@@ -11,26 +11,27 @@ impl Keyspace<'_> {
     pub fn flush(&mut self, database: Option<u8>) -> Result<(), Refusal> {
         let store = &self.state().store;
         let all = store.len();
-        let doomed = database.map_or(all, |database| {
+        let to_remove = database.map_or(all, |database| {
             store.counts()[usize::from(database)].keys as usize
         });
+
         // If all keys go, and they are more than WATCH could remember as removed, drop the whole
         // store at once. Otherwise remove them one by one, so that WATCH knows which were there.
-        if doomed == all && all > REMEMBERED {
-            self.charge(PASS_WORK * REMEMBERED as u64)?;
+        if to_remove == all && all > MAX_REMOVALS {
+            self.charge(PASS_WORK * MAX_REMOVALS as u64)?;
             self.notify_expired(database);
             let (state, ..) = self.writable();
             state.store.clear();
             state.eviction.clear();
             state.forget_removals();
-        } else if doomed > 0 {
-            self.charge(PASS_WORK * all as u64 + LOOKUP_WORK * doomed as u64)?;
+        } else if to_remove > 0 {
+            self.charge(PASS_WORK * all as u64 + LOOKUP_WORK * to_remove as u64)?;
             self.notify_expired(database);
             let (state, ..) = self.writable();
             state.store.expect_many_changes();
             let entries = state.store.entries.iter();
-            let entries =
-                entries.filter(|(_, entry)| database.is_none_or(|it| it == entry.database()));
+            let entries = entries
+                .filter(|(_, entry)| database.is_none_or(|flushed| flushed == entry.database()));
             for id in Vec::from_iter(entries.map(|(id, _)| EntryId(id))) {
                 state.remove(id);
             }
@@ -57,7 +58,8 @@ impl Keyspace<'_> {
     /// both databases.
     pub fn swap(&mut self, databases: [u8; 2]) -> Result<(), Refusal> {
         let store = &self.state().store;
-        let [one, other] = databases.map(|it| store.counts()[usize::from(it)].keys as usize);
+        let [one, other] =
+            databases.map(|database| store.counts()[usize::from(database)].keys as usize);
         if databases[0] == databases[1] || one + other == 0 {
             return Ok(());
         }

@@ -38,7 +38,7 @@ impl Keyspace<'_> {
         self.count_part(key.len() + touched, key.len() + len);
         let value = NewValue::patched(before, patch);
         let (state, out, index) = self.writable();
-        let written = state.write_value(place, value, (index.0, expires), when_full, out);
+        let written = state.write_value(place, value, index.0, expires, when_full, out);
         written.map_err(|refusal| self.refuse(refusal))
     }
 
@@ -52,21 +52,23 @@ impl Keyspace<'_> {
     ) -> Result<(), Refusal> {
         let at = self.log_time(expires);
         let when_full = self.when_full;
-        let Some(long) = from
-            .long_string()
-            .filter(|_| at.is_none_or(|at| at > self.now))
-        else {
-            return self.set(key, from.value(), expires);
+        let has_expired = at.is_some_and(|at| at <= self.now);
+        let long = match from.long_string() {
+            Some(long) if !has_expired => long,
+            _ => return self.set(key, from.value(), expires),
         };
+
         self.check_sizes(key, from.value().len())?;
         self.count(WRITE_WORK);
         self.count_part(key.len(), key.len() + from.value().len());
+
         let (place, _) = self.state().place(self.database, key);
         let (state, out, index) = self.writable();
         let written = state.write_value(
             place,
             NewValue::Apart(long.clone()),
-            (index.0, at),
+            index.0,
+            at,
             when_full,
             out,
         );

@@ -29,6 +29,7 @@ fn a_batch_executes_in_order_at_one_version() {
         written(2),
         Answer::Deleted { existed: false },
     ];
+
     assert_eq!(
         harness.execute(Operation::Batch(operations)),
         Answer::Batch(answers)
@@ -44,6 +45,7 @@ fn one_refused_operation_undoes_the_batch() {
         harness.cache.state.store.clone(),
         harness.cache.state.entries_created,
     );
+
     let current = None;
     let cases = [
         (add("text", 1), refused(Refusal::NotANumber)),
@@ -53,6 +55,7 @@ fn one_refused_operation_undoes_the_batch() {
         ),
         (swap("none", Some(1), "x"), Answer::NotSwapped { current }),
     ];
+
     for ((last, answer), version) in cases.into_iter().zip(3..) {
         let batch = Operation::Batch(vec![
             put("new", "1"),
@@ -108,6 +111,7 @@ fn each_operation_of_a_batch_has_the_usual_limits() {
             Refusal::KeyTooLong { given: 5, limit: 4 },
         ),
     ];
+
     let mut harness = Harness::new(config);
     for (operation, refusal) in cases {
         assert_eq!(harness.execute(operation.clone()), refused(refusal.clone()));
@@ -125,6 +129,7 @@ fn a_batch_has_its_own_limits() {
         ..Config::default()
     };
     let mut harness = Harness::new(config);
+
     let given = 3;
     let limit = 2;
     let cases = [
@@ -152,12 +157,14 @@ fn a_batch_has_its_own_limits() {
             },
         ),
     ];
+
     for (operations, refusal) in cases {
         assert_eq!(
             harness.execute(Operation::Batch(operations)),
             refused(refusal)
         );
     }
+
     let fits = harness.execute(Operation::Batch(vec![put("a", "1234"), put("b", "1234")]));
     assert!(matches!(fits, Answer::Batch(_)), "{fits:?}");
 }
@@ -169,12 +176,14 @@ fn the_reads_of_a_batch_share_one_limit() {
         ..Config::default()
     });
     harness.execute(put("a", "12345"));
+
     let found = 10;
     let limit = 9;
     let refusal = Refusal::FoundTooLarge { found, limit };
     let twice = Operation::Batch(vec![get("a"), put("b", "x"), get("a")]);
     assert_eq!(harness.execute(twice), not_done(2, refused(refusal)));
     assert_eq!(harness.value("b"), None);
+
     let once = harness.execute(Operation::Batch(vec![
         get("a"),
         get("b"),
@@ -209,7 +218,7 @@ fn a_failed_batch_evicts_nothing() {
     let removed: Vec<_> = applied
         .removed
         .iter()
-        .map(|one| (&one.key[..], one.size))
+        .map(|removed| (&removed.key[..], removed.size))
         .collect();
     assert_eq!(removed, [(&b"a"[..], 10)]);
     assert!(matches!(applied.removed[0].why, RemovalReason::Evicted(_)));
@@ -225,7 +234,11 @@ fn a_batch_may_evict_its_own_writes() {
         add("n", 1),
     ]));
     assert!(matches!(applied.answer, Answer::Batch(_)), "{applied:?}");
-    let removed: Vec<Bytes> = applied.removed.into_iter().map(|one| one.key).collect();
+    let removed: Vec<Bytes> = applied
+        .removed
+        .into_iter()
+        .map(|removed| removed.key)
+        .collect();
     assert_eq!(removed, ["a", "b"].map(Bytes::from));
     assert_eq!(harness.cache.bytes(), 12);
 }
@@ -239,6 +252,7 @@ fn a_repeated_failed_batch_is_not_executed_again() {
         first.answer,
         not_done(0, Answer::NotSwapped { current: None })
     );
+
     for sequence in 2..9 {
         harness.request((SESSION, sequence, 1), put("k", "v"));
     }
@@ -246,6 +260,7 @@ fn a_repeated_failed_batch_is_not_executed_again() {
         harness.cache.get(b"k").map(|cached| cached.version),
         Some(9)
     );
+
     let again = harness.request((SESSION, 1, 1), batch);
     assert_eq!(again.execution, Execution::Duplicate);
     assert_eq!(again.answer, first.answer, "though it could be done now");

@@ -6,7 +6,7 @@ use crate::{Answer, Command, Config, Configure, EntryId, Refusal, Victim};
 use bytes::Bytes;
 
 fn keys(removed: &[Removed]) -> Vec<&[u8]> {
-    removed.iter().map(|one| &one.key[..]).collect()
+    removed.iter().map(|removed| &removed.key[..]).collect()
 }
 
 #[test]
@@ -52,6 +52,7 @@ fn a_write_larger_than_the_cache_evicts_nothing() {
     harness.execute(put("a", "99"));
     harness.execute(put("counter", "99999"));
     let capacity = 12;
+
     for operation in [put("b", "123456789012"), put("a", "123456789012")] {
         let applied = harness.apply(operation);
         let given = 13;
@@ -61,6 +62,7 @@ fn a_write_larger_than_the_cache_evicts_nothing() {
             (refused(refusal), vec![])
         );
     }
+
     let given = 13;
     harness.execute(delete("a"));
     let refusal = Refusal::LargerThanCache { given, capacity };
@@ -80,10 +82,11 @@ fn expired_keys_are_removed_before_live_ones_are_evicted() {
     harness.execute(put_for(Some(5), "x", "1"));
     harness.execute(put_for(Some(5), "y", "1"));
     harness.execute(put_for(Some(5), "z", "1"));
+
     // x is removed because it has expired, y and z to make room.
     let applied = harness.at(15).apply(put("new", "12345"));
     assert_eq!(keys(&applied.removed), [b"x", b"y", b"z"]);
-    let expired = |one: &Removed| one.why == RemovalReason::Expired;
+    let expired = |removed: &Removed| removed.why == RemovalReason::Expired;
     assert!(applied.removed.iter().all(expired));
     assert_eq!(harness.cache.bytes(), 12);
 }
@@ -100,6 +103,7 @@ fn a_smaller_capacity_evicts_at_once() {
             capacity: Some(capacity),
         })
     };
+
     let least = 1 << 10;
     let most = 1 << 40;
     for given in [least - 1, most + 1] {
@@ -114,6 +118,7 @@ fn a_smaller_capacity_evicts_at_once() {
             (1 << 20, 100)
         );
     }
+
     let applied = harness.command(configure(least));
     assert_eq!(applied.answer, Answer::Configured);
     assert_eq!((applied.removed.len(), harness.cache.bytes()), (90, 1_000));
@@ -127,6 +132,7 @@ fn only_entries_unchanged_since_the_choice_are_evicted() {
     }
     harness.execute(put("b", "again"));
     harness.execute(put_for(Some(5), "mortal", "v"));
+
     let chosen = |entry, version| Victim {
         entry: EntryId(entry),
         version,
@@ -137,6 +143,7 @@ fn only_entries_unchanged_since_the_choice_are_evicted() {
     let choice = choice
         .map(|(entry, version)| chosen(entry, version))
         .to_vec();
+
     let applied = harness.command(Command::Evict(choice));
     assert_eq!(applied.answer, Answer::Evicted { entries: 1 });
     assert_eq!(keys(&applied.removed), [b"a"]);
@@ -155,6 +162,7 @@ fn a_chosen_entry_that_has_expired_is_reported_as_expired() {
     harness.execute(put_for(Some(5), "b", "v"));
     let entry = EntryId(2);
     let version = harness.version();
+
     let late = harness
         .at(15)
         .command(Command::Evict(vec![Victim { entry, version }]));
@@ -172,8 +180,9 @@ fn every_removal_is_reported() {
         ..Config::default()
     };
     let mut harness = Harness::new(config);
-    let mut told = 0;
+    let mut reported = 0;
     let mut deleted = 0;
+
     for round in 0..400_u64 {
         let key = Bytes::from(vec![b'a' + (round * 7 % 11) as u8]);
         let name = std::str::from_utf8(&key).expect("a letter").to_owned();
@@ -183,10 +192,11 @@ fn every_removal_is_reported() {
             _ => put_for(ttl, &name, &"x".repeat((round % 13) as usize)),
         };
         let applied = harness.at(round).apply(operation);
-        told += applied.removed.len();
+        reported += applied.removed.len();
         deleted += usize::from(applied.answer == Answer::Deleted { existed: true });
     }
+
     let named = harness.cache.state.entries_created as usize;
-    assert!(told > 50 && deleted > 3, "{told} and {deleted}");
-    assert_eq!(named, told + deleted + harness.cache.len());
+    assert!(reported > 50 && deleted > 3, "{reported} and {deleted}");
+    assert_eq!(named, reported + deleted + harness.cache.len());
 }

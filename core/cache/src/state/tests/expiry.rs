@@ -33,6 +33,7 @@ fn log_time_never_goes_back() {
     harness.at(14).command(Command::Advance);
     harness.at(3).command(Command::Advance);
     assert_eq!(harness.cache.time(), LogTime(14));
+
     harness.at(0).execute(put_for(Some(5), "late", "v"));
     let expires = harness.cache.get(b"late").and_then(|cached| cached.expires);
     assert_eq!(
@@ -40,6 +41,7 @@ fn log_time_never_goes_back() {
         Some(LogTime(19)),
         "it counts from log time, not from its stamp"
     );
+
     harness.at(15).command(Command::Advance);
     harness.at(1).command(Command::Advance);
     assert_eq!(
@@ -57,6 +59,7 @@ fn each_log_entry_removes_a_limited_number_of_expired_keys() {
             .at(10)
             .execute(put_for(Some(5), &format!("{key}"), "v"));
     }
+
     let mut removed = Vec::new();
     for entry in 0..10 {
         let applied = harness.at(15).command(Command::Advance);
@@ -66,6 +69,7 @@ fn each_log_entry_removes_a_limited_number_of_expired_keys() {
         );
         removed.push(applied.removed.len());
     }
+
     assert_eq!(removed, [10, 10, 10, 10, 10, 10, 10, 10, 10, 5]);
     assert_eq!(
         (harness.cache.bytes(), harness.cache.next_expiry()),
@@ -84,12 +88,14 @@ fn expired_sessions_are_refused_before_they_are_removed() {
         harness.command(Command::OpenSession);
     }
     harness.at(10).execute(put_for(Some(5), "k", "v"));
+
     // The key and one session. Session 1 was active at 10, so it expires at 110.
     let first = harness.at(109).command(Command::Advance);
     assert_eq!(
         (first.removed.len(), first.sessions_expired),
         (1, vec![SessionId(2)])
     );
+
     let keep = harness.at(105).command(Command::KeepAlive(SessionId(5)));
     let session = SessionId(5);
     assert_eq!(keep.answer, refused(Refusal::SessionExpired { session }));
@@ -98,6 +104,7 @@ fn expired_sessions_are_refused_before_they_are_removed() {
         [3, 4].map(SessionId),
         "it was not yet removed itself"
     );
+
     let last = harness.at(110).command(Command::Advance);
     assert_eq!(last.sessions_expired, [5, SESSION].map(SessionId));
 }
@@ -108,21 +115,25 @@ fn touch_and_put_set_the_expiry() {
     harness.at(10).execute(put_for(Some(5), "touched", "v"));
     harness.execute(put_for(Some(5), "mortal", "v"));
     harness.execute(put_for(Some(50), "sooner", "v"));
+
     harness.at(12).execute(touch("touched", Some(20)));
     harness.execute(put("mortal", "for ever"));
     harness.execute(touch("sooner", Some(1)));
     harness.at(15).command(Command::Advance);
+
     let there = ["touched", "mortal", "sooner"].map(|key| harness.value(key).is_some());
     assert_eq!(there, [true, true, false]);
     assert_eq!(harness.cache.next_expiry(), Some(LogTime(32)));
+
     let late = harness.at(32).execute(touch("touched", Some(20)));
     assert_eq!(
         late,
         Answer::Touched { existed: false },
         "a touch does not bring a key back"
     );
+
     harness.at(60).command(Command::Advance);
-    let left: Vec<_> = harness.cache.iter().map(|(_, one)| one.key()).collect();
+    let left: Vec<_> = harness.cache.iter().map(|(_, entry)| entry.key()).collect();
     assert_eq!(left, [b"mortal"]);
 }
 
@@ -144,20 +155,23 @@ fn expires_by_reports_only_future_expiries() {
     for (ttl, key) in [(5, "a"), (5, "b"), (9, "c")] {
         harness.at(10).execute(put_for(Some(ttl), key, "v"));
     }
+
     let listing = Query::List {
         prefix: bytes(""),
         after: None,
         limit: 9,
     };
-    let one = |key| Query::Get { key: bytes(key) };
+    let get_key = |key| Query::Get { key: bytes(key) };
     let by =
         |harness: &Harness, query: &Query, until| harness.cache.expires_by(query, LogTime(until));
+
     assert!(by(&harness, &listing, 15) && !by(&harness, &listing, 14));
-    assert!(by(&harness, &one("a"), 15) && !by(&harness, &one("c"), 15));
+    assert!(by(&harness, &get_key("a"), 15) && !by(&harness, &get_key("c"), 15));
+
     harness.at(15).command(Command::Advance);
     assert_eq!(harness.cache.len(), 2, "b has expired and is still cached");
     assert!(!by(&harness, &listing, 18), "b is hidden already");
-    assert!(by(&harness, &listing, 19) && !by(&harness, &one("b"), 19));
+    assert!(by(&harness, &listing, 19) && !by(&harness, &get_key("b"), 19));
     assert!(
         !by(&harness, &listing, 3),
         "a clock that is behind log time"
@@ -171,6 +185,7 @@ fn a_time_to_live_is_limited_and_never_overflows() {
     let zero = Refusal::TimeToLiveZero;
     let given = limit + 1;
     let long = Refusal::TimeToLiveTooLong { given, limit };
+
     for (ttl, refusal) in [(0, zero), (given, long)] {
         assert_eq!(
             harness.execute(put_for(Some(ttl), "k", "v")),
@@ -178,6 +193,7 @@ fn a_time_to_live_is_limited_and_never_overflows() {
         );
         assert_eq!(harness.execute(touch("k", Some(ttl))), refused(refusal));
     }
+
     harness.at(u64::MAX - 3).command(Command::Advance);
     harness.request((SESSION, 99, 99), get("k"));
     assert_eq!(
@@ -185,6 +201,7 @@ fn a_time_to_live_is_limited_and_never_overflows() {
         0,
         "the session had expired"
     );
+
     harness.command(Command::OpenSession);
     let session = harness.version();
     let ttl = TimeToLive(limit);

@@ -48,11 +48,13 @@ fn answers_have_the_same_nesting_limit() {
         at,
         answer: Box::new(answer),
     };
+
     let whole = Answer::Batch(vec![Answer::Advanced, Answer::Configured]);
     for good in [answer(1, Answer::Refused(Refusal::KeyEmpty)), whole] {
         let bytes = postcard::to_allocvec(&good).expect("it can be encoded");
         assert_eq!(postcard::from_bytes(&bytes), Ok(good));
     }
+
     let deep = answer(0, answer(0, Answer::Advanced));
     let bytes = postcard::to_allocvec(&deep).expect("it can be encoded");
     let level = bytes[..2].to_vec();

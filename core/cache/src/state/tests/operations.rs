@@ -22,11 +22,12 @@ fn the_version_of_a_key_is_the_log_index_of_its_write() {
             Some(version)
         );
     }
-    let before = harness.cache.get(b"k").map(|one| one.versioned());
+
+    let before = harness.cache.get(b"k").map(|entry| entry.versioned());
     harness.execute(get("k"));
     harness.execute(put("other", "x"));
     assert_eq!(
-        harness.cache.get(b"k").map(|one| one.versioned()),
+        harness.cache.get(b"k").map(|entry| entry.versioned()),
         before,
         "reads and others change nothing"
     );
@@ -41,12 +42,15 @@ fn compare_and_swap_writes_only_at_the_expected_version() {
         not(None),
         "absent, not expected so"
     );
+
     assert_eq!(harness.execute(swap("k", None, "a")), written(3));
     assert_eq!(harness.execute(swap("k", None, "b")), not(Some(3)));
     assert_eq!(harness.execute(swap("k", Some(2), "b")), not(Some(3)));
     assert_eq!(harness.value("k").as_deref(), Some("a"));
+
     assert_eq!(harness.execute(swap("k", Some(3), "b")), written(6));
     assert_eq!(harness.value("k").as_deref(), Some("b"));
+
     harness.execute(delete("k"));
     assert_eq!(
         harness.execute(swap("k", Some(6), "c")),
@@ -66,17 +70,21 @@ fn append_extends_a_value_up_to_the_limit() {
         value: bytes(value),
     };
     let appended = |bytes, version| Answer::Appended { bytes, version };
+
     let first = harness.execute(append("ab"));
     assert_eq!(first, appended(2, harness.version()), "absent is empty");
+
     harness.at(10).execute(touch("k", Some(5)));
     let second = harness.execute(append("cd"));
     assert_eq!(second, appended(4, harness.version()));
     assert_eq!(harness.value("k").as_deref(), Some("abcd"));
+
     let given = 21;
     let limit = 20;
     let too_long = refused(Refusal::ValueTooLong { given, limit });
     assert_eq!(harness.execute(append(&"x".repeat(17))), too_long);
     assert_eq!(harness.value("k").as_deref(), Some("abcd"));
+
     harness.at(15).execute(get("k"));
     assert_eq!(harness.value("k"), None, "its expiry did not change");
 }
@@ -118,19 +126,21 @@ fn touch_changes_only_the_expiry() {
         harness.execute(touch("k", None)),
         Answer::Touched { existed: false }
     );
+
     harness.at(10).execute(put("k", "a"));
     let before = harness
         .cache
         .get(b"k")
-        .map(|one| one.versioned())
+        .map(|entry| entry.versioned())
         .expect("just written");
+
     for (ttl, expires) in [(Some(7), Some(LogTime(27))), (None, None)] {
         let answer = harness.at(20).execute(touch("k", ttl));
         assert_eq!(answer, Answer::Touched { existed: true });
         let mut expected = before.clone();
         expected.expires = expires;
         assert_eq!(
-            harness.cache.get(b"k").map(|one| one.versioned()),
+            harness.cache.get(b"k").map(|entry| entry.versioned()),
             Some(expected)
         );
     }
@@ -177,6 +187,7 @@ fn increment_accepts_only_canonical_numbers() {
         ("0x1", 1, not()),
         ("١", 1, not()),
     ];
+
     for (value, by, expected) in cases {
         let mut harness = Harness::new(Config::default());
         harness.execute(put("k", value));
@@ -201,6 +212,7 @@ fn increment_counts_an_absent_key_as_zero() {
         harness.execute(add("k", -4)),
         Answer::Counted { value: -4, version }
     );
+
     harness.at(10).execute(put_for(Some(5), "k", "7"));
     let value = 1;
     let version = 4;
@@ -221,10 +233,11 @@ fn a_read_of_many_keys_answers_in_their_order() {
     let values = |answer: Answer| match answer {
         Answer::Found(Found::Values(values)) => values
             .into_iter()
-            .map(|one| Some(one?.version))
+            .map(|value| Some(value?.version))
             .collect::<Vec<_>>(),
         other => panic!("{other:?}"),
     };
+
     assert_eq!(
         values(harness.at(14).execute(asked.clone())),
         [None, Some(2), Some(3), Some(2)]

@@ -39,6 +39,7 @@ fn a_page_continues_after_the_last_key() {
         ("d", None, 2, &[], false),
         ("b1x", None, 2, &[], false),
     ];
+
     let mut harness = filled();
     for (prefix, after, limit, keys, more) in cases {
         let found = page(harness.execute(list(prefix, after, limit)));
@@ -63,6 +64,7 @@ fn pages_omit_expired_keys() {
     ] {
         harness.at(10).execute(put_for(ttl, key, "v"));
     }
+
     let (keys, more) = page(harness.at(15).execute(list("", None, 2)));
     assert_eq!(harness.cache.len(), 4, "only one of three is removed");
     assert_eq!((keys, more), (vec!["b".into(), "d".into()], false));
@@ -81,6 +83,7 @@ fn a_page_ends_at_its_size_limit_but_has_one_key() {
         let (keys, more) = page(harness.execute(list("", None, limit)));
         (keys.len(), more)
     };
+
     assert_eq!(keys(12, 9), (3, false));
     assert_eq!(keys(11, 9), (2, true));
     assert_eq!(keys(8, 9), (2, true));
@@ -96,6 +99,7 @@ fn a_read_of_many_keys_that_finds_too_much_is_refused() {
     });
     harness.execute(put("a", "four"));
     harness.execute(put("b", "three"));
+
     let found = 9;
     let limit = 7;
     let refusal = Refusal::FoundTooLarge { found, limit };
@@ -103,12 +107,15 @@ fn a_read_of_many_keys_that_finds_too_much_is_refused() {
         harness.execute(get_many(&["a", "b"])),
         refused(refusal.clone())
     );
+
     let keys = vec![bytes("a"), bytes("b")];
     let now = harness.cache.time();
     let found = harness.cache.find(&Query::GetMany { keys }, now);
     assert_eq!(found, Err(refusal));
+
     let one = harness.execute(get_many(&["a", "absent"]));
     assert!(matches!(one, Answer::Found(Found::Values(_))), "{one:?}");
+
     harness.execute(put("b", "longer than that"));
     let one = harness.execute(get("b"));
     assert!(

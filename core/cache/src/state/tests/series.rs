@@ -29,6 +29,7 @@ fn a_refused_operation_does_not_stop_a_series() {
         at: 1,
         answer: Box::new(refused(Refusal::NotANumber)),
     };
+
     assert_eq!(
         harness.execute(Operation::Series(series)),
         Answer::Series(vec![
@@ -77,13 +78,17 @@ fn a_condition_and_an_expiry_can_depend_on_the_present_value() {
     let not_written = |current| Answer::NotSwapped { current };
     let if_present = put_when(Condition::IfPresent, Expiry::Kept, "1");
     assert_eq!(harness.execute(if_present.clone()), not_written(None));
+
     harness.execute(put_for(Some(5), "k", "0"));
     assert_eq!(harness.execute(if_present), written(4));
+
     let if_absent = put_when(Condition::IfAbsent, Expiry::Never, "2");
     assert_eq!(harness.execute(if_absent.clone()), not_written(Some(4)));
     assert_eq!(harness.value("k").as_deref(), Some("1"));
+
     harness.at(5);
     assert_eq!(harness.execute(if_absent), written(6), "it has expired");
+
     let always = put_when(Condition::Always, Expiry::Kept, "3");
     harness.execute(always);
     harness.at(100);
@@ -98,11 +103,13 @@ fn an_unexpected_version_undoes_a_batch_and_an_unmet_condition_does_not() {
         let unmet = put_when(Condition::IfAbsent, Expiry::Never, "2");
         Operation::Batch(vec![expect(version), unmet, put("other", "x")])
     };
+
     for wrong in [None, Some(1)] {
         let answer = harness.execute(batch(wrong));
         assert!(matches!(answer, Answer::BatchNotDone { at: 0, .. }));
         assert_eq!(harness.value("other"), None);
     }
+
     let current = Some(2);
     assert_eq!(
         harness.execute(batch(current)),
@@ -132,6 +139,7 @@ fn a_description_has_the_time_that_is_left() {
         };
         Found::Described(vec![Some(known), None])
     };
+
     assert_eq!(harness.cache.find(&query, LogTime(3)), Ok(known(7)));
     let through_the_log = harness.at(4).execute(Operation::Read(query));
     assert_eq!(through_the_log, Answer::Found(known(6)));
@@ -144,6 +152,7 @@ fn a_scan_finds_each_key_that_stays_once() {
         harness.execute(put(key, "x"));
     }
     harness.execute(put_for(Some(1), "gone", "x"));
+
     let mut after = Some(EntryId(0));
     let mut found = Vec::new();
     while let Some(from) = after {
@@ -162,6 +171,7 @@ fn a_scan_finds_each_key_that_stays_once() {
         harness.at(1).execute(put("e", "y"));
         harness.execute(put("c", "y"));
     }
+
     assert_eq!(found, ["e", "d", "c", "b", "a"].map(bytes));
 }
 

@@ -49,15 +49,18 @@ fn a_refused_operation_is_remembered_but_a_refused_request_is_not() {
     harness.request((SESSION, 1, 1), put("k", "text"));
     let refusal = harness.request((SESSION, 2, 2), add("k", 1));
     assert_eq!(refusal.answer, refused(Refusal::NotANumber));
+
     assert_eq!(
         harness.request((SESSION, 3, 2), put("k", "1")).answer,
         beyond(3, 1)
     );
+
     // It was never applied, so the client can send it again later.
     assert_eq!(
         harness.request((SESSION, 3, 3), put("k", "1")).answer,
         written(5)
     );
+
     let late = harness.request((SESSION, 2, 2), add("k", 1));
     assert_eq!(late.answer, forgotten(2), "it is acknowledged by now");
     assert_eq!(harness.value("k").as_deref(), Some("1"));
@@ -89,6 +92,7 @@ fn remembered_answers_are_limited_in_bytes() {
     let mut harness = Harness::new(config);
     harness.request((SESSION, 1, 1), put("k", &"x".repeat(300)));
     harness.request((SESSION, 2, 1), get("k"));
+
     let stored = harness
         .cache
         .sessions()
@@ -100,6 +104,7 @@ fn remembered_answers_are_limited_in_bytes() {
         stored > 300,
         "one answer is taken whatever its size: {stored}"
     );
+
     let limit = 100;
     let refusal = Refusal::AnswersTooLarge {
         bytes: stored,
@@ -113,6 +118,7 @@ fn remembered_answers_are_limited_in_bytes() {
         }),
         "the first is acknowledged: {refusal:?}"
     );
+
     let again = harness.request((SESSION, 2, 1), get("k"));
     assert!(again.execution == Execution::Duplicate && matches!(again.answer, Answer::Found(_)));
     let room = harness.request((SESSION, 3, 3), add("n", 1)).answer;
@@ -167,6 +173,7 @@ fn acknowledging_an_unsent_request_gives_it_up() {
             forgotten(sequence)
         );
     }
+
     // A client can't have the answer to a request that it has not sent, so this acknowledgement is
     // ignored.
     let own = harness.request((SESSION, 6, 9), add("n", 1));
@@ -188,15 +195,18 @@ fn the_lowest_and_highest_request_numbers_are_safe() {
             (refused(Refusal::SequenceZero), Execution::Refused)
         );
     }
+
     let first = harness.request((SESSION, 1, 0), add("n", 1)).answer;
     assert!(
         matches!(first, Answer::Counted { value: 1, .. }),
         "{first:?}"
     );
+
     assert_eq!(
         harness.request((SESSION, u64::MAX, 1), add("n", 1)).answer,
         beyond(u64::MAX, 2)
     );
+
     let last = harness.request((SESSION, u64::MAX, u64::MAX), add("n", 1));
     let again = harness.request((SESSION, u64::MAX, u64::MAX), add("n", 1));
     assert_eq!(
@@ -221,6 +231,7 @@ fn an_expired_session_never_reopens() {
     for _ in 0..2 {
         harness.command(Command::OpenSession);
     }
+
     harness.at(5).command(Command::KeepAlive(SessionId(3)));
     harness
         .at(9)
@@ -232,6 +243,7 @@ fn an_expired_session_never_reopens() {
         Some("2"),
         "they were heard of in time"
     );
+
     // Session 1 is removed with this log entry; session 2 has expired too, but is not removed yet.
     let first = harness.at(19).request((2, 2, 1), add("n", 1));
     assert_eq!(first.sessions_expired, [SessionId(SESSION)]);
@@ -240,6 +252,7 @@ fn an_expired_session_never_reopens() {
         (expired(2), Execution::Refused)
     );
     assert_eq!(harness.cache.sessions().count(), 2);
+
     assert_eq!(harness.request((2, 2, 1), add("n", 1)).answer, expired(2));
     assert_eq!(
         harness.command(Command::KeepAlive(SessionId(2))).answer,
@@ -251,6 +264,7 @@ fn an_expired_session_never_reopens() {
     );
     assert_eq!(harness.request((77, 1, 1), add("n", 1)).answer, expired(77));
     assert_eq!(harness.value("n").as_deref(), Some("2"));
+
     assert_eq!(
         harness
             .at(23)
