@@ -23,9 +23,11 @@ impl Error {
     /// Converts a refusal of the cache. From level 3 on, it names the setting that has the limit.
     #[must_use]
     pub fn refused(refusal: Refusal, level: Level) -> Error {
-        match refusal.setting().filter(|_| level >= Level::THREE) {
-            Some(setting) => Error(format!("{} ({setting})", Error::from(refusal).0)),
-            None => refusal.into(),
+        match refusal.setting() {
+            Some(setting) if level >= Level::THREE => {
+                Error(format!("{} ({setting})", Error::from(refusal).0))
+            }
+            _ => refusal.into(),
         }
     }
 

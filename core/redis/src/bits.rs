@@ -112,6 +112,7 @@ pub(crate) fn bitpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         // An absent key is all zeros: a 0 is at position 0, and a 1 is not found (-1).
         return Ok(Value::Integer(-i64::from(is_set)));
     };
+
     let bits = range(entry.value(), &args[2..])?;
     let found = masked(entry.value(), bits.clone()).find_map(|(at, byte, mask)| {
         let wanted = mask & if is_set { byte } else { !byte };
@@ -119,9 +120,11 @@ pub(crate) fn bitpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     });
     let passed = found.map_or(bits.len(), |found| found - bits.start);
     keyspace.count_part(passed / 4, bits.len() / 4);
+
     // If the command names no end, the string counts as padded with zeros, so a search for 0 finds
     // the first bit after it.
-    let beyond = (!is_set && args.len() <= 3 && !bits.is_empty()).then_some(bits.end);
+    let finds_padding = !is_set && args.len() <= 3 && !bits.is_empty();
+    let beyond = finds_padding.then_some(bits.end);
     Ok(found.or(beyond).map_or(Value::Integer(-1), Value::from))
 }
 

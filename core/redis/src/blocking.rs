@@ -38,6 +38,7 @@ pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
     if let Keys::Streams(reader) = row.keys {
         return Reading::of(reader, args).map(for_streams).transpose();
     }
+
     let is_list = row.family == Family::List;
     let kind = if is_list { Kind::List } else { Kind::SortedSet };
     let is_first = row.syntax.starts_with("timeout");
@@ -48,6 +49,7 @@ pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
     } else {
         usize::MAX
     };
+
     Some(count(row.name, args).and_then(|count| {
         Ok(Blocking {
             keys: row.keys(words).take(awaited).cloned().collect(),
@@ -151,8 +153,11 @@ mod tests {
         let waits = |line: &str| {
             let words = crate::split_line(line.as_bytes()).expect("no quotes");
             let found = super::blocking(&words)?.map_err(|error| error.0);
-            Some(found.map(|it| (it.keys.concat(), it.timeout.map(|time| time.0))))
+            Some(
+                found.map(|blocking| (blocking.keys.concat(), blocking.timeout.map(|time| time.0))),
+            )
         };
+
         for (line, keys, micros) in [
             ("BLPOP a b 0.0001", "ab", Some(1_000)),
             ("BLMOVE a b LEFT LEFT 0", "a", None),
@@ -161,6 +166,7 @@ mod tests {
         ] {
             assert_eq!(waits(line), Some(Ok((keys.into(), micros))), "{line}");
         }
+
         assert_eq!((waits("XREAD STREAMS a 0"), waits("LPOP a")), (None, None));
         let refused = Err("ERR timeout is out of range".into());
         assert_eq!(waits("BRPOP a inf"), Some(refused));

@@ -64,6 +64,7 @@ impl<'a> Sources<'a> {
     ) -> Result<(Sources<'a>, bool), Error> {
         let (keys, rest) = counted_keys(args)?;
         let mut sources = Sources::new(keyspace, keys, Kind::SortedSet)?;
+
         let mut options = Options(rest);
         let mut with_scores = false;
         while let Some(name) = options.name() {
@@ -291,6 +292,7 @@ pub(crate) fn count_common(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) 
     if let (Kind::SortedSet, Err(refusal)) = (kind, &sources) {
         return Err(refusal.clone().into());
     }
+
     let mut options = Options(rest);
     let mut limit = 0;
     while let Some(name) = options.name() {
@@ -299,6 +301,7 @@ pub(crate) fn count_common(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) 
             _ => return Err(Error::syntax()),
         }
     }
+
     let mut sources = sources?;
     let mut count = 0;
     sources.sort();

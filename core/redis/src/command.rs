@@ -167,10 +167,8 @@ const EMPTY: u16 = u16::MAX;
 const fn slot(mut name: &[u8]) -> usize {
     let mut hash = 0;
     while let [byte, rest @ ..] = name {
-        (hash, name) = (
-            (hash * 31 + byte.to_ascii_lowercase() as usize) % SLOTS,
-            rest,
-        );
+        hash = (hash * 31 + byte.to_ascii_lowercase() as usize) % SLOTS;
+        name = rest;
     }
     hash
 }
@@ -192,7 +190,11 @@ pub(crate) fn named(level: Level, name: &[u8]) -> Option<&'static Command> {
 /// clients look for.
 fn unknown(level: Level, words: &[Bytes]) -> Error {
     let name = quoted(&words[0]);
-    let is_among = |names: &str| names.split(' ').any(|it| it.eq_ignore_ascii_case(&name));
+    let is_among = |names: &str| {
+        names
+            .split(' ')
+            .any(|known| known.eq_ignore_ascii_case(&name))
+    };
     if level >= Level::SIX && is_among("asking cluster") {
         return Error::new("This instance has cluster support disabled");
     }
@@ -268,7 +270,8 @@ impl Command {
                 None => (1..2, 1),
             },
             Keys::Streams(reader) => {
-                let count = Reading::of(reader, &words[1..]).map_or(0, |it| it.keys.len());
+                let count =
+                    Reading::of(reader, &words[1..]).map_or(0, |reading| reading.keys.len());
                 (words.len() - 2 * count..words.len() - count, 1)
             }
         };

@@ -26,21 +26,22 @@ impl Decimal {
                 exponent: MAX_MAGNITUDE,
             },
             (_, Some(rest)) => {
-                let (digits, shift, power) = parts(rest, 16, 'p')?;
+                let parts = parts(rest, 16, 'p')?;
                 Decimal {
-                    digits,
+                    digits: parts.digits,
                     exponent: 0,
                 }
-                .doubled(4 * shift + power)
+                .doubled(4 * parts.shift + parts.power)
             }
             (_, None) => {
-                let (digits, shift, power) = parts(unsigned, 10, 'e')?;
+                let parts = parts(unsigned, 10, 'e')?;
                 Decimal {
-                    digits,
-                    exponent: shift + power,
+                    digits: parts.digits,
+                    exponent: parts.shift + parts.power,
                 }
             }
         };
+
         number.digits *= if text.starts_with('-') { -1 } else { 1 };
         Some(number)
     }
@@ -55,9 +56,11 @@ impl Decimal {
         let (factor, shift) = if times < 0 { (5, -1) } else { (2, 0) };
         for _ in 0..times.abs() {
             while length(self.digits) >= DIGITS {
-                (self.digits, self.exponent) = (self.digits / 10, self.exponent + 1);
+                self.digits /= 10;
+                self.exponent += 1;
             }
-            (self.digits, self.exponent) = (self.digits * factor, self.exponent + shift);
+            self.digits *= factor;
+            self.exponent += shift;
         }
         self
     }
@@ -112,9 +115,18 @@ fn length(digits: i128) -> i32 {
         .map_or(0, |log| log as i32 + 1)
 }
 
-/// Parses a number into its leading digits, by how many places they are shifted, and the exponent
-/// after `mark`.
-fn parts(text: &str, radix: u32, mark: char) -> Option<(i128, i32, i32)> {
+/// A number as it is written, in any radix.
+struct Parts {
+    /// The leading digits.
+    digits: i128,
+    /// By how many places the digits are shifted.
+    shift: i32,
+    /// The written exponent.
+    power: i32,
+}
+
+/// Parses a number whose exponent follows `mark`.
+fn parts(text: &str, radix: u32, mark: char) -> Option<Parts> {
     let (mantissa, power) = text.split_once(mark).unwrap_or((text, "0"));
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
     let mut digits = 0;
@@ -127,6 +139,14 @@ fn parts(text: &str, radix: u32, mark: char) -> Option<(i128, i32, i32)> {
             digits = digits * i128::from(radix) + digit;
         }
     }
+
     let power = power.parse::<i16>().ok()?;
-    (whole.len() + fraction.len() > 0).then_some((digits, shift, power.into()))
+    if whole.is_empty() && fraction.is_empty() {
+        return None;
+    }
+    Some(Parts {
+        digits,
+        shift,
+        power: power.into(),
+    })
 }

@@ -15,6 +15,7 @@ pub(crate) fn command(level: Level, args: &[Bytes]) -> Outcome {
     let Some((subcommand, rest)) = args.split_first() else {
         return Ok(all.map(info).collect());
     };
+
     let documented = |row: &Command| (Value::text(row.name), docs(row));
     Ok(match (&subcommand.to_ascii_uppercase()[..], rest) {
         (b"COUNT", []) => all.count().into(),
@@ -124,6 +125,7 @@ fn argument(one: &Argument) -> Value {
             [("arguments", all.iter().map(argument).collect())],
         )
     };
+
     let mut fields = match &one.kind {
         Kind::Token(token) => described(token, "pure-token", [("token", Value::text(*token))]),
         Kind::Name(name @ ("key" | "destination")) => described(name, "key", []),
@@ -141,6 +143,7 @@ fn argument(one: &Argument) -> Value {
             )],
         ),
     };
+
     fields.push((
         "flags",
         statuses([(one.is_optional, "optional"), (one.repeats, "multiple")]),

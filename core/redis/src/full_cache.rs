@@ -57,6 +57,7 @@ impl Room {
         if before.is_some() {
             keyspace.defer_eviction();
         }
+
         let mut room = Room {
             before,
             may_exceed: false,
@@ -180,6 +181,7 @@ mod tests {
                 .transact("LPOP jobs;SETRANGE a 16000000 x")
                 .starts_with("OOM it would take")
         );
+
         assert_eq!(tester.transact(moved), "5001");
         assert!(
             tester
@@ -187,6 +189,7 @@ mod tests {
                 .starts_with("OOM the cache is full")
         );
         tester.check("LLEN jobs => 99");
+
         assert!(full(Level::TWO).transact(moved).starts_with("OOM"));
     }
 
@@ -244,12 +247,14 @@ mod tests {
         let [a, b, c, d, e] = ["a", "b", "c", "d", "e"].map(large);
         let undone = "OOM the script was stopped and undone…";
         let mut tester = full(Level::NEWEST);
+
         tester.check(&format!(
             "EVAL 'LPOP jobs;{a};{b}' 0 => {undone}
             EVAL 'LPOP jobs;{a};{b};{c};{d};{e};DEL a b c d e' 0 => {undone}
             LLEN jobs => 100
             EVAL 'LPOP jobs;{a};{b};DEL b' 0 => 1"
         ));
+
         // With a lower limit, the cache is beyond the excess already.
         let set = |tester: &mut Tester, bytes: &str| {
             tester.apply(Operation::Configure(vec![(
@@ -260,6 +265,7 @@ mod tests {
         set(&mut tester, "0");
         tester.check(&format!("{b} => 8000001\n{c} => 8000001"));
         set(&mut tester, "1");
+
         tester.check(&format!(
             "EVAL 'LPOP jobs;SET done 1' 0 => {undone}
             SMOVE set other a => OOM…

@@ -180,6 +180,7 @@ fn set_id(
         b"+" => StreamId::MAX,
         _ => id(last, 0)?,
     };
+
     change_group(
         keyspace,
         key,
@@ -223,6 +224,7 @@ fn create_consumer(
     if group.consumer(consumer).is_some() {
         return Ok(false.into());
     }
+
     check_name(keyspace, consumer)?;
     change_group(
         keyspace,

@@ -56,7 +56,8 @@ fn series(mut sum: f64, mut next_term: impl FnMut() -> f64) -> f64 {
 fn sigma(mut share: f64) -> f64 {
     let mut weight = 0.5;
     series(share, || {
-        (share, weight) = (share * share, weight * 2.0);
+        share *= share;
+        weight *= 2.0;
         share * weight
     })
 }
@@ -65,7 +66,8 @@ fn sigma(mut share: f64) -> f64 {
 fn tau(mut share: f64) -> f64 {
     let mut weight = 1.0;
     let sum = series(1.0 - share, || {
-        (share, weight) = (share.sqrt(), weight * 0.5);
+        share = share.sqrt();
+        weight *= 0.5;
         -((1.0 - share) * (1.0 - share)) * weight
     });
     sum / 3.0
@@ -138,6 +140,7 @@ fn add(
 pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let known = keyspace.string(&args[0])?.map(Entry::value);
     let elements = &args[1..];
+
     if let Some(value) = known
         && let Some(packed) = dense(value)
     {
@@ -154,6 +157,7 @@ pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         }
         return Ok(has_changed.into());
     }
+
     let mut sketch = known.map_or(Ok(Sketch::default()), |value| decode(keyspace, value))?;
     let has_changed =
         add(keyspace, elements, |index, rank| sketch.raise(index, rank))? || known.is_none();

@@ -105,12 +105,16 @@ fn not_tracked(what: &str) -> Error {
 }
 
 /// A key in a database.
-type Name<'a> = (u8, &'a [u8]);
+#[derive(Clone, Copy, PartialEq)]
+struct Location<'a> {
+    database: u8,
+    key: &'a [u8],
+}
 
 #[derive(Clone, Copy, PartialEq)]
 enum Source {
     Stays,
-    Goes,
+    IsDeleted,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -123,57 +127,72 @@ enum Existing {
 fn transfer(
     keyspace: &mut Keyspace<'_>,
     key: &[u8],
-    to: Name<'_>,
+    to: Location<'_>,
     source: Source,
     existing: Existing,
 ) -> Result<bool, Error> {
-    let from = keyspace.database();
-    if (from, key) == to {
+    let from = Location {
+        database: keyspace.database(),
+        key,
+    };
+    if from == to {
         return Err(Error::new("source and destination objects are the same"));
     }
     let Some(entry) = keyspace.get(key) else {
         return Ok(false);
     };
 
-    let (entry, expires) = (entry.clone(), keyspace.expiry(entry));
-    keyspace.select(to.0);
-    let is_free = existing == Existing::IsReplaced || keyspace.before_write(to.1).is_none();
-    let replaced = keyspace.entry_id(to.1);
+    let expires = keyspace.expiry(entry);
+    let entry = entry.clone();
+    keyspace.select(to.database);
+    let is_free = existing == Existing::IsReplaced || keyspace.before_write(to.key).is_none();
+    let replaced = keyspace.entry_id(to.key);
+    if !is_free {
+        keyspace.select(from.database);
+        return Ok(false);
+    }
+
     // Delete the source first, so that its memory is free for the destination.
-    let written = is_free.then(|| {
-        keyspace.all_or_nothing(|keyspace| {
-            if source == Source::Goes {
-                keyspace.select(from);
-                keyspace.delete(key);
-                keyspace.select(to.0);
-            }
-            match entry.collection().cloned() {
-                Some(collection) => keyspace.set_collection(to.1, collection, expires),
-                None if source == Source::Goes => keyspace.set_moved(to.1, &entry, expires),
-                None => keyspace.set(to.1, entry.value(), expires),
-            }
-        })
+    let written = keyspace.all_or_nothing(|keyspace| {
+        if source == Source::IsDeleted {
+            keyspace.select(from.database);
+            keyspace.delete(key);
+            keyspace.select(to.database);
+        }
+        match entry.collection().cloned() {
+            Some(collection) => keyspace.set_collection(to.key, collection, expires),
+            None if source == Source::IsDeleted => keyspace.set_moved(to.key, &entry, expires),
+            None => keyspace.set(to.key, entry.value(), expires),
+        }
     });
 
-    if written == Some(Ok(())) {
+    if written.is_ok() {
         // Redis deletes a destination first, so one that was overwritten here is new as well.
-        if replaced.is_some() && replaced == keyspace.entry_id(to.1) {
-            keyspace.notify(KeyEvent::NEW, to.1);
+        if replaced.is_some() && replaced == keyspace.entry_id(to.key) {
+            keyspace.notify(KeyEvent::NEW, to.key);
         }
-        notify_transfer(keyspace, (from, key), to, source);
+        notify_transfer(keyspace, from, to, source);
     }
-    keyspace.select(from);
-    Ok(written.transpose()?.is_some())
+    keyspace.select(from.database);
+    written?;
+    Ok(true)
 }
 
 /// Emits the events of COPY, RENAME or MOVE. It leaves the destination's database selected.
-fn notify_transfer(keyspace: &mut Keyspace<'_>, from: Name<'_>, to: Name<'_>, source: Source) {
+fn notify_transfer(
+    keyspace: &mut Keyspace<'_>,
+    from: Location<'_>,
+    to: Location<'_>,
+    source: Source,
+) {
     let events: &[_] = match source {
         Source::Stays => &[("copy_to", to)],
-        Source::Goes if from.0 == to.0 => &[("rename_from", from), ("rename_to", to)],
-        Source::Goes => &[("move_from", from), ("move_to", to)],
+        Source::IsDeleted if from.database == to.database => {
+            &[("rename_from", from), ("rename_to", to)]
+        }
+        Source::IsDeleted => &[("move_from", from), ("move_to", to)],
     };
-    for &(event, (database, key)) in events {
+    for &(event, Location { database, key }) in events {
         keyspace.select(database);
         keyspace.notify(KeyEvent::generic(event), key);
     }
@@ -183,8 +202,11 @@ fn renamed(keyspace: &mut Keyspace<'_>, args: &[Bytes], existing: Existing) -> R
     keyspace
         .peek(&args[0])
         .ok_or_else(|| Error::new("no such key"))?;
-    let to = (keyspace.database(), &args[1][..]);
-    Ok(args[0] != args[1] && transfer(keyspace, &args[0], to, Source::Goes, existing)?)
+    let to = Location {
+        database: keyspace.database(),
+        key: &args[1],
+    };
+    Ok(args[0] != args[1] && transfer(keyspace, &args[0], to, Source::IsDeleted, existing)?)
 }
 
 pub(crate) fn rename(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
@@ -196,22 +218,28 @@ pub(crate) fn renamenx(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn move_key(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let to = (database(&args[1])?, &args[0][..]);
-    transfer(keyspace, &args[0], to, Source::Goes, Existing::Stays).map(Value::from)
+    let to = Location {
+        database: database(&args[1])?,
+        key: &args[0],
+    };
+    transfer(keyspace, &args[0], to, Source::IsDeleted, Existing::Stays).map(Value::from)
 }
 
 pub(crate) fn copy(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let mut options = Options(&args[2..]);
-    let mut to = keyspace.database();
+    let mut to = Location {
+        database: keyspace.database(),
+        key: &args[1],
+    };
     let mut existing = Existing::Stays;
     while let Some(name) = options.name() {
         match &name[..] {
-            b"DB" => to = database(options.value()?)?,
+            b"DB" => to.database = database(options.value()?)?,
             b"REPLACE" => existing = Existing::IsReplaced,
             _ => return Err(Error::syntax()),
         }
     }
-    transfer(keyspace, &args[0], (to, &args[1]), Source::Stays, existing).map(Value::from)
+    transfer(keyspace, &args[0], to, Source::Stays, existing).map(Value::from)
 }
 
 /// Accepts `[ASYNC|SYNC]`, which makes no difference here.
@@ -264,6 +292,7 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let limit = MAX_LIST_BYTES.min(4 * keyspace.limits().found_bytes);
     let mut found = Vec::new();
     let mut bytes = 0;
+
     for entry in keyspace
         .entries(EntryId(u64::MAX))
         .filter_map(|(_, entry)| entry)
@@ -288,35 +317,36 @@ pub(crate) fn keys(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 /// A cursor is this plus the entry where the next page begins. The offset tells it from a cursor of
 /// level 1, which scans in the other direction. Below level 6, such a cursor restarts the scan. The
 /// sum is still exact as a JavaScript number.
-pub(crate) const CURSORS: u64 = 1 << 52;
+pub(crate) const CURSOR_BASE: u64 = 1 << 52;
 
 /// How many entries a page passes at most for each that it may return.
-const PASSED: u64 = 100;
+const MAX_VISITS_PER_KEY: u64 = 100;
 
 /// Runs SCAN from the newest key to the oldest, so it ends however many keys are created meanwhile.
 pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let from = cursor(keyspace.level(), &args[0])?.checked_sub(CURSORS);
+    let from = cursor(keyspace.level(), &args[0])?.checked_sub(CURSOR_BASE);
     let ScanOptions {
         pattern,
         count,
         wanted,
         ..
     } = ScanOptions::read(keyspace, &args[1..], None)?;
+
     let mut found = Vec::new();
     let mut next = 0;
-    let mut room = count * PASSED;
+    let mut room = count * MAX_VISITS_PER_KEY;
     let mut bytes = 0;
     for (id, entry) in keyspace.entries(EntryId(from.unwrap_or(u64::MAX))) {
         let name = entry.map(name);
         bytes += name.as_ref().map_or(0, Value::size);
         // Keys may take only half of the size limit, which leaves room for the cursor.
         if room == 0 || (!found.is_empty() && check_found(keyspace, 2 * bytes).is_err()) {
-            next = CURSORS + id.0;
+            next = CURSOR_BASE + id.0;
             break;
         }
         // A visible key uses up one of `count`. One that has expired or is in another database uses
-        // only `1 / PASSED` of that.
-        room = room.saturating_sub(entry.map_or(1, |_| PASSED));
+        // only `1 / MAX_VISITS_PER_KEY` of that.
+        room = room.saturating_sub(entry.map_or(1, |_| MAX_VISITS_PER_KEY));
         if let Some(entry) = entry
             && wanted.is_none_or(|name| name.eq_ignore_ascii_case(entry.type_name().as_bytes()))
             && is_match(keyspace, pattern, entry.key())?
@@ -324,6 +354,7 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
             found.extend(name);
         }
     }
+
     Ok(Value::Array(vec![
         Value::text(next.to_string()),
         Value::Array(found),
@@ -494,6 +525,7 @@ mod tests {
         let set = "SET k 1 EX 9 => OK";
         let created = many("SET old# 1 => OK\n");
         let in_other = "select 1\nSET k 1 => OK\nselect 0";
+
         for (before, meanwhile, expected) in [
             (set, "EXPIRE k 100 => 1", false),
             (set, "wait 9000", false),

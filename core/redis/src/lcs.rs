@@ -19,7 +19,9 @@ struct Run {
 pub(crate) fn lcs(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let mut options = Options(&args[2..]);
     let mut min_len = 0;
-    let [mut len, mut idx, mut with_len] = [false; 3];
+    let mut len = false;
+    let mut idx = false;
+    let mut with_len = false;
     while let Some(name) = options.name() {
         match &name[..] {
             b"LEN" => len = true,
@@ -103,7 +105,8 @@ fn runs(a: &[u8], b: &[u8]) -> Vec<Run> {
             0 if table[(i - 1) * width + j] > table[i * width + j - 1] => i -= 1,
             0 => j -= 1,
             len => {
-                (i, j) = (i - len, j - len);
+                i -= len;
+                j -= len;
                 runs.push(Run { a: i, b: j, len });
             }
         }

@@ -17,8 +17,11 @@ fn command_level(command: &RedisCommand) -> Level {
     } else {
         Level::TWO
     };
-    let levels = (least.number()..).map_while(Level::new);
-    let mut levels = levels.filter(|_| !command.words.is_empty());
+    if command.words.is_empty() {
+        return least;
+    }
+
+    let mut levels = (least.number()..).map_while(Level::new);
     let lowest = levels.find(|level| find_at(*level, &command.words).is_ok());
     lowest.unwrap_or(least)
 }
@@ -70,7 +73,8 @@ mod tests {
             ("GET k;SWAPDB 0 1", 3),
             ("OBJECT ENCODING k", 6),
         ] {
-            let batch = Operation::Batch(lines.split(';').map(|it| tester.command(it)).collect());
+            let batch =
+                Operation::Batch(lines.split(';').map(|line| tester.command(line)).collect());
             assert_eq!(operation_level(&batch).number(), level, "{lines}");
         }
     }
@@ -101,6 +105,7 @@ mod tests {
             COMMAND INFO object => [nil]
         "#,
         );
+
         tester.raise(Level::SIX);
         tester.check(r#"
             SET k v EX 9999999999 => OK
@@ -133,6 +138,7 @@ mod tests {
             EVAL 'ZRANK z ann WITHSCORE' 0 => ERR wrong number of arguments for 'zrank' command
             COMMAND INFO swapdb zrevrank => [nil ["zrevrank" 3 …
         "#);
+
         let count = tester.ask("COMMAND COUNT").to_string();
         assert_eq!(
             count,
@@ -142,6 +148,7 @@ mod tests {
                 .count()
                 .to_string()
         );
+
         tester.raise(Level::THREE);
         tester.check(
             r#"
@@ -154,6 +161,7 @@ mod tests {
             COMMAND INFO zrevrank => [["zrevrank" -3 …
         "#,
         );
+
         tester.raise(Level::TWO);
         assert_eq!(tester.cache.level(), Level::THREE);
     }

@@ -34,18 +34,16 @@ pub fn is_config_set(line: &str) -> bool {
 
 /// Builds the line that [`split_line`] splits into these words.
 pub fn join_line<'a>(words: impl Iterator<Item = &'a [u8]>) -> String {
-    let written = |word: &[u8]| {
-        if !word.is_empty()
-            && word
-                .iter()
-                .all(|byte| byte.is_ascii_graphic() && !b"\"'".contains(byte))
-        {
-            String::from_utf8_lossy(word).into_owned()
-        } else {
-            format!("\"{}\"", word.escape_ascii())
-        }
-    };
-    Vec::from_iter(words.map(written)).join(" ")
+    Vec::from_iter(words.map(quote_if_needed)).join(" ")
+}
+
+fn quote_if_needed(word: &[u8]) -> String {
+    let is_plain = |byte: &u8| byte.is_ascii_graphic() && !b"\"'".contains(byte);
+    if !word.is_empty() && word.iter().all(is_plain) {
+        String::from_utf8_lossy(word).into_owned()
+    } else {
+        format!("\"{}\"", word.escape_ascii())
+    }
 }
 
 /// Adds the text up to the closing quote to `word`, and returns the rest.
@@ -59,7 +57,7 @@ fn unquote<'a>(mut text: &'a [u8], quote: u8, word: &mut Vec<u8>) -> Option<&'a 
             (b'"', [b'\\', escaped, rest @ ..]) => (
                 b"nrtba"
                     .iter()
-                    .position(|it| it == escaped)
+                    .position(|letter| letter == escaped)
                     .map_or(*escaped, |at| b"\n\r\t\x08\x07"[at]),
                 rest,
             ),

@@ -156,6 +156,7 @@ pub(crate) fn lmove(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         return Ok(Value::Nil);
     };
     let element = Bytes::copy_from_slice(element.name());
+
     if source == destination {
         let events = [to.push_event(), from.pop_event()];
         keyspace.change_with_events(source, List, 0, &mut |list| {
@@ -230,7 +231,8 @@ fn search(
     list: &Collection,
     element: &[u8],
     end: End,
-    (count, within): (u64, u64),
+    count: u64,
+    within: u64,
 ) -> Result<Vec<usize>, Refusal> {
     let ranks = end.ranks(within, list.len());
     let mut found = Vec::new();
@@ -260,7 +262,7 @@ pub(crate) fn linsert(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let is_after = End::named(&args[1], ["BEFORE", "AFTER"])? == End::Right;
     let list = keyspace.collection(&args[0], List)?;
     let len = list.len();
-    let pivot = search(keyspace, list, &args[2], End::Left, (1, u64::MAX))?;
+    let pivot = search(keyspace, list, &args[2], End::Left, 1, u64::MAX)?;
     let Some(pivot) = pivot.first() else {
         return Ok(Value::Integer(if len == 0 { 0 } else { -1 }));
     };
@@ -277,7 +279,7 @@ pub(crate) fn linsert(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 pub(crate) fn lrem(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let (end, count) = from_end(integer(&args[1])?);
     let list = keyspace.collection(&args[0], List)?;
-    let found = search(keyspace, list, &args[2], end, (limit(count), u64::MAX))?;
+    let found = search(keyspace, list, &args[2], end, limit(count), u64::MAX)?;
     let mut ascending = found.into_iter();
     match end {
         End::Left => remove_ranks(keyspace, &args[0], List, "lrem", &mut ascending),
@@ -303,10 +305,12 @@ pub(crate) fn lpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
             _ => return Err(Error::syntax()),
         }
     }
+
     let (end, rank) = from_end(rank);
     let list = keyspace.collection(&args[0], List)?;
     let wanted = (rank - 1).saturating_add(count.unwrap_or(1));
-    let found = search(keyspace, list, &args[1], end, (wanted, within))?;
+    let found = search(keyspace, list, &args[1], end, wanted, within)?;
+
     let skipped = (rank - 1).min(found.len() as u64) as usize;
     let mut found = found[skipped..].iter().map(|rank| Value::from(*rank));
     Ok(match count {

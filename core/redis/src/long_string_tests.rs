@@ -11,6 +11,7 @@ fn random_line(rng: &mut Rng) -> String {
     let bit = 8 * at + rng.below(8);
     let number = rng.below(2);
     let text = key.to_string().repeat(1 << rng.below(11));
+
     match rng.below(20) {
         0..3 => format!("SETBIT {key} {bit} {number}"),
         3..6 => format!("SETRANGE {key} {at} {text}"),
@@ -61,11 +62,13 @@ fn digests(level: Level) -> [u64; 2] {
             ..Config::default()
         };
         let mut tester = Tester::at(level, config);
+
         for _ in 0..400 {
             let cache = &tester.cache;
             let held = rng.chance(200_000).then(|| (cache.clone(), cache.digest()));
             let answer = tester.apply(random_operation(&tester, &mut rng));
             assert!(held.is_none_or(|(clone, digest)| clone.digest() == digest));
+
             let cache = &tester.cache;
             cache.check_invariants();
             (answer, cache.content_digest()).hash(&mut seen);

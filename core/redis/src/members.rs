@@ -2,7 +2,7 @@
 
 use crate::arguments::{Error, Options, Outcome, WHOLE_CURSORS, cursor, integer};
 use crate::interpreter::check_found;
-use crate::keys::{CURSORS, ScanOptions, is_match};
+use crate::keys::{CURSOR_BASE, ScanOptions, is_match};
 use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
@@ -166,6 +166,7 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
         let all = keyspace.collection(&args[0], kind)?;
         return Ok(random_item(keyspace, all).map_or(Value::Nil, name));
     };
+
     let count = integer(count)?;
     let mut options = Options(&args[2..]);
     let second: Option<fn(&Item) -> Value> = match (options.name().as_deref(), kind, options.0) {
@@ -178,11 +179,13 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
     if count.unsigned_abs() > i64::MAX as u64 >> u32::from(second.is_some()) {
         return Err(Error::new("value is out of range"));
     }
+
     let all = keyspace.collection(&args[0], kind)?;
     if count < 0 {
         let mut items = (count..0).map_while(|_| random_item(keyspace, all));
         return reply(keyspace, &mut items, second);
     }
+
     let mut ranks = random_ranks(keyspace, count as u64, all.len())?;
     // Redis lists a whole sorted set from its highest score down.
     if kind == Kind::SortedSet && all.encoding().is_compact() && ranks.len() == all.len() {
@@ -202,9 +205,13 @@ fn page_bytes(item: &Item) -> usize {
 /// Redis. Other scans follow the hashes of the names, so no item is missed or repeated.
 pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
     let from = cursor(keyspace.level(), &args[1])?;
-    // A cursor below 2^32 would look truncated, so clients get it with `CURSORS` added.
+    // A cursor below 2^32 would look truncated, so clients get it with `CURSOR_BASE` added.
     let adds_to_low = keyspace.level() >= Level::SIX;
-    let from = if adds_to_low { from % CURSORS } else { from };
+    let from = if adds_to_low {
+        from % CURSOR_BASE
+    } else {
+        from
+    };
     let all = keyspace.collection(&args[0], kind)?;
     // Redis reads the options only if the key exists.
     let options = if all.is_empty() { &[] } else { &args[2..] };
@@ -235,7 +242,7 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
         if is_full && last.is_some_and(|last| last != item.cursor()) {
             next = item.cursor();
             if adds_to_low && next < WHOLE_CURSORS.start {
-                next += CURSORS;
+                next += CURSOR_BASE;
             }
             break;
         }
@@ -275,6 +282,7 @@ mod tests {
         let mut tester = with_members(1_000);
         let mut cursor = "0".to_owned();
         let mut found = Vec::new();
+
         for page in 0.. {
             let Value::Array(reply) = tester.ask(&format!("SSCAN s {cursor} MATCH [0-9]*")) else {
                 panic!("no page");
@@ -291,6 +299,7 @@ mod tests {
                 break;
             }
         }
+
         assert_eq!(
             (found.len(), BTreeSet::from_iter(found).len()),
             (1_000, 1_000)
@@ -302,6 +311,7 @@ mod tests {
         let low = ["329857", "4580934"];
         let mut tester = with_members(1_000);
         tester.check(&format!("SADD s {} => 2", low.join(" ")));
+
         let mut cursor = "0".to_owned();
         let found = low.map(|_| {
             let Value::Array(reply) = tester.ask(&format!("SSCAN s {cursor} COUNT 1")) else {
@@ -310,9 +320,10 @@ mod tests {
             cursor = reply[0].to_string().replace('"', "");
             reply[1].to_string()
         });
+
         assert_eq!(
             BTreeSet::from(found),
-            low.map(|it| format!("[{it:?}]")).into()
+            low.map(|member| format!("[{member:?}]")).into()
         );
     }
 
@@ -387,6 +398,7 @@ mod tests {
         let mut tester = with_members(2);
         tester.check(ALL_TYPES);
         let whole = tester.cache.snapshot();
+
         let mut refused = 0;
         for (at, flipped) in (0..whole.len()).flat_map(|at| [(at, 1), (at, 0x80)]) {
             let mut bytes = whole.to_vec();
@@ -399,6 +411,7 @@ mod tests {
                 Err(_) => refused += 1,
             }
         }
+
         assert!(refused > whole.len(), "{refused}");
     }
 

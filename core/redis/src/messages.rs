@@ -22,6 +22,7 @@ pub(crate) fn publish(keyspace: &mut Keyspace<'_>, args: &[Bytes], scope: Scope)
     let message = &args[1];
     let all = keyspace.subscriptions();
     keyspace.check_value(message.len() as u64)?;
+
     let mut receivers = all.count(scope, channel);
     let mut patterns = Vec::new();
     if scope == Scope::Channel {
@@ -32,11 +33,14 @@ pub(crate) fn publish(keyspace: &mut Keyspace<'_>, args: &[Bytes], scope: Scope)
             }
         }
     }
+
     if receivers > 0 {
         // A server keeps one copy for the channel and one for each pattern. At a unit for each
         // byte, the limit of work also bounds that memory.
         let bytes = channel.len() + message.len();
-        let copies = patterns.iter().map(|it| (it.len() + bytes) as u64);
+        let copies = patterns
+            .iter()
+            .map(|pattern| (pattern.len() + bytes) as u64);
         keyspace.charge(DELIVERY_WORK * receivers + bytes as u64 + copies.sum::<u64>())?;
         keyspace.publish(scope, channel, patterns, message);
     }
@@ -50,6 +54,7 @@ pub(crate) fn pubsub(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         Some(rest) => (Scope::Shard, rest),
         None => (Scope::Channel, &name[..]),
     };
+
     let mut reply = Vec::new();
     match (name, &args[1..]) {
         (b"CHANNELS", pattern @ ([] | [_])) => {
@@ -70,6 +75,7 @@ pub(crate) fn pubsub(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         (b"NUMPAT", []) if scope == Scope::Channel => return Ok(all.patterns().into()),
         _ => return Err(Error::subcommand("pubsub", &args[0])),
     }
+
     let reply = Value::Array(reply);
     check_found(keyspace, reply.size())?;
     Ok(reply)

@@ -96,6 +96,7 @@ fn typed_operations_have_the_events_of_their_commands() {
     let mut tester = notifying("KA", Config::default());
     let key = bytes::Bytes::from("k");
     let ttl = Some(TimeToLive(9_000));
+
     tester.apply(Operation::Batch(vec![
         Operation::Put {
             key: key.clone(),
@@ -127,6 +128,7 @@ fn typed_operations_have_the_events_of_their_commands() {
             ttl: None,
         },
     ]));
+
     assert_eq!(
         events(&tester),
         "set k, expire k, incrby k, append k, persist k, del k, set k"

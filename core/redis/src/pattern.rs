@@ -19,6 +19,7 @@ pub fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
     if pattern == b"*" || text.is_empty() {
         return (matches!(pattern, b"*" | b""), 0);
     }
+
     // `place` is in the pattern, and `at` in the text. `star` has both positions after the last
     // `*`.
     let mut place = 0;
@@ -32,14 +33,17 @@ pub fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
             place += 1;
             star = Some((place, at));
         } else if is_match {
-            (place, at) = (place + len, at + 1);
+            place += len;
+            at += 1;
         } else if let Some((after, from)) = star {
             star = Some((after, from + 1));
-            (place, at) = (after, from + 1);
+            place = after;
+            at = from + 1;
         } else {
             break;
         }
     }
+
     let stars = pattern[place..]
         .iter()
         .take_while(|byte| **byte == b'*')
@@ -105,10 +109,12 @@ mod tests {
             ("k[", "k", false),
             ("k[ab", "ka", true),
         ];
+
         for (pattern, text, expected) in cases {
             let found = matches(pattern.as_bytes(), text.as_bytes());
             assert_eq!(found, expected, "{pattern} {text}");
         }
+
         let many = "*a".repeat(50);
         assert!(!matches(many.as_bytes(), &[b'a'; 49]), "and soon");
     }

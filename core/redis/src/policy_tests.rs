@@ -63,6 +63,7 @@ fn volatile_lru_follows_each_change_of_an_expiry() {
     let mut tester = cache(Level::NEWEST, "lru");
     tester.check("SET a 1 EX 9 => OK\nSET b 1 => OK\nSET c 1 EX 5 => OK\nSET d 1 EX 7 => OK");
     configure(&mut tester, "policy", "volatile-lru");
+
     for (line, victims) in [
         ("TTL a", "acd"),
         ("GET a", "cda"),
@@ -81,9 +82,11 @@ fn volatile_lru_follows_each_change_of_an_expiry() {
         let restored = Cache::restore(Config::default(), &tester.cache.snapshot());
         assert_eq!(restored.as_ref(), Ok(&tester.cache), "{line}");
     }
+
     fill(&mut tester, 0..40);
     tester.check("EXISTS b c => 2\nEXISTS d e => 0");
     tester.check(&format!("SET large {} => OOM…", "x".repeat(17_500)));
+
     configure(&mut tester, "policy", "lru");
     fill(&mut tester, 40..80);
     tester.check("EXISTS b c => 0");

@@ -50,7 +50,9 @@ impl Bound<'_> {
             Bound::Name(name, is_behind) => {
                 let mut low = 0_usize;
                 let mut high = set.len();
-                while let Some(middle) = set.get(low.midpoint(high)).filter(|_| low < high) {
+                while low < high
+                    && let Some(middle) = set.get(low.midpoint(high))
+                {
                     if middle.name() < name || (is_behind && middle.name() == name) {
                         low = low.midpoint(high) + 1;
                     } else {
@@ -79,6 +81,7 @@ fn select<'a>(
         let set = keyspace.collection(&args[0], SortedSet)?;
         return Ok((set, part(0..set.len(), ranks(start, stop, set.len()), from)));
     }
+
     let (min, max) = if from == End::Left {
         (start, stop)
     } else {
@@ -86,6 +89,7 @@ fn select<'a>(
     };
     let min = Bound::read(min, by, End::Left)?;
     let max = Bound::read(max, by, End::Right)?;
+
     let set = keyspace.collection(&args[0], SortedSet)?;
     let end = max.rank(set);
     Ok((set, min.rank(set).min(end)..end))
@@ -104,8 +108,20 @@ struct Query {
     by: By,
     from: End,
     with_scores: bool,
-    /// The offset and count of LIMIT. `(0, -1)` selects everything.
-    limit: (i64, i64),
+    limit: Limit,
+}
+
+/// The arguments of LIMIT.
+struct Limit {
+    offset: i64,
+    count: i64,
+}
+
+impl Limit {
+    const ALL: Limit = Limit {
+        offset: 0,
+        count: -1,
+    };
 }
 
 impl Query {
@@ -113,19 +129,23 @@ impl Query {
         let (mut by, mut from) = fixed.unzip();
         let mut options = Options(&args[3..]);
         let mut with_scores = false;
-        let mut limit = (0, -1);
+        let mut limit = Limit::ALL;
         while let Some(name) = options.name() {
             match &name[..] {
                 b"WITHSCORES" => with_scores = true,
-                b"LIMIT" => limit = (integer(options.value()?)?, integer(options.value()?)?),
+                b"LIMIT" => {
+                    limit.offset = integer(options.value()?)?;
+                    limit.count = integer(options.value()?)?;
+                }
                 b"REV" if from.is_none() => from = Some(End::Right),
                 b"BYSCORE" if by.is_none() => by = Some(By::Score),
                 b"BYLEX" if by.is_none() => by = Some(By::Name),
                 _ => return Err(Error::syntax()),
             }
         }
+
         match by.unwrap_or(By::Rank) {
-            By::Rank if limit.1 != -1 => {
+            By::Rank if limit.count != -1 => {
                 Err(Error::new("syntax error, LIMIT needs BYSCORE or BYLEX"))
             }
             By::Name if with_scores => Err(Error::new(
@@ -135,7 +155,7 @@ impl Query {
                 by,
                 from: from.unwrap_or(End::Left),
                 with_scores,
-                limit: if by == By::Rank { (0, -1) } else { limit },
+                limit: if by == By::Rank { Limit::ALL } else { limit },
             }),
         }
     }
@@ -149,8 +169,8 @@ impl Query {
         // The cast makes a negative number huge. So, as in Redis, a negative offset selects
         // nothing, and a negative count all the rest.
         let at_most = |given: i64, most: usize| (given as u64).min(most as u64) as usize;
-        let start = at_most(self.limit.0, all.len());
-        let places = start..start + at_most(self.limit.1, all.len() - start);
+        let start = at_most(self.limit.offset, all.len());
+        let places = start..start + at_most(self.limit.count, all.len() - start);
         Ok((set, part(all, places, self.from)))
     }
 }

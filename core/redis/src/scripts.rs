@@ -66,7 +66,8 @@ fn body(source: &[u8]) -> Result<Body<'_>, Error> {
     if let Some(engine) = words.next().filter(|engine| *engine != b"#!lua") {
         return Err(unexpected(engine));
     }
-    (body.lua, body.declared) = (&source[end..], Declared::Writes);
+    body.lua = &source[end..];
+    body.declared = Declared::Writes;
 
     for word in words {
         for flag in word
@@ -76,7 +77,8 @@ fn body(source: &[u8]) -> Result<Body<'_>, Error> {
         {
             match flag {
                 b"no-writes" => {
-                    (body.access, body.declared) = (Access::OnlyReads, Declared::Nothing)
+                    body.access = Access::OnlyReads;
+                    body.declared = Declared::Nothing;
                 }
                 b"allow-oom" => body.declared = Declared::AllowOom,
                 b"" | b"allow-stale" | b"no-cluster" | b"allow-cross-slot-keys" => {}
@@ -127,7 +129,8 @@ pub(crate) fn eval(
             .get(name.as_bytes())
             .ok_or_else(missing)?;
     }
-    let reply = call(keyspace, engine, (&name, &args[0]), split(args)?, access)?;
+    let (keys, arguments) = split(args)?;
+    let reply = call(keyspace, engine, &name, &args[0], keys, arguments, access)?;
     if keyspace.is_writable() {
         keyspace.keep_script(name.as_bytes(), &args[0], false);
     }
@@ -145,13 +148,13 @@ pub(crate) fn evalsha(
         return Err(missing());
     }
     let name = quoted(&args[0]).to_ascii_lowercase();
-    let args = split(args)?;
+    let (keys, arguments) = split(args)?;
     let source = keyspace
         .scripts()
         .get(name.as_bytes())
         .ok_or_else(missing)?
         .clone();
-    call(keyspace, engine, (&name, &source), args, access)
+    call(keyspace, engine, &name, &source, keys, arguments, access)
 }
 
 /// Runs a script, and undoes its writes if it exceeds a limit. An error that the script raises is
@@ -159,8 +162,10 @@ pub(crate) fn evalsha(
 fn call(
     keyspace: &mut Keyspace<'_>,
     engine: &dyn ScriptEngine,
-    (name, source): (&str, &[u8]),
-    (keys, arguments): (&[Bytes], &[Bytes]),
+    name: &str,
+    source: &[u8],
+    keys: &[Bytes],
+    arguments: &[Bytes],
     access: Access,
 ) -> Outcome {
     let Body {

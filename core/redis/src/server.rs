@@ -63,7 +63,7 @@ pub(crate) fn replicated_info(keyspace: &Keyspace<'_>, asked: &[Bytes]) -> Value
     let is_named = |name: &str| {
         asked
             .iter()
-            .any(|it| it.eq_ignore_ascii_case(name.as_bytes()))
+            .any(|section| section.eq_ignore_ascii_case(name.as_bytes()))
     };
     let wants_all = asked.is_empty() || ["all", "default", "everything"].into_iter().any(is_named);
     let shown = sections

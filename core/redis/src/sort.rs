@@ -35,7 +35,7 @@ impl<'a> Pattern<'a> {
         };
         let rest = &word[star + 1..];
         // The window of 3 accepts `->` only if a field name follows.
-        let arrow = rest.windows(3).position(|it| it.starts_with(b"->"));
+        let arrow = rest.windows(3).position(|window| window.starts_with(b"->"));
         Pattern::Key {
             before: &word[..star],
             after: &rest[..arrow.unwrap_or(rest.len())],
@@ -253,6 +253,7 @@ pub(crate) fn sort(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
             .reply(keyspace, &args[0])
             .inspect(|reply| keyspace.count_bytes(reply.size()));
     };
+
     let mut list = Collection::new(Kind::List);
     let mut bytes = 0;
     for value in sorting
@@ -266,6 +267,7 @@ pub(crate) fn sort(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         keyspace.charge(FIND_WORK)?;
         list.insert(list.len(), value);
     }
+
     let len = list.len();
     keyspace.store_and_notify(&args[destination], list, "sortstore")?;
     Ok(len.into())

@@ -158,7 +158,10 @@ fn take(
     let mut ranks = end.ranks(count, set.len());
     let members = end.first(set.items(ranks.clone()));
     let score = score(keyspace);
-    let taken = listed(keyspace, &mut members.flat_map(|it| [name(it), score(it)]))?;
+    let taken = listed(
+        keyspace,
+        &mut members.flat_map(|member| [name(member), score(member)]),
+    )?;
     let event = match end {
         End::Left => "zpopmin",
         End::Right => "zpopmax",

@@ -59,10 +59,10 @@ pub(crate) fn existing<'a>(
     key: &[u8],
 ) -> Result<&'a Collection, Error> {
     let stream = keyspace.collection(key, Stream)?;
-    stream
-        .exists()
-        .then_some(stream)
-        .ok_or_else(|| Error::new("no such key"))
+    if !stream.exists() {
+        return Err(Error::new("no such key"));
+    }
+    Ok(stream)
 }
 
 pub(crate) fn entry(item: ItemRef<'_>) -> Value {
@@ -75,7 +75,8 @@ fn entries(
     keyspace: &Keyspace<'_>,
     stream: &Collection,
     ranks: Range<usize>,
-    (from, count): (End, u64),
+    from: End,
+    count: u64,
 ) -> Outcome {
     let items = from.first(stream.read(ranks));
     let mut entries = items
@@ -89,6 +90,7 @@ pub(crate) fn range(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outco
     let (min, max) = if from == End::Left { (1, 2) } else { (2, 1) };
     let min = bound(&args[min], End::Left)?;
     let max = bound(&args[max], End::Right)?;
+
     let mut options = Options(&args[3..]);
     let mut count = u64::MAX;
     while let Some(name) = options.name() {
@@ -97,6 +99,7 @@ pub(crate) fn range(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outco
             _ => return Err(Error::syntax()),
         }
     }
+
     let stream = keyspace.collection(&args[0], Stream)?;
     if count == 0 && stream.exists() {
         return Ok(Value::NilArray);
@@ -105,7 +108,8 @@ pub(crate) fn range(keyspace: &Keyspace<'_>, args: &[Bytes], from: End) -> Outco
         keyspace,
         stream,
         stream.below_id(min)..stream.up_to_id(max),
-        (from, count),
+        from,
+        count,
     )
 }
 
@@ -120,7 +124,7 @@ enum Threshold {
 struct Trimming {
     threshold: Option<Threshold>,
     /// Whether the threshold has `~`, so that only whole blocks are removed.
-    is_rough: bool,
+    is_approximate: bool,
     limit: Option<u64>,
     only_existing: bool,
 }
@@ -134,8 +138,8 @@ impl Trimming {
             match &name[..] {
                 b"MAXLEN" | b"MINID" if read.threshold.is_none() => {
                     let mut given = options.value()?;
-                    read.is_rough = given == "~";
-                    if read.is_rough || given == "=" {
+                    read.is_approximate = given == "~";
+                    if read.is_approximate || given == "=" {
                         given = options.value()?;
                     }
                     read.threshold = Some(match &name[..] {
@@ -149,7 +153,8 @@ impl Trimming {
             }
             args = options.0;
         }
-        if read.limit.is_some() && !read.is_rough {
+
+        if read.limit.is_some() && !read.is_approximate {
             return Err(Error::new("syntax error, LIMIT needs MAXLEN ~ or MINID ~"));
         }
         Ok((read, args))
@@ -167,17 +172,20 @@ impl Trimming {
             0 => exact,
             limit => limit.min(exact as u64) as usize,
         };
-        match self.is_rough {
-            false => exact,
-            true if allowed == stream.len() => allowed,
-            true => allowed / BLOCK * BLOCK,
+        if !self.is_approximate {
+            exact
+        } else if allowed == stream.len() {
+            allowed
+        } else {
+            allowed / BLOCK * BLOCK
         }
     }
 }
 
 /// Removes the oldest entries. From level 3 on, the stream remembers that it had them.
 fn trim(stream: &mut Collection, count: usize, level: Level) {
-    let added = (count > 0 && level >= Level::THREE).then(|| stream.entries_added());
+    let keeps_history = count > 0 && level >= Level::THREE;
+    let added = keeps_history.then(|| stream.entries_added());
     (0..count).for_each(|_| stream.remove_at(0));
     if let Some(added) = added {
         stream.set_history(added, stream.max_deleted_id());
@@ -226,6 +234,7 @@ pub(crate) fn xadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         .filter(is_whole)
         .ok_or_else(|| Error::arity("xadd"))?;
     let (lowest, highest) = allowed_ids(keyspace, word)?;
+
     let stream = keyspace.collection(&args[0], Stream)?;
     if trimming.only_existing && !stream.exists() {
         return Ok(Value::Nil);
@@ -234,6 +243,7 @@ pub(crate) fn xadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let id = id.filter(|id| *id <= highest).ok_or_else(|| {
         Error::new("The ID specified in XADD is equal or smaller than the target stream top item")
     })?;
+
     keyspace.charge(FIND_WORK * trimming.count(stream) as u64)?;
     let level = keyspace.level();
     let growth = growth(Stream, 1, fields) + WORD_BYTES * fields.len() as u64;
@@ -258,11 +268,14 @@ pub(crate) fn xdel(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
             ids.push(id(word, 0)?);
         }
     }
+
     keyspace.charge(FIND_WORK * ids.len() as u64)?;
     keyspace.change_and_notify(&args[0], Stream, 0, "xdel", &mut |stream| {
         let added = stream.entries_added();
         ids.retain(|id| stream.remove(&id.name()));
-        if let Some(highest) = ids.iter().max().filter(|_| level >= Level::THREE) {
+        if level >= Level::THREE
+            && let Some(highest) = ids.iter().max()
+        {
             stream.set_history(added, stream.max_deleted_id().max(*highest));
         }
     })?;
@@ -394,12 +407,13 @@ pub(crate) fn xread(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         };
         let ranks = stream.up_to_id(after)..stream.len();
         if !ranks.is_empty() {
-            let entries = entries(keyspace, stream, ranks, (End::Left, reading.count))?;
+            let entries = entries(keyspace, stream, ranks, End::Left, reading.count)?;
             bytes += entries.size();
             check_found(keyspace, bytes)?;
             found.push((bulk(key), entries));
         }
     }
+
     Ok(if found.is_empty() {
         Value::NilArray
     } else {

@@ -5,7 +5,7 @@ use crate::expiry::{self, Scale};
 use crate::value::Value;
 use bytes::Bytes;
 use flotilla_cache::internal::KeyEvent;
-use flotilla_cache::{Entry, Keyspace, Refusal};
+use flotilla_cache::{Condition, Entry, Keyspace, Refusal};
 
 /// Returns a key's string. A long one is shared with the cache, and not copied.
 fn value(keyspace: &Keyspace<'_>, key: &[u8]) -> Result<Option<Bytes>, Refusal> {
@@ -48,9 +48,10 @@ pub(crate) fn strlen(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 pub(crate) fn getrange(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let start = integer(&args[1])?;
     let end = integer(&args[2])?;
-    let value = value(keyspace, &args[0])?
-        .filter(|_| start >= 0 || start <= end)
-        .unwrap_or_default();
+    let value = match value(keyspace, &args[0])? {
+        Some(value) if start >= 0 || start <= end => value,
+        _ => Bytes::new(),
+    };
     let places = places(start, end, value.len());
     // Copy a small part instead of sharing it. A reply that shares the value keeps all of it in
     // memory, and makes the next partial write copy it.
@@ -95,27 +96,37 @@ pub(crate) fn set(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let key = &args[0];
     let new = &args[1];
     let mut options = Options(&args[2..]);
-    let mut must_exist = None;
+    let mut condition = Condition::Always;
     let mut gets = false;
     let mut lifetime = Lifetime::Unnamed;
     while let Some(name) = options.name() {
         match &name[..] {
-            b"NX" if must_exist != Some(true) => must_exist = Some(false),
-            b"XX" if must_exist != Some(false) => must_exist = Some(true),
+            b"NX" if condition != Condition::IfPresent => condition = Condition::IfAbsent,
+            b"XX" if condition != Condition::IfAbsent => condition = Condition::IfPresent,
             b"GET" => gets = true,
             name => lifetime = lifetime.with(name, b"KEEPTTL", &mut options)?,
         }
     }
+
     let expires = match lifetime {
         Lifetime::Time(scale, time) => Some(scale.positive_time(keyspace, time, "set")?),
         Lifetime::Unnamed | Lifetime::Keyword => None,
     };
-    let before = gets
-        .then(|| value(keyspace, key).map(Value::from))
-        .transpose()?;
-    if must_exist.is_some_and(|must| must != keyspace.before_write(key).is_some()) {
+
+    let before = if gets {
+        Some(Value::from(value(keyspace, key)?))
+    } else {
+        None
+    };
+    let holds = match condition {
+        Condition::Always => true,
+        Condition::IfAbsent => keyspace.before_write(key).is_none(),
+        Condition::IfPresent => keyspace.before_write(key).is_some(),
+    };
+    if !holds {
         return Ok(before.unwrap_or(Value::Nil));
     }
+
     match lifetime {
         Lifetime::Keyword => {
             keyspace.set_value(key, new)?;

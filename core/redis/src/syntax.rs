@@ -32,6 +32,7 @@ fn sequence(rest: &mut &'static str) -> Vec<Argument> {
             .unwrap_or_default();
         let is_optional = rest.starts_with('[');
         *rest = &rest[word.len()..];
+
         let kind = match word {
             "" if rest.starts_with(['[', '<']) => {
                 let mut choices = Vec::new();
@@ -50,6 +51,7 @@ fn sequence(rest: &mut &'static str) -> Vec<Argument> {
             _ if word.starts_with(char::is_lowercase) => Kind::Name(word),
             _ => Kind::Token(word),
         };
+
         all.push(Argument {
             kind,
             is_optional,
@@ -141,6 +143,7 @@ pub fn random_word(name: &str, rng: &mut Rng) -> String {
         "offset" | "count" | "length" => "0 1 3 8 21",
         _ => "0 1 2 5 13 200 -1 -2 -9",
     };
+
     let choices = Vec::from_iter(choices.split(' '));
     choices[rng.below(choices.len() as u64) as usize].into()
 }

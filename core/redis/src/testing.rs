@@ -90,6 +90,7 @@ impl Tester {
             time: self.time,
             ..StampedCommand::without_stamp(command)
         };
+
         self.notices.clear();
         let (applied, work) = self.cache.apply_with_notices(
             Index(self.index),

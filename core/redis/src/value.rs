@@ -388,9 +388,11 @@ mod tests {
             Value::BigNumber("123".into()),
             Value::Verbatim(*b"txt", "a\r\nb".into()),
         ]);
+
         let encoded = all.encoded(Version::Resp3);
         assert_eq!(Value::decode(&mut &encoded[..]), Some(all.clone()));
         assert!((0..encoded.len()).all(|end| Value::decode(&mut &encoded[..end]).is_none()));
+
         let resp2 = String::from_utf8_lossy(&all.encoded(Version::Resp2)).replace("\r\n", " ");
         assert_eq!(
             resp2,

@@ -53,6 +53,7 @@ fn filled(items: u64) -> Tester {
     let mut tester = Tester::new(config);
     tester.work("SET lone 1");
     tester.work("MOVE lone 2");
+
     for n in 1..=items {
         let lines = format!(
             "SET key:{n} 1 EX 9;HSET hash m{n} 1;RPUSH list m{n};SADD set m{n};ZADD zset {n} m{n};\
@@ -60,6 +61,7 @@ fn filled(items: u64) -> Tester {
         );
         lines.split(';').for_each(|line| _ = tester.work(line));
     }
+
     let lines = format!(
         "SETRANGE string {} x;SADD few m1 m2;XGROUP CREATE stream g 0;XREADGROUP GROUP g ann COUNT {} STREAMS stream >;\
          SCRIPT LOAD PING;SET hll HYLL;SETBIT hll 98431 0",
@@ -77,11 +79,13 @@ fn cost(filled: &Tester, case: &str, way: Way) -> [u64; 2] {
     for line in ["APPEND string x", "SETRANGE hll 0 H"] {
         tester.work(line);
     }
+
     let (step, lines) = case.split_once(": ").unwrap_or(("", case));
     tester.steps(step);
     let (lines, fails) = lines
         .strip_suffix(" => error")
         .map_or((lines, false), |lines| (lines, true));
+
     let before = ALLOCATOR.total_allocated();
     let mut work = 0;
     let mut ask = |line: &str| {
@@ -93,6 +97,7 @@ fn cost(filled: &Tester, case: &str, way: Way) -> [u64; 2] {
         );
         assert_eq!(matches!(reply, Value::Error(_)), fails, "{case}: {reply}");
     };
+
     match way {
         Way::Alone => lines.split(';').for_each(ask),
         Way::Script => ask(&format!("EVAL '{lines}' 0")),
@@ -102,6 +107,7 @@ fn cost(filled: &Tester, case: &str, way: Way) -> [u64; 2] {
             tester.apply(Operation::Batch(vec![script, tester.command(FAILING)]));
         }
     }
+
     [
         (ALLOCATOR.total_allocated() - before) as u64,
         work.max(tester.work),
@@ -124,6 +130,7 @@ fn no_command_grows_faster_than_redis_documents() {
         .split_once("time complexity")
         .expect("it speaks of that");
     let documented = documented.split("\n\n").nth(1).expect("a list follows");
+
     // The other commands get no keyspace.
     let mut missing = Vec::from_iter(
         COMMANDS
@@ -131,6 +138,7 @@ fn no_command_grows_faster_than_redis_documents() {
             .filter(|row| matches!(row.run, Run::Read(_) | Run::Write(_) | Run::Script(_)))
             .map(|row| row.name),
     );
+
     let mut section = "";
     let mut wrong = Vec::new();
     let lines = include_str!("cost.txt")
@@ -141,11 +149,13 @@ fn no_command_grows_faster_than_redis_documents() {
             section = case;
             continue;
         }
+
         let name = name(case);
         missing.retain(|row| !row.eq_ignore_ascii_case(name));
         if section == "[exceptions]" && !documented.contains(&format!("`{name}`")) {
             wrong.push(format!("the differences from Redis lack {name}"));
         }
+
         let is_flat = section == "[flat]";
         let ways = if is_flat && !name.starts_with("EVAL") && name != "SCRIPT" {
             &[
@@ -179,6 +189,7 @@ fn no_command_grows_faster_than_redis_documents() {
             }
         }
     }
+
     assert!(missing.is_empty(), "cost.txt lacks {missing:?}");
     assert!(wrong.is_empty(), "{wrong:#?}");
 }

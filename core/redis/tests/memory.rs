@@ -81,7 +81,7 @@ impl Measured {
         };
         let mut notices = Vec::new();
         let mut applier = Applier::new(
-            Some(&|keyspace, it| execute(keyspace, it, None)),
+            Some(&|keyspace, command| execute(keyspace, command, None)),
             &mut notices,
         );
         let applied = self
@@ -133,12 +133,16 @@ fn every_type_takes_about_what_it_counts_when_it_has_grown_and_when_it_has_shrun
                 (1..=*length).for_each(|number| measured.run(add, key, number, width));
             }
             let grown = measured.ratio();
+
             for (key, length) in (0..).zip(&lengths) {
-                for number in (1..*length).filter(|_| rng.below(100) >= kept) {
-                    measured.run(remove, key, number, width);
+                for number in 1..*length {
+                    if rng.below(100) >= kept {
+                        measured.run(remove, key, number, width);
+                    }
                 }
             }
             let shrunk = measured.ratio();
+
             if grown.max(shrunk) > MOST {
                 worst.push(format!(
                     "{name}, {longest} of {width} bytes: {grown:.2}, then {shrunk:.2}"
@@ -146,12 +150,15 @@ fn every_type_takes_about_what_it_counts_when_it_has_grown_and_when_it_has_shrun
             }
         }
     }
+
     // The keys themselves, of which few stay.
     for one_in in [3, 10, 30, 100] {
         let mut measured = Measured::new();
         (0..10_000).for_each(|key| measured.run("SET {k} {m} EX 9", key, key, 20));
-        for key in (0..10_000).filter(|_| rng.below(one_in) > 0) {
-            measured.run("DEL {k}", key, 0, 0);
+        for key in 0..10_000 {
+            if rng.below(one_in) > 0 {
+                measured.run("DEL {k}", key, 0, 0);
+            }
         }
         measured.before += WATCH_BYTES;
         let ratio = measured.ratio();
@@ -159,5 +166,6 @@ fn every_type_takes_about_what_it_counts_when_it_has_grown_and_when_it_has_shrun
             worst.push(format!("one in {one_in} keys: {ratio:.2}"));
         }
     }
+
     assert!(worst.is_empty(), "{worst:#?}");
 }

@@ -118,7 +118,7 @@ pub(crate) fn xclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
             .map(|count| (delivery.delivered_ms, *count));
         let stored = group
             .find_pending(id)
-            .map(|it| (it.delivered_ms, it.deliveries));
+            .map(|pending| (pending.delivered_ms, pending.deliveries));
         let before = match repeated.or(stored) {
             Some((delivered_ms, deliveries)) if claim.is_due(delivered_ms) => deliveries,
             None if overrides.creates => {

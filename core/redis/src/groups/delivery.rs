@@ -50,6 +50,7 @@ impl<'a> Delivery<'a> {
     ) -> Result<Delivery<'a>, Error> {
         keyspace.count_bytes(consumer.len());
         keyspace.charge(2 * RECORD_WORK)?;
+
         let known = group.consumer(consumer);
         let mut delivery = Delivery {
             consumer,
@@ -63,6 +64,7 @@ impl<'a> Delivery<'a> {
             event: None,
             records: (keyspace.beyond_excess() > 0).then(|| record_count(group)),
         };
+
         if known.is_none() {
             check_name(keyspace, consumer)?;
             delivery.add_record(Consumer::size(consumer));
@@ -123,7 +125,8 @@ impl Page {
         entry: &Value,
     ) -> Result<bool, Refusal> {
         let size = entry.size();
-        (self.entries, self.bytes) = (self.entries + 1, self.bytes + size);
+        self.entries += 1;
+        self.bytes += size;
         keyspace.count_bytes(size);
         keyspace.charge(FIND_WORK)?;
         match self.entries {
@@ -180,12 +183,14 @@ impl GroupRead<'_> {
         let mut delivery = Delivery::new(keyspace, group, self.consumer)?;
         let history = History::of(stream);
         let mut entries = Vec::new();
+
         // In a full cache, deliver only what is left of `RESERVED_RECORDS`. If nothing is left,
         // still try one entry, so that the client gets an error and not an empty reply.
         let reserve = delivery
             .records
             .map(|count| RESERVED_RECORDS.saturating_sub(count).max(1));
         let count = reserve.map_or(self.count, |left| self.count.min(left as usize));
+
         for item in group.undelivered().take(count) {
             let id = item.id();
             let entry = entry(item);
@@ -201,6 +206,7 @@ impl GroupRead<'_> {
                 delivery.active_ms = Some(delivery.delivered_ms);
             }
         }
+
         delivery.apply(keyspace, key, self.group)?;
         Ok(entries)
     }

@@ -28,9 +28,9 @@ fn each<T>(
     describe: impl Fn(T) -> Outcome,
 ) -> Outcome {
     let mut bytes = 0;
-    all.map(|one| {
+    all.map(|item| {
         keyspace.charge(2 * FIND_WORK)?;
-        let value = describe(one)?;
+        let value = describe(item)?;
         bytes += value.size();
         check_found(keyspace, bytes)?;
         Ok(value)
@@ -61,6 +61,7 @@ pub(crate) fn xpending(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     };
     let count = usize::try_from(integer(count)?.max(0)).unwrap_or(usize::MAX);
     let ids = bound(min, End::Left)?..=bound(max, End::Right)?;
+
     let (_, group) = find_group(keyspace, &args[0], &args[1])?;
     let now = now_ms(keyspace);
     let (all, work): (&mut dyn Iterator<Item = Pending<'_>>, u64) =
@@ -69,12 +70,14 @@ pub(crate) fn xpending(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
             Some(Some(consumer)) => (&mut consumer.pending(ids), FIND_WORK),
             Some(None) => return Ok(Value::Array(Vec::new())),
         };
+
     let idle_ms = |pending: &Pending<'_>| now.saturating_sub(pending.delivered_ms);
     // A filter can't return an error. So once the work is used up, it lets the entry pass, and the
     // next charge in `each` fails.
-    let due = all.filter(|it| keyspace.charge(work).is_err() || idle_ms(it) >= min_idle_ms);
-    each(keyspace, due.take(count), |it| {
-        Ok(pending_row(it, idle_ms(&it)))
+    let due =
+        all.filter(|pending| keyspace.charge(work).is_err() || idle_ms(pending) >= min_idle_ms);
+    each(keyspace, due.take(count), |pending| {
+        Ok(pending_row(pending, idle_ms(&pending)))
     })
 }
 
@@ -88,10 +91,11 @@ fn summary(keyspace: &Keyspace<'_>, group: Group<'_>) -> Outcome {
             Value::NilArray,
         ]));
     };
+
     keyspace.charge(2 * FIND_WORK * group.consumers().len() as u64)?;
     let counts = group
         .consumers()
-        .map(|it| (it.name, it.pending(StreamId::ALL).len()));
+        .map(|consumer| (consumer.name, consumer.pending(StreamId::ALL).len()));
     let counts = each(
         keyspace,
         counts.filter(|(_, count)| *count > 0),
@@ -102,6 +106,7 @@ fn summary(keyspace: &Keyspace<'_>, group: Group<'_>) -> Outcome {
             ]))
         },
     )?;
+
     Ok(Value::Array(vec![
         all().len().into(),
         id_text(first.id),
@@ -204,9 +209,11 @@ fn stream_info(keyspace: &Keyspace<'_>, stream: &Collection, options: &[Bytes]) 
             ),
         ]),
         Some(count) => {
-            let entries = each(keyspace, stream.read_all().take(count), |it| Ok(entry(it)))?;
-            let groups = each(keyspace, stream.groups(), |it| {
-                full_group(keyspace, stream, it, count)
+            let entries = each(keyspace, stream.read_all().take(count), |item| {
+                Ok(entry(item))
+            })?;
+            let groups = each(keyspace, stream.groups(), |group| {
+                full_group(keyspace, stream, group, count)
             })?;
             fields.extend([("entries", entries), ("groups", groups)]);
         }
@@ -222,8 +229,8 @@ fn full_group(
 ) -> Outcome {
     let mut fields = vec![("name", bulk(group.name))];
     let pending = group.pending(StreamId::ALL);
-    let row = |it: Pending<'_>| Ok(pending_row(it, it.delivered_ms));
-    let consumer = |it: Consumer<'_>| full_consumer(keyspace, it, count);
+    let row = |pending: Pending<'_>| Ok(pending_row(pending, pending.delivered_ms));
+    let consumer = |consumer: Consumer<'_>| full_consumer(keyspace, consumer, count);
     fields.extend(position(stream, group));
     fields.extend([
         ("pel-count", pending.len().into()),
@@ -235,11 +242,11 @@ fn full_group(
 
 fn full_consumer(keyspace: &Keyspace<'_>, consumer: Consumer<'_>, count: usize) -> Outcome {
     let pending = consumer.pending(StreamId::ALL);
-    let row = |it: Pending<'_>| {
+    let row = |pending: Pending<'_>| {
         Ok(Value::Array(vec![
-            id_text(it.id),
-            whole(it.delivered_ms),
-            whole(it.deliveries),
+            id_text(pending.id),
+            whole(pending.delivered_ms),
+            whole(pending.deliveries),
         ]))
     };
     Ok(Value::fields([

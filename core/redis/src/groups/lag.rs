@@ -34,8 +34,10 @@ impl History {
         if id == self.last {
             return Some(self.added);
         }
-        (id == self.first && self.is_whole_from(id))
-            .then(|| self.added.saturating_sub(self.len) + 1)
+        if id == self.first && self.is_whole_from(id) {
+            return Some(self.added.saturating_sub(self.len) + 1);
+        }
+        None
     }
 
     /// Returns a group's new count of read entries, if it had `read` up to `last`, and now gets
@@ -46,10 +48,13 @@ impl History {
         last: StreamId,
         next: StreamId,
     ) -> Option<u64> {
-        let counted = read.filter(|_| last >= self.first && self.is_whole_from(last));
-        counted
-            .map(|read| read.saturating_add(1))
-            .or_else(|| self.added_up_to(next))
+        if let Some(read) = read
+            && last >= self.first
+            && self.is_whole_from(last)
+        {
+            return Some(read.saturating_add(1));
+        }
+        self.added_up_to(next)
     }
 
     /// Returns how many entries the group has yet to read, if that is known. It is negative if
@@ -59,8 +64,10 @@ impl History {
         if self.len == 0 || (id < self.first && self.is_whole_from(self.first)) {
             return Some(self.len as i64);
         }
-        let counted = group.entries_read.filter(|_| self.is_whole_from(id));
-        let read = counted.or_else(|| self.added_up_to(id))?;
+        let read = match group.entries_read {
+            Some(read) if self.is_whole_from(id) => read,
+            _ => self.added_up_to(id)?,
+        };
         Some(self.added.wrapping_sub(read) as i64)
     }
 }

@@ -39,11 +39,13 @@ fn an_entry_is_pending_until_it_is_acknowledged_and_can_be_claimed_when_it_is_id
 fn groups_count_towards_the_capacity_and_go_with_their_key() {
     let mut tester = with_jobs(3, Config::default());
     let before = tester.cache.bytes();
+
     tester.check("XGROUP CREATE s other 0 => OK\nXREADGROUP GROUP other ann STREAMS s > => [[…");
     assert_eq!(
         tester.cache.bytes() - before,
         (88 + 5) + (136 + 2 * 3) + 3 * 168
     );
+
     tester.check(
         "
         COPY s copy => 1
@@ -55,6 +57,7 @@ fn groups_count_towards_the_capacity_and_go_with_their_key() {
     ",
     );
     assert_eq!(tester.cache.bytes(), before);
+
     with_jobs(0, Config::default()).check("XGROUP DESTROY s g => 1\nTYPE s => stream");
 }
 
@@ -62,17 +65,20 @@ fn groups_count_towards_the_capacity_and_go_with_their_key() {
 fn a_command_or_a_transaction_that_fails_delivers_nothing() {
     let mut tester = with_jobs(3, Config::default());
     let before = tester.cache.content_digest();
+
     tester.check("XREADGROUP GROUP g ann STREAMS s absent > > => NOGROUP…");
     tester.check(&format!(
         "XREADGROUP GROUP g {} STREAMS s > => ERR the name of…",
         "x".repeat(1 + Config::default().key_bytes as usize)
     ));
+
     let lines = ["XREADGROUP GROUP g ann STREAMS s >", "XACK s g 1", "INCR s"];
     let answer = tester.apply(Operation::Batch(
         lines.map(|line| tester.command(line)).into(),
     ));
     assert!(matches!(answer, Answer::BatchNotDone { at: 2, .. }));
     assert_eq!(tester.cache.content_digest(), before);
+
     tester.check("XGROUP SETID s g 1 => OK");
     assert_ne!(tester.cache.content_digest(), before);
 }
@@ -109,6 +115,7 @@ fn the_work_of_a_command_does_not_grow_with_the_pending_entries() {
         ]
         .map(|line| tester.work(line))
     };
+
     let few = work(1_100);
     assert_eq!(few, work(4_400));
     assert!(
@@ -159,6 +166,7 @@ fn workers_drain_a_stream_however_full_the_cache_is() {
         "maxmemory".into(),
         "100000".into(),
     )]));
+
     tester.check(
         r#"
         XADD s * n 0 => OOM…
@@ -199,9 +207,10 @@ fn no_command_panics_on_the_groups_of_a_damaged_snapshot() {
     let stream = |cache: &Cache| {
         cache
             .get_in(0, b"s")
-            .and_then(|it| it.collection().cloned())
+            .and_then(|entry| entry.collection().cloned())
     };
     let original = stream(&tester.cache);
+
     for (at, flipped) in (0..whole.len()).flat_map(|at| [(at, 1), (at, 2), (at, 0x80)]) {
         let mut bytes = whole.to_vec();
         bytes[at] ^= flipped;
@@ -218,5 +227,6 @@ fn no_command_panics_on_the_groups_of_a_damaged_snapshot() {
         }
         worked += usize::from(tester.ask("XGROUP DESTROY s g") == Value::Integer(1));
     }
+
     assert!(worked > 100, "{worked}");
 }

@@ -201,7 +201,9 @@ fn decode_runs(mut body: &[u8]) -> Option<Vec<(u16, u8)>> {
             }
         };
     }
-    (body.is_empty() && usize::from(next) == REGISTERS).then_some(set)
+
+    let is_complete = body.is_empty() && usize::from(next) == REGISTERS;
+    is_complete.then_some(set)
 }
 
 fn encode_runs(set: &[(u16, u8)], out: &mut Vec<u8>) {
