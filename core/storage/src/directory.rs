@@ -481,13 +481,13 @@ fn list(path: &Path) -> Result<BTreeMap<String, u64>, DirectoryError> {
 fn metadata(path: &Path) -> io::Result<Option<fs::Metadata>> {
     match fs::metadata(path) {
         Ok(found) => Ok(Some(found)),
-        Err(cause) if cause.kind() == ErrorKind::NotFound && !is_there(path) => Ok(None),
+        Err(cause) if cause.kind() == ErrorKind::NotFound && !exists(path) => Ok(None),
         Err(cause) => Err(cause),
     }
 }
 
 /// Tells whether the name exists, even as a broken link.
-fn is_there(path: &Path) -> bool {
+fn exists(path: &Path) -> bool {
     fs::symlink_metadata(path).is_ok()
 }
 

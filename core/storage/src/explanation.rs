@@ -166,16 +166,7 @@ fn found(node: NodeId, finding: &Finding) -> (String, Option<String>) {
                 0 => format!("{node} has read its disk: its log is empty."),
                 _ => format!("{node} has read its disk: its log ends at entry {last}."),
             },
-            (last.0 > 0).then(|| {
-                let snapshot = match snapshot.0 {
-                    0 => "It has no snapshot".into(),
-                    _ => format!("Its snapshot covers everything up to entry {snapshot}"),
-                };
-                match commit.0 {
-                    0 => format!("{snapshot}, and knows of no committed entry."),
-                    _ => format!("{snapshot}, and entry {commit} is committed."),
-                }
-            }),
+            (last.0 > 0).then(|| snapshot_and_commit(*snapshot, *commit)),
         ),
         Finding::LogMissing { snapshots } => (
             format!(
@@ -286,6 +277,18 @@ fn found(node: NodeId, finding: &Finding) -> (String, Option<String>) {
                 }),
             )
         }
+    }
+}
+
+/// Says how far the snapshot and the committed entries reach.
+fn snapshot_and_commit(snapshot: Index, commit: Index) -> String {
+    let snapshot = match snapshot.0 {
+        0 => "It has no snapshot".into(),
+        _ => format!("Its snapshot covers everything up to entry {snapshot}"),
+    };
+    match commit.0 {
+        0 => format!("{snapshot}, and knows of no committed entry."),
+        _ => format!("{snapshot}, and entry {commit} is committed."),
     }
 }
 

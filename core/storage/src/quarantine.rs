@@ -29,8 +29,13 @@ impl Quarantined {
         // The mark ends the name, or is followed by `-` and digits.
         let digits = number.strip_prefix('-').unwrap_or("0");
         let numbered = number.is_empty() || number.starts_with('-');
-        let named = numbered && !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit());
-        named.then(|| Quarantined {
+        let named =
+            numbered && !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
+        if !named {
+            return None;
+        }
+
+        Some(Quarantined {
             file: info.name.clone(),
             len: info.len,
             original_name: was.into(),

@@ -172,10 +172,10 @@ fn without_log(
         });
     }
 
-    let other_cluster = sorted.other_cluster.or_else(|| {
-        let first = others.first().filter(|_| own == 0);
-        first.map(|(_, found)| found.cluster)
-    });
+    let mut other_cluster = sorted.other_cluster;
+    if other_cluster.is_none() && own == 0 {
+        other_cluster = others.first().map(|(_, found)| found.cluster);
+    }
     if let Some(cluster) = other_cluster {
         report.steps.push(Finding::OtherCluster { cluster });
     }
@@ -252,7 +252,10 @@ impl Recovery<'_> {
         // Sync the newest segments, because what recovery has read may be in the page cache only.
         let unsynced = self.reading.unsynced_from;
         let segments = std::mem::take(&mut self.reading.segments);
-        for segment in segments.iter().filter(|one| one.sequence >= unsynced) {
+        for segment in segments
+            .iter()
+            .filter(|segment| segment.sequence >= unsynced)
+        {
             self.repairs.push(DiskOp::Sync {
                 file: segment.file(),
             });
@@ -261,9 +264,9 @@ impl Recovery<'_> {
         let damaged = std::mem::take(&mut self.reading.damaged);
         for sequence in &damaged {
             let file = segment_file(*sequence);
-            self.set_aside(&file, AsideReason::DamageCovered);
+            self.quarantine(&file, AsideReason::DamageCovered);
         }
-        self.set_others_aside(&state)?;
+        self.quarantine_unused(&state)?;
 
         let intact = segments.into_iter();
         let segments = intact.filter(|segment| !damaged.contains(&segment.sequence));
@@ -316,9 +319,9 @@ impl Recovery<'_> {
 
         let wal = self.rewrite(identity, &state);
         for file in std::mem::take(&mut self.reading.segments) {
-            self.set_aside(&file.file(), AsideReason::OldLog);
+            self.quarantine(&file.file(), AsideReason::OldLog);
         }
-        self.set_others_aside(&state)?;
+        self.quarantine_unused(&state)?;
         Ok(self.finish(identity, Completeness::MayBeIncomplete(reasons), state, wal))
     }
 
@@ -394,22 +397,22 @@ impl Recovery<'_> {
         wal
     }
 
-    /// Sets aside every file that the state does not use.
-    fn set_others_aside(&mut self, state: &State) -> Result<(), RecoveryError> {
+    /// Quarantines every file that the state does not use.
+    fn quarantine_unused(&mut self, state: &State) -> Result<(), RecoveryError> {
         if let Some(by) = self.superseded_by {
-            self.set_aside(&SUPERSEDED.file(by), AsideReason::ObsoleteNote);
+            self.quarantine(&SUPERSEDED.file(by), AsideReason::ObsoleteNote);
         }
         if let Some(of) = DIVERGED.find(self.snapshots.disk) {
-            self.set_aside(&DIVERGED.file(of), AsideReason::ObsoleteNote);
+            self.quarantine(&DIVERGED.file(of), AsideReason::ObsoleteNote);
         }
 
         for (file, why) in std::mem::take(&mut self.sorted.aside) {
-            self.set_aside(&file, why);
+            self.quarantine(&file, why);
         }
 
         for file in self.snapshots.files() {
             if let Some(why) = self.why_unused(&file, state)? {
-                self.set_aside(&file, why);
+                self.quarantine(&file, why);
             }
         }
         Ok(())
@@ -440,7 +443,7 @@ impl Recovery<'_> {
         Ok(Some(why))
     }
 
-    fn set_aside(&mut self, file: &str, why: AsideReason) {
+    fn quarantine(&mut self, file: &str, why: AsideReason) {
         let quarantine = quarantine::name(self.snapshots.disk, file);
         self.repairs.push(DiskOp::Rename {
             from: file.into(),

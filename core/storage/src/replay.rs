@@ -128,11 +128,14 @@ impl LogPart {
             return Err(Fault::CommittedReplaced { found });
         }
 
-        let before = found.index.prev().filter(|before| *before <= last);
-        let Some(before) = before.filter(|_| found.index <= MAX_INDEX) else {
-            let after = last;
-            let found = found.index;
-            return Err(Fault::IndexSkipped { after, found });
+        let before = match found.index.prev() {
+            Some(before) if before <= last && found.index <= MAX_INDEX => before,
+            _ => {
+                return Err(Fault::IndexSkipped {
+                    after: last,
+                    found: found.index,
+                });
+            }
         };
         let after = self.term_at(before);
         if found.term < after {

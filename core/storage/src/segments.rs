@@ -274,7 +274,7 @@ impl Reading {
             self.earlier
                 .extend(self.current.replace(LogPart::from_header(header)));
         }
-        let (records, fault) = if file.header.is_some() || self.reads_on {
+        let (records, mut fault) = if file.header.is_some() || self.reads_on {
             self.read_records(&mut segment, bytes, known_len.is_none())
         } else {
             (0, (len > 0).then(|| header_fault(bytes)))
@@ -282,8 +282,9 @@ impl Reading {
 
         // Zeros at the end are unused space. But bytes that a later header counts were written, so
         // zeros there are damage.
-        let unused = || known_len.is_none() && is_unused(&bytes[segment.len as usize..]);
-        let fault = fault.filter(|_| !unused());
+        if fault.is_some() && known_len.is_none() && is_unused(&bytes[segment.len as usize..]) {
+            fault = None;
+        }
         let cut = known_len.is_some_and(|known| known > len as u64);
         let fault = fault.or(cut.then_some(Fault::Record(RecordError::CutShort)));
         let ending =

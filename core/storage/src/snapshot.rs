@@ -302,7 +302,10 @@ fn intact_header(whole: &[u8]) -> Option<(&[u8], usize)> {
     let len = u32::from_le_bytes(head[..4].try_into().ok()?) as usize;
     let checksum = u32::from_le_bytes(head[4..].try_into().ok()?);
     let header = rest.get(..len)?;
-    (crc32c::crc32c(header) == checksum).then_some((header, MAGIC.len() + 8 + len))
+    if crc32c::crc32c(header) != checksum {
+        return None;
+    }
+    Some((header, MAGIC.len() + 8 + len))
 }
 
 /// Why a snapshot file can't be used.

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use flotilla_types::{ClusterId, Position, SmallMap};
 
 /// How many bytes of each segment are read: enough for its header and the next record.
-const BEGINNING: u64 = 64 << 10;
+const PREFIX_BYTES: u64 = 64 << 10;
 
 /// A plan of renames. As a [`Disk`], it shows the files as they will be after them.
 pub(super) struct TakeBack<'a> {
@@ -31,8 +31,8 @@ pub(super) struct TakeBack<'a> {
     pub(super) next: u64,
 }
 
-/// A segment, set aside or not.
-struct Found {
+/// A segment, quarantined or not.
+struct FoundSegment {
     file: String,
     original: String,
     sequence: u64,
@@ -41,15 +41,15 @@ struct Found {
     is_used: bool,
 }
 
-impl Found {
+impl FoundSegment {
     /// Reads the beginning of a file. Returns `None` if it is no segment.
-    fn read(disk: &dyn Disk, info: &FileInfo) -> Result<Option<Found>, DiskError> {
+    fn read(disk: &dyn Disk, info: &FileInfo) -> Result<Option<FoundSegment>, DiskError> {
         let original = original_name(info);
         let Some(sequence) = segment_sequence(&original) else {
             return Ok(None);
         };
 
-        let bytes = disk.read_part(&info.name, 0, BEGINNING)?;
+        let bytes = disk.read_part(&info.name, 0, PREFIX_BYTES)?;
         let (header, is_used) = match Record::decode(&bytes) {
             Ok((Record::Segment(header), len)) if header.sequence == sequence => {
                 let state = (header.hard_state, header.last);
@@ -58,7 +58,7 @@ impl Found {
             }
             _ => (None, false),
         };
-        Ok(Some(Found {
+        Ok(Some(FoundSegment {
             file: info.name.clone(),
             original,
             sequence,
@@ -71,7 +71,7 @@ impl Found {
         self.header.as_ref().map(|header| header.identity)
     }
 
-    fn is_aside(&self) -> bool {
+    fn is_quarantined(&self) -> bool {
         self.file != self.original
     }
 }
@@ -94,16 +94,22 @@ fn has_records(mut bytes: &[u8]) -> bool {
 
 /// Returns the newest segment of the newest incarnation that has stored anything, or else of the
 /// first one.
-fn newest_own(segments: &[Found], identity: Identity) -> Option<(&Found, &SegmentHeader)> {
+fn newest_own(
+    segments: &[FoundSegment],
+    identity: Identity,
+) -> Option<(&FoundSegment, &SegmentHeader)> {
     let with_header = segments
         .iter()
-        .filter_map(|one| Some((one, one.header.as_ref()?)));
+        .filter_map(|segment| Some((segment, segment.header.as_ref()?)));
     let own = with_header.filter(|(_, header)| header.identity.is_same_server(identity));
-    let incarnation = |(_, header): (&Found, &SegmentHeader)| header.identity.incarnation;
-    let used = own.clone().filter(|(one, _)| one.is_used).map(incarnation);
+    let incarnation = |(_, header): (&FoundSegment, &SegmentHeader)| header.identity.incarnation;
+    let used = own
+        .clone()
+        .filter(|(segment, _)| segment.is_used)
+        .map(incarnation);
     let wanted = used.max().or(own.clone().map(incarnation).min())?;
-    own.filter(|one| incarnation(*one) == wanted)
-        .max_by_key(|(one, _)| one.sequence)
+    own.filter(|segment| incarnation(*segment) == wanted)
+        .max_by_key(|(segment, _)| segment.sequence)
 }
 
 impl<'a> TakeBack<'a> {
@@ -115,26 +121,35 @@ impl<'a> TakeBack<'a> {
         let files = disk.list();
         let mut segments = Vec::new();
         for info in &files {
-            segments.extend(Found::read(disk, info)?);
+            segments.extend(FoundSegment::read(disk, info)?);
         }
         let Some((newest, header)) = newest_own(&segments, identity) else {
             return Ok(None);
         };
 
         // Find the segment with which the start as another cluster began its log.
-        let later = segments.iter().filter(|one| one.sequence > newest.sequence);
-        let foreign = later.clone().filter_map(|one| {
-            let (found, previous) = one.header.as_ref().map(|it| (it.identity, &it.previous))?;
-            let begins_log = found.node == identity.node && previous.is_empty();
-            (begins_log && found.cluster != identity.cluster).then_some((one, found.cluster))
+        let later = segments
+            .iter()
+            .filter(|segment| segment.sequence > newest.sequence);
+        let foreign = later.clone().filter_map(|segment| {
+            let header = segment.header.as_ref()?;
+            let found = header.identity;
+            let begins_log = found.node == identity.node && header.previous.is_empty();
+            if !begins_log || found.cluster == identity.cluster {
+                return None;
+            }
+            Some((segment, found.cluster))
         });
-        let Some((first, cluster)) = foreign.min_by_key(|(one, _)| one.sequence) else {
+        let Some((first, cluster)) = foreign.min_by_key(|(segment, _)| segment.sequence) else {
             return Ok(None);
         };
 
-        // If that start set nothing aside, only a crash during its recovery explains it, and its
+        // If that start quarantined nothing, only a crash during its recovery explains it, and its
         // log must be empty. A log that was used has another origin, so take nothing back.
-        if !newest.is_aside() && !first.is_aside() && first.is_used && !has_aside(&segments, header)
+        if !newest.is_quarantined()
+            && !first.is_quarantined()
+            && first.is_used
+            && !has_quarantined(&segments, header)
         {
             return Ok(None);
         }
@@ -144,7 +159,10 @@ impl<'a> TakeBack<'a> {
             cluster,
             aside: Vec::new(),
             back: SmallMap::new(),
-            next: later.map(|one| one.sequence + 1).max().unwrap_or_default(),
+            next: later
+                .map(|segment| segment.sequence + 1)
+                .max()
+                .unwrap_or_default(),
         };
         plan.add_segments(&segments, header, first.sequence);
         plan.add_snapshots(&files, identity)?;
@@ -152,31 +170,41 @@ impl<'a> TakeBack<'a> {
         Ok((changes > 0).then_some(plan))
     }
 
-    /// Plans to take back the segments of the log, and to set all others aside. The log has those
+    /// Plans to take back the segments of the log, and to quarantine all others. The log has those
     /// that its `newest` header lists, and maybe damaged ones before the number `end`.
-    fn add_segments(&mut self, segments: &[Found], newest: &SegmentHeader, end: u64) {
-        let belongs = |one: &Found| {
-            let is_listed = newest.previous.iter().any(|it| it.sequence == one.sequence);
-            let is_own = one.identity().is_none_or(|found| found == newest.identity);
-            is_own && (is_listed || (newest.sequence..end).contains(&one.sequence))
+    fn add_segments(&mut self, segments: &[FoundSegment], newest: &SegmentHeader, end: u64) {
+        let belongs = |segment: &FoundSegment| {
+            let is_listed = newest
+                .previous
+                .iter()
+                .any(|listed| listed.sequence == segment.sequence);
+            let is_own = segment
+                .identity()
+                .is_none_or(|found| found == newest.identity);
+            is_own && (is_listed || (newest.sequence..end).contains(&segment.sequence))
         };
-        let live = || segments.iter().filter(|one| !one.is_aside());
+        let live = || segments.iter().filter(|segment| !segment.is_quarantined());
 
-        for one in segments.iter().filter(|one| one.is_aside() && belongs(one)) {
-            let is_there = live().any(|live| live.sequence == one.sequence && belongs(live));
+        for segment in segments
+            .iter()
+            .filter(|segment| segment.is_quarantined() && belongs(segment))
+        {
+            let is_there = live().any(|live| live.sequence == segment.sequence && belongs(live));
             // Of two files that had the same name, one with a header is this log's for certain.
-            if !is_there && (one.header.is_some() || self.back.get(&one.original).is_none()) {
-                self.back.insert(one.original.clone(), one.file.clone());
+            if !is_there && (segment.header.is_some() || self.back.get(&segment.original).is_none())
+            {
+                self.back
+                    .insert(segment.original.clone(), segment.file.clone());
             }
         }
 
-        for one in live().filter(|one| !belongs(one)) {
-            self.set_aside(&one.file);
+        for segment in live().filter(|segment| !belongs(segment)) {
+            self.quarantine(&segment.file);
         }
     }
 
-    /// Plans to take back this server's snapshots, and to set all others aside. Recovery later sets
-    /// aside again those that the log does not name.
+    /// Plans to take back this server's snapshots, and to quarantine all others. Recovery later
+    /// sets aside again those that the log does not name.
     fn add_snapshots(&mut self, files: &[FileInfo], identity: Identity) -> Result<(), DiskError> {
         let mut in_place = Vec::new();
         for info in files {
@@ -189,7 +217,7 @@ impl<'a> TakeBack<'a> {
             match (is_own, original == info.name) {
                 (true, true) => in_place.push(original),
                 (true, false) => drop(self.back.insert(original, info.name.clone())),
-                (false, true) => self.set_aside(&original),
+                (false, true) => self.quarantine(&original),
                 (false, false) => {}
             }
         }
@@ -198,7 +226,7 @@ impl<'a> TakeBack<'a> {
         Ok(())
     }
 
-    fn set_aside(&mut self, file: &str) {
+    fn quarantine(&mut self, file: &str) {
         self.aside
             .push((file.into(), quarantine::name(self.disk, file)));
     }
@@ -241,10 +269,10 @@ impl<'a> TakeBack<'a> {
     }
 }
 
-/// Tells whether any segment by the writer of `newest` is set aside.
-fn has_aside(segments: &[Found], newest: &SegmentHeader) -> bool {
-    let mut aside = segments.iter().filter(|one| one.is_aside());
-    aside.any(|one| one.identity() == Some(newest.identity))
+/// Tells whether any segment by the writer of `newest` is quarantined.
+fn has_quarantined(segments: &[FoundSegment], newest: &SegmentHeader) -> bool {
+    let mut aside = segments.iter().filter(|segment| segment.is_quarantined());
+    aside.any(|segment| segment.identity() == Some(newest.identity))
 }
 
 /// The disk as it will be after the renames. It refuses changes, because recovery only reads.

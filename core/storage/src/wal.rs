@@ -63,7 +63,7 @@ pub struct Segment {
 }
 
 /// The distance between the places of a segment's sparse index, in bytes.
-const STRETCH: u64 = 64 << 10;
+const INDEX_INTERVAL_BYTES: u64 = 64 << 10;
 
 impl Segment {
     pub(super) fn new(sequence: u64) -> Segment {
@@ -99,7 +99,7 @@ impl Segment {
 
         // The entry replaces all from its index on, so their places go.
         while self.places.pop_if(|(first, _)| *first >= index).is_some() {}
-        let near = |(_, begin): &(Index, u64)| offset - begin < STRETCH;
+        let near = |(_, begin): &(Index, u64)| offset - begin < INDEX_INTERVAL_BYTES;
         if index != self.newest.next() || !self.places.last().is_some_and(near) {
             self.places.push((index, offset));
         }
@@ -277,12 +277,11 @@ impl Wal {
             ops.push(DiskOp::Remove { file: old.file });
         }
 
-        let older = self.state.snapshots.first();
-        let kept = self.state.snapshots.len() == SNAPSHOTS_KEPT;
-        let covered = older.filter(|_| kept).map(|mark| mark.position.index);
-        let Some(covered) = covered else {
+        if self.state.snapshots.len() < SNAPSHOTS_KEPT {
             return ops;
-        };
+        }
+        let older = &self.state.snapshots[0];
+        let covered = older.position.index;
 
         while self.segments.len() > 1 {
             let oldest = &self.segments[0];

@@ -74,7 +74,7 @@ fn read_holder(lock: &File) -> Holder {
     let mut text = String::new();
     let read = lock.take(HOLDER_BYTES).read_to_string(&mut text);
     let signed = read.ok().map(|_| text.trim());
-    let plain = signed.filter(|text| text.bytes().all(|b| b.is_ascii_digit()));
+    let plain = signed.filter(|text| text.bytes().all(|byte| byte.is_ascii_digit()));
     Holder(plain.unwrap_or_default().into())
 }
 

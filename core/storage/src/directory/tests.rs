@@ -24,6 +24,7 @@ fn changes_are_there_after_reopening() {
     let place = scratch();
     let path = place.path().join("n1");
     let mut disk = opened(&path);
+
     disk.append("a.log", b"one").expect("room");
     disk.append("a.log", b"two").expect("room");
     disk.sync("a.log").expect("it works");
@@ -33,13 +34,16 @@ fn changes_are_there_after_reopening() {
     disk.append("c", b"").expect("room");
     disk.remove("c").expect("it is there");
     disk.sync_dir().expect("it works");
+
     let listed = [info("a.log", 6), info("b.snap", 9)];
     assert_eq!(disk.list(), listed);
+
     drop(disk);
     let mut disk = opened(&path);
     assert_eq!(disk.list(), listed);
     assert_eq!(disk.read("a.log").as_deref(), Ok(&b"onetwo"[..]));
     assert_eq!(disk.read("b.snap").as_deref(), Ok(&b"threefour"[..]));
+
     disk.append("a.log", b"!").expect("room");
     disk.rename("a.log", "b.snap")
         .expect("the other is replaced");
@@ -75,6 +79,7 @@ fn a_reader_does_not_keep_a_server_out() {
     let place = scratch();
     drop(opened(place.path()));
     let looks = File::open(place.path().join(LOCK)).expect("it was left there");
+
     let looking = std::thread::spawn(move || {
         let mut looked = 0;
         while looked < 20 {
@@ -86,6 +91,7 @@ fn a_reader_does_not_keep_a_server_out() {
             }
         }
     });
+
     while !looking.is_finished() {
         opened(place.path());
     }
@@ -99,6 +105,7 @@ fn names_outside_the_directory_are_refused() {
     let names = [
         "", ".", "..", "a/b", "../a", "/a", "a\\b", "a\0", ".a", "ä", LOCK,
     ];
+
     for name in names {
         let refused = |result: Result<(), DiskError>| {
             let error = result.expect_err(name).to_string();
@@ -111,6 +118,7 @@ fn names_outside_the_directory_are_refused() {
         refused(disk.rename("b", name));
         refused(disk.read(name).map(|_| ()));
     }
+
     disk.append("a", b"x")
         .expect("a refused name is no failure of the disk");
     assert_eq!(disk.list(), [info("a", 1)]);
@@ -124,6 +132,7 @@ fn errors_name_the_missing_file() {
     assert_eq!(disk.read("a"), Err(missing()));
     assert_eq!(disk.sync("a"), Err(missing()));
     assert_eq!(disk.rename("a", "b"), Err(missing()));
+
     let below = place.path().join("no/such");
     let error = Directory::open(&below)
         .expect_err("its parent is missing")
@@ -132,6 +141,7 @@ fn errors_name_the_missing_file() {
         error.contains("no/such can't be created, because "),
         "{error}"
     );
+
     fs::write(place.path().join("file"), "").expect("room");
     let error = Directory::open(&place.path().join("file")).expect_err("no directory");
     assert!(
@@ -370,6 +380,7 @@ fn a_piece_of_a_snapshot_is_read_from_its_file() {
     for op in ops {
         op.execute(&mut disk).expect("room");
     }
+
     let read = |offset, len| disk.read_snapshot_piece(covers, 10, (offset, len));
     assert_eq!(read(0, 10).expect("it is there"), "0123456789");
     assert_eq!(read(7, 3).expect("it is there"), "789");
@@ -383,6 +394,7 @@ fn a_prepared_segment_is_used_and_a_removed_one_prepared() {
     let mut disk = opened(place.path());
     disk.prepare_segment(100_000).expect("room");
     assert_eq!(disk.list(), [], "it is no data yet");
+
     let [first, second] = [1, 2].map(segment_file);
     for file in [&first, &second] {
         disk.append(file, b"one").expect("room");
@@ -390,10 +402,12 @@ fn a_prepared_segment_is_used_and_a_removed_one_prepared() {
         disk.sync(file).expect("it works");
     }
     assert_eq!(disk.list(), [info(&first, 6), info(&second, 6)]);
+
     disk.remove(&first).expect("it is there");
     disk.prepare_segment(50).expect("room");
     disk.append(&first, b"three").expect("room");
     drop(disk);
+
     let disk = opened(place.path());
     assert_eq!(disk.list(), [info(&first, 50), info(&second, 6)]);
     let content = disk.read(&first).expect("it is there");
@@ -406,6 +420,7 @@ fn zeros_ahead_seldom_change_the_length_of_a_segment_and_never_its_records() {
     let mut disk = opened(place.path()).with_zeros_ahead();
     let file = segment_file(1);
     let path = place.path().join(&file);
+
     let mut written = Vec::new();
     let mut lengths = std::collections::BTreeSet::new();
     for number in 0..2_000 {
@@ -416,6 +431,7 @@ fn zeros_ahead_seldom_change_the_length_of_a_segment_and_never_its_records() {
         written.extend(bytes);
         lengths.insert(std::fs::metadata(&path).expect("it is there").len());
     }
+
     assert!(lengths.len() as u64 <= super::zeros_ahead::FIRST_WRITES + 5);
     assert_eq!(disk.list(), [info(&file, written.len() as u64)]);
     let content = std::fs::read(path).expect("it is there");

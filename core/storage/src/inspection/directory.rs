@@ -60,7 +60,7 @@ impl DirectoryInspection {
                 in_use_by,
                 sound: inspection.problems.is_empty(),
                 inspection: Inspection {
-                    checks: inspection.checks.filter(|_| verify),
+                    checks: if verify { inspection.checks } else { None },
                     ..inspection
                 },
             }),

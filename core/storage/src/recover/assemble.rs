@@ -42,7 +42,11 @@ impl State {
     /// Replaces the entries that a newer snapshot covers, if the log contains its last entry.
     pub(super) fn replace_beginning(&mut self, newer: SnapshotFile) {
         let covers = newer.mark.position;
-        let Some(place) = self.entries.iter().position(|one| one.position == covers) else {
+        let Some(place) = self
+            .entries
+            .iter()
+            .position(|entry| entry.position == covers)
+        else {
             return;
         };
         self.entries.drain(..=place);

@@ -95,7 +95,7 @@ impl Snapshots<'_> {
             };
             if self.is_own(found.identity) {
                 let both = [found].into_iter().chain(best);
-                best = both.max_by_key(|one| one.mark.position);
+                best = both.max_by_key(|snapshot| snapshot.mark.position);
             }
         }
         Ok(best)

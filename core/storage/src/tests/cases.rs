@@ -77,12 +77,15 @@ fn identities() -> Vec<Image> {
     let empty = || Server::new(IDENTITY);
     let mut never_ran = image(Case::NeverRan, "an empty disk", empty());
     never_ran.given = IDENTITY;
+
     let mut unreadable = history();
     unreadable.disk.broken = Some(segment_file(2));
     let mut snapshot_unreadable = history();
     snapshot_unreadable.disk.broken = snapshot_unreadable.disk.named(".snap").pop();
+
     let mut newer = history();
     newer.disk.edit(&segment_file(1), newer_format);
+
     let log_of = |identity| {
         let mut server = Server::new(identity);
         server.write(&[term(1), entry(1, 1)]);
@@ -92,10 +95,12 @@ fn identities() -> Vec<Image> {
         node: NodeId(2),
         ..OTHER_CLUSTER
     };
+
     let mut other_snapshot = Server::with_history(OTHER_SERVER);
     other_snapshot.lose_log();
     let mut other_life_snapshot = Server::with_history(OTHER_CLUSTER);
     other_life_snapshot.lose_log();
+
     let mut stray = history();
     let mut other = Server::with_history(OTHER_CLUSTER);
     for index in 13..40 {
@@ -103,6 +108,7 @@ fn identities() -> Vec<Image> {
     }
     let file = other.disk.named(".log").pop().expect("many");
     stray.disk.put(&file, other.disk.bytes(&file).to_vec());
+
     vec![
         never_ran,
         image(Case::DataMissing, "an empty disk of one that ran", empty()),
@@ -180,6 +186,7 @@ fn logs() -> Vec<Image> {
     torn.write_unsynced(&[entry(2, 13)]);
     let (file, place) = torn.find(13);
     torn.disk.edit(&file, |bytes| bytes.truncate(place + 5));
+
     let mut later_page = history();
     let before = later_page.disk.named(".log").pop().expect("many");
     let synced = later_page.disk.bytes(&before).len();
@@ -187,29 +194,37 @@ fn logs() -> Vec<Image> {
     later_page
         .disk
         .edit(&before, |bytes| bytes[synced..synced + 20].fill(0));
+
     let mut zero = history().restarted();
     zero.write_unsynced(&[]);
     let begun = zero.disk.named(".log").pop().expect("many");
     let mut half = zero.clone();
     zero.disk.edit(&begun, Vec::clear);
     half.disk.edit(&begun, |bytes| bytes.truncate(30));
+
     let mut damaged = history();
     let (file, place) = damaged.find(10);
     damaged.flip(&file, place + 9);
+
     let mut header = trimmed();
     header.write(&[]);
     let newest = header.disk.named(".log").pop().expect("some");
     header.flip(&newest, 9);
+
     let mut covered = history();
     covered.flip(&segment_file(1), 20);
+
     let mut cut = history();
     cut.disk.edit(&segment_file(1), |bytes| bytes.truncate(100));
+
     let mut cut_between = history();
     let (file, place) = cut_between.find(10);
     cut_between.disk.edit(&file, |bytes| bytes.truncate(place));
+
     let mut missing = history();
     let (file, _) = missing.find(10);
     missing.disk.delete(&file);
+
     let mut vote_missing = Server::new(IDENTITY);
     vote_missing.write(&[term(1), entry(1, 1)]);
     vote_missing = vote_missing.restarted();
@@ -217,17 +232,23 @@ fn logs() -> Vec<Image> {
     vote_missing = vote_missing.restarted();
     vote_missing.write(&[entry(2, 2)]);
     vote_missing.disk.delete(&segment_file(2));
+
     let mut missing_covered = history();
     missing_covered.disk.delete(&segment_file(2));
+
     let mut gone = history();
     gone.lose_log();
+
     let mut beyond = history();
     beyond.write(&[commit(20)]);
+
     let mut raised = Server::new(IDENTITY);
     raised.write(&[term(2), entry(1, 1), entry(1, 2), entry(1, 3)]);
     raised.snapshot(2);
+
     let mut behind = history();
     behind.write(&[entry(5, 13)]);
+
     vec![
         image(Case::SegmentRead, "all whole", history()),
         image(Case::HardStateUsed, "all whole", history()),
@@ -281,27 +302,32 @@ fn contradictions() -> Vec<Image> {
         let case = Case::Damage;
         Image { case, ..image }
     };
+
     let mark = WriteMark {
         sequence: 99,
         offset: 1,
     };
     let header = history().records(&segment_file(1)).swap_remove(0);
+
     let below = |what, entries: &[Record]| {
         let mut server = only_a_header();
         server.write(entries);
         image(Case::LogContradiction, what, server)
     };
+
     let mut one_write = Server::new(IDENTITY);
     one_write.write(&[term(1), entry(1, 1)]);
     let bytes = one_write.disk.bytes(&segment_file(1)).to_vec();
     let mut one_write = one_write.restarted();
     one_write.write(&[entry(1, 2), commit(2)]);
     one_write.disk.put(&segment_file(3), bytes);
+
     let mut misplaced = history();
     let bytes = misplaced.disk.bytes(&segment_file(1)).to_vec();
     let last = misplaced.disk.named(".log").pop().expect("many");
     let next = segment_sequence(&last).expect("a segment") + 1;
     misplaced.disk.put(&segment_file(next), bytes);
+
     vec![
         wrong("an index is skipped", entry(2, 14)),
         wrong("the term goes down", entry(1, 13)),
@@ -331,41 +357,52 @@ fn snapshots() -> Vec<Image> {
     let state = recovered(&former.disk, RESTARTED);
     former.disk.execute(&state.repairs);
     former.acknowledged = Acknowledged::default();
+
     let mut replaced = history();
     replaced.install(at(2, 20));
+
     let named = |what, case, covers| {
         let mut server = history();
         let mark = server.save(covers);
         server.write(&[Record::Snapshot(mark), Record::Commit(covers.index)]);
         image(case, what, server)
     };
+
     let mut conflict = history();
     conflict.write(&[term(3), entry(2, 13)]);
     let mark = conflict.save(at(3, 13));
     conflict.write(&[Record::Snapshot(mark)]);
     let mut conflict_before = conflict.clone();
     conflict_before.begin_segment();
+
     let mut header_conflict = only_a_header();
     let mark = header_conflict.save(at(3, 12));
     header_conflict.write(&[term(3), Record::Snapshot(mark)]);
+
     let mut unnamed = history();
     unnamed.save(at(2, 11));
+
     let mut unfinished = history();
     unfinished
         .disk
         .execute(&snapshot(IDENTITY, at(2, 11)).1[..2]);
+
     let mut foreign = history();
     foreign.disk.execute(&snapshot(OTHER_SERVER, at(2, 11)).1);
+
     let mut swapped = history();
     let file = newest(&swapped);
     let theirs = Server::with_history(OTHER_CLUSTER);
     swapped.disk.put(&file, theirs.disk.bytes(&file).to_vec());
+
     let mut damaged = history();
     let file = newest(&damaged);
     damaged.flip(&file, 60);
+
     let mut missing = history();
     let file = newest(&missing);
     missing.disk.delete(&file);
+
     let mut gap = history();
     gap.trim();
     gap.snapshot(12);
@@ -373,6 +410,7 @@ fn snapshots() -> Vec<Image> {
     for file in gap.disk.named(".snap") {
         gap.flip(&file, 60);
     }
+
     vec![
         image(Case::SnapshotUsed, "all whole", history()),
         image(
@@ -424,7 +462,10 @@ impl Server {
 fn every_case_has_an_image_with_its_outcome() {
     let images = images();
     for row in cases::all() {
-        let of_row: Vec<&Image> = images.iter().filter(|it| it.case == row.case).collect();
+        let of_row: Vec<&Image> = images
+            .iter()
+            .filter(|image| image.case == row.case)
+            .collect();
         assert!(!of_row.is_empty(), "no image reaches {}", row.id);
         assert_eq!(row.case.to_string(), row.id);
         of_row.iter().for_each(|image| image.check(row));
@@ -446,6 +487,7 @@ impl Image {
                 return;
             }
         };
+
         let steps = &state.report.steps;
         let found: Vec<Case> = steps.iter().map(Finding::case).collect();
         assert!(found.contains(&row.case), "{place}: {found:?}");
@@ -454,6 +496,7 @@ impl Image {
             let lost = matches!(&state.completeness, Completeness::MayBeIncomplete(why) if why.contains(&row.case));
             assert!(lost, "{place}: {:?}", state.completeness);
         }
+
         check_outcome(&state, &self.acknowledged, &place);
         self.check_set_aside(&state, &place);
         check_idempotent(&self.disk, &state);
@@ -535,6 +578,7 @@ fn a_file_set_aside_never_replaces_another() {
         let taken = format!("{name}.quarantine{taken}");
         server.disk.put(&taken, vec![1]);
     }
+
     let state = recovered(&server.disk, RESTARTED);
     let to = format!("{name}.quarantine-4");
     let aside =
@@ -561,8 +605,10 @@ fn files_set_aside_are_listed_before_they_are_renamed() {
     let mut server = history();
     server.save(at(2, 11));
     server.disk.put("old.log.quarantine", vec![1]);
+
     let state = recovered(&server.disk, RESTARTED);
     let listed = list_quarantine(&server.disk, &state.repairs);
+
     let of = |file: &Quarantined| (file.original_name.clone(), file.len);
     let snapshot = "snapshot-00000000000000000011-0000000002.snap";
     let bytes = 50;
@@ -572,6 +618,7 @@ fn files_set_aside_are_listed_before_they_are_renamed() {
     assert_eq!(of(old), ("old.log".into(), 1));
     assert_eq!(of(new).0, snapshot);
     assert!(new.len > bytes, "the whole file");
+
     server.disk.execute(&state.repairs);
     assert_eq!(list_quarantine(&server.disk, &[]), listed);
 }
@@ -581,6 +628,7 @@ fn files_set_aside_are_listed_before_they_are_renamed() {
 fn all_segments_before_a_new_incarnation_are_set_aside() {
     let mut disk = earlier_incarnation().disk;
     disk.edit(&segment_file(1), |bytes| bytes[9] ^= 0x10);
+
     let state = recovered(&disk, RESTARTED);
     assert_eq!(
         state.completeness,
@@ -588,6 +636,7 @@ fn all_segments_before_a_new_incarnation_are_set_aside() {
         "{:#?}",
         state.report
     );
+
     let mut segments = disk.named(".log");
     segments.pop();
     let why_aside = |step: &Finding| match step {
@@ -618,8 +667,8 @@ fn a_refusal_names_the_owner_of_the_disk() {
     let error = recover(&server.disk, RESTARTED, &config())
         .expect_err("the disk belongs to another server");
     let text = error.to_string();
-    let [theirs, ours] =
-        [OTHER_SERVER, RESTARTED].map(|it| format!("{} of cluster {}", it.node, it.cluster));
+    let [theirs, ours] = [OTHER_SERVER, RESTARTED]
+        .map(|identity| format!("{} of cluster {}", identity.node, identity.cluster));
     assert!(
         text.contains(&format!("belongs to {theirs}, but this is {ours}")),
         "{text}"

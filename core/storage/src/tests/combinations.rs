@@ -123,6 +123,7 @@ fn damage_log(server: &mut Server, log: Log) {
     ) {
         server.write(&[]);
     }
+
     let first = segments[0].clone();
     let middle = segments[(segments.len() - 1) / 2].clone();
     match log {
@@ -180,15 +181,23 @@ fn acknowledged_data_is_missing_only_if_recovery_says_so() {
         History::SecondIncarnation,
     ];
     let besides = [Beside::Nothing, Beside::Unnamed, Beside::OtherCluster];
+
     for past in histories {
-        for (newest, older) in FILES.into_iter().flat_map(|n| FILES.map(|o| (n, o))) {
-            for (log, beside) in LOGS.into_iter().flat_map(|l| besides.map(|b| (l, b))) {
+        for (newest, older) in FILES
+            .into_iter()
+            .flat_map(|newest| FILES.map(|older| (newest, older)))
+        {
+            for (log, beside) in LOGS
+                .into_iter()
+                .flat_map(|log| besides.map(|beside| (log, beside)))
+            {
                 let mut server = history(past);
                 let names = server.disk.named(".snap");
                 damage_log(&mut server, log);
                 damage_snapshot(&mut server, &names[names.len() - 1], newest);
                 damage_snapshot(&mut server, &names[names.len().saturating_sub(2)], older);
                 put_beside(&mut server, beside);
+
                 let place = format!("{past:?} {newest:?} {older:?} {log:?} {beside:?}");
                 let kept = check(&server, &place);
                 *counts.entry(kept).or_insert(0) += 1;
@@ -202,6 +211,7 @@ fn acknowledged_data_is_missing_only_if_recovery_says_so() {
             }
         }
     }
+
     println!("{} kept, {} lost", counts[&true], counts[&false]);
     assert!(counts[&true] > 500 && counts[&false] > 500);
 }

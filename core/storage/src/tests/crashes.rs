@@ -67,14 +67,18 @@ impl Crashes {
             "{:#?}",
             state.report
         );
+
         let mut missing = acknowledged.missing_in(&state);
         let mut possible = acknowledged.clone();
         for record in &self.writing {
             possible.note(record);
-            missing = missing.filter(|_| possible.missing_in(&state).is_some());
+            if missing.is_some() && possible.missing_in(&state).is_none() {
+                missing = None;
+            }
         }
         assert_eq!(missing, None, "{:#?}", state.report);
         check_idempotent(disk, &state);
+
         let torn =
             |finding: &Finding| matches!(finding.case(), Case::TornTail | Case::SegmentUnfinished);
         state.report.steps.iter().any(torn)
@@ -116,17 +120,20 @@ fn no_crash_loses_acknowledged_data() {
             run.trim();
         }
     }
+
     run.write(&[term(3), entry(2, 13), entry(2, 14)]);
     run.write(&[entry(3, 13)]);
     let mark = run.save(at(3, 20));
     run.write(&[Record::Reset(mark), commit(20)]);
     run.trim();
+
     let state = recovered(&run.server.disk, RESTARTED);
     run.execute(&state.repairs);
     run.server.wal = state.wal;
     for index in 21..=26 {
         run.write(&[entry(3, index)]);
     }
+
     println!("{} crashes, {} with something torn", run.tried, run.torn);
     assert!(run.tried > 900 && run.torn > 100);
     assert!(
@@ -144,6 +151,7 @@ fn a_crash_during_repairs_keeps_the_new_incarnation_or_begins_another() {
     let (file, place) = server.find(10);
     server.flip(&file, place + 9);
     let lost = recovered(&server.disk, RESTARTED);
+
     let mut kept = 0;
     let mut again = 0;
     for op in &lost.repairs {
@@ -157,6 +165,7 @@ fn a_crash_during_repairs_keeps_the_new_incarnation_or_begins_another() {
                     ..IDENTITY
                 };
                 let state = recovered(&crashed, next);
+
                 check_one_history(&state);
                 check_idempotent(&crashed, &state);
                 match state.completeness {
@@ -177,6 +186,7 @@ fn a_crash_during_repairs_keeps_the_new_incarnation_or_begins_another() {
             }
         }
     }
+
     println!("{kept} went on as incarnation 5, {again} as 6");
     assert!(kept > 100 && again > 10);
 }
@@ -189,10 +199,12 @@ fn a_tail_torn_at_any_byte_is_always_skipped() {
     let acknowledged = server.acknowledged.clone();
     server.write_unsynced(&[entry(1, 2)]);
     let longer = server.disk.bytes("wal-00000001.log").len();
+
     for cut in whole..longer {
         let mut torn = server.disk.clone();
         torn.edit("wal-00000001.log", |bytes| bytes.truncate(cut));
         assert_eq!(indexes(&recovered(&torn, RESTARTED)), [1], "cut at {cut}");
+
         // The server continues in a new segment, and later recoveries still know that the tail was
         // torn.
         let mut server = Server::start(torn, RESTARTED, acknowledged.clone());
@@ -237,10 +249,12 @@ fn the_next_run_does_not_remove_trimmed_files_again() {
     }
     server.trim();
     assert_eq!(server.disk.named(".snap").len(), 2);
+
     let mut server = server.restarted();
     server.snapshot(15);
     server.trim();
     assert_eq!(server.disk.named(".snap").len(), 2);
+
     let state = recovered(&server.disk, RESTARTED);
     assert_eq!(
         (indexes(&state), state.completeness),

@@ -44,7 +44,7 @@ enum Kind {
 
 /// Classifies the result for a damaged disk. Panics if the state is wrong and recovery has not
 /// noticed.
-fn judge(disk: &MemoryDisk, (before, after): (&Recovered, &Recovered), place: &str) -> Kind {
+fn judge(disk: &MemoryDisk, before: &Recovered, after: &Recovered, place: &str) -> Kind {
     let Ok(state) = recover(disk, RESTARTED, &Config::default()) else {
         return Kind::Refused;
     };
@@ -53,6 +53,7 @@ fn judge(disk: &MemoryDisk, (before, after): (&Recovered, &Recovered), place: &s
     if state.completeness != Completeness::Complete {
         return Kind::TrustLost;
     }
+
     let written = |found: &LogEntry| {
         let index = found.position.index.0;
         Record::Entry(found.clone()) == entry(term_of(index), index)
@@ -63,6 +64,7 @@ fn judge(disk: &MemoryDisk, (before, after): (&Recovered, &Recovered), place: &s
         no_more && state.entries.iter().all(written),
         "silently wrong: {place}: {state:#?}"
     );
+
     if state.hard_state == after.hard_state && reached == (last(after), after.commit) {
         Kind::Same
     } else if state.hard_state == before.hard_state
@@ -96,21 +98,23 @@ fn recovery_notices_every_changed_byte() {
                 let mut disk = server.disk.clone();
                 disk.edit(&file, |bytes| bytes[place] ^= bits);
                 let name = format!("{file}, byte {place}, {bits:#x}");
-                let kind = judge(&disk, (&before, &after), &name);
+                let kind = judge(&disk, &before, &after, &name);
                 *counts.entry((file.clone(), kind)).or_insert(0) += 1;
             }
         }
     }
+
     for ((file, kind), count) in &counts {
         println!("{file}: {count} {kind:?}");
     }
     let of = |kind| {
         counts
             .iter()
-            .filter(|((_, it), _)| *it == kind)
+            .filter(|((_, counted), _)| *counted == kind)
             .map(|(_, n)| *n)
             .sum::<u32>()
     };
+
     let same = of(Kind::Same);
     let lost = of(Kind::TrustLost);
     let tail = of(Kind::UnsyncedTailMissing);
@@ -131,15 +135,16 @@ fn recovery_notices_every_cut_or_returns_an_earlier_state() {
             let mut disk = server.disk.clone();
             disk.edit(&file, |bytes| bytes.truncate(len));
             let name = format!("{file} cut to {len}");
-            let kind = judge(&disk, (&before, &after), &name);
+            let kind = judge(&disk, &before, &after, &name);
             assert!(kind != Kind::EndMissing || file == open, "{name}");
             *counts.entry((file.clone(), kind)).or_insert(0) += 1;
         }
     }
+
     for ((file, kind), count) in &counts {
         println!("{file}: {count} {kind:?}");
     }
-    let seen = |kind| counts.keys().any(|(_, it)| *it == kind);
+    let seen = |kind| counts.keys().any(|(_, counted)| *counted == kind);
     assert!(seen(Kind::TrustLost) && seen(Kind::EndMissing) && seen(Kind::UnsyncedTailMissing));
     assert!(!seen(Kind::Refused));
 }
@@ -170,10 +175,12 @@ fn apply_damage(server: &mut Server, damage: &Damage) {
     if names.is_empty() {
         return;
     }
+
     let name = |index: &prop::sample::Index| names[index.index(names.len())].clone();
     match damage {
         Damage::Flip(file, place) => {
-            let (file, len) = (name(file), server.disk.bytes(&name(file)).len());
+            let file = name(file);
+            let len = server.disk.bytes(&file).len();
             if len > 0 {
                 server.flip(&file, place.index(len));
             }

@@ -189,7 +189,10 @@ impl Disk for MemoryDisk {
     }
 
     fn read(&self, file: &str) -> Result<Bytes, DiskError> {
-        let fails_once = self.fails_once.borrow_mut().take_if(|one| one == file);
+        let fails_once = self
+            .fails_once
+            .borrow_mut()
+            .take_if(|failing| failing == file);
         if fails_once.is_some() || self.broken.as_deref() == Some(file) {
             let reason = "it does not answer".into();
             return Err(DiskError::Failed {

@@ -37,6 +37,7 @@ fn kept(server: &Server) -> Recovered {
 fn an_intact_disk_reports_only_what_is_used() {
     let server = history();
     let state = kept(&server);
+
     let used = [
         Case::HardStateUsed,
         Case::SnapshotUsed,
@@ -44,6 +45,7 @@ fn an_intact_disk_reports_only_what_is_used() {
         Case::Ready,
     ];
     assert_eq!(cases_in(&state), used);
+
     let files = server.disk.named(".log").into_iter();
     let read = files.map(|file| {
         let written = server.records(&file);

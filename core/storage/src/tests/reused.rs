@@ -10,12 +10,14 @@ fn old_records_behind_the_last_write_count_for_nothing() {
     server.trim();
     let before = recovered(&server.disk, RESTARTED);
     let newest = server.disk.named(".log").pop().expect("it has a log");
+
     // The header was overwritten in any case.
     let (_, mut offset) = Record::decode(&old).expect("a header");
     while let Ok((record, len)) = Record::decode(&old[offset..]) {
         let mut disk = server.disk.clone();
         disk.edit(&newest, |bytes| bytes.extend(&old[offset..]));
         let state = recovered(&disk, RESTARTED);
+
         assert_eq!(
             state.completeness,
             Completeness::Complete,
@@ -31,5 +33,6 @@ fn old_records_behind_the_last_write_count_for_nothing() {
         );
         offset += len;
     }
+
     assert_eq!(offset, old.len());
 }

@@ -90,6 +90,7 @@ impl Acknowledged {
             .entries
             .last()
             .map_or(covers, |last| last.position.index.0);
+
         if state.hard_state.term < self.hard_state.term {
             return Some(format!("{:?}", self.hard_state));
         }
@@ -103,6 +104,7 @@ impl Acknowledged {
         if last < self.last {
             return Some(format!("entries up to {}, {last} there", self.last));
         }
+
         let held = |index: u64| {
             let entry = &state.entries[(index - covers - 1) as usize];
             self.entries.get(&index).is_none_or(|own| own == entry)
@@ -301,10 +303,12 @@ pub(super) fn check_one_history(state: &Recovered) {
         assert!(entry.position.term >= last.term, "terms never go down");
         last = entry.position;
     }
+
     let commit = state.commit;
     let term = state.hard_state.term;
     assert!(covers.index <= commit && commit <= last.index);
     assert!(last.term <= term, "{} <= {term}", last.term);
+
     let removes = |op: &DiskOp| matches!(op, DiskOp::Remove { .. });
     assert!(
         !state.repairs.iter().any(removes),
@@ -321,6 +325,7 @@ pub(super) fn check_idempotent(disk: &MemoryDisk, once: &Recovered) {
     let mut disk = disk.clone();
     disk.execute(&once.repairs);
     let never_ran = once.report.steps.contains(&Finding::NeverRan);
+
     for incarnation in [8, 9] {
         let incarnation = if never_ran {
             Incarnation::FIRST
@@ -332,6 +337,7 @@ pub(super) fn check_idempotent(disk: &MemoryDisk, once: &Recovered) {
             ..IDENTITY
         };
         let again = recovered(&disk.crashed(), given);
+
         assert_eq!(again, recovered(&disk, given), "all is durable");
         assert_eq!(
             again.completeness,
@@ -340,11 +346,17 @@ pub(super) fn check_idempotent(disk: &MemoryDisk, once: &Recovered) {
             again.report
         );
         assert_eq!(again.identity, once.identity);
-        let state = |it: &Recovered| {
-            let snapshot = it.snapshot.clone();
-            (it.hard_state, it.commit, snapshot, it.entries.clone())
+        let state = |recovered: &Recovered| {
+            let snapshot = recovered.snapshot.clone();
+            (
+                recovered.hard_state,
+                recovered.commit,
+                snapshot,
+                recovered.entries.clone(),
+            )
         };
         assert_eq!(state(&again), state(once));
+
         let next = again.wal.segments().last().map(Segment::file);
         let harmless = |op: &DiskOp| match op {
             DiskOp::Sync { .. } | DiskOp::SyncDir => true,

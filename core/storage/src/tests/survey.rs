@@ -24,7 +24,10 @@ fn the_survey_describes_every_file() {
     assert_eq!(names(&survey.quarantine), ["a.log.quarantine"]);
     assert_eq!(names(&survey.others), ["notes.txt"]);
 
-    let segments = survey.segments.iter().map(|one| one.info.name.clone());
+    let segments = survey
+        .segments
+        .iter()
+        .map(|segment| segment.info.name.clone());
     assert_eq!(segments.collect::<Vec<_>>(), server.disk.named(".log"));
     for segment in &survey.segments {
         let name = &segment.info.name;
@@ -52,14 +55,16 @@ fn the_survey_still_reports_a_torn_tail_after_later_writes() {
     server.write_unsynced(&[entry(2, 13)]);
     let (file, place) = server.find(13);
     server.disk.edit(&file, |bytes| bytes.truncate(place + 5));
+
     let torn = |server: &Server| {
         let survey = surveyed(&server.disk);
         let of_file = survey
             .segments
             .into_iter()
-            .filter(|one| one.info.name == file);
-        of_file.map(|one| one.ending).collect::<Vec<_>>()
+            .filter(|segment| segment.info.name == file);
+        of_file.map(|segment| segment.ending).collect::<Vec<_>>()
     };
+
     let valid = place as u64;
     assert_eq!(torn(&server), [Ending::Torn { valid }]);
     assert_eq!(torn(&server.restarted()), [Ending::Torn { valid }]);
@@ -125,6 +130,7 @@ fn survey_and_recovery_find_the_same_damage() {
     let (server, _, _) = directory();
     let mut sound = 0;
     let mut damaged = 0;
+
     for file in server.disk.named(".log") {
         for place in 0..server.disk.bytes(&file).len() {
             let mut changed = server.disk.clone();
@@ -142,6 +148,7 @@ fn survey_and_recovery_find_the_same_damage() {
             }
         }
     }
+
     println!("{sound} torn at most, {damaged} damaged");
     assert!(sound > 100 && damaged > 300);
 }

@@ -51,13 +51,16 @@ fn trimming_removes_only_segments_covered_by_the_older_snapshot() {
     (1..=5).for_each(|index| server.write(&[entry(1, index)]));
     server.snapshot(2);
     server.snapshot(4);
+
     server.trim();
+
     let left: Vec<_> = (4..=8).map(segment_file).collect();
     assert_eq!(
         server.disk.named(".log"),
         left,
         "entry 3 stands in the fourth"
     );
+
     let state = recovered(&server.disk, RESTARTED);
     assert_eq!(
         (indexes(&state), state.completeness),
