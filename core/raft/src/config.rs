@@ -175,26 +175,33 @@ mod tests {
             change(&mut config);
             config.validate().expect_err("out of range").field
         };
+
         assert_eq!(
-            refused(|c| c.election_timeout_min = Duration::millis(60)),
+            refused(|config| config.election_timeout_min = Duration::millis(60)),
             "election_timeout_min"
         );
         assert_eq!(
-            refused(|c| c.election_timeout_max = Duration::millis(150)),
+            refused(|config| config.election_timeout_max = Duration::millis(150)),
             "election_timeout_max"
         );
         assert_eq!(
-            refused(|c| c.heartbeat_interval = Duration::ZERO),
+            refused(|config| config.heartbeat_interval = Duration::ZERO),
             "heartbeat_interval"
         );
-        assert_eq!(refused(|c| c.append_entries = 0), "append_entries");
-        assert_eq!(refused(|c| c.clock_drift_ppm = 600_000), "clock_drift_ppm");
         assert_eq!(
-            refused(|c| c.clock_jump_bound = Duration::millis(80)),
+            refused(|config| config.append_entries = 0),
+            "append_entries"
+        );
+        assert_eq!(
+            refused(|config| config.clock_drift_ppm = 600_000),
+            "clock_drift_ppm"
+        );
+        assert_eq!(
+            refused(|config| config.clock_jump_bound = Duration::millis(80)),
             "clock_jump_bound"
         );
         assert_eq!(
-            refused(|c| c.snapshot_chunk_bytes = 0),
+            refused(|config| config.snapshot_chunk_bytes = 0),
             "snapshot_chunk_bytes"
         );
     }

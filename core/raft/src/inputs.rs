@@ -200,7 +200,7 @@ impl Raft {
             Role::PreCandidate(_) | Role::Candidate(_) => self.campaign(now, out),
             Role::Leader(leader) => {
                 let due = now >= leader.heartbeat_at;
-                self.expire_hand_over(now, out);
+                self.expire_transfer(now, out);
                 if due && !self.step_down_without_quorum(now, out) {
                     self.heartbeat(now, out);
                 }
@@ -246,7 +246,7 @@ impl Raft {
     pub(crate) fn after_input(&mut self, now: Instant, out: &mut Output) {
         if let Role::Leader(_) = &self.role {
             self.renew_lease(out);
-            self.advance_hand_over(out);
+            self.advance_transfer(out);
             self.advance_membership_change(now, out);
             self.replicate(now, out);
         }

@@ -226,6 +226,6 @@ impl Raft {
     /// Returns a follower's progress if it is in the state `Replicate`.
     fn streaming(&self, node: NodeId) -> Option<&Progress> {
         self.progress(node)
-            .filter(|one| matches!(one.state, ProgressState::Replicate { .. }))
+            .filter(|follower| matches!(follower.state, ProgressState::Replicate { .. }))
     }
 }

@@ -29,7 +29,9 @@ impl Raft {
     /// Returns what a new leader appends first: an empty entry, unless it founds the cluster.
     pub(crate) fn first_payload_of_term(&mut self) -> Payload {
         let command = self.founding_command.take();
-        let command = command.filter(|_| self.log.last() == Position::ZERO);
+        if self.log.last() != Position::ZERO {
+            return Payload::Noop;
+        }
         command.map_or(Payload::Noop, Payload::Command)
     }
 

@@ -9,7 +9,7 @@ use crate::{Raft, Role};
 use flotilla_types::{Duration, Instant};
 
 /// For how many of the longest election timeouts a leader that has stepped down starts no election.
-const ABSTAINS: u64 = 5;
+const ABSTENTION_TIMEOUTS: u64 = 5;
 
 impl Raft {
     /// Ends this leadership, and lets the others elect a successor. The server still votes. Later
@@ -29,6 +29,6 @@ impl Raft {
 
     /// Returns for how long a former leader starts no election.
     pub(crate) fn abstention(&self) -> Duration {
-        self.config.election_timeout_max.times(ABSTAINS)
+        self.config.election_timeout_max.times(ABSTENTION_TIMEOUTS)
     }
 }

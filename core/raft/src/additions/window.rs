@@ -103,6 +103,11 @@ impl Window {
         self.keeps_up
     }
 
+    /// Whether the follower is known not to keep up.
+    pub(crate) fn lags(&self) -> bool {
+        self.keeps_up.is_some_and(|keeps_up| !keeps_up)
+    }
+
     /// Whether messages wait on the link for longer than they should, or the follower doesn't
     /// answer.
     pub(crate) fn is_late(&self, now: Instant) -> bool {

@@ -52,7 +52,8 @@ impl Raft {
 
         let replaces_log = rules::install(&self.log, self.commit, covers) == Install::ReplaceLog;
         let mut followers = self.followers().iter();
-        let discards = replaces_log && followers.any(|one| one.next > covers.index.next());
+        let discards =
+            replaces_log && followers.any(|follower| follower.next > covers.index.next());
         if discards {
             out.events.push(Event::SnapshotDiscarded { covers });
         }

@@ -91,10 +91,10 @@ impl Raft {
         if let Some(decision) = by_reader {
             let is_yes = out.report_decision(decision);
             // If an injected bug would have granted the vote as well, both are reported.
-            let event = by_bugs
-                .ok()
-                .flatten()
-                .filter(|_| is_yes && !ask.is_pre_vote);
+            let event = match by_bugs {
+                Ok(event) if is_yes && !ask.is_pre_vote => event,
+                _ => None,
+            };
             return Verdict::Overruled { is_yes, event };
         }
 

@@ -1,4 +1,5 @@
-//! What a server reports when an injected bug has made it break a rule. The page explains each effect.
+//! What a server reports when an injected bug has made it break a rule. The playground explains
+//! each effect.
 
 use crate::internal::{Event, Output};
 use crate::{AppendRefusal, VoteRefusal};

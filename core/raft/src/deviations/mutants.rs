@@ -24,8 +24,8 @@ impl Raft {
         self
     }
 
-    /// Replaces the settings and the injected bugs of a server that was decoded, or that a simulation
-    /// takes over. Running timers keep their ends.
+    /// Replaces the settings and the injected bugs of a server that was decoded, or that a
+    /// simulation takes over. Running timers keep their ends.
     pub fn configure(&mut self, config: std::sync::Arc<crate::Config>, mutants: Mutants) {
         self.config = config;
         self.mutants = mutants;
@@ -85,8 +85,8 @@ impl Raft {
 
 /// Elections.
 impl Raft {
-    /// Judges a refused request again without each reason that an injected bug ignores. If the vote is
-    /// granted only for that, returns the event that names the first such bug.
+    /// Judges a refused request again without each reason that an injected bug ignores. If the vote
+    /// is granted only for that, returns the event that names the first such bug.
     pub(crate) fn bug_voting(
         &self,
         mut answer: Result<(), VoteRefusal>,
@@ -164,7 +164,10 @@ impl Raft {
             candidate: vote?,
             term: self.term,
         };
-        vote.filter(|_| !self.acts(KnownBug::VoteNotDurable, || effect, out))
+        if self.acts(KnownBug::VoteNotDurable, || effect, out) {
+            return None;
+        }
+        vote
     }
 
     /// Whether a server gets its vote back although it has not caught up.
@@ -361,7 +364,10 @@ impl Raft {
     /// before it.
     pub(crate) fn bug_joining_round(&mut self, out: &mut Output) -> Option<&mut Vec<Reader>> {
         let bug = KnownBug::ReadJoinsEarlierRound;
-        let (true, Role::Leader(leader)) = (self.has_mutant(bug), &mut self.role) else {
+        if !self.has_mutant(bug) {
+            return None;
+        }
+        let Role::Leader(leader) = &mut self.role else {
             return None;
         };
         let round = leader.reads.confirming.as_mut()?;
@@ -388,7 +394,9 @@ impl Raft {
         out: &mut Output,
     ) -> Instant {
         let bug = self.first_on([KnownBug::LeaseFromReceipt, KnownBug::DriftIgnored]);
-        if let Some(bug) = bug.filter(|_| former.is_none()) {
+        if let Some(bug) = bug
+            && former.is_none()
+        {
             out.report_bug(bug, BugEffect::LeaseTooLong);
         }
         if self.has_mutant(KnownBug::LeaseFromReceipt) {

@@ -113,7 +113,7 @@ impl Raft {
             ask.term
         };
         let own_term = if ask.is_pre_vote { term } else { me.term };
-        let vote = self.vote.filter(|_| !ask.is_pre_vote);
+        let vote = if ask.is_pre_vote { None } else { self.vote };
         let values = [
             candidate.0.into(),
             term.0,
@@ -126,7 +126,10 @@ impl Raft {
         ];
 
         let grants = rule.holds(&values);
-        (grants != raft_grants).then(|| RuleDecision::new(question, grants, &values))
+        if grants == raft_grants {
+            return None;
+        }
+        Some(RuleDecision::new(question, grants, &values))
     }
 
     /// Asks the reader's rule whether to accept an append.

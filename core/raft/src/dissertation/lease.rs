@@ -89,9 +89,11 @@ impl Raft {
             if node == self.id {
                 return Index(lease.round);
             }
-            let follower = progress.iter().find(|one| one.node == node);
-            let counted = follower.filter(|_| !on_hold.contains(&node));
-            Index(counted.map_or(0, |one| one.round))
+            if on_hold.contains(&node) {
+                return Index::ZERO;
+            }
+            let follower = progress.iter().find(|follower| follower.node == node);
+            Index(follower.map_or(0, |follower| follower.round))
         };
         let Index(round) = self.membership().quorum().reached_by_majority(answered);
 
@@ -120,7 +122,9 @@ impl Raft {
     /// The end of the latest lease, which may be in the past.
     #[must_use]
     pub fn lease_until(&self) -> Option<Instant> {
-        self.lease().filter(|it| it.is_on && !it.is_given_up)?.until
+        self.lease()
+            .filter(|lease| lease.is_on && !lease.is_given_up)?
+            .until
     }
 
     /// Whether this leader's lease allows it to answer a read now. Reports the reason either way.

@@ -38,7 +38,7 @@ impl Raft {
         }
         out.events.push(Event::TransferStarted { to });
 
-        self.advance_hand_over(out);
+        self.advance_transfer(out);
         self.replicate(now, out);
         self.assert_invariants();
         Ok(to)
@@ -57,7 +57,10 @@ impl Raft {
         let on_hold = self.votes_on_hold();
         voters.retain(|voter| !on_hold.contains(voter));
         let best = || {
-            let followers = leader.progress.iter().filter(|p| voters.contains(&p.node));
+            let followers = leader
+                .progress
+                .iter()
+                .filter(|follower| voters.contains(&follower.node));
             let best = followers.max_by_key(|progress| (progress.matched, progress.heard_at));
             best.map(|progress| progress.node)
         };
@@ -72,7 +75,7 @@ impl Raft {
 
     /// Asks the successor to start an election once it has every entry and all are committed. So
     /// clients get their answers from the leader that they asked.
-    pub(crate) fn advance_hand_over(&mut self, out: &mut Output) {
+    pub(crate) fn advance_transfer(&mut self, out: &mut Output) {
         let Role::Leader(leader) = &self.role else {
             return;
         };
@@ -131,7 +134,7 @@ impl Raft {
     }
 
     /// Gives up a transfer that has taken too long, so that the leader accepts proposals again.
-    pub(crate) fn expire_hand_over(&mut self, now: Instant, out: &mut Output) {
+    pub(crate) fn expire_transfer(&mut self, now: Instant, out: &mut Output) {
         let Role::Leader(leader) = &mut self.role else {
             return;
         };

@@ -86,8 +86,11 @@ impl Raft {
         let why = CommitReason::Quorum {
             matched,
             needed: majority(membership.voters.len()) as u64,
-            needed_of_old: (membership.is_joint())
-                .then(|| majority(membership.outgoing.len()) as u64),
+            needed_of_old: if membership.is_joint() {
+                Some(majority(membership.outgoing.len()) as u64)
+            } else {
+                None
+            },
         };
 
         // The committed entries make room for new proposals.

@@ -44,7 +44,7 @@ impl Raft {
         let newest = self
             .snapshot
             .as_ref()
-            .map_or(Index::ZERO, |it| it.covers.index);
+            .map_or(Index::ZERO, |snapshot| snapshot.covers.index);
         first.max(newest)
     }
 

@@ -105,8 +105,8 @@ impl Durability {
         }
     }
 
-    pub(crate) fn has_stored(&self, what: After) -> bool {
-        self.is_durable(self.newest(what))
+    pub(crate) fn has_stored(&self, after: After) -> bool {
+        self.is_durable(self.newest(after))
     }
 
     pub(crate) fn is_full(&self) -> bool {
@@ -246,14 +246,17 @@ mod tests {
         let mut durability = Durability::recovered(Index::ZERO);
         durability.hard_state_issued();
         durability.log_issued(Index(1));
+
         assert_eq!(
             durability.hold_until_durable(After::HardState, NodeId(2), vote(1)),
             None
         );
+
         assert_eq!(
             durability.mark_durable(1).collect::<Vec<_>>(),
             [(NodeId(2), vote(1))]
         );
+
         assert_eq!(
             durability.hold_until_durable(After::HardState, NodeId(2), vote(1)),
             Some(vote(1))
@@ -285,6 +288,7 @@ mod tests {
         let mut durability = Durability::recovered(Index::ZERO);
         durability.hard_state_issued();
         durability.log_issued(Index(1));
+
         assert_eq!(
             durability.hold_until_durable(After::Log, NodeId(2), vote(1)),
             None
@@ -294,10 +298,12 @@ mod tests {
             durability.hold_until_durable(After::HardState, NodeId(2), vote(2)),
             None
         );
+
         let held = durability
             .waiting_messages()
             .map(|(_, _, message)| message.term().0);
         assert_eq!(held.collect::<Vec<_>>(), [1, 2]);
+
         let order: Vec<_> = durability
             .mark_durable(2)
             .map(|(_, message)| message.term().0)

@@ -103,7 +103,10 @@ impl Raft {
 
         // Step 4: append the entries that are not in the log yet.
         if let Some(first) = merge.first() {
-            for entry in entries.into_iter().skip_while(|it| it.position != first) {
+            let new_entries = entries
+                .into_iter()
+                .skip_while(|entry| entry.position != first);
+            for entry in new_entries {
                 self.store_entry(entry, out);
             }
             out.report(|| Event::EntriesAppended {
@@ -195,7 +198,10 @@ impl Raft {
         });
 
         // With an injected bug the server carries on, so that the checks can show the harm.
-        conflict.filter(|_| !self.mutants.has_bugs())
+        if self.mutants.has_bugs() {
+            return None;
+        }
+        conflict
     }
 
     /// Follows `leader` and resets the election timer. Returns false if this server leads the term

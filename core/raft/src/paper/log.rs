@@ -137,7 +137,10 @@ impl Log {
     /// The first entry of the same term as the one at `index`, as far as the log goes back.
     #[must_use]
     pub fn first_of_term_at(&self, index: Index) -> Option<Position> {
-        let term = self.term_at(index).filter(|_| index >= self.first())?;
+        if index < self.first() {
+            return None;
+        }
+        let term = self.term_at(index)?;
         let first = self.terms[self.term_place(index)].index;
         Some(Position::new(term, first.max(self.first())))
     }
@@ -315,6 +318,7 @@ mod tests {
             let mut log = Log::new(Position::ZERO, []);
             let mut model = vec![Position::ZERO];
             let mut disk_only = 0;
+
             for _ in 0..rng.below(40) {
                 let first = model[0].index.0;
                 let last = model[model.len() - 1];
@@ -322,7 +326,7 @@ mod tests {
                 match rng.below(10) {
                     0 => {
                         log.compact(Index(rng.between(first, last.index.0)));
-                        model.retain(|it| it.index >= log.base().index);
+                        model.retain(|position| position.index >= log.base().index);
                     }
                     1 => {
                         let upto = rng.between(disk_only, last.index.0);
@@ -332,7 +336,7 @@ mod tests {
                     2 if last.index.0 > disk_only => {
                         let from = rng.between(disk_only + 1, last.index.0);
                         log.truncate_from(Index(from));
-                        model.retain(|it| it.index.0 < from);
+                        model.retain(|position| position.index.0 < from);
                     }
                     _ => {
                         let term = Term(last.term.0 + u64::from(rng.below(4) == 0));
@@ -341,15 +345,20 @@ mod tests {
                     }
                 }
             }
+
             for index in 0..50 {
-                let known = model.iter().find(|it| it.index.0 == index);
-                assert_eq!(log.term_at(Index(index)), known.map(|it| it.term));
+                let known = model.iter().find(|position| position.index.0 == index);
+                assert_eq!(
+                    log.term_at(Index(index)),
+                    known.map(|position| position.term)
+                );
             }
+
             disk_only = disk_only.max(model[0].index.0);
             assert_eq!(log.disk_only(), Index(disk_only));
             assert_eq!((log.base(), log.last()), (model[0], model[model.len() - 1]));
             let entries = log.range(log.base().index, log.last().index);
-            let loaded = model.iter().filter(|it| it.index.0 > disk_only);
+            let loaded = model.iter().filter(|position| position.index.0 > disk_only);
             assert!(entries.map(|entry| &entry.position).eq(loaded));
             assert_eq!(log.bytes(), log.last().index.0 - disk_only);
         }

@@ -152,7 +152,10 @@ impl Raft {
         let Role::Leader(leader) = &self.role else {
             return;
         };
-        let followers = leader.progress.iter().filter(|p| voters.contains(&p.node));
+        let followers = leader
+            .progress
+            .iter()
+            .filter(|follower| voters.contains(&follower.node));
         if let Some(best) = followers.max_by_key(|progress| progress.matched) {
             let to = best.node;
             out.messages

@@ -86,8 +86,8 @@ impl Raft {
     #[must_use]
     pub fn may_campaign(&self) -> bool {
         let committed = self.membership_index() <= self.commit;
-        let former = self.memberships.previous().filter(|_| !committed);
-        let voted = former.is_some_and(|former| self.has_vote_in(former));
+        let former = self.memberships.previous();
+        let voted = !committed && former.is_some_and(|former| self.has_vote_in(former));
         voted || self.has_vote_in(self.membership())
     }
 

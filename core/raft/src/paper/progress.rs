@@ -251,11 +251,13 @@ mod tests {
             panic!("streams")
         };
         assert!(inflight.is_empty());
+
         for (last, bytes) in [(6, 20), (8, 30), (9, 5)] {
             inflight.sent(Index(last), bytes);
         }
         assert!(!inflight.is_empty());
         assert_eq!(inflight.bytes(), 55);
+
         progress.next = Index(10);
         assert!(progress.acknowledge(Index(8), 1));
         assert_eq!((progress.inflight(), progress.next), (1, Index(10)));
@@ -306,7 +308,8 @@ mod tests {
         let mut progress = Progress::new(NodeId(2), Index(5), Instant::ZERO);
         for (sent, acknowledged) in [(0, 0), (60, 0), (60, 20), (60, 60)] {
             let mut transfer = SnapshotTransfer::new(Position::ZERO, 100);
-            (transfer.sent, transfer.acknowledged) = (sent, acknowledged);
+            transfer.sent = sent;
+            transfer.acknowledged = acknowledged;
             assert_eq!(transfer.in_flight(), sent - acknowledged);
             progress.state = ProgressState::Snapshot(transfer);
             assert_eq!(progress.inflight(), usize::from(sent > acknowledged));

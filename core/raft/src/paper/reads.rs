@@ -185,7 +185,10 @@ impl Raft {
 
         // An answer to a later round confirms the reads as well.
         let on_hold = self.votes_on_hold();
-        let answered = leader.progress.iter().filter(|one| one.round >= round);
+        let answered = leader
+            .progress
+            .iter()
+            .filter(|follower| follower.round >= round);
         let mut by = vec![self.id];
         by.extend(answered.map(|progress| progress.node));
         by.retain(|node| self.membership().is_voter(*node) && !on_hold.contains(node));

@@ -253,7 +253,9 @@ impl Raft {
 
     /// Returns what this leader knows about a follower, or `None` if it doesn't lead.
     pub(crate) fn progress(&self, node: NodeId) -> Option<&Progress> {
-        self.followers().iter().find(|one| one.node == node)
+        self.followers()
+            .iter()
+            .find(|follower| follower.node == node)
     }
 
     /// Returns the progress of all followers. It is empty unless this server leads.

@@ -58,8 +58,8 @@ impl Raft {
     /// Returns the snapshot that ends at `covers` if the leader still has it, and else the newest.
     fn sendable_snapshot(&self, covers: Position) -> &Snapshot {
         let previous = self.flow.previous_snapshot.as_ref();
-        let previous =
-            previous.filter(|it| it.covers == covers && covers.index >= self.log.base().index);
+        let previous = previous
+            .filter(|snapshot| snapshot.covers == covers && covers.index >= self.log.base().index);
         previous.unwrap_or_else(|| self.newest_snapshot())
     }
 
@@ -68,7 +68,7 @@ impl Raft {
     /// send them never finishes.
     #[must_use]
     pub fn is_follower_in_need(&self, covered: Index) -> bool {
-        let slowest = self.answering().map(|one| one.matched).min();
+        let slowest = self.answering().map(|follower| follower.matched).min();
         slowest.is_some_and(|matched| {
             matched < self.log.base().index || matched < self.first_trailing(covered)
         })
@@ -94,7 +94,7 @@ impl Raft {
         let held = self
             .snapshot
             .as_ref()
-            .map_or(Position::ZERO, |it| it.covers);
+            .map_or(Position::ZERO, |snapshot| snapshot.covers);
         let mut is_in_flight = false;
         for follower in self.followers() {
             if let ProgressState::Snapshot(transfer) = &follower.state
@@ -110,30 +110,32 @@ impl Raft {
                 });
             }
         }
-        self.flow.previous_snapshot = self.snapshot.clone().filter(|_| is_in_flight);
+        self.flow.previous_snapshot = if is_in_flight {
+            self.snapshot.clone()
+        } else {
+            None
+        };
 
         // Followers that are catching up from the log keep their entries too.
         let lags = |node| {
-            self.flow
-                .links
-                .get(node)
-                .and_then(|link| link.window.keeps_up())
-                == Some(false)
+            let link = self.flow.links.get(node);
+            link.is_some_and(|link| link.window.lags())
         };
         // One that is further behind needs the new snapshot in any case.
         let streaming = self
             .answering()
-            .filter(|one| lags(one.node) && one.next > held.index);
-        let needed = streaming.map(|one| one.matched.max(held.index));
+            .filter(|follower| lags(follower.node) && follower.next > held.index);
+        let needed = streaming.map(|follower| follower.matched.max(held.index));
         needed.chain(is_in_flight.then_some(held.index)).min()
     }
 
     /// Forgets the snapshot before the newest, once no follower receives it.
     pub(crate) fn drop_unused_snapshot(&mut self) {
-        let Some(covers) = self.flow.previous_snapshot.as_ref().map(|it| it.covers) else {
+        let Some(previous) = &self.flow.previous_snapshot else {
             return;
         };
-        let receives = |one: &Progress| match &one.state {
+        let covers = previous.covers;
+        let receives = |follower: &Progress| match &follower.state {
             ProgressState::Snapshot(transfer) => transfer.covers == covers,
             ProgressState::Probe { .. } | ProgressState::Replicate { .. } => false,
         };
@@ -148,7 +150,7 @@ impl Raft {
     pub fn drop_snapshot_before(&mut self, index: Index) {
         self.flow
             .previous_snapshot
-            .take_if(|it| it.covers.index < index);
+            .take_if(|snapshot| snapshot.covers.index < index);
     }
 
     /// Whether the follower may be down. It gets no pieces then, which would take the bandwidth
@@ -204,8 +206,12 @@ impl Raft {
             let window = self.snapshot_limits(link).bytes;
             !self.is_silent(follower) && may_send_piece(transfer, window)
         });
+        if !waits {
+            return None;
+        }
+
         let paced_until = leader.snapshot_paced_until;
-        waits.then(|| self.flow_policy().piece_due(paced_until, self.latest))
+        Some(self.flow_policy().piece_due(paced_until, self.latest))
     }
 
     /// Returns how many bytes of the follower's snapshot have certainly left before a heartbeat
@@ -224,7 +230,7 @@ impl Raft {
         }
     }
 
-    /// Tells whether a timer repeats unacknowledged pieces, as in old releases and with a known
+    /// Tells whether a timer repeats unacknowledged pieces, as in old releases and with an injected
     /// bug.
     pub(crate) fn restarts_snapshots(&self) -> bool {
         self.release.has(FormerBehavior::SnapshotRestarts)
@@ -283,12 +289,12 @@ impl Raft {
     #[doc(hidden)]
     #[must_use]
     pub fn snapshot_bytes_due(&self, node: NodeId, round: u64) -> Option<u64> {
-        let timed = self
-            .flow
-            .links
-            .get(node)
-            .and_then(|link| link.window.answered_by(round));
-        (!self.restarts_snapshots()).then(|| timed.map_or(0, |timed| timed.snapshot_bytes))
+        if self.restarts_snapshots() {
+            return None;
+        }
+        let link = self.flow.links.get(node);
+        let timed = link.and_then(|link| link.window.answered_by(round));
+        Some(timed.map_or(0, |timed| timed.snapshot_bytes))
     }
 
     /// Records how far a follower has got with a snapshot. Once it is installed, entries follow.

@@ -43,7 +43,8 @@ impl Raft {
 
         let term = self.term;
         verdict.report(out, |answer| match answer {
-            Ok(()) => is_new_vote.then(|| Event::VoteGranted {
+            Ok(()) if !is_new_vote => None,
+            Ok(()) => Some(Event::VoteGranted {
                 term,
                 candidate,
                 candidate_last: request.last,
@@ -95,7 +96,7 @@ impl Raft {
         Voter {
             id: self.id,
             term: self.term,
-            voted_for: self.vote.filter(|_| is_about_this_term),
+            voted_for: if is_about_this_term { self.vote } else { None },
             last: self.log.last(),
             leads: matches!(self.role, Role::Leader(_)),
             stickiness: self.stickiness,

@@ -161,6 +161,7 @@ fn naive_result(sets: [&[NodeId]; 2], votes: &[Option<bool>]) -> VoteResult {
         .collect();
     let mut wins = false;
     let mut losses = false;
+
     for code in 0..1u32 << open.len() {
         let granted = |node: &NodeId| {
             let place = node.0 as usize - 1;
@@ -176,6 +177,7 @@ fn naive_result(sets: [&[NodeId]; 2], votes: &[Option<bool>]) -> VoteResult {
             losses = true
         }
     }
+
     match (wins, losses) {
         (true, false) => Won,
         (false, true) => Lost,
@@ -192,6 +194,7 @@ fn the_arithmetic_agrees_with_naive_counting() {
             .map(|bit| NodeId(bit + 1))
             .collect()
     };
+
     let mut cases = 0;
     for pair in 0..16 * 16u32 {
         let incoming = subset(pair / 16);
@@ -199,6 +202,7 @@ fn the_arithmetic_agrees_with_naive_counting() {
         if incoming.is_empty() {
             continue;
         }
+
         let sets = [&incoming[..], &outgoing[..]];
         let voters = Voters {
             incoming: &incoming,
@@ -208,15 +212,18 @@ fn the_arithmetic_agrees_with_naive_counting() {
             outgoing: outgoing.clone(),
             ..Membership::of_voters(&incoming)
         };
+
         for code in 0..81u64 {
             let digits = [code % 3, code / 3 % 3, code / 9 % 3, code / 27 % 3];
             let held = voters.committed(|node| Index(digits[node.0 as usize - 1]));
             assert_eq!(held, naive_committed(sets, &digits), "{sets:?} {digits:?}");
+
             let votes = digits.map(|digit| [None, Some(false), Some(true)][digit as usize]);
             let found = voters.result(|node| votes[node.0 as usize - 1]);
             assert_eq!(found, naive_result(sets, &votes), "{sets:?} {votes:?}");
             let agrees = |node: NodeId| votes[node.0 as usize - 1] == Some(true);
             assert_eq!(voters.is_quorum(agrees), found == Won);
+
             // The rule counts for itself, so that it can be read alone.
             let yes = Vec::from_iter((1..=4).map(NodeId).filter(|node| agrees(*node)));
             let has_won = election(&members, &yes) == Election::Won;
@@ -224,6 +231,7 @@ fn the_arithmetic_agrees_with_naive_counting() {
             cases += 1;
         }
     }
+
     assert_eq!(cases, 15 * 16 * 81);
 }
 

@@ -32,7 +32,10 @@ fn rate(cluster: &mut Cluster, follower: NodeId) -> Option<ClockRate> {
     let Role::Leader(leader) = cluster.server(N1).role() else {
         panic!("N1 leads")
     };
-    let known = leader.progress.iter().find(|p| p.node == follower);
+    let known = leader
+        .progress
+        .iter()
+        .find(|progress| progress.node == follower);
     known.expect("it is a member").clock.rate()
 }
 
@@ -64,6 +67,7 @@ fn a_deadline_later_than_the_bound_is_a_clock_jump() {
 #[test]
 fn each_follower_is_measured_by_its_own_clock() {
     let mut cluster = leading(default_config());
+
     for _ in 0..8 {
         cluster.wake(N1);
         cluster.deliver_to(N2);
@@ -75,6 +79,7 @@ fn each_follower_is_measured_by_its_own_clock() {
         }
         cluster.deliver();
     }
+
     let between = |rate: ClockRate, ppm| rate.low_ppm <= ppm && ppm <= rate.high_ppm;
     let fast = rate(&mut cluster, N2).expect("readings far apart");
     assert!(between(fast, 100_000), "{fast:?}");
@@ -137,9 +142,11 @@ fn a_clock_jump_does_not_delay_a_snapshot() {
     heartbeat(&mut cluster, 1);
     cluster.wake(N1);
     cluster.messages.clear();
+
     cluster.now = cluster.now - Duration::millis(40);
     let now = cluster.now;
     cluster.with(N1, |server, _, out| server.handle_deadline(now, out));
+
     assert!(jumped(&cluster, N1));
     assert!(
         !pieces(&cluster).is_empty(),
@@ -155,6 +162,7 @@ fn a_clock_jump_does_not_count_for_the_timeout_of_a_read() {
     });
     // The request is lost.
     cluster.messages.clear();
+
     cluster.now = cluster.now + JUMP;
     let jumped = cluster.now;
     while cluster.output(N3).reads.is_empty() {
@@ -163,6 +171,7 @@ fn a_clock_jump_does_not_count_for_the_timeout_of_a_read() {
             cluster.wake(N3);
         }
     }
+
     assert_eq!(cluster.output(N3).reads, [(ReadId(1), ReadOutcome::Failed)]);
     assert_eq!(
         cluster.now,

@@ -90,6 +90,7 @@ fn a_pre_vote_follows_the_rules_for_votes() {
         (6, at(5, 1), None),
         (5, at(4, 9), Some(behind)),
     ];
+
     for (term, last, refusal) in table {
         let mut cluster = Cluster::new(&[&[5], &[5], &[5]]);
         // It no longer sticks to a leader that it may have had before it started.
@@ -97,6 +98,7 @@ fn a_pre_vote_follows_the_rules_for_votes() {
         let term = Term(term);
         let request = PreVoteRequest { term, last };
         receive(&mut cluster, N1, N2, Message::PreVoteRequest(request));
+
         let expected: Vec<_> = refusal.clone().into_iter().collect();
         assert_eq!(refusals(&cluster, N1), expected, "{term}, last {last}");
         let Some((_, _, Message::PreVoteResponse(answer))) = cluster.messages.pop_front() else {
@@ -117,10 +119,12 @@ fn a_pre_vote_of_an_earlier_term_does_not_count() {
     cluster.deliver_to(N2);
     cluster.messages.retain(|(_, to, _)| *to == N1);
     let (from, _, late) = cluster.messages.pop_front().expect("an answer");
+
     // Meanwhile the server votes in a later term, and then asks for pre-votes again.
     receive(&mut cluster, N1, N3, vote_request(5));
     cluster.wake(N1);
     receive(&mut cluster, N1, from, late);
+
     let server = cluster.server(N1);
     assert!(matches!(server.role(), Role::PreCandidate(_)));
     assert_eq!(server.term(), Term(5));
@@ -187,6 +191,7 @@ fn joint_consensus_elects_a_leader_only_with_both_majorities() {
     };
     let mut cluster = Cluster::new(&[&[]]);
     *cluster.server(N1) = start(N1, (Arc::new(paper_config()), 7), restored, Instant::ZERO);
+
     cluster.wake(N1);
     for (voter, leads) in [(stranger, false), (N2, false), (N3, false), (n4, true)] {
         let yes = VoteResponse {
@@ -217,12 +222,14 @@ fn a_majority_elects_a_leader_which_commits_an_entry_of_its_term() {
 fn a_minority_elects_no_leader() {
     let mut cluster = Cluster::new(&[&[], &[], &[]]);
     cluster.isolated = vec![N2, N3];
+
     for term in 1..4 {
         cluster.wake(N1);
         cluster.deliver();
         assert!(matches!(cluster.server(N1).role(), Role::Candidate(_)));
         assert_eq!(cluster.server(N1).term(), Term(term));
     }
+
     let split = |event: &Event| {
         matches!(
             event,
@@ -294,6 +301,7 @@ fn a_tie_is_only_with_a_voter_whose_answer_is_missing() {
     cluster.with(N1, |server, now, out| {
         server.handle_message(now, N2, Message::PreVoteResponse(answer), out);
     });
+
     let now = cluster.now;
     let refusal = |other| {
         let server = cluster.server(N1);
@@ -304,6 +312,7 @@ fn a_tie_is_only_with_a_voter_whose_answer_is_missing() {
         let ask = ask_for_pre_vote(other, &request);
         judge(&server.voter(now, &ask), &ask).err()
     };
+
     assert_eq!(
         [N2, N3, NodeId(6)].map(refusal),
         [None, Some(VoteRefusal::WinsTie), None]
@@ -377,6 +386,7 @@ fn a_vote_leaves_only_when_it_is_durable() {
         last: at(0, 0),
         campaign: CampaignType::Election,
     });
+
     cluster.with(N1, |server, now, out| {
         server.handle_message(now, N2, message, out)
     });
@@ -386,6 +396,7 @@ fn a_vote_leaves_only_when_it_is_durable() {
         vote: Some(N2),
     };
     assert!(cluster.output(N1).records.contains(&vote));
+
     let newest = cluster.server(N1).records_issued();
     cluster.with(N1, |server, now, out| {
         server.handle_durable(now, newest - 1, out)
@@ -394,6 +405,7 @@ fn a_vote_leaves_only_when_it_is_durable() {
         cluster.messages.is_empty(),
         "the new term alone is not the vote"
     );
+
     cluster.with(N1, |server, now, out| {
         server.handle_durable(now, newest, out)
     });

@@ -230,11 +230,13 @@ fn a_repeatable_heartbeat_names_what_the_follower_has_acknowledged() {
     cluster.isolated = vec![N3];
     cluster.elect(N1);
     cluster.wake(N1);
+
     // N3 rejects the heartbeat, and then accepts entry 1.
     for node in [N3, N1, N3, N1] {
         assert_eq!(cluster.server(N1).repeatable_heartbeat(N3), None);
         cluster.deliver_to(node);
     }
+
     let expected = AppendRequest {
         term: Term(2),
         previous: at(1, 1),
@@ -265,16 +267,19 @@ fn a_leader_steps_down_if_every_majority_is_too_far_twice_in_a_row() {
         (&[N3, N4, N5], &[waited, waited], false),
         (&[N3, N4, N5], &[longer, waited, longer], false),
     ];
+
     for (far, round_trips, steps_down) in table {
         let mut cluster = leading(5, paper_config());
         for round_trip in round_trips {
             heartbeat(&mut cluster, far, *round_trip);
         }
+
         let before = cluster.events(N1).len();
         // A server that has stepped down ignores the second call.
         for _ in 0..2 {
             cluster.with(N1, |server, now, out| server.step_down_if_far(now, out));
         }
+
         let expected = Vec::from_iter(steps_down.then(|| stepped_down.clone()));
         assert_eq!(
             cluster.events(N1)[before..],

@@ -58,10 +58,12 @@ fn a_round_renews_the_lease_once_a_majority_has_answered_it() {
     cluster.wake(N1);
     cluster.deliver();
     let before = cluster.server(N1).lease_until();
+
     cluster.isolated = vec![N3, N4, N5];
     cluster.wake(N1);
     cluster.deliver();
     assert_eq!(cluster.server(N1).lease_until(), before, "two of five");
+
     cluster.isolated = vec![N4, N5];
     cluster.wake(N1);
     let sent = cluster.now;
@@ -86,6 +88,7 @@ fn a_follower_names_its_leader_only_while_it_hears_from_it() {
     cluster.wake(N1);
     cluster.deliver();
     assert_eq!(cluster.server(N2).recent_leader(), Some(N1));
+
     cluster.now = cluster.now + default_config().election_timeout_max + Duration::micros(1);
     for (node, named) in [(N1, Some(N1)), (N2, None)] {
         cluster.with(node, |server, now, out| {
@@ -127,12 +130,14 @@ fn silence_counts_from_the_last_message_or_the_last_confirmed_round() {
     let later = |cluster: &Cluster| cluster.now + Duration::millis(30);
     let now = later(&cluster);
     assert_eq!(cluster.server(N2).silence(now), None, "there was no leader");
+
     cluster.elect(N1);
     cluster.wake(N1);
     let sent = cluster.now;
     cluster.now = cluster.now + Duration::millis(10);
     let received = cluster.now;
     cluster.deliver();
+
     let now = later(&cluster);
     for (node, heard) in [(N1, sent), (N2, received)] {
         assert_eq!(cluster.server(node).heard_at(), Some(heard), "{node}");
@@ -161,6 +166,7 @@ fn an_expired_lease_answers_no_read() {
         cluster.wake(N1);
         cluster.deliver();
     }
+
     lease_read(&mut cluster, 1);
     assert!(
         cluster.output(N1).reads.is_empty(),
@@ -185,6 +191,7 @@ fn a_new_leader_has_no_lease_before_its_first_commit() {
             server.handle_message(now, from, message, out)
         });
     }
+
     lease_read(&mut cluster, 1);
     let why = LeaseRefusal::NothingCommittedInTerm { term: Term(2) };
     assert!(
@@ -220,11 +227,13 @@ fn a_follower_that_hears_from_its_leader_ignores_candidates() {
         "it ignores the higher term"
     );
     assert!(cluster.messages.is_empty(), "it does not answer");
+
     let heard = |event: &Event| {
         let why = StickinessReason::HeardFrom { leader: N1 };
         matches!(event, Event::VoteRefused { why: VoteRefusal::SticksToLeader { why: w, .. }, .. } if *w == why)
     };
     assert!(cluster.events(N2).iter().any(heard));
+
     // A successor that the leader chose need not wait.
     asked_for_vote(&mut cluster, N2, CampaignType::Transfer);
     assert_eq!(cluster.server(N2).vote(), Some(N3));
@@ -258,6 +267,7 @@ fn a_clock_jump_ends_the_lease_but_not_the_stickiness() {
             cluster.now - by
         };
         let now = cluster.now;
+
         lease_read(&mut cluster, 1);
         let jump = |event: &Event| match event {
             Event::ClockJumped {
@@ -275,6 +285,7 @@ fn a_clock_jump_ends_the_lease_but_not_the_stickiness() {
                 .events(N1)
                 .contains(&Event::LeaseReadRefused { why })
         );
+
         asked_for_vote(&mut cluster, N2, CampaignType::Election);
         assert_eq!(
             cluster.server(N2).term(),
@@ -299,6 +310,7 @@ fn a_throttled_follower_votes_once_it_has_run_for_the_shortest_timeout() {
     let timeout = default_config().election_timeout_min;
     let pause = Duration::secs(1);
     let mut ran = Duration::ZERO;
+
     loop {
         cluster.now = cluster.now + pause;
         asked_for_vote(&mut cluster, N2, CampaignType::Election);
@@ -307,6 +319,7 @@ fn a_throttled_follower_votes_once_it_has_run_for_the_shortest_timeout() {
         if has_voted {
             break;
         }
+
         let resumed = cluster.now;
         while cluster.now.since(resumed) < Duration::millis(15) {
             cluster.wake(N2);
@@ -349,11 +362,13 @@ fn a_former_leader_knows_when_it_last_reached_a_majority() {
 #[test]
 fn a_leader_without_a_quorum_steps_down() {
     let mut cluster = leased();
+
     cluster.isolated = vec![N2, N3];
     while matches!(cluster.server(N1).role(), Role::Leader(_)) {
         cluster.wake(N1);
         cluster.deliver();
     }
+
     let why = FollowReason::QuorumLost {
         heard: vec![N1],
         waited: default_config().election_timeout_max,
@@ -370,6 +385,7 @@ fn a_leader_without_a_quorum_steps_down() {
 #[test]
 fn a_server_that_asks_for_pre_votes_does_not_disturb_the_leader() {
     let mut cluster = leased();
+
     cluster.isolated = vec![N3];
     let mut asked = 0;
     for _ in 0..30 {
@@ -380,8 +396,10 @@ fn a_server_that_asks_for_pre_votes_does_not_disturb_the_leader() {
         cluster.wake(N1);
         cluster.deliver();
     }
+
     assert!(asked >= 4, "{asked} questions");
     assert_eq!(cluster.server(N3).term(), Term(1));
+
     cluster.isolated.clear();
     cluster.wake(N1);
     cluster.deliver();

@@ -65,6 +65,7 @@ fn a_new_server_becomes_a_voter_once_it_has_caught_up() {
     cluster.isolated = vec![N4];
     assert_eq!(change(&mut cluster, wanted(&[N1, N2, N3, N4], &[])), Ok(()));
     heartbeat(&mut cluster);
+
     let waiting = Arc::clone(cluster.server(N1).membership());
     assert_eq!(
         waiting.standing(N4),
@@ -72,8 +73,10 @@ fn a_new_server_becomes_a_voter_once_it_has_caught_up() {
         "it has not caught up yet"
     );
     assert!(!waiting.is_joint());
+
     cluster.isolated.clear();
     heartbeat(&mut cluster);
+
     for node in [N1, N2, N3, N4] {
         let membership = cluster.server(node).membership();
         assert_eq!(membership.voters, [N1, N2, N3, N4], "{node}");
@@ -151,6 +154,7 @@ fn joint_consensus_commits_only_with_both_majorities() {
     assert_eq!(change(&mut cluster, wanted(&[N1, N4], &[])), Ok(()));
     cluster.deliver();
     cluster.wake(N1);
+
     // N4 has caught up and the joint entry is in flight, but the old voters get no messages.
     cluster.isolated = vec![N2, N3];
     cluster.deliver();
@@ -158,6 +162,7 @@ fn joint_consensus_commits_only_with_both_majorities() {
     if server.membership().is_joint() {
         assert!(server.commit() < server.membership_index());
     }
+
     cluster.isolated.clear();
     heartbeat(&mut cluster);
     assert_eq!(cluster.server(N1).membership().voters, [N1, N4]);
@@ -170,14 +175,17 @@ fn a_removed_membership_entry_no_longer_counts() {
     cluster.elect(N1);
     cluster.wake(N1);
     cluster.deliver();
+
     cluster.isolated = vec![N1];
     assert_eq!(change(&mut cluster, wanted(&[N1, N2], &[])), Ok(()));
     assert!(
         cluster.server(N1).membership().is_joint(),
         "it counts at once"
     );
+
     cluster.messages.clear();
     replace_n1(&mut cluster);
+
     let former = Arc::new(Membership::of_voters(&[N1, N2, N3]));
     assert_eq!(*cluster.server(N1).membership(), former);
     let index = Index(2);
@@ -191,6 +199,7 @@ fn a_removed_leader_completes_the_change_first() {
     let mut cluster = with_new_server();
     assert_eq!(change(&mut cluster, wanted(&[N2, N3], &[])), Ok(()));
     cluster.deliver();
+
     let why = FollowReason::Removed;
     let term = Term(1);
     assert!(
@@ -199,6 +208,7 @@ fn a_removed_leader_completes_the_change_first() {
             .contains(&Event::BecameFollower { term, why })
     );
     assert_eq!(cluster.server(N1).deadline(), None, "it starts no election");
+
     let leads =
         |cluster: &mut Cluster, node| matches!(cluster.server(node).role(), Role::Leader(_));
     assert!(leads(&mut cluster, N2) || leads(&mut cluster, N3));
@@ -217,12 +227,14 @@ fn a_removed_server_may_still_have_to_lead_the_change() {
     cluster.wake(N1);
     cluster.deliver();
     assert_eq!(change(&mut cluster, wanted(&[N1], &[])), Ok(()));
+
     // The leader's disk stores the joint membership and nothing after it.
     let (from, to, joint) = cluster.messages.pop_front().expect("the joint stage");
     cluster.with(to, |server, now, out| {
         server.handle_message(now, from, joint, out)
     });
     cluster.deliver_to(N1);
+
     let log = cluster.server(N1).log().clone();
     let joint = Index(2);
     let restored = Restored {
@@ -233,14 +245,17 @@ fn a_removed_server_may_still_have_to_lead_the_change() {
         entries: log.range(Index::ZERO, joint).cloned().collect(),
         ..Restored::default()
     };
+
     cluster.deliver_to(N2);
     cluster.messages.clear();
     let now = cluster.now;
     *cluster.server(N1) = start(N1, (Arc::new(default_config()), 1), restored, now);
     assert_eq!(cluster.server(N2).standing(), Standing::NonMember);
+
     cluster.now = now + default_config().election_timeout_min;
     cluster.wake(N2);
     cluster.deliver();
+
     let server = cluster.server(N1);
     assert!(
         matches!(server.role(), Role::Leader(_)),
@@ -263,6 +278,7 @@ fn an_installed_snapshot_replaces_the_membership() {
     cluster.with(N4, |server, now, out| {
         server.handle_snapshot_stored(now, stored, out)
     });
+
     assert_eq!(*cluster.server(N4).membership(), members);
     assert_eq!(cluster.server(N4).standing(), Standing::Voter);
     assert_eq!(
@@ -270,6 +286,7 @@ fn an_installed_snapshot_replaces_the_membership() {
         [],
         "no entry was committed"
     );
+
     // The log drops its entries, but the last membership stays.
     let taken = snapshot(at(1, 1), Bytes::new());
     cluster.with(N1, |server, _, out| {
@@ -283,6 +300,7 @@ fn the_membership_at_an_index_is_that_of_the_newest_entry_up_to_it() {
     let mut cluster = with_new_server();
     assert_eq!(change(&mut cluster, wanted(&[N1, N2], &[])), Ok(()));
     cluster.deliver();
+
     let server = cluster.server(N1);
     let at_index = |index| {
         let membership = server.membership_at(Index(index));
@@ -324,6 +342,7 @@ fn a_compacted_log_has_the_memberships_that_a_restart_finds() {
     cluster.deliver();
     let last = cluster.server(N1).commit();
     assert_eq!(last, Index(4));
+
     for covered in 1..=last.0 {
         let mut server = cluster.server(N1).clone();
         let members = Arc::clone(server.membership_at(Index(covered)));
@@ -351,11 +370,13 @@ fn a_committed_membership_is_reported_once() {
     assert_eq!(change(&mut cluster, wanted(&[N1, N2, N3], &[N4])), Ok(()));
     cluster.deliver();
     assert_eq!(reported_as_committed(&cluster, N1), []);
+
     cluster.isolated.clear();
     heartbeat(&mut cluster);
     let once = |leads| vec![(Index(2), leads)];
     assert_eq!(reported_as_committed(&cluster, N1), once(true));
     assert_eq!(reported_as_committed(&cluster, N2), once(false));
+
     cluster.propose(N1, "x");
     heartbeat(&mut cluster);
     assert_eq!(cluster.server(N2).commit(), Index(3));
@@ -392,6 +413,7 @@ fn the_leader_forgets_a_silent_removed_server_after_the_longest_timeout() {
     cluster.deliver();
     let server = cluster.server(N1);
     assert_eq!(server.membership_index(), server.commit());
+
     let forgotten_at = cluster.now + default_config().election_timeout_max;
     while cluster.now < forgotten_at {
         cluster.wake(N1);
@@ -399,6 +421,7 @@ fn the_leader_forgets_a_silent_removed_server_after_the_longest_timeout() {
         assert_eq!(sent_to(&mut cluster), [N2, N3], "at {}", cluster.now);
     }
     assert_eq!(cluster.now, forgotten_at, "a heartbeat falls on the bound");
+
     cluster.wake(N1);
     assert_eq!(sent_to(&mut cluster), [N2]);
 }
@@ -413,15 +436,18 @@ fn the_leader_forgets_no_server_before_its_removal_is_committed() {
             server.handle_message(now, from, message, out)
         });
     }
+
     // The last stage reaches only the removed server.
     cluster.isolated = vec![N2];
     cluster.deliver();
     let index = cluster.server(N1).membership_index();
     assert_eq!(cluster.server(N3).log().last().index, index);
     assert!(cluster.server(N1).commit() < index);
+
     cluster.wake(N1);
     cluster.deliver();
     assert_eq!(sent_to(&mut cluster), [N2, N3]);
+
     cluster.isolated.clear();
     heartbeat(&mut cluster);
     assert_eq!(cluster.server(N1).commit(), index);

@@ -100,6 +100,7 @@ impl Cluster {
             .copied()
             .unwrap_or(0);
         let config = Arc::new(config);
+
         let server = |(id, terms): (&NodeId, &&[u64])| {
             let restored = Restored {
                 bootstrap: Membership::of_voters(&voters),
@@ -109,6 +110,7 @@ impl Cluster {
             };
             start(*id, (Arc::clone(&config), 7), restored, Instant::ZERO)
         };
+
         Cluster {
             servers: voters.iter().zip(logs).map(server).collect(),
             outputs: vec![Output::default(); logs.len()],
@@ -122,7 +124,7 @@ impl Cluster {
     fn with_mutant(mut self, mutant: KnownBug) -> Cluster {
         let mutants = Mutants::named(&[mutant.name().into()]).expect("tests have the feature");
         let servers = self.servers.into_iter();
-        self.servers = servers.map(|one| one.with_mutants(mutants)).collect();
+        self.servers = servers.map(|server| server.with_mutants(mutants)).collect();
         self
     }
 
@@ -143,12 +145,14 @@ impl Cluster {
         let mut out = Output::default();
         let now = self.now;
         let fast = self.fast_disks;
+
         let server = self.server(id);
         work(server, now, &mut out);
         if fast {
             let newest = server.records_issued();
             server.handle_durable(now, newest, &mut out);
         }
+
         let messages = out
             .messages
             .drain(..)

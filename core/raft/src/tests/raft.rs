@@ -49,10 +49,12 @@ fn a_read_that_times_out_starts_no_election() {
     cluster.elect(N1);
     cluster.wake(N1);
     cluster.deliver();
+
     cluster.with(N3, |server, now, out| {
         server.begin_read(now, ReadId(1), ReadVia::Quorum, out);
     });
     cluster.messages.clear();
+
     let given_up_at = cluster.now + default_config().election_timeout_max.times(5);
     while cluster.now < given_up_at {
         assert!(cluster.output(N3).reads.is_empty());
@@ -60,6 +62,7 @@ fn a_read_that_times_out_starts_no_election() {
         cluster.deliver();
     }
     assert_eq!(cluster.server(N3).deadline(), Some(given_up_at));
+
     cluster.wake(N3);
     let failed = (ReadId(1), ReadOutcome::Failed);
     assert_eq!(cluster.output(N3).reads, [failed]);

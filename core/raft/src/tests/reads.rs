@@ -17,6 +17,7 @@ fn a_lost_read_fails_after_five_election_timeouts() {
     cluster.elect(N1);
     cluster.wake(N1);
     cluster.deliver();
+
     let asked = cluster.now;
     let timeout = paper_config().election_timeout_max.times(5);
     for (read_id, later) in [(1, 0), (2, 100)] {
@@ -27,6 +28,7 @@ fn a_lost_read_fails_after_five_election_timeouts() {
         read(&mut cluster, N3, read_id);
         cluster.messages.clear();
     }
+
     for (reads, later) in [(1, 0), (2, 100)] {
         let due = asked + Duration::millis(later) + timeout;
         while cluster.now < due {
@@ -41,6 +43,7 @@ fn a_lost_read_fails_after_five_election_timeouts() {
             .collect();
         assert_eq!(cluster.output(N3).reads, failed);
     }
+
     assert!(matches!(cluster.server(N3).role(), Role::Follower(_)));
 }
 
@@ -52,6 +55,7 @@ fn a_voter_on_hold_confirms_no_read() {
     cluster.deliver_to(N2);
     cluster.deliver_to(N3);
     let answers: Vec<_> = cluster.messages.drain(..).collect();
+
     for (speaker, confirmed) in [(N2, false), (N3, true)] {
         for (from, _, message) in answers.iter().filter(|(from, ..)| *from == speaker) {
             let incarnation = if *from == N2 {
@@ -69,6 +73,7 @@ fn a_voter_on_hold_confirms_no_read() {
         let expected: &[_] = if confirmed { &[outcome] } else { &[] };
         assert_eq!(cluster.output(N1).reads, expected, "{speaker} answered");
     }
+
     let reads = 1;
     let index = Index(1);
     let by = vec![N1, N3];
@@ -119,6 +124,7 @@ fn a_read_waits_for_the_first_commit_of_the_term() {
             server.handle_message(now, from, message, out)
         });
     }
+
     cluster.with(N1, |server, now, out| {
         server.begin_read(now, ReadId(1), ReadVia::Quorum, out)
     });
@@ -128,6 +134,7 @@ fn a_read_waits_for_the_first_commit_of_the_term() {
             .contains(&Event::ReadsDelayed { term: Term(2) })
     );
     assert!(cluster.output(N1).reads.is_empty());
+
     cluster.deliver();
     assert_eq!(
         cluster.output(N1).reads,

@@ -91,6 +91,7 @@ fn a_server_that_lost_data_neither_votes_nor_starts_elections() {
     assert_eq!(server.incarnation(), SECOND);
     assert_eq!(server.standing(), Standing::VoteOnHold);
     assert_eq!(server.deadline(), None);
+
     let term = Term(1);
     let last = at(0, 0);
     let campaign = CampaignType::Transfer;
@@ -102,12 +103,14 @@ fn a_server_that_lost_data_neither_votes_nor_starts_elections() {
             campaign,
         }),
     ];
+
     cluster.now = cluster.now + default_config().election_timeout_min;
     for request in requests {
         cluster.with(N3, |server, now, out| {
             server.handle_message(now, N2, request, out);
         });
     }
+
     let candidate = N2;
     let incarnation = SECOND;
     let why = VoteRefusal::VoteOnHold { incarnation };
@@ -129,10 +132,12 @@ fn a_vote_is_on_hold_until_the_new_incarnation_has_caught_up() {
     start_empty(&mut cluster, N3, SECOND);
     cluster.isolated = vec![N2];
     heartbeat(&mut cluster, 1);
+
     let from = address(N3, SECOND);
     let former = Incarnation::FIRST;
     let heard = Event::IncarnationHeard { from, former };
     assert!(cluster.events(N1).contains(&heard));
+
     let committed = cluster.server(N1).commit();
     cluster.propose(N1, "y");
     deliver(&mut cluster);
@@ -143,8 +148,10 @@ fn a_vote_is_on_hold_until_the_new_incarnation_has_caught_up() {
         committed,
         "its vote is on hold"
     );
+
     cluster.isolated.clear();
     heartbeat(&mut cluster, 4);
+
     let address = from;
     let has_vote = true;
     for node in [N1, N2, N3] {
@@ -170,6 +177,7 @@ fn a_vote_stays_on_hold_when_another_server_has_caught_up() {
     hear(&mut cluster, N1, address(N3, SECOND));
     cluster.isolated = vec![N3];
     heartbeat(&mut cluster, 2);
+
     let address = address(N3, SECOND);
     let has_vote = false;
     for node in [N1, N2] {
@@ -181,6 +189,7 @@ fn a_vote_stays_on_hold_when_another_server_has_caught_up() {
         assert_eq!(server.membership_index(), server.commit());
         assert_eq!(server.votes_on_hold(), [N3], "{node} knows it from the log");
     }
+
     cluster.isolated.clear();
     heartbeat(&mut cluster, 3);
     assert_eq!(cluster.server(N1).votes_on_hold(), []);
@@ -208,9 +217,11 @@ fn a_vote_on_hold_elects_no_leader() {
 fn three_voters_bear_one_vote_on_hold_but_not_two() {
     let mut cluster = Cluster::configured(&[&[], &[], &[]], default_config());
     assert!(!cluster.server(N1).too_many_votes_on_hold());
+
     hear(&mut cluster, N1, address(N2, SECOND));
     assert_eq!(cluster.server(N1).votes_on_hold(), [N2]);
     assert!(!cluster.server(N1).too_many_votes_on_hold());
+
     hear(&mut cluster, N1, address(N3, SECOND));
     assert_eq!(cluster.server(N1).votes_on_hold(), [N2, N3]);
     assert!(cluster.server(N1).too_many_votes_on_hold());
@@ -218,6 +229,7 @@ fn three_voters_bear_one_vote_on_hold_but_not_two() {
     let needed = 2;
     let lost = Event::TooManyVotesOnHold { on_hold, needed };
     assert!(cluster.events(N1).contains(&lost));
+
     let joining = start(
         N4,
         (Arc::new(default_config()), 4),
@@ -234,9 +246,11 @@ fn a_follower_that_lost_acknowledged_entries_has_its_vote_on_hold() {
     let before = known(&mut cluster, N3);
     let last = Index::ZERO;
     let matched = known(&mut cluster, N2).matched;
+
     start_empty(&mut cluster, N2, Incarnation::FIRST);
     cluster.isolated = vec![N3];
     heartbeat(&mut cluster, 1);
+
     let follower = Address::from(N2);
     let denied = Event::AcknowledgedEntriesLost {
         follower,
@@ -247,13 +261,16 @@ fn a_follower_that_lost_acknowledged_entries_has_its_vote_on_hold() {
     assert_eq!(known(&mut cluster, N2).matched, Index::ZERO);
     assert_eq!(known(&mut cluster, N3).matched, before.matched);
     assert_eq!(cluster.server(N1).votes_on_hold(), [N2]);
+
     // The leader ignores its old incarnation. The server learns that and restarts.
     let committed = cluster.server(N1).commit();
     heartbeat(&mut cluster, 1);
     assert_eq!(cluster.server(N1).commit(), committed);
+
     start_empty(&mut cluster, N2, SECOND);
     cluster.isolated.clear();
     heartbeat(&mut cluster, 4);
+
     let address = address(N2, SECOND);
     let has_vote = true;
     let membership = cluster.server(N1).membership();
@@ -288,10 +305,12 @@ fn a_rejection_older_than_the_acknowledgement_shows_no_loss() {
             server.handle_message(now, N2, message, out);
         });
     };
+
     refuse(&mut cluster, round, Index::ZERO);
     refuse(&mut cluster, round + 1, acknowledged.matched);
     assert_eq!(reports_of_lost_entries(&cluster), 0);
     assert_eq!(cluster.server(N1).votes_on_hold(), []);
+
     refuse(&mut cluster, round + 1, Index::ZERO);
     assert_eq!(reports_of_lost_entries(&cluster), 1);
     assert_eq!(cluster.server(N1).votes_on_hold(), [N2]);
@@ -327,6 +346,7 @@ fn a_new_voter_gets_its_vote_under_its_present_incarnation() {
             }],
         ),
     ];
+
     for (incarnation, incarnations) in table {
         let mut cluster = leading();
         let restored = Restored {
@@ -336,6 +356,7 @@ fn a_new_voter_gets_its_vote_under_its_present_incarnation() {
         let newcomer = start(N4, (Arc::new(default_config()), 4), restored, cluster.now);
         cluster.servers.push(newcomer);
         cluster.outputs.push(Output::default());
+
         cluster.with(N1, |server, now, out| {
             let change = MembershipChange {
                 voters: vec![N1, N2, N3, N4],
@@ -344,6 +365,7 @@ fn a_new_voter_gets_its_vote_under_its_present_incarnation() {
             assert_eq!(server.begin_change(now, change, out), Ok(()));
         });
         heartbeat(&mut cluster, 4);
+
         let membership = cluster.server(N1).membership();
         assert_eq!(membership.voters, [N1, N2, N3, N4]);
         assert_eq!(membership.incarnations, incarnations);
@@ -365,10 +387,12 @@ fn the_leader_forgets_a_removed_server_that_lost_its_data() {
         assert_eq!(server.begin_change(now, change, out), Ok(()));
     });
     deliver(&mut cluster);
+
     start_empty(&mut cluster, N3, SECOND);
     cluster.isolated.clear();
     heartbeat(&mut cluster, 1);
     assert_eq!(cluster.server(N1).incarnation_of(N3), SECOND);
+
     heartbeat(&mut cluster, 1);
     let Role::Leader(leader) = cluster.server(N1).role() else {
         panic!("N1 leads")

@@ -15,6 +15,7 @@ use std::sync::Arc;
 fn a_leader_ignores_an_acknowledgement_beyond_its_own_log() {
     let mut cluster = Cluster::new(&[&[], &[], &[]]);
     cluster.elect(N1);
+
     cluster.with(N1, |server, now, out| {
         let response = AppendResponse {
             term: server.term(),
@@ -24,12 +25,13 @@ fn a_leader_ignores_an_acknowledgement_beyond_its_own_log() {
         };
         server.handle_message(now, N2, Message::AppendResponse(response), out);
     });
+
     let server = cluster.server(N1);
     assert_eq!(server.commit(), Index(1));
     let Role::Leader(leader) = server.role() else {
         panic!("N1 leads")
     };
-    let known = leader.progress.iter().find(|p| p.node == N2);
+    let known = leader.progress.iter().find(|progress| progress.node == N2);
     let known = known.expect("it is a member");
     assert_eq!((known.matched, known.next), (Index(1), Index(2)));
 }
@@ -93,6 +95,7 @@ fn an_entry_is_committed_once_it_is_durable_on_a_majority_of_disks() {
     cluster.isolated = vec![N3];
     cluster.elect(N1);
     cluster.fast_disks = false;
+
     cluster.propose(N1, "x");
     // Replication does not wait for the leader's own disk.
     assert_eq!(cluster.messages.len(), 1);
@@ -102,6 +105,7 @@ fn an_entry_is_committed_once_it_is_durable_on_a_majority_of_disks() {
         Index(1),
         "no disk has stored it"
     );
+
     let newest = cluster.server(N2).records_issued();
     cluster.with(N2, |server, now, out| {
         server.handle_durable(now, newest, out)
@@ -112,6 +116,7 @@ fn an_entry_is_committed_once_it_is_durable_on_a_majority_of_disks() {
         Index(1),
         "one of three disks has stored it"
     );
+
     let newest = cluster.server(N1).records_issued();
     cluster.with(N1, |server, now, out| {
         server.handle_durable(now, newest, out)
@@ -134,6 +139,7 @@ fn logs_of_figure_7_converge() {
     let mut logs = vec![leader];
     logs.extend(followers);
     let mut cluster = Cluster::new(&logs);
+
     // As the paper says, it can win with the votes of (a), (b), (e) and (f).
     cluster.isolated = vec![NodeId(4), NodeId(5)];
     cluster.elect(N1);
@@ -142,6 +148,7 @@ fn logs_of_figure_7_converge() {
         cluster.wake(N1);
         cluster.deliver();
     }
+
     let mut expected = leader.to_vec();
     expected.push(8);
     for id in 1..=7 {
@@ -242,6 +249,7 @@ fn a_leader_does_not_ask_a_follower_that_lost_its_log_in_a_loop() {
     cluster.elect(N1);
     cluster.propose(N1, "x");
     cluster.deliver();
+
     let term = cluster.server(N2).term();
     let empty = Restored {
         bootstrap: Membership::of_voters(&[N1, N2, N3]),
@@ -250,6 +258,7 @@ fn a_leader_does_not_ask_a_follower_that_lost_its_log_in_a_loop() {
     };
     let now = cluster.now;
     *cluster.server(N2) = start(N2, (Arc::new(paper_config()), 1), empty, now);
+
     cluster.wake(N1);
     cluster.deliver();
     assert!(cluster.server(N2).log().is_empty());
@@ -264,9 +273,11 @@ fn the_window_limits_the_appends_in_flight() {
     };
     cluster.server(N1).config = Arc::new(config);
     cluster.elect(N1);
+
     for _ in 0..10 {
         cluster.propose(N1, "x");
     }
+
     let Role::Leader(leader) = cluster.server(N1).role() else {
         panic!("N1 leads")
     };
@@ -276,6 +287,7 @@ fn the_window_limits_the_appends_in_flight() {
             .iter()
             .all(|progress| progress.inflight() == 3)
     );
+
     cluster.deliver();
     assert_eq!(cluster.server(N1).commit(), Index(11));
 }
@@ -305,6 +317,7 @@ fn an_append_before_the_base_skips_entries_that_the_snapshot_covers() {
     cluster.with(N1, |server, now, out| {
         server.handle_snapshot_stored(now, stored, out)
     });
+
     let request = AppendRequest {
         term: Term(1),
         previous: at(1, 1),
@@ -317,6 +330,7 @@ fn an_append_before_the_base_skips_entries_that_the_snapshot_covers() {
     cluster.with(N1, |server, now, out| {
         server.handle_message(now, N2, message, out)
     });
+
     let server = cluster.server(N1);
     assert_eq!(
         (server.log().first(), server.log().last()),
@@ -342,6 +356,7 @@ fn the_known_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
     let mutant = KnownBug::StaleDiskAcknowledgement;
     let mut cluster = Cluster::new(&[&[], &[], &[]]).with_mutant(mutant);
     cluster.fast_disks = false;
+
     for (leader, term, last) in [(N1, 1, 1), (N3, 2, 0)] {
         let request = AppendRequest {
             term: Term(term),
@@ -356,10 +371,12 @@ fn the_known_bug_that_answers_a_new_leader_for_an_old_one_says_so() {
             server.handle_message(now, leader, request, out)
         });
     }
+
     let newest = cluster.server(N2).records_issued();
     cluster.with(N2, |server, now, out| {
         server.handle_durable(now, newest, out)
     });
+
     let leader = N3;
     let term = Term(1);
     let effect = BugEffect::OldAnswerSent { leader, term };
@@ -379,6 +396,7 @@ fn entries_that_are_only_on_the_disk_leave_in_one_message_at_a_time() {
     };
     let mut cluster = Cluster::configured(&[&[], &[], &[]], config);
     cluster.elect(N1);
+
     cluster.isolated = vec![N3];
     for text in ["a", "b", "c", "d", "e"] {
         cluster.propose(N1, text);
@@ -386,6 +404,7 @@ fn entries_that_are_only_on_the_disk_leave_in_one_message_at_a_time() {
     }
     cluster.server(N1).unload_log(Index(6));
     assert_eq!(cluster.server(N1).log().disk_only(), Index(6));
+
     cluster.isolated.clear();
     cluster.wake(N1);
     let mut reads = Vec::new();
@@ -410,6 +429,7 @@ fn entries_that_are_only_on_the_disk_leave_in_one_message_at_a_time() {
             server.handle_message(now, from, message, out)
         });
     }
+
     assert_eq!(reads, [(1, 3), (3, 3), (3, 3), (5, 1)]);
     assert_eq!(cluster.server(N3).log().last(), at(1, 6));
 }

@@ -29,6 +29,7 @@ fn answers(cluster: &mut Cluster, term: Term, previous: Position) -> (Vec<Append
     cluster.with(N2, |server, now, out| {
         server.handle_message(now, N1, heartbeat, out)
     });
+
     let sent = cluster.messages.drain(..).map(|(_, to, message)| {
         let Message::AppendResponse(response) = message else {
             panic!("{message:?} answers no heartbeat")

@@ -22,12 +22,14 @@ fn sending(bytes: usize, snapshot_bytes_per_second: u64) -> Cluster {
     };
     let mut cluster = Cluster::configured(&[&[], &[], &[]], config);
     cluster.elect(N1);
+
     cluster.isolated = vec![N3];
     for _ in 0..5 {
         cluster.propose(N1, "x");
         cluster.deliver();
     }
     take_snapshot(&mut cluster, at(1, 6), bytes);
+
     cluster.isolated.clear();
     // The follower rejects the heartbeat, so the leader knows that it needs the snapshot.
     cluster.wake(N1);
@@ -97,6 +99,7 @@ fn the_host_reads_the_bytes_of_a_snapshot_that_is_only_in_a_file() {
             .data
             .forget();
     });
+
     // The first heartbeats may overtake pieces that the host still reads, so their answers show no
     // loss.
     let began = cluster.now;
@@ -110,6 +113,7 @@ fn the_host_reads_the_bytes_of_a_snapshot_that_is_only_in_a_file() {
             cluster.deliver_to(server);
         }
     }
+
     assert_eq!(cluster.now, began + paper_config().election_timeout_min);
     let sent = cluster.messages.iter().filter_map(|(.., message)| {
         let Message::SnapshotRequest(piece) = message else {
@@ -150,23 +154,26 @@ fn a_silent_follower_leaves_the_bandwidth_to_others() {
     };
     let mut cluster = Cluster::configured(&[&[], &[], &[], &[], &[]], config);
     cluster.elect(N1);
+
     cluster.isolated = vec![silent, returned];
     for _ in 0..5 {
         cluster.propose(N1, "x");
         cluster.deliver();
     }
     take_snapshot(&mut cluster, at(1, 6), 500);
+
     // Both reject a heartbeat, so the leader knows that they need the snapshot.
     cluster.isolated.clear();
     cluster.wake(N1);
     for server in [silent, returned, N1] {
         cluster.deliver_to(server);
     }
+
     cluster.isolated = vec![silent];
     while cluster
         .server(returned)
         .incoming()
-        .is_none_or(|one| !one.is_complete())
+        .is_none_or(|incoming| !incoming.is_complete())
     {
         assert!(cluster.now < Instant(4_000_000), "it gets no piece");
         cluster.wake(N1);
@@ -181,6 +188,7 @@ fn an_empty_piece_replaces_the_heartbeat_while_bandwidth_is_short() {
     let mut cluster = sending(3_000, 1_024);
     let next_at = cluster.now + Duration::secs(1);
     cluster.deliver();
+
     while cluster.now < next_at {
         cluster.wake(N1);
         let piece = if cluster.now < next_at { 0 } else { 1_024 };
@@ -194,6 +202,7 @@ fn an_empty_piece_replaces_the_heartbeat_while_bandwidth_is_short() {
         let now = cluster.now;
         assert_eq!(cluster.server(N3).silence(now), Some(Duration::ZERO));
     }
+
     assert_eq!(transfer(&mut cluster).acknowledged, 2_048);
 }
 
@@ -205,9 +214,11 @@ fn pieces_are_repeated_only_when_the_answer_to_a_later_heartbeat_lacks_them() {
     cluster.wake(N1);
     cluster.wake(N1);
     assert_eq!(pieces(&cluster), [(0, 1_024), (3_000, 0), (3_000, 0)]);
+
     cluster.deliver_to(N3);
     cluster.deliver_to(N1);
     assert_eq!(pieces(&cluster), [(1_024, 1_024), (2_048, 952)]);
+
     let follower = N3;
     let sent = 3_000;
     let received = 1_024;
@@ -238,6 +249,7 @@ fn answers_about_an_older_snapshot_do_not_count_for_a_newer_one() {
     let mut cluster = sending(5_000, UNBOUNDED);
     cluster.deliver_to(N3);
     let answers: Vec<_> = cluster.messages.drain(..).collect();
+
     cluster.propose(N1, "y");
     cluster.deliver_to(N2);
     cluster.deliver_to(N1);
@@ -245,6 +257,7 @@ fn answers_about_an_older_snapshot_do_not_count_for_a_newer_one() {
     cluster.server(N1).drop_snapshot_before(Index(7));
     cluster.propose(N1, "z");
     assert_eq!(transfer(&mut cluster).covers, at(1, 7));
+
     cluster.messages.clear();
     for (from, to, answer) in answers {
         cluster.with(to, |server, now, out| {
@@ -273,6 +286,7 @@ fn a_leader_ignores_a_snapshot_answer_beyond_its_own_log() {
         let finished = |event: &Event| matches!(event, Event::SnapshotSendFinished { .. });
         cluster.events(N1).iter().any(finished)
     };
+
     assert!(!answer(last.next()));
     assert!(answer(last));
     assert_eq!(before.covers, at(1, 6));
@@ -421,12 +435,14 @@ fn a_lost_piece_of_a_snapshot_is_sent_again() {
         cluster.propose(N1, "x");
         cluster.deliver();
     }
+
     let data = Bytes::from(vec![7; 10_000]);
     let taken = snapshot(at(1, 6), data.clone());
     cluster.with(N1, |server, _, out| {
         server.handle_snapshot_taken(taken, out)
     });
     assert_eq!(cluster.server(N1).log().first(), Index(7));
+
     cluster.isolated.clear();
     let mut lost = false;
     for _ in 0..8 {
@@ -443,12 +459,14 @@ fn a_lost_piece_of_a_snapshot_is_sent_again() {
         }
     }
     assert!(lost);
+
     let received = cluster.outputs[2]
         .received
         .take()
         .expect("it arrived whole");
     let expected = (at(1, 6), Rope::from(data.clone()));
     assert_eq!((received.covers, received.data), expected);
+
     let stored = snapshot(received.covers, data);
     cluster.with(N3, |server, now, out| {
         server.handle_snapshot_stored(now, stored, out)
@@ -456,6 +474,7 @@ fn a_lost_piece_of_a_snapshot_is_sent_again() {
     cluster.deliver();
     cluster.wake(N1);
     cluster.deliver();
+
     assert_eq!(cluster.server(N3).commit(), Index(6));
     let Role::Leader(leader) = cluster.server(N1).role() else {
         panic!("N1 leads")
@@ -492,12 +511,14 @@ fn an_installed_snapshot_keeps_later_entries_only_if_the_log_matches() {
             at(2, 9),
         ),
     ];
+
     for (log, covers, expected, last) in table {
         let mut cluster = Cluster::new(&[log, &[], &[]]);
         let stored = snapshot(covers, Bytes::new());
         cluster.with(N1, |server, now, out| {
             server.handle_snapshot_stored(now, stored, out)
         });
+
         let installed = Event::SnapshotInstalled {
             covers,
             log: expected,

@@ -89,11 +89,13 @@ fn a_failed_transfer_still_ends_the_lease() {
     let mut cluster = leading();
     assert_eq!(hand_over(&mut cluster, Some(N2)), Ok(N2));
     assert_eq!(transfer_requests(&cluster), 1);
+
     cluster.isolated = vec![N2];
     while cluster.server(N1).handing_over_to().is_some() {
         cluster.wake(N1);
         cluster.deliver();
     }
+
     let aborted = Event::TransferAborted {
         to: N2,
         asked: true,
@@ -101,6 +103,7 @@ fn a_failed_transfer_still_ends_the_lease() {
     assert!(cluster.events(N1).contains(&aborted));
     assert_eq!(propose(&mut cluster, 1), Ok(()));
     cluster.deliver();
+
     cluster.with(N1, |server, now, out| {
         server.begin_read(now, ReadId(1), ReadVia::Lease, out);
     });
@@ -131,6 +134,7 @@ fn a_leader_with_too_many_uncommitted_bytes_is_busy() {
         ..default_config()
     };
     cluster.server(N1).config = Arc::new(config);
+
     assert_eq!(
         propose(&mut cluster, 300),
         Ok(()),
@@ -140,6 +144,7 @@ fn a_leader_with_too_many_uncommitted_bytes_is_busy() {
     let limit = 100;
     let busy = ProposeRefusal::Busy { uncommitted, limit };
     assert_eq!(propose(&mut cluster, 1), Err(busy));
+
     cluster.deliver();
     assert_eq!(propose(&mut cluster, 60), Ok(()));
     assert_eq!(propose(&mut cluster, 40), Ok(()));
@@ -156,9 +161,11 @@ fn the_window_also_limits_the_bytes_in_flight() {
         ..default_config()
     };
     cluster.server(N1).config = Arc::new(config);
+
     for _ in 0..10 {
         assert_eq!(propose(&mut cluster, 40), Ok(()));
     }
+
     let Role::Leader(leader) = cluster.server(N1).role() else {
         panic!("N1 leads")
     };
@@ -228,14 +235,17 @@ fn a_successor_waits_until_every_entry_is_committed() {
         });
         cluster.deliver();
     };
+
     durable(&mut cluster, N2);
     let last = cluster.server(N1).log().last().index;
     assert!(
         cluster.server(N1).commit() < last,
         "it is on one disk of three"
     );
+
     assert_eq!(hand_over(&mut cluster, Some(N2)), Ok(N2));
     assert!(!asked(&mut cluster));
+
     durable(&mut cluster, N1);
     assert_eq!(cluster.server(N1).commit(), last);
     assert!(matches!(cluster.server(N2).role(), Role::Candidate(_)));
@@ -252,10 +262,12 @@ fn a_non_member_ignores_the_request_to_take_over() {
     );
     cluster.servers.push(non_member);
     cluster.outputs.push(Output::default());
+
     let request = Message::TimeoutNow(TimeoutNow { term: Term(1) });
     cluster.with(NodeId(4), |server, now, out| {
         server.handle_message(now, N1, request, out);
     });
+
     let server = cluster.server(NodeId(4));
     assert!(matches!(server.role(), Role::Follower(_)));
     assert_eq!(server.term(), Term(1));

@@ -97,6 +97,7 @@ fn changes_go_through_their_stages() {
             &["1 2 3", "1 2 & 1 2 3", "1 2 +3"],
         ),
     ];
+
     for (voters, learners, wanted, expected) in table {
         let from = Membership {
             learners: nodes(learners),
@@ -117,6 +118,7 @@ fn impossible_changes_are_refused_with_a_reason() {
         ..Membership::of_voters(&nodes(&[1, 2, 3]))
     };
     let refused = |wanted| from.begin(wanted).expect_err("impossible");
+
     assert_eq!(refused(change(&[], &[1])), ChangeRefusal::NoVoters);
     assert_eq!(refused(change(&[1, 2, 3], &[])), ChangeRefusal::Unchanged);
     let node = NodeId(2);
@@ -129,6 +131,7 @@ fn impossible_changes_are_refused_with_a_reason() {
         refused(change(&[1, 2, 7], &[])),
         ChangeRefusal::Retired { node }
     );
+
     let joint = from
         .begin(change(&[1, 2], &[]))
         .and_then(|next| next.joint().ok_or(ChangeRefusal::Unchanged))
@@ -146,6 +149,7 @@ fn impossible_changes_are_refused_with_a_reason() {
         caught_up: &[],
         is_handing_over: false,
     };
+
     let again = rules::change(&me, &members, Some(change(&[1, 2, 3], &[])));
     assert_eq!(again.err(), Some(ChangeRefusal::InProgress));
 }
