@@ -38,9 +38,9 @@ impl AppliedDigest {
         }
 
         let position = [entry.position.term.0, entry.position.index.0];
-        let start = position
-            .into_iter()
-            .fold(self.entries, |sum, it| chain(sum, &it.to_le_bytes()));
+        let start = position.into_iter().fold(self.entries, |sum, number| {
+            chain(sum, &number.to_le_bytes())
+        });
         self.entries = match &entry.payload {
             Payload::Command(bytes) => chain(start, bytes),
             other => chain(start, &encoded(other)),
@@ -84,6 +84,7 @@ mod tests {
         let mut cache = Cache::new(Config::default());
         let mut digest = AppliedDigest::of_founding(7, &cache);
         let command = StampedCommand::without_stamp(Command::OpenSession.into());
+
         for (payload, index) in [Payload::Noop, Payload::Command(command.encode())]
             .into_iter()
             .zip(2..)
@@ -92,6 +93,7 @@ mod tests {
             digest.add_entry(&Entry { position, payload }, Level::TWO);
         }
         digest.add_effects(&cache.apply_entry(Index(3), &command), Level::TWO);
+
         assert_eq!(
             (digest.entries, digest.effects),
             (3_673_541_892_353_063_380, 2_524_399_548_461_080_931)

@@ -27,18 +27,10 @@ impl Replica {
         let commit = self.applies_up_to(out);
         let mut room = self.shared.config.raft.apply_bytes;
         let first_notice = self.notices.all.len();
-        let next = |replica: &Replica| {
-            let mut rest = replica
-                .shared
-                .raft
-                .log()
-                .range(replica.shared.applied.index, commit);
-            rest.next().cloned()
-        };
 
         while room > 0
             && self.shared.failed.is_none()
-            && let Some(entry) = next(self)
+            && let Some(entry) = self.next_to_apply(commit)
         {
             let operations = self.apply(now, &entry, out) as u64;
             self.note_applied(&entry);
@@ -48,6 +40,11 @@ impl Replica {
 
         self.shared.has_more_to_apply = room == 0 && self.shared.applied.index < commit;
         self.finish_notices(first_notice, out);
+    }
+
+    fn next_to_apply(&self, commit: Index) -> Option<Entry> {
+        let log = self.shared.raft.log();
+        log.range(self.shared.applied.index, commit).next().cloned()
     }
 
     /// Applies one entry, and answers its client if that waits here. Returns the entry's cost, as a
@@ -97,8 +94,11 @@ impl Replica {
 
         // Run the command.
         let stamped = self.with_mutants(now, index, stamped, out);
-        let settings_before = changes_settings(&stamped.command)
-            .then(|| self.shared.cache.settings().in_force(level));
+        let settings_before = if changes_settings(&stamped.command) {
+            Some(self.shared.cache.settings().in_force(level))
+        } else {
+            None
+        };
         let (applied, work) = self.apply_to_cache(index, &stamped, out);
         self.shared.digest.add_effects(&applied, level);
         if level >= Level::THREE {
@@ -167,11 +167,8 @@ impl Replica {
 
     /// Records an applied entry in the history of terms, and for the comparison of digests.
     pub(super) fn note_applied(&mut self, entry: &Entry) {
-        if let Some(founded) = self
-            .shared
-            .founded
-            .as_mut()
-            .filter(|_| self.shared.failed.is_none())
+        if self.shared.failed.is_none()
+            && let Some(founded) = &mut self.shared.founded
         {
             if founded.terms.marks(entry) {
                 Arc::make_mut(founded)

@@ -46,7 +46,10 @@ impl Bootstrap {
     #[doc(hidden)]
     pub fn unsafe_list_alert(server: NodeId, listed: u32, members: &[NodeId]) -> Option<Alert> {
         let unlisted = Vec::from_iter(members.iter().copied().filter(|node| node.0 > listed));
-        (!unlisted.is_empty()).then_some(Alert::BootstrapUnsafe { server, unlisted })
+        if unlisted.is_empty() {
+            return None;
+        }
+        Some(Alert::BootstrapUnsafe { server, unlisted })
     }
 
     pub fn on_report(&mut self, from: NodeId, report: &PeerReport) {
@@ -122,7 +125,10 @@ impl Founders {
     #[must_use]
     pub fn corrected_by(self, report: &PeerReport, own_last: Index) -> Option<Founders> {
         let knows_better = own_last == Index::ZERO && report.has_entries();
-        (knows_better && report.founders != self.0).then_some(Founders(report.founders))
+        if !knows_better || report.founders == self.0 {
+            return None;
+        }
+        Some(Founders(report.founders))
     }
 }
 

@@ -234,6 +234,7 @@ mod tests {
             },
             membership: membership(),
         };
+
         let rope = |max| {
             let mut encoder = SnapshotEncoder::new(&head, &cache);
             let mut rope = Rope::default();
@@ -243,8 +244,10 @@ mod tests {
             assert!(encoder.is_done());
             rope
         };
+
         let whole = rope(1 << 20);
         assert_eq!(whole.pieces().count(), 1);
+
         for max in [1, 3, 30, 64] {
             let pieces = rope(max);
             assert_eq!(pieces, whole);
@@ -258,6 +261,7 @@ mod tests {
             decoder.read(&pieces, 7).expect("it was just written");
             assert_eq!(decoder.finish(&pieces).as_ref(), Ok(&cache));
         }
+
         assert_eq!(snapshot_head(&Rope::from(whole.slice(0, 12))), None);
         assert_eq!(snapshot_head(&Rope::default()), None);
     }

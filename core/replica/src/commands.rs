@@ -87,7 +87,7 @@ impl Replica {
         self.eviction.record_requested_keys(&self.shared, || {
             let answered = commands[..replied.replies.len()]
                 .iter()
-                .filter(|it| it.touches());
+                .filter(|command| command.touches());
             Vec::from_iter(answered.flat_map(keys_of).cloned())
         });
         Found::Replies(replied.replies)

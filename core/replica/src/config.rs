@@ -124,26 +124,32 @@ impl Config {
         let mut named = Vec::new();
         for (table, settings) in self.clone().tables() {
             let all = settings.settings().into_iter();
-            named.extend(all.map(|one| (format!("{table}.{}", one.name), one.given)));
+            named.extend(all.map(|setting| (format!("{table}.{}", setting.name), setting.given)));
         }
         named
     }
 
     /// Returns the first setting that is out of its range, with its path.
     pub fn validate(&self) -> Result<(), ConfigError> {
-        self.raft.validate().map_err(|e| e.within("raft"))?;
-        self.storage.validate().map_err(|e| e.within("storage"))?;
+        self.raft.validate().map_err(|error| error.within("raft"))?;
+        self.storage
+            .validate()
+            .map_err(|error| error.within("storage"))?;
         let cache = self.cache.validate_at(self.level);
-        cache.map_err(|e| e.within("cache"))?;
+        cache.map_err(|error| error.within("cache"))?;
         let log_time = self.log_time.check_ranges();
-        log_time.map_err(|e| e.within("log_time"))?;
+        log_time.map_err(|error| error.within("log_time"))?;
         let digest = self.digest.check_ranges();
-        digest.map_err(|e| e.within("digest"))?;
-        self.model.check_ranges().map_err(|e| e.within("model"))?;
-        self.alerts.check_ranges().map_err(|e| e.within("alerts"))?;
+        digest.map_err(|error| error.within("digest"))?;
+        self.model
+            .check_ranges()
+            .map_err(|error| error.within("model"))?;
+        self.alerts
+            .check_ranges()
+            .map_err(|error| error.within("alerts"))?;
         self.snapshot
             .check_ranges()
-            .map_err(|e| e.within("snapshot"))
+            .map_err(|error| error.within("snapshot"))
     }
 }
 

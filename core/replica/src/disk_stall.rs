@@ -76,10 +76,10 @@ impl Replica {
     /// Returns how long the oldest write in progress has taken. A server without a timer takes no
     /// step while it waits, so the time since its last step is added.
     pub(super) fn longest_write(&self, now: Instant) -> Option<Duration> {
-        let longest = self
-            .disk_stall
-            .longest()
-            .filter(|_| !self.shared.has_stopped())?;
+        if self.shared.has_stopped() {
+            return None;
+        }
+        let longest = self.disk_stall.longest()?;
         Some(match self.shared.raft.deadline() {
             Some(_) => longest,
             None => Duration(longest.0.saturating_add(now.since(self.shared.called_at).0)),

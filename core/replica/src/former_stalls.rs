@@ -15,7 +15,7 @@ use flotilla_types::{Duration, Index, Instant, KnownBug};
 use serde::{Deserialize, Serialize};
 
 /// Disks count as equally slow unless one takes this many times as long.
-const SLOWER: u64 = 4;
+const SLOW_DISK_FACTOR: u64 = 4;
 
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -64,7 +64,7 @@ impl Replica {
         shared.leads_in().is_none()
     }
 
-    pub(super) fn hand_over_if_stalled(&mut self, now: Instant, out: &mut Effects) {
+    pub(super) fn transfer_if_disk_stalled(&mut self, now: Instant, out: &mut Effects) {
         if self.shared.leads_in().is_none() || self.shared.shutdown.is_some() {
             self.disk_stall.former.probe = None;
             return;
@@ -135,21 +135,20 @@ impl Replica {
             .former
             .probe
             .as_mut()
-            .filter(|it| !it.is_committed && it.index <= commit)
+            .filter(|probe| !probe.is_committed && probe.index <= commit)
         else {
             return;
         };
         probe.is_committed = true;
 
-        let Some(own) = stall
-            .log
-            .in_progress()
-            .filter(|_| stall.log.number == probe.during.number)
-        else {
+        if stall.log.number != probe.during.number {
+            return;
+        }
+        let Some(own) = stall.log.in_progress() else {
             return;
         };
         let others = Duration(own.0 - probe.during.lasting.0);
-        stall.former.is_slower = own.0 / SLOWER >= others.0;
+        stall.former.is_slower = own.0 / SLOW_DISK_FACTOR >= others.0;
         if stall.former.is_slower {
             out.events.push(Event::OwnDiskStalled {
                 index: probe.index,

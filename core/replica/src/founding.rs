@@ -138,7 +138,7 @@ fn founding_at(
 ) -> Founding {
     let mut founding = Founding::new(id, epoch, &config.nearest_at(level));
     founding.level = level;
-    if let Some(overrides) = overrides.filter(|it| it.apply_at(level)) {
+    if let Some(overrides) = overrides.filter(|overrides| overrides.apply_at(level)) {
         founding.settings = known_at(level, overrides.of_new_cluster(config).named());
     }
     founding
@@ -197,17 +197,19 @@ impl Shared {
         )
     }
 
-    /// Tells whether the checks of this file are on. They are off with injected bugs, which would not
-    /// show if the server refused what they lead to.
+    /// Tells whether the checks of this file are on. They are off with injected bugs, which would
+    /// not show if the server refused what they lead to.
     fn has_guards(&self) -> bool {
         !self.member.mutants.any()
     }
 
     /// What messages say in place of the cluster's id.
     pub(super) fn cluster_name(&self) -> ClusterId {
-        let entry = self.foundings.in_log.filter(|_| self.has_guards());
-        let binds = self.founding().map_or(0, |_| BINDS);
-        entry.map_or(self.member.cluster, |entry| ClusterId(entry.id | binds))
+        let binds = if self.founding().is_some() { BINDS } else { 0 };
+        match self.foundings.in_log {
+            Some(entry) if self.has_guards() => ClusterId(entry.id | binds),
+            _ => self.member.cluster,
+        }
     }
 
     /// Updates the founding and the level from the records that consensus has just produced. A
@@ -346,7 +348,11 @@ impl Shared {
     /// Whether a leader's snapshot continues what this server has applied. If not, the server
     /// stops.
     pub(super) fn admits_snapshot(&mut self, theirs: Option<&Founded>, out: &mut Effects) -> bool {
-        let own = self.founded.as_ref().filter(|_| self.has_guards());
+        if !self.has_guards() {
+            return true;
+        }
+
+        let own = self.founded.as_ref();
         let difference = own.zip(theirs).and_then(|(own, theirs)| {
             own.terms
                 .first_difference(self.applied.index, &theirs.terms)

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 /// From level 3 on, the commit index waits this long for a write that takes it along, and then gets
 /// one of its own. That leaves 250 ms for the sync, so that the index is durable within a second.
-const COMMIT_WAITS: Duration = Duration::millis(750);
+const COMMIT_WRITE_DELAY: Duration = Duration::millis(750);
 
 /// The most snapshots on the disk: the two that are kept, and two that are to replace them.
 const MAX_SNAPSHOTS: usize = 4;
@@ -34,8 +34,7 @@ pub(super) struct LogQueue {
     queued_bytes: u64,
     /// Operations without a record: repairs of recovery, and removals of old files.
     other_ops: Vec<DiskOp>,
-    /// The number of the write in progress, and the last consensus record in it.
-    inflight: Option<(u64, u64)>,
+    inflight: Option<PendingWrite>,
     /// The number of writes so far.
     written: u64,
     /// The commit index in the newest write.
@@ -44,10 +43,35 @@ pub(super) struct LogQueue {
     #[serde(skip)]
     pub(super) commit_waits_since: Option<Instant>,
     /// The consensus record that names the newest snapshot, until it is durable.
-    snapshot_record: Option<(u64, Position)>,
+    snapshot_record: Option<SnapshotRecord>,
     /// Whether the last write was empty. Its mark proves that everything before it was durable, so
     /// recovery cannot take later damage for an interrupted write.
     sealed: bool,
+}
+
+/// The write in progress.
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+struct PendingWrite {
+    number: u64,
+    /// The number of the last consensus record in the write.
+    last_record: u64,
+}
+
+/// A consensus record that names a snapshot.
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+struct SnapshotRecord {
+    number: u64,
+    covers: Position,
+}
+
+/// What a finished write has made durable.
+pub(super) struct DurableWrite {
+    /// The number of the last consensus record in the write.
+    pub(super) last_record: u64,
+    /// The snapshot that counts from now on, if the write names the newest one.
+    pub(super) snapshot: Option<Position>,
 }
 
 impl LogQueue {
@@ -68,7 +92,7 @@ impl LogQueue {
 
     /// Returns the number of the write in progress.
     pub(super) fn in_progress(&self) -> Option<u64> {
-        self.inflight.map(|(number, _)| number)
+        self.inflight.map(|write| write.number)
     }
 
     pub(super) fn wal(&self) -> &Wal {
@@ -79,7 +103,10 @@ impl LogQueue {
     /// removes older files.
     pub(super) fn push(&mut self, record: Record, number: u64) {
         if let Record::Snapshot(mark) | Record::Reset(mark) = &record {
-            self.snapshot_record = Some((number, mark.position));
+            self.snapshot_record = Some(SnapshotRecord {
+                number,
+                covers: mark.position,
+            });
         }
         if let Record::Entry(entry) = &record {
             self.queued_bytes += entry.payload.len() as u64;
@@ -138,7 +165,10 @@ impl LogQueue {
         }
 
         self.written += 1;
-        self.inflight = Some((self.written, upto));
+        self.inflight = Some(PendingWrite {
+            number: self.written,
+            last_record: upto,
+        });
         let id = WriteId {
             queue: DiskQueue::Log,
             number: self.written,
@@ -156,8 +186,10 @@ impl LogQueue {
 
     /// When the commit index gets a write of its own. `None` while the log has another write.
     pub(super) fn commit_due(&self) -> Option<Instant> {
-        let since = self.commit_waits_since.filter(|_| self.pending() == 0)?;
-        Some(since + COMMIT_WAITS)
+        if self.pending() > 0 {
+            return None;
+        }
+        Some(self.commit_waits_since? + COMMIT_WRITE_DELAY)
     }
 
     /// Queues the last writes before a shutdown. Returns true once everything is durable, including
@@ -173,24 +205,21 @@ impl LogQueue {
         quiet
     }
 
-    /// Ends the write with this number. Returns the last consensus record that is durable now, and
-    /// the snapshot that counts from now on.
-    pub(super) fn durable(&mut self, number: u64) -> Option<(u64, Option<Position>)> {
-        let (expected, upto) = self.inflight?;
-        if number != expected {
-            return None;
-        }
-        self.inflight = None;
+    /// Ends the write with this number. Returns `None` if it is not the write in progress.
+    pub(super) fn durable(&mut self, number: u64) -> Option<DurableWrite> {
+        let write = self.inflight.take_if(|write| write.number == number)?;
 
-        let named = self
+        let snapshot_record = self
             .snapshot_record
-            .filter(|(record, _)| *record <= upto)
-            .map(|(_, covers)| covers);
-        if named.is_some() {
-            self.snapshot_record = None;
+            .take_if(|record| record.number <= write.last_record);
+        if snapshot_record.is_some() {
             self.other_ops.extend(self.wal.trim());
         }
-        Some((upto, named))
+
+        Some(DurableWrite {
+            last_record: write.last_record,
+            snapshot: snapshot_record.map(|record| record.covers),
+        })
     }
 }
 
@@ -206,7 +235,8 @@ impl Replica {
 
         let queue = &mut self.shared.log_queue;
         // Start the wait. If the clock has jumped back, move its start back to now.
-        queue.commit_waits_since = Some(queue.commit_waits_since.map_or(now, |it| it.min(now)));
+        queue.commit_waits_since =
+            Some(queue.commit_waits_since.map_or(now, |since| since.min(now)));
         if queue.commit_due().is_some_and(|due| due <= now) {
             queue.record_commit(commit);
             queue.sealed = false;

@@ -89,8 +89,9 @@ impl Replica {
         health: &Health,
     ) -> MemberOrder {
         let is_connected = |node: &NodeId| highest_level(*node).is_some();
-        let is_too_old =
-            |node: &NodeId| highest_level(*node).is_some_and(|it| it < self.level().number());
+        let is_too_old = |node: &NodeId| {
+            highest_level(*node).is_some_and(|highest| highest < self.level().number())
+        };
         let mut unreachable = self.shared.raft.membership().members();
         unreachable.retain(|node| !is_connected(node));
 
@@ -286,12 +287,15 @@ mod tests {
         let mut silent = leader(Level::NEWEST);
         let mut wiped = leader(Level::NEWEST);
         assert_eq!(plan(&silent, &[], &[2]), "n1 and n3");
+
         silent.only_these_respond(&[2]);
         silent.wait(silent.replica.config().alerts.follower_silence);
+
         // Without n2, the leader can't commit the entry that restores the vote.
         wiped.with_lost_data = vec![NodeId(3)];
         wiped.only_these_respond(&[3]);
         wiped.wait(Duration::millis(100));
+
         for bench in [silent, wiped] {
             assert_eq!(
                 plan(&bench, &[], &[2]),

@@ -52,7 +52,10 @@ impl Replica {
         let commit = self.shared.raft.commit();
         let is_told = |node| {
             let mut sent = out.messages.iter().filter(|envelope| envelope.to == node);
-            sent.any(|it| matches!(&it.message, Message::AppendRequest(append) if append.commit == commit))
+            sent.any(|envelope| {
+                let message = &envelope.message;
+                matches!(message, Message::AppendRequest(append) if append.commit == commit)
+            })
         };
         self.shared
             .raft

@@ -17,19 +17,19 @@ use serde::{Deserialize, Serialize};
 /// How long a leader's work may stall before it makes way. With the election that follows, it fits
 /// into the default `request_timeout`.
 pub const PATIENCE: Duration = Duration::secs(3);
-const LOOK_EVERY: Duration = Duration::millis(100);
+const CHECK_INTERVAL: Duration = Duration::millis(100);
 
 /// The pause between a change of the leader that has not helped and the next one.
-const REST: Duration = Duration::secs(60);
+const COOLDOWN: Duration = Duration::secs(60);
 
 /// For so long, a report of another server is taken to describe the present.
-const REPORT_LASTS: Duration = Duration::secs(2);
+const REPORT_TTL: Duration = Duration::secs(2);
 
 /// A disk that needs this long for a write may be as slow as the leader's.
 pub(crate) const SLOW_WRITE: Duration = Duration::millis(500);
 /// The longest time for which a follower's slow write excuses the leader, whose own write may have
 /// begun just before that one ended. With [`PATIENCE`], this stays below 10 s.
-const LONGEST_EXCUSE: Duration = Duration::secs(5);
+const MAX_GRACE_PERIOD: Duration = Duration::secs(5);
 
 /// A kind of work that may wait at a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -50,7 +50,7 @@ pub enum Work {
 }
 
 /// The kinds of work by which a leader is judged.
-const OF_LEADER: [Work; 5] = [
+const LEADER_WORK: [Work; 5] = [
     Work::Storing,
     Work::Committing,
     Work::LearningTime,
@@ -78,7 +78,7 @@ pub(crate) struct Waits {
     looked_at: Instant,
     term: Term,
     leads: bool,
-    /// The wait of each kind of work, in the order of [`OF_LEADER`].
+    /// The wait of each kind of work, in the order of [`LEADER_WORK`].
     all: [Option<Wait>; 5],
     peers: SmallMap<NodeId, Peer>,
     /// A countdown since a leader was seen to stall. A leadership that begins during it starts with
@@ -142,8 +142,8 @@ fn less(span: Duration, by: Duration) -> Duration {
 impl Peer {
     fn on_slow_write(&mut self, lasting: Duration) {
         if lasting >= SLOW_WRITE {
-            let excuse = (lasting + SLOW_WRITE.times(2)).min(LONGEST_EXCUSE);
-            self.slow_for = self.slow_for.max(excuse);
+            let grace_period = (lasting + SLOW_WRITE.times(2)).min(MAX_GRACE_PERIOD);
+            self.slow_for = self.slow_for.max(grace_period);
             self.slowest_write = self.slowest_write.max(lasting);
         }
     }
@@ -154,7 +154,7 @@ impl Peer {
     }
 
     fn advance(&mut self, span: Duration) {
-        self.storing_for = self.storing_for.map(|it| it + span);
+        self.storing_for = self.storing_for.map(|elapsed| elapsed + span);
         self.slow_for = less(self.slow_for, span);
         if self.slow_for == Duration::ZERO {
             self.slowest_write = Duration::ZERO;
@@ -163,11 +163,11 @@ impl Peer {
             stall.reported_ago = stall.reported_ago + span;
             stall.rests_for = less(stall.rests_for, span);
         }
-        self.stall.take_if(|it| it.reported_ago > REST);
+        self.stall.take_if(|stall| stall.reported_ago > COOLDOWN);
     }
 
     fn present_stall(&self) -> Option<PeerStall> {
-        self.stall.filter(|it| it.reported_ago < REPORT_LASTS)
+        self.stall.filter(|stall| stall.reported_ago < REPORT_TTL)
     }
 }
 
@@ -188,7 +188,7 @@ impl Waits {
     }
 
     fn longest(&self, by: impl Fn(&Wait) -> Duration) -> Option<(Work, Duration)> {
-        let waits = OF_LEADER.into_iter().zip(&self.all);
+        let waits = LEADER_WORK.into_iter().zip(&self.all);
         let waits = waits.filter_map(|(work, wait)| Some((work, by(wait.as_ref()?))));
         // Reversed, so that the first of equally long waits wins.
         waits.rev().max_by_key(|(_, time)| *time)
@@ -218,7 +218,9 @@ impl Waits {
             for peer in self.peers.values_mut() {
                 peer.storing_for = None;
                 peer.able_for = Duration::ZERO;
-                peer.stall.iter_mut().for_each(|it| it.was_tried = true);
+                if let Some(stall) = &mut peer.stall {
+                    stall.was_tried = true;
+                }
             }
         } else if self.leads == leads {
             return;
@@ -229,7 +231,7 @@ impl Waits {
         self.all = Default::default();
         self.rests_for = match self.stall_seen_for {
             Duration::ZERO => Duration::ZERO,
-            _ => REST,
+            _ => COOLDOWN,
         };
     }
 }
@@ -243,7 +245,7 @@ impl Replica {
 
     pub(crate) fn on_peer_progress(&mut self, from: NodeId, progress: PeerProgress) {
         let raft = &self.shared.raft;
-        let is_needed = |it: &Progress| it.node == from && self.is_needed(it);
+        let is_needed = |follower: &Progress| follower.node == from && self.is_needed(follower);
         if matches!(raft.role(), Role::Leader(leader) if leader.progress.iter().any(is_needed))
             && progress.is_working
         {
@@ -259,7 +261,8 @@ impl Replica {
         if progress.stalled_for > Duration::ZERO {
             // The first report after a link was mended may tell of a stall that is just ending. So
             // it counts as at most `STALL`, and later reports add only the time between them.
-            let heard = (peer.present_stall()).map_or(STALL, |it| it.lasting + it.reported_ago);
+            let heard =
+                (peer.present_stall()).map_or(STALL, |stall| stall.lasting + stall.reported_ago);
             let stall = peer.stall.get_or_insert_default();
             stall.lasting = progress.stalled_for.min(peer.able_for).min(heard);
             stall.reported_ago = Duration::ZERO;
@@ -308,15 +311,15 @@ impl Replica {
         }
 
         let span = now.since(self.waits.looked_at);
-        if span < LOOK_EVERY && self.waits.looked_at <= now {
+        if span < CHECK_INTERVAL && self.waits.looked_at <= now {
             return;
         }
         self.waits.looked_at = now;
 
         // Cap the span, so that a pause or a long command does not count as a stall.
-        let span = span.min(LOOK_EVERY + self.shared.config.raft.election_timeout_max);
+        let span = span.min(CHECK_INTERVAL + self.shared.config.raft.election_timeout_max);
         let waits = &mut self.waits;
-        waits.peers.values_mut().for_each(|it| it.advance(span));
+        waits.peers.values_mut().for_each(|peer| peer.advance(span));
         waits.stall_seen_for = less(waits.stall_seen_for, span);
         waits.rests_for = less(waits.rests_for, span);
         if !leads {
@@ -324,20 +327,20 @@ impl Replica {
         }
 
         // A wait counts against the leader only while a majority could do without it.
-        let able = self.able_followers(now);
+        let eligible = self.eligible_successors(now);
         for node in self.shared.raft.membership().all_voters() {
             let peer = self.waits.peers.get_or_default(node);
-            peer.able_for = if able.contains(&node) {
+            peer.able_for = if eligible.contains(&node) {
                 peer.able_for + span
             } else {
                 Duration::ZERO
             };
         }
         let quorum = self.shared.raft.membership().quorum();
-        let are_majority = quorum.is_quorum(|node| able.contains(&node));
+        let are_majority = quorum.is_quorum(|node| eligible.contains(&node));
         self.measure_waits(span, are_majority);
         if are_majority && !is_handing_over && self.waits.rests_for == Duration::ZERO {
-            self.judge_waits(now, &able, out);
+            self.judge_waits(now, &eligible, out);
         }
     }
 
@@ -357,7 +360,7 @@ impl Replica {
 
     /// Returns the voters that answer and store, and whose votes are not on hold. The best
     /// successor is the last.
-    fn able_followers(&self, now: Instant) -> Vec<NodeId> {
+    fn eligible_successors(&self, now: Instant) -> Vec<NodeId> {
         let raft = &self.shared.raft;
         let Role::Leader(leader) = raft.role() else {
             return Vec::new();
@@ -368,16 +371,21 @@ impl Replica {
         let on_hold = raft.votes_on_hold();
         let own_write = self.waits.all[Work::Storing as usize].unwrap_or_default();
         let own_write = own_write.lasting;
-        let mut able = Vec::from_iter(leader.progress.iter().filter(|it| {
-            now.since(it.heard_at) < silence
-                && peer(it.node).stores_faster(own_write)
-                && raft.membership().is_voter(it.node)
-                && !on_hold.contains(&it.node)
+        let mut eligible = Vec::from_iter(leader.progress.iter().filter(|follower| {
+            now.since(follower.heard_at) < silence
+                && peer(follower.node).stores_faster(own_write)
+                && raft.membership().is_voter(follower.node)
+                && !on_hold.contains(&follower.node)
         }));
 
-        let well_for = |node| peer(node).stall.map_or(REST, |it| it.reported_ago);
-        able.sort_by_key(|it| (well_for(it.node), it.matched, it.round));
-        able.into_iter().map(|it| it.node).collect()
+        let well_for = |node| {
+            peer(node)
+                .stall
+                .map_or(COOLDOWN, |stall| stall.reported_ago)
+        };
+        eligible
+            .sort_by_key(|follower| (well_for(follower.node), follower.matched, follower.round));
+        eligible.into_iter().map(|follower| follower.node).collect()
     }
 
     /// Returns a number that changes when this work makes progress, or `None` if no such work
@@ -387,19 +395,25 @@ impl Replica {
         let raft = &self.shared.raft;
         match work {
             Work::Storing => shared.log_queue.in_progress(),
-            Work::Committing => (shared.applied.index < raft.log().last().index).then(|| {
-                let needed = leader.progress.iter().filter(|it| self.is_needed(it));
-                let sent = Vec::from_iter(needed.map(|it| match &it.state {
-                    ProgressState::Snapshot(transfer) => (it.matched, transfer.acknowledged),
+            Work::Committing => {
+                if shared.applied.index >= raft.log().last().index {
+                    return None;
+                }
+                let needed = leader
+                    .progress
+                    .iter()
+                    .filter(|follower| self.is_needed(follower));
+                let sent = Vec::from_iter(needed.map(|follower| match &follower.state {
+                    ProgressState::Snapshot(transfer) => (follower.matched, transfer.acknowledged),
                     ProgressState::Probe { .. } | ProgressState::Replicate { .. } => {
-                        (it.matched, 0)
+                        (follower.matched, 0)
                     }
                 }));
-                Fingerprint::of(&(shared.applied.index, sent))
-            }),
+                Some(Fingerprint::of(&(shared.applied.index, sent)))
+            }
             Work::LearningTime => self.lacks_time().then_some(0),
-            Work::HeldWrites => (self.snapshots.held_writes() > 0)
-                .then(|| self.snapshots.write_in_progress().unwrap_or(0)),
+            Work::HeldWrites if self.snapshots.held_writes() == 0 => None,
+            Work::HeldWrites => Some(self.snapshots.write_in_progress().unwrap_or(0)),
             Work::Reads => (self.reads.len() > 0).then(|| self.reads.finished()),
             Work::CatchingUp | Work::ClientWrites => None,
         }
@@ -424,13 +438,15 @@ impl Replica {
             self.waits.rests_for = Duration::ZERO;
         }
 
-        for work in OF_LEADER {
-            let mark = self.mark(leader, work);
-            let place = &mut self.waits.all[work as usize];
-            place
-                .take_if(|it| mark.is_none() || (work == Work::Committing && applied >= it.behind));
-            let (Some(mark), Some(wait)) = (mark, &mut *place) else {
-                *place = mark.map(|mark| Wait {
+        for work in LEADER_WORK {
+            let Some(mark) = self.mark(leader, work) else {
+                self.waits.all[work as usize] = None;
+                continue;
+            };
+            let slot = &mut self.waits.all[work as usize];
+            slot.take_if(|wait| work == Work::Committing && applied >= wait.behind);
+            let Some(wait) = slot else {
+                *slot = Some(Wait {
                     mark,
                     behind: last,
                     ..Wait::default()
@@ -457,21 +473,21 @@ impl Replica {
         }
     }
 
-    /// Begins a hand-over if the leader or a follower has stalled for too long. `able` are the
+    /// Begins a hand-over if the leader or a follower has stalled for too long. `eligible` are the
     /// possible successors, and a majority.
-    fn judge_waits(&mut self, now: Instant, able: &[NodeId], out: &mut Effects) {
+    fn judge_waits(&mut self, now: Instant, eligible: &[NodeId], out: &mut Effects) {
         let patience = self.patience();
         let own = self.waits.longest(|wait| wait.counted);
         let own = own.filter(|(_, waited)| *waited >= patience);
         let event = match own {
             Some((work, waited)) => Event::MakesWay { work, waited },
-            None => match self.take_stalled_follower(able) {
+            None => match self.take_stalled_follower(eligible) {
                 Some((follower, waited)) => Event::MakesWayFor { follower, waited },
                 None => return,
             },
         };
 
-        if self.stays_by_known_bug(now, out) {
+        if self.stays_by_injected_bug(now, out) {
             return;
         }
         out.events.push(event);
@@ -483,7 +499,7 @@ impl Replica {
         }
 
         let voters = &self.shared.raft.membership().voters;
-        let to = able.iter().copied().rfind(|node| voters.contains(node));
+        let to = eligible.iter().copied().rfind(|node| voters.contains(node));
         // A refusal needs no handling: with `is_leaving`, the leader steps down in the next step.
         let _ = (self.shared.raft).begin_transfer(now, to, &mut self.shared.output);
     }
@@ -491,27 +507,30 @@ impl Replica {
     /// Returns a follower whose reported stall is worth trying another leader, and begins its rest.
     /// Only such a report shows requests that never reach the leader, or entries that never reach a
     /// follower.
-    fn take_stalled_follower(&mut self, able: &[NodeId]) -> Option<(NodeId, Duration)> {
+    fn take_stalled_follower(&mut self, eligible: &[NodeId]) -> Option<(NodeId, Duration)> {
         let patience = self.patience();
-        able.iter().find_map(|node| {
+        eligible.iter().find_map(|node| {
             let peer = self.waits.peers.get_mut(node)?;
             let stall = peer.present_stall()?;
             let may_try = !stall.was_tried && stall.rests_for == Duration::ZERO;
-            (stall.lasting >= patience && may_try).then(|| {
-                peer.stall.iter_mut().for_each(|it| it.rests_for = REST);
-                (*node, stall.lasting)
-            })
+            if stall.lasting < patience || !may_try {
+                return None;
+            }
+            peer.stall.as_mut()?.rests_for = COOLDOWN;
+            Some((*node, stall.lasting))
         })
     }
 
-    fn stays_by_known_bug(&mut self, now: Instant, out: &mut Effects) -> bool {
+    fn stays_by_injected_bug(&mut self, now: Instant, out: &mut Effects) -> bool {
         let mutant = KnownBug::HangingLeaderStays;
         let stays = self.shared.has_mutant(mutant) && self.longest_write(now) >= Some(STALL);
         if stays {
             let effect = BugEffect::StalledDiskIgnored;
             out.events.push(Event::KnownBug { mutant, effect });
             // Reset the waits, or the next check would report the bug again.
-            (self.waits.all.iter_mut().flatten()).for_each(|it| it.counted = Duration::ZERO);
+            for wait in self.waits.all.iter_mut().flatten() {
+                wait.counted = Duration::ZERO;
+            }
         }
         stays
     }

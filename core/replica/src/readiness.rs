@@ -64,8 +64,14 @@ pub struct Readiness {
     /// For how many reports longer than usual a follower may lag. It falls by one with each.
     slack: usize,
     is_reported_removed: bool,
-    /// When the latest long step began and ended.
-    long_step: Option<(Instant, Instant)>,
+    /// The latest long step.
+    long_step: Option<LongStep>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct LongStep {
+    began: Instant,
+    ended: Instant,
 }
 
 impl Readiness {
@@ -96,7 +102,7 @@ impl Readiness {
     /// has read them, and the leader's entries until it has had time to catch up.
     #[doc(hidden)]
     pub fn on_long_step(&mut self, began: Instant, ended: Instant) {
-        self.long_step = Some((began, ended));
+        self.long_step = Some(LongStep { began, ended });
         // Allow twice the missed reports: they are still queued, and each lowers the slack by one.
         let missed_reports = (ended.since(began).0 / PeerReport::PAUSE.0) as usize;
         self.slack = self.slack.max(2 * missed_reports);
@@ -108,7 +114,7 @@ impl Readiness {
     #[must_use]
     pub fn judged_at(&self, now: Instant) -> Instant {
         match self.long_step {
-            Some((began, ended)) if now.since(ended) < PeerReport::PAUSE => began,
+            Some(LongStep { began, ended }) if now.since(ended) < PeerReport::PAUSE => began,
             _ => now,
         }
     }
@@ -149,7 +155,11 @@ impl Readiness {
         let needed = match replica.raft().role() {
             // A leader answers no request before it has applied the first entry of its term.
             Role::Leader(leader) => Some(leader.first_of_term),
-            _ => self.reports.front().map(|it| it.commit).or(without_reports),
+            _ => self
+                .reports
+                .front()
+                .map(|report| report.commit)
+                .or(without_reports),
         };
         let has_caught_up =
             metrics.applied > Index::ZERO && needed.is_some_and(|needed| metrics.applied >= needed);
@@ -179,6 +189,7 @@ mod tests {
     fn follower() -> TestBench {
         let mut bench = TestBench::new(3, |_| {});
         bench.only_these_respond(&[]);
+
         let entry = Entry {
             position: Position::new(Term(1), Index(1)),
             payload: Payload::Noop,
@@ -221,6 +232,7 @@ mod tests {
             leads: false,
             ..of_leader(2)
         };
+
         assert_eq!(after(of_follower), None, "at level 1 no report is needed");
         assert_eq!(after(of_leader(1)), None);
         for _ in 1..CATCH_UP_REPORTS {
@@ -238,6 +250,7 @@ mod tests {
         readiness.on_long_step(bench.now, ended);
         bench.now = ended;
         bench.step(Input::Deadline);
+
         let mut after = |reports, now| {
             (0..reports).for_each(|_| readiness.on_report(&of_leader(2)));
             readiness.not_ready(&bench.replica, now)

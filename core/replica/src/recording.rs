@@ -144,7 +144,8 @@ pub fn encode(value: &impl Serialize, out: &mut Vec<u8>) {
 /// Decodes a value. Returns `None` if that fails, or if bytes are left over.
 #[must_use]
 pub fn decode<T: DeserializeOwned>(mut bytes: &[u8]) -> Option<T> {
-    take(&mut bytes).filter(|_| bytes.is_empty())
+    let value = take(&mut bytes)?;
+    bytes.is_empty().then_some(value)
 }
 
 /// Decodes a value from the start of `bytes`, and moves past it.

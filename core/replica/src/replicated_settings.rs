@@ -90,7 +90,10 @@ impl Founded {
             }
         }
 
-        (!servers.is_empty()).then(|| Restarted::new(servers, agreed))
+        if servers.is_empty() {
+            return None;
+        }
+        Some(Restarted::new(servers, agreed))
     }
 }
 
@@ -105,11 +108,11 @@ impl Replica {
         let has_overrides = self.shared.overrides.apply_at(self.level());
         let said = self.status.settings(self.shared.member.node);
         let expected = (has_overrides, self.level() >= Level::FOUR);
-        let said = said.filter(|(_, it)| (are_overridden(it), is_marked(it)) == expected);
+        let said = said.filter(|(_, list)| (are_overridden(list), is_marked(list)) == expected);
         let has_later = has_overrides && self.level() >= Level::SEVEN;
         let said = said.filter(|(_, list)| (level_of_list(list) >= Level::SEVEN) == has_later);
 
-        let changes = founded.and_then(|it| it.changes(said, &voters));
+        let changes = founded.and_then(|founded| founded.changes(said, &voters));
         if let Some(restarted) = changes {
             self.propose_own(now, LogCommand::Restarted(Box::new(restarted)));
         }
@@ -145,7 +148,9 @@ impl Replica {
         let all = match &self.shared.founded {
             _ if !overrides.apply_at(self.level()) => own.named(),
             // The founding settings have overrides, so the cluster began at level 3 or later.
-            Some(it) if are_overridden(&it.settings) => overrides.of_new_cluster(own).named(),
+            Some(founded) if are_overridden(&founded.settings) => {
+                overrides.of_new_cluster(own).named()
+            }
             _ => overrides.of_older_cluster(own).named(),
         };
         known_at(self.level(), all)

@@ -39,13 +39,17 @@ pub fn restore_disk(
     let mut wal = recover(disk, identity, &config.storage)?.wal;
 
     let digest = AppliedDigest::of_founding(member.cluster.0, cache);
-    let founded = (cache.level() > Level::ONE)
-        .then(|| Founded::restored(member.cluster, index, digest.effects, &config.cache));
+    let founded = if cache.level() > Level::ONE {
+        let founded = Founded::restored(member.cluster, index, digest.effects, &config.cache);
+        Some(Arc::new(founded))
+    } else {
+        None
+    };
     let head = SnapshotHead {
         cluster: member.cluster,
         digest,
         membership: Membership::of_voters(&member.voters),
-        founded: founded.map(Arc::new),
+        founded,
     };
 
     // Write the cache as a snapshot.

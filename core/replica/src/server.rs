@@ -78,7 +78,9 @@ impl Replica {
         // The calendar comes first, because it tells how long a jump of the clock really was.
         let mut inputs = inputs.into_iter().peekable();
         let calendar_before = self.own_calendar(self.shared.called_at);
-        if let Some(Input::Calendar(time)) = inputs.next_if(|it| matches!(it, Input::Calendar(_))) {
+        if let Some(Input::Calendar(time)) =
+            inputs.next_if(|input| matches!(input, Input::Calendar(_)))
+        {
             self.on_calendar(now, time);
         }
 
@@ -146,7 +148,7 @@ impl Replica {
         if self.shared.superseded.is_none() {
             // First comes the work that may give consensus more to do.
             if self.shared.release.has(FormerBehavior::StallsByCause) {
-                self.hand_over_if_stalled(now, out)
+                self.transfer_if_disk_stalled(now, out)
             } else {
                 self.make_way_if_stalled(now, out)
             }
@@ -327,14 +329,16 @@ impl Replica {
         let shared = &mut self.shared;
         match write.queue {
             DiskQueue::Log => {
-                let Some((upto, named)) = shared.log_queue.durable(write.number) else {
+                let Some(durable) = shared.log_queue.durable(write.number) else {
                     return;
                 };
-                if let Some(covers) = named {
+                if let Some(covers) = durable.snapshot {
                     out.events.push(Event::SnapshotDurable { covers });
                 }
                 self.snapshots.on_log_durable(shared, out);
-                shared.raft.handle_durable(now, upto, &mut shared.output);
+                shared
+                    .raft
+                    .handle_durable(now, durable.last_record, &mut shared.output);
             }
             DiskQueue::Snapshot => self.snapshots.on_written(shared, now, write.number, out),
         }

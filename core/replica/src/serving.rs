@@ -40,8 +40,9 @@ impl Replica {
             RequestBody::Read { query, consistency } => {
                 // Replicated limits may be outdated here until the read is confirmed. So only level
                 // 1, where limits are local, refuses now. Otherwise `answer_read` checks them.
-                let refusal = self.shared.cache.config().query_refusal(&query);
-                if let Some(refusal) = refusal.filter(|_| self.level() == Level::ONE) {
+                if self.level() == Level::ONE
+                    && let Some(refusal) = self.shared.cache.config().query_refusal(&query)
+                {
                     let refused = Outcome::Refused(refusal);
                     return out.answers.push(origin.response(refused));
                 }
@@ -189,9 +190,7 @@ impl Replica {
     /// Tells waiting clients that their outcome is unknown, if this server no longer leads: it
     /// cannot know whether its proposals will be committed.
     pub(super) fn abandon_proposals(&mut self, out: &mut Effects) {
-        let leads =
-            matches!(self.shared.raft.role(), Role::Leader(_)).then(|| self.shared.raft.term());
-        let abandoned = self.proposals.abandon_unless(leads);
+        let abandoned = self.proposals.abandon_unless(self.shared.leads_in());
         if !abandoned.is_empty() {
             let requests = abandoned.len() as u64;
             out.events.push(Event::RequestsAbandoned { requests });

@@ -54,7 +54,8 @@ pub(super) struct Shared {
 impl Shared {
     /// The term that this server leads.
     pub(super) fn leads_in(&self) -> Option<Term> {
-        matches!(self.raft.role(), Role::Leader(_)).then(|| self.raft.term())
+        let is_leader = matches!(self.raft.role(), Role::Leader(_));
+        is_leader.then(|| self.raft.term())
     }
 
     pub(super) fn has_stopped(&self) -> bool {

@@ -68,6 +68,7 @@ impl TestBench {
         };
         change(&mut config);
         config.validate().expect("can work");
+
         let voters: Vec<NodeId> = (1..=voters).map(NodeId).collect();
         let cluster = CLUSTER;
         let node = NodeId(1);
@@ -79,6 +80,7 @@ impl TestBench {
             mutants: Mutants::default(),
             snapshots_in_files: false,
         };
+
         let mut effects = Effects::default();
         let replica = Replica::start_from(
             Setup::new(Arc::new(config), member, 1),
@@ -86,6 +88,7 @@ impl TestBench {
             Instant::ZERO,
             &mut effects,
         );
+
         TestBench {
             replica: replica.expect("an empty disk is a fine start"),
             now: Instant::ZERO,
@@ -126,6 +129,7 @@ impl TestBench {
         if !self.responding.contains(&sent.to) {
             return None;
         }
+
         let message = match sent.message {
             Message::PreVoteRequest(asked) => Message::PreVoteResponse(PreVoteResponse {
                 term: asked.term,
@@ -150,6 +154,7 @@ impl TestBench {
             Message::StatusRequest(_) | Message::TimeoutNow(_) => return None,
             other => panic!("the bench has no answer to {other:?}"),
         };
+
         let cluster = sent.cluster;
         let from = sent.to;
         let to = sent.from;

@@ -102,6 +102,7 @@ impl TestCluster {
         config.cache.value_bytes = 16 << 20;
         config.cache.batch_bytes = 32 << 20;
         config.cache.session_timeout = Duration::secs(86_400);
+
         let mut cluster = TestCluster {
             now: Instant::ZERO,
             replays: false,
@@ -111,9 +112,11 @@ impl TestCluster {
             session: SessionId(0),
             requests: 0,
         };
+
         (1..=servers).for_each(|id| cluster.start(id));
         cluster.wait(Duration::secs(1));
         cluster.let_lead(1);
+
         let opened = cluster.request(1, RequestBody::Command(Command::OpenSession));
         let Outcome::Applied {
             answer: Answer::SessionOpened(session),
@@ -161,6 +164,7 @@ impl TestCluster {
             mutants: Mutants::default(),
             snapshots_in_files: true,
         };
+
         let config = self.config.clone();
         let now = self.clock(id);
         let mut out = Effects::default();
@@ -171,8 +175,10 @@ impl TestCluster {
             now,
             &mut out,
         );
+
         server.replica = Some(replica.expect("its disk is whole"));
-        (server.inputs, server.replay) = Default::default();
+        server.inputs = Default::default();
+        server.replay = None;
         self.carry_out(id, out);
     }
 
@@ -223,7 +229,7 @@ impl TestCluster {
     pub(super) fn write(&mut self, words: &[&str]) {
         let outcome = self.apply(Operation::Redis(command(words)));
         assert!(
-            matches!(&outcome, Outcome::Applied { answer: Answer::Reply(it), .. } if it[0] != b'-'),
+            matches!(&outcome, Outcome::Applied { answer: Answer::Reply(reply), .. } if reply[0] != b'-'),
             "{outcome:?}"
         );
     }
@@ -272,8 +278,8 @@ impl TestCluster {
 
     fn settle(&mut self) {
         let has_inputs = |server: &Server| {
-            let replica = server.replica.as_ref().filter(|_| !server.is_paused);
-            replica.is_some_and(|replica| !server.inputs.is_empty(replica))
+            let replica = server.replica.as_ref();
+            !server.is_paused && replica.is_some_and(|replica| !server.inputs.is_empty(replica))
         };
         while let Some((id, _)) = self.servers.iter().find(|(_, server)| has_inputs(server)) {
             self.step(*id);
@@ -286,12 +292,14 @@ impl TestCluster {
         let replays = self.replays;
         let server = self.server(id);
         let replica = server.replica.as_mut().expect("it has inputs");
-        if let Some(checkpoint) = replays.then(|| replica.checkpoint()).flatten() {
+
+        if replays && let Some(checkpoint) = replica.checkpoint() {
             let config = replica.shared.config.clone();
             let member = replica.shared.member.clone();
             let replay = Replica::from_checkpoint(config, member, Default::default(), &checkpoint);
             server.replay = Some(replay.expect("it was just written"));
         }
+
         let inputs = server.inputs.take(replica, now, calendar);
         let mut out = Effects::default();
         let mut again = Effects::default();
@@ -301,6 +309,7 @@ impl TestCluster {
             assert_eq!(digest(&again), digest(&out), "{again:?}\n{out:?}");
             assert_eq!(replay.deadline(), replica.deadline());
         }
+
         let superseded = replica.superseded();
         self.carry_out(id, out);
         if let Some(by) = superseded {
@@ -313,9 +322,10 @@ impl TestCluster {
 
     fn carry_out(&mut self, id: u32, mut out: Effects) {
         self.answers
-            .extend(out.answers.into_iter().map(|it| it.outcome));
+            .extend(out.answers.into_iter().map(|response| response.outcome));
         let server = self.server(id);
         server.events.extend(out.events);
+
         for write in out.writes {
             for op in &write.ops {
                 op.execute(&mut server.disk).unwrap();
@@ -325,6 +335,7 @@ impl TestCluster {
         for read in out.reads {
             out.messages.push(read.complete(&server.disk).unwrap());
         }
+
         for mut envelope in out.messages {
             if let Message::SnapshotRequest(piece) = &mut envelope.message
                 && piece.to_read > 0
@@ -335,6 +346,7 @@ impl TestCluster {
                 piece.data = data.unwrap();
                 piece.to_read = 0;
             }
+
             let to = self.server(envelope.to.0);
             match (&mut to.late_questions, &envelope.message) {
                 _ if to.is_deaf => {}

@@ -29,12 +29,24 @@ const MAX_STEP_WORK: u64 = 8 << 20;
 /// the round up.
 const MEMORY_ALLOWED: u64 = 16 << 20;
 
-/// The pause between two rounds: its minimum, and its multiple of the time that a reading takes.
-const PAUSE: (Duration, u64) = (Duration::secs(60), 10);
+/// The pause between two rounds: the longer of two times.
+struct Pause {
+    min: Duration,
+    /// A multiple of the time that a reading takes.
+    readings: u64,
+}
+
+const PAUSE: Pause = Pause {
+    min: Duration::secs(60),
+    readings: 10,
+};
 
 /// The shorter pause after a server has restored a snapshot. Verdicts on the last round need two
 /// seconds.
-const PAUSE_AFTER_RESTORE: (Duration, u64) = (Duration::secs(3), 1);
+const PAUSE_AFTER_RESTORE: Pause = Pause {
+    min: Duration::secs(3),
+    readings: 1,
+};
 
 /// What one server knows of the comparisons of contents.
 // Checkpoints store its fields by position.
@@ -159,7 +171,7 @@ impl Comparison {
     /// step may apply any number of them.
     pub(crate) fn bound_frozen_contents(&mut self, shared: &Shared, out: &mut Effects) {
         let reading = self.contents.reading.as_ref();
-        if reading.is_some_and(|it| shared.cache.memory_written() > it.written_limit) {
+        if reading.is_some_and(|reading| shared.cache.memory_written() > reading.written_limit) {
             self.contents.end_reading(out);
             let index = self.contents.round;
             out.events.push(Event::ComparisonGivenUp { index });
@@ -169,8 +181,10 @@ impl Comparison {
     /// Returns when the next part of the contents must be read.
     pub(crate) fn read_contents_at(&self, shared: &Shared) -> Option<Instant> {
         let reading = self.contents.reading.as_ref()?;
-        let last = reading.read_at.filter(|_| reading.owed(&shared.cache) == 0);
-        Some(last.map_or(shared.called_at, |last| last + PART_INTERVAL))
+        match reading.read_at {
+            Some(last) if reading.owed(&shared.cache) == 0 => Some(last + PART_INTERVAL),
+            _ => Some(shared.called_at),
+        }
     }
 
     /// Reads the part of the frozen contents that is due, and keeps the digest after the last one.
@@ -182,8 +196,10 @@ impl Comparison {
         let contents = &mut self.contents;
         // A repair needs the digests of the last round until its snapshot is written.
         let is_busy = contents.is_reading() || self.results.snapshot_wanted.is_some();
-        let since = contents.idle_since.filter(|_| !is_busy);
-        contents.idle_since = Some(since.map_or(now, |since| since.min(now)));
+        contents.idle_since = match contents.idle_since {
+            Some(since) if !is_busy => Some(since.min(now)),
+            _ => Some(now),
+        };
 
         let Some(reading) = &mut contents.reading else {
             return;
@@ -226,7 +242,7 @@ impl Comparison {
     ) -> Option<ComparisonReason> {
         let contents = &self.contents;
         let follows_restore = contents.is_wanted || contents.is_restored;
-        let (least, readings) = if follows_restore {
+        let Pause { min, readings } = if follows_restore {
             PAUSE_AFTER_RESTORE
         } else if shared.applied.index > contents.round {
             PAUSE
@@ -235,11 +251,15 @@ impl Comparison {
         };
 
         let parts = FrozenContents::work_for(&shared.cache) / PART_WORK;
-        let pause = least.max(Duration(readings * parts * PART_INTERVAL.0));
+        let pause = min.max(Duration(readings * parts * PART_INTERVAL.0));
         let is_due = (contents.idle_since).is_some_and(|since| now.since(since) >= pause);
         let begins =
             is_due && !contents.is_reading() && shared.raft.membership().members().len() > 1;
-        begins.then_some(if follows_restore {
+        if !begins {
+            return None;
+        }
+
+        Some(if follows_restore {
             ComparisonReason::SnapshotRestored
         } else {
             ComparisonReason::EntriesApplied { pause }

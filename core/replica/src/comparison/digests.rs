@@ -88,8 +88,9 @@ impl Digests {
 
         // Without a majority, the question stays open while missing digests could still make one.
         let majority = self.majority(voters);
-        let may_win =
-            |digest| voters.is_quorum(|node| self.of.get(&node).is_none_or(|it| it == digest));
+        let may_win = |digest| {
+            voters.is_quorum(|node| self.of.get(&node).is_none_or(|reported| reported == digest))
+        };
         let is_open = self.undecided < UNDECIDED_ROUNDS && self.of.values().any(may_win);
 
         let verdict = |digest: &AppliedDigest| match majority {

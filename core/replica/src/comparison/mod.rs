@@ -97,7 +97,9 @@ impl Comparison {
     /// This server's digest, if the leader has not heard of it yet.
     pub(crate) fn take_new(&mut self) -> Option<(Index, AppliedDigest)> {
         let results = &mut self.results;
-        results.own.filter(|_| std::mem::take(&mut results.is_new))
+        let own = results.own?;
+        let is_new = std::mem::take(&mut results.is_new);
+        is_new.then_some(own)
     }
 
     /// The leader begins to collect digests at its commit index.
@@ -120,7 +122,8 @@ impl Comparison {
 
     /// Drops the collected digests, when this server begins or ceases to lead.
     pub(crate) fn forget_collected(&mut self) {
-        (self.result_digests, self.content_digests) = Default::default();
+        self.result_digests = Digests::default();
+        self.content_digests = Digests::default();
     }
 
     fn digests_of(&mut self, subject: Subject) -> &mut Digests {

@@ -83,10 +83,10 @@ impl Eviction {
 /// Returns the policy's present parameters if this server needs shadow caches: it leads, and its
 /// cache has keys. So after FLUSHALL, the shadow caches begin anew too.
 fn parameters_to_choose(shared: &Shared) -> Option<Parameters> {
-    shared
-        .cache
-        .parameters()
-        .filter(|_| shared.leads_in().is_some() && !shared.cache.is_empty())
+    if shared.leads_in().is_none() || shared.cache.is_empty() {
+        return None;
+    }
+    shared.cache.parameters()
 }
 
 fn learn_from_operation(shadows: &mut Shadows, cache: &Cache, operation: &Operation) {
@@ -104,10 +104,12 @@ fn learn_from_operation(shadows: &mut Shadows, cache: &Cache, operation: &Operat
     match operation {
         Operation::Batch(all) | Operation::Series(all) => {
             all.iter()
-                .for_each(|one| learn_from_operation(shadows, cache, one));
+                .for_each(|part| learn_from_operation(shadows, cache, part));
         }
         Operation::Redis(command) if command.touches() => {
-            if let Some(Ok(row)) = command.words.first().map(|_| find(&command.words)) {
+            if !command.words.is_empty()
+                && let Ok(row) = find(&command.words)
+            {
                 let writes = matches!(row.run, Run::Write(_));
                 row.keys(&command.words)
                     .for_each(|key| learn(command.database, key, writes));
@@ -188,12 +190,14 @@ mod tests {
         cluster.replays = false;
         let chosen = cluster.replica(1).cache().parameters();
         assert!(chosen.unwrap().prefers_small);
+
         cluster.operate(2, OperatorCommand::TakeSnapshot);
         cluster.start(2);
         cluster.wait(Duration::secs(1));
         cluster.let_lead(2);
         misses(&mut cluster, 2, 20);
         cluster.wait(Duration::secs(1));
+
         assert_eq!(cluster.replica(2).cache().parameters(), chosen);
         assert_eq!(cluster.replica(2).cache(), cluster.replica(3).cache());
         assert_eq!(

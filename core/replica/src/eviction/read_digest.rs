@@ -147,6 +147,7 @@ mod tests {
             taken(&with_reads(&[1, 2, 3, 4, 5, 6], &config).take_next(&config)),
             [(3, 1), (6, 1)]
         );
+
         let config = DigestConfig {
             keys_waiting: 1,
             ..DigestConfig::default()
@@ -155,6 +156,7 @@ mod tests {
             taken(&with_reads(&[1, 2, 1], &config).take_next(&config)),
             [(1, 2)]
         );
+
         let config = DigestConfig {
             keys_per_entry: 0,
             ..DigestConfig::default()

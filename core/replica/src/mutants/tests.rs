@@ -66,6 +66,7 @@ fn a_repeated_command_runs_twice_only_with_the_bug() {
         assert_eq!(answers[0] == answers[1], server.value() == "1");
         server.value()
     };
+
     let bug = Some(KnownBug::CommandRunsTwice);
     let transaction = Operation::Batch(vec![redis("INCR k")]);
     for operation in [
@@ -77,6 +78,7 @@ fn a_repeated_command_runs_twice_only_with_the_bug() {
         assert_eq!(after_two_copies(None, &operation), "1", "{operation:?}");
         assert_eq!(after_two_copies(bug, &operation), "2", "{operation:?}");
     }
+
     let key = "k".into();
     let typed = Operation::Increment { key, by: 1 };
     assert_eq!(after_two_copies(bug, &typed), "1");
@@ -92,6 +94,7 @@ fn a_failed_transaction_keeps_its_writes_only_with_the_bug() {
         assert!(matches!(answer, Answer::BatchNotDone { at: 1, .. }));
         server.value()
     };
+
     assert_eq!(after_failure(None), "before");
     assert_eq!(
         after_failure(Some(KnownBug::TransactionNotUndone)),
@@ -118,6 +121,7 @@ fn a_transaction_ignores_a_changed_key_only_with_the_bug() {
         server.apply(3, Operation::Batch(vec![unchanged, redis("SET k ours")]));
         server.value()
     };
+
     assert_eq!(after_exec(None), "theirs");
     assert_eq!(after_exec(Some(KnownBug::WatchIsBlind)), "ours");
 }

@@ -40,27 +40,29 @@ impl Replica {
     /// The bytes of [`Replica::checkpoint`], for a host that keeps no whole copy of them.
     #[must_use]
     pub fn checkpoint_pieces(&self) -> Option<impl Iterator<Item = Bytes> + use<>> {
-        self.has_checkpoint().then(|| {
-            let (stored, added) = self.stored();
-            let mut head = Vec::new();
-            encode(&stored, &mut head);
-            if self.level() >= Level::THREE {
-                head.extend_from_slice(LEVEL_THREE);
-                encode(&added, &mut head);
-            }
-            if self.shared.release >= Release::V0_4 {
-                head.extend_from_slice(RELEASE_FOUR);
-                encode(&self.release_four(), &mut head);
-            }
-            if self.shared.release >= Release::V0_5 {
-                head.extend_from_slice(RELEASE_FIVE);
-                encode(&self.release_five(), &mut head);
-            }
+        if !self.has_checkpoint() {
+            return None;
+        }
 
-            let mut writer = SnapshotWriter::new(&self.shared.cache);
-            let pieces = iter::from_fn(move || writer.next_piece(PIECE_BYTES));
-            iter::once(Bytes::from(head)).chain(pieces)
-        })
+        let (stored, added) = self.stored();
+        let mut head = Vec::new();
+        encode(&stored, &mut head);
+        if self.level() >= Level::THREE {
+            head.extend_from_slice(LEVEL_THREE);
+            encode(&added, &mut head);
+        }
+        if self.shared.release >= Release::V0_4 {
+            head.extend_from_slice(RELEASE_FOUR);
+            encode(&self.release_four(), &mut head);
+        }
+        if self.shared.release >= Release::V0_5 {
+            head.extend_from_slice(RELEASE_FIVE);
+            encode(&self.release_five(), &mut head);
+        }
+
+        let mut writer = SnapshotWriter::new(&self.shared.cache);
+        let pieces = iter::from_fn(move || writer.next_piece(PIECE_BYTES));
+        Some(iter::once(Bytes::from(head)).chain(pieces))
     }
 
     /// Encodes the whole state. Returns `None` unless [`Replica::has_checkpoint`]. It takes as long

@@ -29,8 +29,10 @@ impl Record {
     /// Returns the notes that a stored step wraps, or else the step itself.
     #[must_use]
     pub fn of_stored_step(step: Step) -> Record {
-        let first = step.scripts.first().filter(|_| step.inputs.is_empty());
-        match first.and_then(ScriptRun::carried).cloned() {
+        if !step.inputs.is_empty() {
+            return Record::Step(step);
+        }
+        match step.scripts.first().and_then(ScriptRun::carried).cloned() {
             Some(encoded) => Record::Notes {
                 at: step.at,
                 encoded,
@@ -117,10 +119,12 @@ mod tests {
             error: error.clone(),
         });
         let input = Input::SnapshotUnreadable { covers, error };
+
         let mut bytes = Vec::new();
         let mut released = Vec::new();
         encode(&input, &mut bytes);
         encode(&stored, &mut released);
+
         assert_eq!(bytes, released);
         assert_eq!(
             (decode(&bytes), stored.into()),

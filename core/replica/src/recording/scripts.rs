@@ -72,7 +72,10 @@ impl ScriptRun {
 
     /// Returns the notes, if this run only wraps some.
     pub(crate) fn carried(&self) -> Option<&Bytes> {
-        self.reply.as_ref().ok().filter(|_| self.key == NOTES)
+        if self.key != NOTES {
+            return None;
+        }
+        self.reply.as_ref().ok()
     }
 
     /// Calls [`ScriptEngine::run`], and records what the script did.

@@ -59,10 +59,10 @@ impl Step {
     /// Returns the notes that this step wraps, or `None` for a step of a replica.
     #[must_use]
     pub fn notes(&self) -> Option<&Bytes> {
-        self.scripts
-            .first()
-            .filter(|_| self.inputs.is_empty())?
-            .carried()
+        if !self.inputs.is_empty() {
+            return None;
+        }
+        self.scripts.first()?.carried()
     }
 
     /// Its inputs in a few words, like `a message from n2, and 3 more inputs`.

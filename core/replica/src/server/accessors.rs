@@ -198,7 +198,7 @@ impl Replica {
         let mut alerts = self
             .monitoring
             .alerts(&self.shared, now, disk, answered, impaired);
-        let stalled = self.longest_write(now).filter(|it| *it >= STALL);
+        let stalled = self.longest_write(now).filter(|lasting| *lasting >= STALL);
         alerts.extend(stalled.map(|lasting| Alert::DiskStalled { lasting }));
         alerts
     }
@@ -209,7 +209,7 @@ impl Replica {
         // A server with a timer takes steps often enough to notice a stalled disk.
         let unwatched = self
             .longest_write(now)
-            .filter(|it| *it < STALL && self.shared.raft.deadline().is_none());
+            .filter(|lasting| *lasting < STALL && self.shared.raft.deadline().is_none());
         let stalls = unwatched.map(|lasting| now + Duration(STALL.0 - lasting.0));
         earlier(self.monitoring.alert_deadline(&self.shared, now), stalls)
     }

@@ -73,11 +73,13 @@ fn a_step_applies_a_limited_part_and_asks_for_the_next_one_at_once() {
     for write in effects.writes {
         step(&mut bench, [Input::Durable(write.id)]);
     }
+
     bench.only_these_respond(&[2, 3]);
     let answers: Vec<Input> = appends
         .into_iter()
         .filter_map(|sent| bench.answer(sent))
         .collect();
+
     let mut effects = step(&mut bench, answers);
     let mut steps = Vec::new();
     loop {
@@ -88,6 +90,7 @@ fn a_step_applies_a_limited_part_and_asks_for_the_next_one_at_once() {
         }
         effects = step(&mut bench, [Input::Deadline]);
     }
+
     assert_eq!(steps, [[10; 9].as_slice(), &[5]].concat());
 }
 
@@ -112,6 +115,7 @@ fn a_server_stops_before_a_command_that_it_does_not_know() {
         commit: Index(3),
         round: 1,
     };
+
     bench.step(Input::Message(Envelope {
         cluster: CLUSTER,
         from: NodeId(2),
@@ -120,6 +124,7 @@ fn a_server_stops_before_a_command_that_it_does_not_know() {
         to_incarnation: Incarnation::FIRST,
         message: Message::AppendRequest(append),
     }));
+
     let index = Index(2);
     let failure = Some(&StopError::UnknownCommand { index });
     assert_eq!(bench.replica.failure(), failure);
@@ -144,6 +149,7 @@ fn a_leader_refuses_a_command_that_no_server_could_decode() {
     let client = ClientId(1);
     let id = 1;
     let body = RequestBody::Command(command);
+
     let effects = step(&mut bench, [Input::Request(Request { client, id, body })]);
     let refused = Outcome::Refused(Refusal::BatchInBatch);
     assert_eq!(effects.answers[0].outcome, refused);

@@ -9,6 +9,7 @@ use flotilla_types::{CalendarTime, Duration};
 fn answered(bench: &mut TestBench, sizes: &[usize]) -> Vec<u64> {
     bench.wait(Duration::secs(1));
     bench.only_these_respond(&[]);
+
     for (bytes, id) in sizes.iter().zip(0..) {
         let body = RequestBody::Command(Command::Apply(Apply {
             session: SessionId(1),
@@ -23,11 +24,16 @@ fn answered(bench: &mut TestBench, sizes: &[usize]) -> Vec<u64> {
         let client = ClientId(1);
         bench.step(Input::Request(Request { client, id, body }));
     }
+
     bench.only_these_respond(&[2, 3]);
     bench.wait(Duration::secs(1));
+
     let answers = bench.output.answers.iter();
-    let is_final = |it: &&Response| !matches!(it.outcome, Outcome::Busy(_));
-    answers.filter(is_final).map(|it| it.id).collect()
+    let is_final = |response: &&Response| !matches!(response.outcome, Outcome::Busy(_));
+    answers
+        .filter(is_final)
+        .map(|response| response.id)
+        .collect()
 }
 
 #[test]
@@ -60,6 +66,7 @@ fn large_replies_to_confirmed_reads_take_one_step_each() {
         config.cache.capacity_bytes = 1 << 30;
     });
     bench.wait(Duration::secs(1));
+
     bench.write(1);
     let Outcome::Applied {
         answer: Answer::SessionOpened(session),
@@ -68,6 +75,7 @@ fn large_replies_to_confirmed_reads_take_one_step_each() {
     else {
         panic!("no session");
     };
+
     let put = RequestBody::Command(Command::Apply(Apply {
         session,
         sequence: Sequence(1),
@@ -86,15 +94,18 @@ fn large_replies_to_confirmed_reads_take_one_step_each() {
         let client = ClientId(1);
         Input::Request(Request { client, id, body })
     };
+
     bench.step(request(1, put));
     bench.only_these_respond(&[]);
     (2..6).for_each(|id| bench.step(request(id, get.clone())));
     bench.output.answers.clear();
+
     bench.only_these_respond(&[2]);
     while bench.output.answers.is_empty() {
         bench.now = bench.replica.deadline().expect("it leads");
         bench.step(Input::Deadline);
     }
+
     assert!(bench.output.answers.len() < 4);
     bench.wait(Duration::ZERO);
     assert_eq!(bench.output.answers.len(), 4);

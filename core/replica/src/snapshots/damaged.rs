@@ -39,9 +39,10 @@ impl Snapshots {
     /// Counts a follower's answer that it has nothing of a snapshot that was sent in full. Call it
     /// before consensus sees the message.
     pub(crate) fn note_refusal(&mut self, shared: &Shared, envelope: &Envelope) {
-        let (Message::SnapshotResponse(response), Role::Leader(leader)) =
-            (&envelope.message, shared.raft.role())
-        else {
+        let Message::SnapshotResponse(response) = &envelope.message else {
+            return;
+        };
+        let Role::Leader(leader) = shared.raft.role() else {
             return;
         };
 
@@ -49,12 +50,15 @@ impl Snapshots {
         let mut followers = leader
             .progress
             .iter()
-            .filter(|one| one.node == envelope.from);
+            .filter(|follower| follower.node == envelope.from);
         let due = shared
             .raft
             .snapshot_bytes_due(envelope.from, response.round);
-        let was_sent = followers.any(|one| {
-            matches!(&one.state, ProgressState::Snapshot(it) if it.covers == covers && due.unwrap_or(it.sent) == it.total)
+        let was_sent = followers.any(|follower| {
+            let ProgressState::Snapshot(transfer) = &follower.state else {
+                return false;
+            };
+            transfer.covers == covers && due.unwrap_or(transfer.sent) == transfer.total
         });
 
         if was_sent

@@ -107,7 +107,7 @@ impl Snapshots {
         } else if shared
             .founded
             .as_ref()
-            .is_some_and(|it| it.entry.index > self.taken_at.max(Index(1)))
+            .is_some_and(|founded| founded.entry.index > self.taken_at.max(Index(1)))
         {
             // The cluster has left level 1 since the last snapshot. A founding at index 1 doesn't
             // count, because no entry of level 1 precedes it.

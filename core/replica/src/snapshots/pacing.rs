@@ -73,13 +73,12 @@ fn snapshot_bytes(cache: &Cache) -> u64 {
 /// Returns after how many bytes of entries the next snapshot begins. Large ones are rarer, or the
 /// disk would write little else.
 pub(super) fn snapshot_interval(shared: &Shared) -> u64 {
-    let largest = shared
-        .log_queue
-        .wal()
-        .snapshots()
-        .map(|mark| mark.len)
-        .max()
-        .filter(|_| shared.founded.is_some());
+    if shared.founded.is_none() {
+        return shared.config.snapshot.log_bytes;
+    }
+
+    let snapshots = shared.log_queue.wal().snapshots();
+    let largest = snapshots.map(|mark| mark.len).max();
     // `log_allowance` is 9/8 of this, so 4/9 lets the log grow by half of the largest snapshot.
     shared.config.snapshot.log_bytes + largest.unwrap_or(0) / 9 * 4
 }
@@ -199,7 +198,11 @@ impl Snapshots {
         shared: &Shared,
         room: &mut u64,
     ) -> Option<(RequestOrigin, Command)> {
-        let place = self.next_to_release(shared).filter(|_| *room > 0)?;
+        if *room == 0 {
+            return None;
+        }
+
+        let place = self.next_to_release(shared)?;
         let held = &mut self.pacing.held;
         let overtaken = Vec::from_iter((0..place).filter_map(|_| held.pop_front()));
         let (origin, command) = held.pop_front()?;
@@ -225,7 +228,10 @@ impl Snapshots {
     /// overtake a large one, as long as they can't starve it.
     fn next_to_release(&self, shared: &Shared) -> Option<usize> {
         let (_, oldest) = self.pacing.held.front()?;
-        let (Role::Leader(leader), None) = (shared.raft.role(), &shared.shutdown) else {
+        if shared.shutdown.is_some() {
+            return Some(0);
+        }
+        let Role::Leader(leader) = shared.raft.role() else {
             return Some(0);
         };
         if self.holds_back_writes(shared) {
@@ -248,8 +254,14 @@ impl Snapshots {
         let may_overtake =
             small + reserved < room && !shared.release.has(FormerBehavior::HoldsRequestsInOrder);
 
-        let mut sizes = self.pacing.held.iter().map(|(_, it)| command_size(it));
-        let first_small = may_overtake.then(|| sizes.position(|bytes| bytes <= small));
-        first_small.flatten().or(oldest_fits.then_some(0))
+        let mut sizes = self
+            .pacing
+            .held
+            .iter()
+            .map(|(_, command)| command_size(command));
+        if may_overtake && let Some(first_small) = sizes.position(|bytes| bytes <= small) {
+            return Some(first_small);
+        }
+        oldest_fits.then_some(0)
     }
 }

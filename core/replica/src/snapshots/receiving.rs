@@ -64,8 +64,10 @@ impl Snapshots {
             return;
         }
         let arrived = shared.raft.take_incoming_bytes();
-        let has_more = arrived.pieces().next().is_some();
-        let Some((covers, checksum)) = wanted.filter(|_| has_more) else {
+        if arrived.pieces().next().is_none() {
+            return;
+        }
+        let Some((covers, checksum)) = wanted else {
             return;
         };
 

@@ -12,7 +12,8 @@ use flotilla_types::{ClusterId, Duration, Index, Level, NodeId, Position, Rope, 
 /// snapshots.
 fn leader_with_stalled_log(level: Level, release: Release) -> TestBench {
     let mut bench = TestBench::new(3, |config| {
-        (config.level, config.snapshot.entries) = (level, 4);
+        config.level = level;
+        config.snapshot.entries = 4;
     });
     bench.replica.shared.release = release;
     bench.wait(Duration::secs(1));
@@ -42,7 +43,7 @@ fn snapshots_wait_for_a_stalled_log_and_go_on_after_it() {
         bench.step(Input::Durable(write));
     }
     assert_eq!(snapshots_taken(&bench), 3);
-    let named = Vec::from_iter(bench.replica.wal().snapshots().map(|it| it.position));
+    let named = Vec::from_iter(bench.replica.wal().snapshots().map(|mark| mark.position));
     assert_eq!((named.len(), named[1]), (2, bench.replica.shared.applied));
 }
 
@@ -50,7 +51,7 @@ fn snapshots_wait_for_a_stalled_log_and_go_on_after_it() {
 fn only_in_release_0_3_0_snapshots_pile_up_below_level_3() {
     for (level, then) in [(Level::ONE, 10), (Level::TWO, 10), (Level::THREE, 2)] {
         let taken = [Release::V0_3, Release::NEWEST]
-            .map(|it| snapshots_taken(&leader_with_stalled_log(level, it)));
+            .map(|release| snapshots_taken(&leader_with_stalled_log(level, release)));
         assert_eq!(taken, [then, 2], "{level}");
     }
 }
@@ -68,6 +69,7 @@ fn a_snapshot_of_another_cluster_is_not_restored() {
     let whole = SnapshotEncoder::new(&head, &cache).next_piece(1 << 20);
     let data = Rope::from(whole.expect("a snapshot is not empty"));
     let covers = Position::new(Term(2), Index(5));
+
     let restored = |cluster| restore(&config, ClusterId(cluster), covers, &data);
     assert!(restored(7).is_ok_and(|restored| restored.snapshot.covers == covers));
     let refused = restored(8).err().map(|error| error.to_string());

@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
 /// Smaller differences between clocks are not reported, and not written to the log.
-const NOTABLE: Duration = Duration::secs(1);
+const SKEW_TOLERANCE: Duration = Duration::secs(1);
 
 /// A calendar clock showed `time` at some moment between two readings of this server's monotonic
 /// clock.
@@ -97,9 +97,8 @@ impl Time {
     /// Returns the latest time that the clocks of a majority have reached. `None` unless this
     /// server leads, and knows the clocks of a majority.
     pub(crate) fn majority_calendar(&self, shared: &Shared, now: Instant) -> Option<CalendarTime> {
-        let own = self
-            .own_calendar(now)
-            .filter(|_| shared.leads_in().is_some())?;
+        shared.leads_in()?;
+        let own = self.own_calendar(now)?;
         let quorum = shared.raft.membership().quorum();
         let voters = quorum.incoming.iter().chain(quorum.outgoing);
         let known: SmallVec<[_; 9]> = voters
@@ -133,7 +132,7 @@ impl Time {
             let (least, most) = self.range_of(shared, server, now)?;
             let by = least.since(time).max(time.since(most));
             let is_ahead = least > time;
-            (by > NOTABLE).then_some((server, by, is_ahead))
+            (by > SKEW_TOLERANCE).then_some((server, by, is_ahead))
         };
         let members = shared.raft.membership().members();
         Some(members.into_iter().filter_map(differing).collect())
@@ -145,11 +144,13 @@ impl Time {
         Some(LogTime(self.majority_calendar(shared, now)?.since(epoch).0))
     }
 
-    /// Tells whether the clocks of a majority are within [`NOTABLE`] of `time`.
+    /// Tells whether the clocks of a majority are within [`SKEW_TOLERANCE`] of `time`.
     fn majority_shows(&self, shared: &Shared, now: Instant, time: CalendarTime) -> bool {
         shared.raft.membership().quorum().is_quorum(|node| {
             let range = self.range_of(shared, node, now);
-            range.is_some_and(|(least, most)| least.since(time).max(time.since(most)) <= NOTABLE)
+            range.is_some_and(|(least, most)| {
+                least.since(time).max(time.since(most)) <= SKEW_TOLERANCE
+            })
         })
     }
 
@@ -168,13 +169,13 @@ impl Time {
         };
 
         let own = self.exact_log_time(shared, now);
-        if time + NOTABLE < known.epoch + Duration(own.0)
+        if time + SKEW_TOLERANCE < known.epoch + Duration(own.0)
             && self.majority_shows(shared, now, time)
             && !shared.release.has(FormerBehavior::DowntimeLostWhileAhead)
         {
-            // The log says only to within `NOTABLE` how far it is ahead. Subtract that much, so
-            // that no key expires early.
-            let earliest = (time + known.ahead).since(known.epoch + NOTABLE);
+            // The log says only to within `SKEW_TOLERANCE` how far it is ahead. Subtract that much,
+            // so that no key expires early.
+            let earliest = (time + known.ahead).since(known.epoch + SKEW_TOLERANCE);
             self.log_clock.set(own.max(LogTime(earliest.0)), now);
         }
     }
@@ -196,11 +197,12 @@ impl Time {
         }
 
         let ahead = (known.epoch + Duration(self.log_time(shared, now).0)).since(time);
-        let ahead = if ahead > NOTABLE {
+        let ahead = if ahead > SKEW_TOLERANCE {
             ahead
         } else {
             Duration::ZERO
         };
-        (ahead.0.abs_diff(known.ahead.0) > NOTABLE.0).then_some(LogCommand::Ahead(ahead))
+        let has_changed = ahead.0.abs_diff(known.ahead.0) > SKEW_TOLERANCE.0;
+        has_changed.then_some(LogCommand::Ahead(ahead))
     }
 }

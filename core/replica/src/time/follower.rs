@@ -39,7 +39,8 @@ impl FollowerTime {
     }
 
     pub(super) fn estimate(&self, now: Instant) -> LogTime {
-        self.clock.map_or(LogTime::ZERO, |it| it.estimate(now))
+        self.clock
+            .map_or(LogTime::ZERO, |clock| clock.estimate(now))
     }
 }
 
@@ -92,10 +93,14 @@ impl Time {
     pub(super) fn time_lag(&self, shared: &Shared, now: Instant) -> Option<Duration> {
         let (asked, answered) = self.follower.measured?;
         let age = now.since(asked);
+        if age > ANSWER_LASTS {
+            return None;
+        }
+
         // The drift counts twice: this clock may be slow, while the estimate assumes that it is
         // fast.
         let drift = 2 * age.0 * shared.config.raft.clock_drift_ppm / 1_000_000;
-        (age <= ANSWER_LASTS).then(|| answered.since(asked) + Duration(drift))
+        Some(answered.since(asked) + Duration(drift))
     }
 
     /// Adds a pause to the follower's estimate. The monotonic clock has jumped since the last step,
@@ -107,8 +112,10 @@ impl Time {
         now: Instant,
         before: Option<CalendarTime>,
     ) {
-        let calendars = before.zip(self.own_calendar(now));
-        let Some((before, calendar)) = calendars.filter(|_| self.measures_time(shared)) else {
+        if !self.measures_time(shared) {
+            return;
+        }
+        let Some((before, calendar)) = before.zip(self.own_calendar(now)) else {
             return;
         };
 

@@ -27,7 +27,10 @@ fn fill(cluster: &mut TestCluster, values: u32) {
 fn spoil(cluster: &mut TestCluster, id: u32, wrong: &[u8; 5]) {
     let replica = cluster.server(id).replica.as_mut().unwrap();
     let mut bytes = replica.shared.cache.snapshot().to_vec();
-    let at = bytes.windows(5).position(|it| it == b"right").unwrap();
+    let at = bytes
+        .windows(5)
+        .position(|window| window == b"right")
+        .unwrap();
     bytes[at..at + 5].copy_from_slice(wrong);
     replica.shared.cache = Cache::restore(replica.shared.config.cache.clone(), &bytes).unwrap();
 }
@@ -48,7 +51,9 @@ fn repaired(cluster: &mut TestCluster) -> Vec<u32> {
     let mut repaired = Vec::new();
     for id in 1..=3 {
         let events = cluster.server(id).events.iter();
-        repaired.extend(events.filter_map(|it| matches!(it, Event::Diverged { .. }).then_some(id)));
+        repaired.extend(
+            events.filter_map(|event| matches!(event, Event::Diverged { .. }).then_some(id)),
+        );
     }
     repaired
 }

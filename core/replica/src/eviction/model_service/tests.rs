@@ -130,6 +130,7 @@ fn a_key_written_after_the_question_stays() {
     let question = bench.question();
     let mut again = question.clone();
     again.candidates[8].version -= 1;
+
     // The leader chose by the version in its question.
     bench.put_value(10);
     bench.output.events.clear();
@@ -142,6 +143,7 @@ fn a_key_written_after_the_question_stays() {
         id: 99,
         body,
     }));
+
     assert_eq!(bench.removed(), []);
     assert!(bench.replica.cache().get(b"key009").is_some());
 }
@@ -198,6 +200,7 @@ fn an_answer_with_one_flaw_is_not_used() {
             },
         ),
     ];
+
     for (spoil, flaw) in cases {
         let mut bench = TestBench::nearly_full();
         let question = bench.question();
@@ -232,13 +235,16 @@ fn the_leader_pauses_after_three_unusable_answers() {
         bench.answer_model(question.id, Err(ModelError::Unreachable));
     }
     assert_eq!(bench.flaws(), [AnswerFlaw::Unreachable; 3]);
+
     bench.wait(MS(1_900));
     assert_eq!(bench.output.questions, [], "the breaker is open");
+
     bench.wait(MS(200));
     let question = bench.question();
     bench.answer_model(question.id, Err(ModelError::Unreachable));
     bench.wait(MS(1_900));
     assert_eq!(bench.output.questions, [], "one failure is enough now");
+
     bench.wait(MS(200));
     let question = bench.question();
     bench.answer_model(question.id, Ok(newest_first(&question)));
@@ -251,6 +257,7 @@ fn the_leader_pauses_after_three_unusable_answers() {
 fn the_model_is_asked_only_by_the_learned_policy() {
     let mut bench = TestBench::nearly_full();
     bench.question();
+
     let change = flotilla_cache::Configure {
         policy: Some(PolicyKind::Lru),
         capacity: None,
@@ -261,6 +268,7 @@ fn the_model_is_asked_only_by_the_learned_policy() {
         id: 50,
         body,
     }));
+
     bench.wait(Duration::secs(1));
     bench.put_value(10);
     assert_eq!(bench.output.questions, []);

@@ -197,9 +197,11 @@ fn a_leaders_snapshot_replaces_an_unfinished_own_one() {
     queue.submit(own(5, 40));
     queue.durable();
     assert_eq!(queue.files.len(), 1, "the unfinished one");
+
     assert_eq!(queue.submit(received(9, 40)), Some(covers(5)));
     // A new file may have the name of an unfinished one.
     assert_eq!(queue.submit(received(5, 20)), None);
+
     assert_eq!(queue.durable(), None, "the write that was in progress");
     assert_eq!(
         queue.finish(),
@@ -245,7 +247,8 @@ fn each_write_of_a_leaders_snapshot_reads_one_more_piece() {
         };
         let read = restoration.cache.offset;
         assert!(read > before && (pieces == 0 || read - before <= PIECE));
-        (before, pieces) = (read, pieces + 1);
+        before = read;
+        pieces += 1;
         queue.durable();
     }
     assert!(pieces > 20, "{pieces} pieces");
@@ -277,15 +280,18 @@ fn a_leaders_snapshot_is_written_while_it_arrives() {
     let (job, rest) = arriving(5);
     queue.submit(job);
     assert!(queue.queue.has_arrived());
+
     while queue.write.is_some() {
         assert_eq!(queue.durable(), None);
     }
     assert!(queue.queue.is_busy() && !queue.queue.has_arrived());
+
     let job = queue.queue.arriving().expect("more is on its way");
     job.add(&rest, true);
     let mut out = Effects::default();
     queue.queue.resume(PIECE, &mut out);
     queue.take(out);
+
     assert_eq!(queue.finish(), Some((covers(5), true)));
     assert!(!queue.queue.is_busy());
 }

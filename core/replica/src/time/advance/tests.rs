@@ -144,8 +144,10 @@ impl TestBench {
             acknowledged,
             operation,
         };
+
         self.output.answers.clear();
         self.ask(9, RequestBody::Command(Command::Apply(apply)));
+
         let answers: Vec<_> = self
             .output
             .answers
@@ -166,10 +168,12 @@ fn a_follower_redirects_reads_of_expired_keys() {
     bench.only_these_respond(&[]);
     bench.read(1, Consistency::Lease);
     assert_eq!(bench.found(), [true]);
+
     bench.now = bench.now + MS(60);
     bench.read(2, Consistency::Lease);
     // No peer answers, so the leader steps down and knows no other leader.
     bench.wait(Duration::secs(1));
+
     let outcomes: Vec<_> = bench
         .output
         .answers
@@ -187,9 +191,11 @@ fn a_follower_redirects_reads_of_expired_keys() {
 fn the_next_entry_carries_the_digest_of_reads() {
     let mut bench = TestBench::with_key(Duration::secs(60));
     let entry = bench.replica.cache().entry_of(&key());
+
     bench.read(1, Consistency::Lease);
     bench.read(2, Consistency::Quorum);
     bench.ask(3, RequestBody::Command(Command::OpenSession));
+
     let last = bench.replica.raft().log().last();
     let entries = bench
         .replica

@@ -42,10 +42,12 @@ fn an_old_question_does_not_tell_the_time_after_a_pause_or_a_suspension() {
     for suspended in [Duration::ZERO, PAUSE] {
         let (mut cluster, expires) = cluster();
         let server = cluster.server(2);
-        (server.is_paused, server.late_questions) = (true, Some(Vec::new()));
+        server.is_paused = true;
+        server.late_questions = Some(Vec::new());
         cluster.wait(PAUSE);
         let server = cluster.server(2);
-        (server.is_paused, server.suspended) = (false, suspended);
+        server.is_paused = false;
+        server.suspended = suspended;
         deliver_oldest_question(&mut cluster);
         assert!(!answers(&mut cluster, expires, Consistency::Quorum));
         assert!(!answers(&mut cluster, expires, Consistency::Lease));
@@ -62,13 +64,16 @@ fn an_old_question_does_not_tell_the_time_after_a_start() {
     cluster.wait(PAUSE);
     cluster.start(2);
     cluster.wait(Duration::millis(100));
+
     deliver_oldest_question(&mut cluster);
     assert!(!answers(&mut cluster, expires, Consistency::Quorum));
     assert!(!answers(&mut cluster, expires, Consistency::Stale));
+
     // That is the leader's reply, which has taken too long by now.
     cluster.wait(Duration::millis(400));
     deliver_oldest_question(&mut cluster);
     assert!(!answers(&mut cluster, expires, Consistency::Quorum));
+
     cluster.server(2).late_questions = None;
     cluster.wait(Duration::secs(1));
     assert!(answers(&mut cluster, expires, Consistency::Stale));
@@ -96,7 +101,8 @@ fn stale_reads_count_a_pause_without_a_leader_also_at_a_former_one() {
         }
         cluster.wait(Duration::millis(100));
         let server = cluster.server(2);
-        (server.is_paused, server.is_deaf) = (true, true);
+        server.is_paused = true;
+        server.is_deaf = true;
         cluster.wait(PAUSE);
         cluster.server(2).is_paused = false;
         assert!(answers(&mut cluster, expires, Consistency::Stale));
@@ -109,7 +115,8 @@ fn stale_reads_count_a_pause_without_a_leader_also_at_a_former_one() {
 fn a_jump_of_the_monotonic_clock_alone_is_no_pause() {
     let (mut cluster, expires) = cluster();
     let server = cluster.server(2);
-    (server.is_paused, server.is_deaf) = (true, true);
+    server.is_paused = true;
+    server.is_deaf = true;
     cluster.wait(PAUSE);
     cluster.server(2).suspended = PAUSE;
     cluster.server(2).is_paused = false;
