@@ -230,14 +230,16 @@ impl<H: ConnectionHost> Connections<H> {
     /// Queues a connection's commands, each of at least one word. The host bounds how many of them
     /// are without a reply.
     pub fn receive(&mut self, id: ConnectionId, commands: Vec<Vec<Bytes>>) {
-        self.change(id, |one, _| {
-            one.received.extend(commands.into_iter().map(Ok));
+        self.change(id, |connection, _| {
+            connection.received.extend(commands.into_iter().map(Ok));
         });
     }
 
     /// Reports a protocol error after the commands so far. The error is the last reply.
     pub fn receive_invalid(&mut self, id: ConnectionId, error: Error) {
-        self.change(id, |one, _| one.received.push_back(Err(error)));
+        self.change(id, |connection, _| {
+            connection.received.push_back(Err(error))
+        });
     }
 
     /// Reports that the client has closed its sending side, and may be gone. Its commands still
@@ -255,20 +257,24 @@ impl<H: ConnectionHost> Connections<H> {
 
     /// Passes in the host's reply to a command that it [handles later](Handled::Later).
     pub fn reply(&mut self, command: CommandNumber, reply: &Value) {
-        self.change(command.connection, |one, shared| {
-            one.on_host_reply(command.number, reply, shared);
+        self.change(command.connection, |connection, shared| {
+            connection.on_host_reply(command.number, reply, shared);
         });
     }
 
     /// Sends a message that is no reply, such as a line of MONITOR. It follows the replies to all
     /// commands that have begun.
     pub fn push(&mut self, id: ConnectionId, encoded: Bytes) {
-        self.change(id, |one, shared| one.push(encoded, shared.now));
+        self.change(id, |connection, shared| {
+            connection.push(encoded, shared.now)
+        });
     }
 
     /// Closes a connection for CLIENT KILL.
     pub fn kill(&mut self, id: ConnectionId) {
-        self.change(id, |one, shared| one.close(Closing::Killed, shared));
+        self.change(id, |connection, shared| {
+            connection.close(Closing::Killed, shared)
+        });
     }
 
     pub fn host_mut(&mut self, id: ConnectionId) -> Option<&mut H> {
@@ -376,7 +382,8 @@ impl<H: ConnectionHost> Connections<H> {
     /// Handles timers and answers, begins the commands that can run, and builds requests.
     /// `calendar` is what this server's calendar clock shows.
     pub fn advance(&mut self, now: Instant, calendar: CalendarTime, replica: &Replica) {
-        (self.shared.now, self.shared.calendar) = (now, calendar);
+        self.shared.now = now;
+        self.shared.calendar = calendar;
         self.on_time(replica);
         self.advance_sentinel(replica);
 
@@ -404,9 +411,15 @@ impl<H: ConnectionHost> Connections<H> {
     pub fn deadline(&self) -> Option<Instant> {
         let shared = &self.shared;
         let anyone_waits = !shared.waits.is_empty() || !shared.subscribers.is_empty();
+        let wait_deadline = if shared.unread.holds_waits() {
+            None
+        } else {
+            shared.waits.deadline()
+        };
+
         let all = [
             shared.calls.deadline(),
-            (shared.waits.deadline()).filter(|_| !shared.unread.holds_waits()),
+            wait_deadline,
             shared.sentinel.deadline(),
             shared.timers.first().map(|(at, _)| *at),
             anyone_waits.then_some(self.next_review),
@@ -471,7 +484,7 @@ impl<H: ConnectionHost> Connections<H> {
         while let Some((_, id)) = self.shared.timers.first().filter(|(at, _)| *at <= now) {
             let id = *id;
             self.shared.timers.pop_first();
-            self.change(id, |one, _| one.is_resting = false);
+            self.change(id, |connection, _| connection.is_resting = false);
         }
         if self.next_review <= now {
             self.next_review = now + REVIEW_PAUSE;
@@ -523,7 +536,9 @@ impl<H: ConnectionHost> Connections<H> {
             match waiter {
                 Waiter::Connection(id) if is_overloaded => self.change(id, Connection::on_overload),
                 Waiter::Connection(id) => {
-                    self.change(id, |one, shared| one.on_answers(answers, index, shared));
+                    self.change(id, |connection, shared| {
+                        connection.on_answers(answers, index, shared)
+                    });
                 }
                 Waiter::Wait(ticket) => self.shared.waits.on_answer(*ticket, answers, index),
                 Waiter::Subscriber(ticket) => self.shared.subscribers.on_answer(*ticket, &answers),
@@ -549,10 +564,14 @@ impl<H: ConnectionHost> Connections<H> {
         }
 
         for (id, answers, index) in self.shared.waits.take_ended() {
-            self.change(id, |one, shared| one.on_unblocked(answers, index, shared));
+            self.change(id, |connection, shared| {
+                connection.on_unblocked(answers, index, shared)
+            });
         }
         for (id, delivery) in self.shared.subscribers.take_deliveries() {
-            self.change(id, |one, shared| one.on_delivery(delivery, shared));
+            self.change(id, |connection, shared| {
+                connection.on_delivery(delivery, shared)
+            });
         }
 
         let shared = &mut self.shared;

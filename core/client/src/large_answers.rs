@@ -17,7 +17,9 @@ pub fn fit_response(response: &mut Response, limit: u64) {
         match &mut response.outcome {
             Outcome::Applied { answer, .. } => {
                 let largest = match answer {
-                    Answer::Series(all) => all.iter_mut().max_by_key(|it| encoded_size(*it)),
+                    Answer::Series(all) => {
+                        all.iter_mut().max_by_key(|answer| encoded_size(*answer))
+                    }
                     only => Some(only),
                 };
                 let Some(largest) = largest else { return };
@@ -87,18 +89,18 @@ mod tests {
         let written = fitted(Outcome::Applied { index, answer });
         let parts = ["xxx", "yyy", "-UNCERTAIN", "at most 1000", "zzz"];
         assert_eq!(
-            parts.map(|it| written.contains(it)),
+            parts.map(|part| written.contains(part)),
             [true, false, true, true, true]
         );
 
         let read = |replies: &[Bytes]| {
-            let found = Found::Replies(replies.iter().map(|it| vec![it.clone()]).collect());
+            let found = Found::Replies(replies.iter().map(|reply| vec![reply.clone()]).collect());
             let read = fitted(Outcome::Read {
                 index,
                 found,
                 staleness: None,
             });
-            ["xxx", "yyy", "-ERR", "zzz"].map(|it| read.contains(it))
+            ["xxx", "yyy", "-ERR", "zzz"].map(|part| read.contains(part))
         };
         assert_eq!(read(&replies), [true, false, false, false]);
         assert_eq!(read(&replies[1..]), [false, false, true, false]);

@@ -111,6 +111,7 @@ impl Client {
             out.events.push(Event::Answered { call: id, result });
             return id;
         }
+
         self.waiting.push_back(Waiting { id, call, since });
         self.send_waiting(now, out);
         id
@@ -147,7 +148,7 @@ impl Client {
         for request in self.requests_where(asked) {
             let next = self.next_server(&self.requests[&request]);
             let why = RetryReason::Disconnected;
-            self.pause(now, request, (next, why), out);
+            self.pause(now, request, next, why, out);
         }
     }
 
@@ -292,7 +293,7 @@ impl Client {
             Outcome::Applied { index, answer } => {
                 // Only the leader answers writes, so the next one goes there too.
                 self.target = from;
-                self.on_applied(now, request, (from, index, answer), out);
+                self.on_applied(now, request, from, index, answer, out);
             }
             Outcome::Read {
                 index,
@@ -311,16 +312,16 @@ impl Client {
             }
             Outcome::NotLeader { .. } | Outcome::Unknown | Outcome::Busy(_) if !of_last => {}
             Outcome::Busy(Busy::Uncommitted { .. }) => {
-                self.pause(now, request, (from, RetryReason::Busy), out);
+                self.pause(now, request, from, RetryReason::Busy, out);
             }
             Outcome::Busy(Busy::HandingOver { to }) => {
                 let to = if self.can_ask(sent, to) { to } else { from };
-                self.pause(now, request, (to, RetryReason::Busy), out);
+                self.pause(now, request, to, RetryReason::Busy, out);
             }
             Outcome::NotLeader { leader } => self.on_redirect(now, request, leader, out),
             Outcome::Unknown => {
                 let next = self.next_server(sent);
-                self.pause(now, request, (next, RetryReason::Unknown), out);
+                self.pause(now, request, next, RetryReason::Unknown, out);
             }
         }
     }
@@ -337,10 +338,10 @@ impl Client {
         let sent = &self.requests[&request];
         let Some(leader) = leader.filter(|leader| self.can_ask(sent, *leader)) else {
             let next = self.next_server(sent);
-            return self.pause(now, request, (next, RetryReason::NoLeader), out);
+            return self.pause(now, request, next, RetryReason::NoLeader, out);
         };
         if sent.redirects == REDIRECTS {
-            return self.pause(now, request, (leader, RetryReason::Redirected), out);
+            return self.pause(now, request, leader, RetryReason::Redirected, out);
         }
         if let Some(sent) = self.requests.get_mut(&request) {
             sent.redirects += 1;
@@ -354,7 +355,9 @@ impl Client {
         &mut self,
         now: Instant,
         request: u64,
-        (from, index, answer): (NodeId, Index, Answer),
+        from: NodeId,
+        index: Index,
+        answer: Answer,
         out: &mut Output,
     ) {
         let sent = &self.requests[&request];
@@ -395,7 +398,7 @@ impl Client {
             ) => {
                 if !sent.pausing {
                     let why = RetryReason::Unacknowledged;
-                    self.pause(now, request, (from, why), out);
+                    self.pause(now, request, from, why, out);
                 }
             }
             (Purpose::Write { .. }, Answer::Refused(refusal)) => {
@@ -579,7 +582,8 @@ impl Client {
         &mut self,
         now: Instant,
         request: u64,
-        (to, why): (NodeId, RetryReason),
+        to: NodeId,
+        why: RetryReason,
         out: &mut Output,
     ) {
         self.set_target(request, to);

@@ -226,7 +226,9 @@ impl<W: Clone> Subscribers<W> {
             return;
         };
         for (names, by_name) in own.names.iter().zip(&mut self.by_name) {
-            names.iter().for_each(|it| remove(by_name, it, subscriber));
+            for name in names {
+                remove(by_name, name, subscriber);
+            }
         }
         if !own.is_local() {
             self.remove_from_cluster(subscriber);
@@ -283,7 +285,7 @@ impl<W: Clone> Subscribers<W> {
                 // those too.
                 let kept = session
                     .into_iter()
-                    .flat_map(|it| subscriptions.subscribers(it));
+                    .flat_map(|session| subscriptions.subscribers(session));
                 for subscriber in BTreeSet::from_iter(kept).difference(&known) {
                     self.remove_from_cluster(*subscriber);
                 }
@@ -307,7 +309,8 @@ impl<W: Clone> Subscribers<W> {
             (Ok([Answer::Refused(_) | Answer::BatchNotDone { .. }]), Some((id, own)))
                 if ticket.changes.len() > 1 =>
             {
-                (own.pending, own.alone) = (None, ticket.changes.len());
+                own.pending = None;
+                own.alone = ticket.changes.len();
                 self.ask_next(id);
             }
             (Ok([Answer::Refused(refusal)]), Some((id, own))) => {
@@ -343,7 +346,7 @@ impl<W: Clone> Subscribers<W> {
         for (of, server) in subscriptions.sessions() {
             let is_former = server == self.server && Some(of) != session;
             if (is_former || was_removed(server)) && self.ending.insert(of) {
-                self.tidy(Change::End(of));
+                self.queue_cleanup(Change::End(of));
             }
         }
     }
@@ -353,9 +356,9 @@ impl<W: Clone> Subscribers<W> {
         if !self.all.is_empty() {
             self.close_where(&|_| true, "this server shuts down");
             self.questions.clear();
-            session
-                .into_iter()
-                .for_each(|it| self.tidy(Change::End(it)));
+            if let Some(session) = session {
+                self.queue_cleanup(Change::End(session));
+            }
         }
     }
 
@@ -391,7 +394,7 @@ impl<W: Clone> Subscribers<W> {
         let message = Value::from_iter(words.map(Value::Bulk)).encoded(Version::Resp2);
         for own in receivers
             .iter()
-            .map(|it| &self.all[it])
+            .map(|subscriber| &self.all[subscriber])
             .filter(|own| gets(own))
         {
             self.deliveries
@@ -408,11 +411,11 @@ impl<W: Clone> Subscribers<W> {
             ),
             (Change::Add { subscriber, scope, names, .. }, Some(own)) => {
                 own.session.get_or_insert(of);
-                self.apply(*subscriber, (true, *scope), names);
+                self.apply(*subscriber, true, *scope, names);
                 self.ask_next(*subscriber);
             }
             (Change::Remove { subscriber, scope: Some(scope), names }, Some(_)) => {
-                self.apply(*subscriber, (false, *scope), names);
+                self.apply(*subscriber, false, *scope, names);
                 self.ask_next(*subscriber);
             }
             // The connection has left, but its removal may have overtaken this subscription on the
@@ -424,10 +427,11 @@ impl<W: Clone> Subscribers<W> {
         }
     }
 
-    fn apply(&mut self, subscriber: u64, (adds, scope): (bool, Scope), names: &[Bytes]) {
+    fn apply(&mut self, subscriber: u64, adds: bool, scope: Scope, names: &[Bytes]) {
         let Some(own) = self.all.get_mut(&subscriber) else {
             return;
         };
+
         let by_name = &mut self.by_name[scope as usize];
         let mut replies = Vec::new();
         let names = match names {
@@ -435,6 +439,7 @@ impl<W: Clone> Subscribers<W> {
             // Copy each name, which would otherwise keep its command's buffer from being freed.
             _ => Vec::from_iter(names.iter().map(|name| Bytes::copy_from_slice(name))),
         };
+
         for name in names {
             let held = &mut own.names[scope as usize];
             let bytes = SUBSCRIPTION_BYTES + name.len();
@@ -450,6 +455,7 @@ impl<W: Clone> Subscribers<W> {
         if replies.is_empty() {
             replies.push(own.confirmation(adds, scope, None));
         }
+
         own.end_first();
         let changed = Delivery::Changed(replies, own.subscribed());
         self.deliveries.push((own.waiter.clone(), changed));
@@ -472,7 +478,7 @@ impl<W: Clone> Subscribers<W> {
             };
             if !own.is_changed_by(first) || own.stays_local(first) {
                 let Subscribing { adds, scope, names } = first.clone();
-                self.apply(subscriber, (adds, scope), &names);
+                self.apply(subscriber, adds, scope, &names);
                 continue;
             }
             let left = if own.alone > 0 { 1 } else { own.wanted.len() };
@@ -502,7 +508,7 @@ impl<W: Clone> Subscribers<W> {
     }
 
     fn remove_from_cluster(&mut self, subscriber: u64) {
-        self.tidy(Change::Remove {
+        self.queue_cleanup(Change::Remove {
             subscriber,
             scope: None,
             names: Vec::new(),
@@ -511,7 +517,7 @@ impl<W: Clone> Subscribers<W> {
 
     /// Queues a change that no connection waits for. It is repeated until the cluster answers, or
     /// this server is cut off.
-    fn tidy(&mut self, change: Change) {
+    fn queue_cleanup(&mut self, change: Change) {
         let changes = vec![change];
         let number = None;
         self.questions.push(SubscriberTicket { changes, number });

@@ -98,7 +98,7 @@ impl Cluster {
         Ok(match asked {
             Asked::Write(all) => all
                 .into_iter()
-                .map(|one| self.apply(self.request(one)))
+                .map(|operation| self.apply(self.request(operation)))
                 .collect(),
             Asked::Read(all) => Vec::from_iter(all.iter().map(|query| {
                 let Query::Redis(commands) = query else {

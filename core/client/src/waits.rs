@@ -164,18 +164,13 @@ impl<W> Waits<W> {
         let number = self.begun;
         let until = blocking.timeout.map(|timeout| now + timeout);
 
-        let key = |name: &Bytes| {
-            (
-                Key::new(
-                    command.database,
-                    blocking.kind,
-                    name,
-                    blocking.group.as_deref(),
-                ),
-                StreamId::MIN,
-            )
-        };
-        let keys = blocking.keys.iter().map(key).collect();
+        let group = blocking.group.as_deref();
+        let key = |name: &Bytes| Key::new(command.database, blocking.kind, name, group);
+        let keys = blocking
+            .keys
+            .iter()
+            .map(|name| (key(name), StreamId::MIN))
+            .collect();
         let pops = blocking.pops;
         let has_group = blocking.group.is_some();
         let wait = Wait {
@@ -198,12 +193,14 @@ impl<W> Waits<W> {
         self.numbers.insert(connection, number);
         self.timeouts.extend(until.map(|until| (until, number)));
 
-        match pops {
+        if !pops {
+            self.begin_reading(number);
+        } else if has_group {
             // Even without an entry to take, XREADGROUP writes that its consumer was seen, so it
             // always makes a first attempt.
-            true if has_group => self.attempt(number, None),
-            true => self.defer(Index::ZERO, Due::Look(number)),
-            false => self.begin_reading(number),
+            self.attempt(number, None);
+        } else {
+            self.defer(Index::ZERO, Due::Look(number));
         }
     }
 
@@ -231,11 +228,12 @@ impl<W> Waits<W> {
         let Some(wait) = self
             .all
             .get_mut(&number)
-            .filter(|it| it.known != Known::Empty)
+            .filter(|wait| wait.known != Known::Empty)
         else {
             return false;
         };
-        (wait.is_late, wait.is_last_try) = (true, true);
+        wait.is_late = true;
+        wait.is_last_try = true;
         self.defer(Index::ZERO, Due::Look(number));
         true
     }
@@ -254,7 +252,10 @@ impl<W> Waits<W> {
     /// Fails the waits without an attempt: this server follows no log, so it would never see a
     /// push.
     pub fn cut_off(&mut self) {
-        let idle = self.all.iter().filter(|(_, it)| it.phase != Phase::Trying);
+        let idle = self
+            .all
+            .iter()
+            .filter(|(_, wait)| wait.phase != Phase::Trying);
         for number in Vec::from_iter(idle.map(|(number, _)| *number)) {
             let error = CallError::DeadlineExceeded {
                 may_have_been_applied: false,
@@ -307,15 +308,18 @@ impl<W> Waits<W> {
             (Purpose::LastIds, _) if wait.has_left => self.end(number, Ok(Vec::new()), index),
             (Purpose::LastIds, _) => self.on_last_ids(number, answers),
             (Purpose::Attempt(_), Some(Value::Nil | Value::NilArray | Value::Status(_))) => {
-                (wait.phase, wait.known) = (Phase::Paused, Known::Empty);
-                match wait.is_late || wait.has_left {
-                    true => self.end_with(number, None),
+                wait.phase = Phase::Paused;
+                wait.known = Known::Empty;
+                if wait.is_late || wait.has_left {
+                    self.end_with(number, None);
+                } else if wait.blocking.pops {
                     // Look again as soon as the pop's own entry is applied, because a push may
                     // follow the pop within that entry.
-                    false if wait.blocking.pops => self.defer(index, Due::Look(number)),
+                    self.defer(index, Due::Look(number));
+                } else {
                     // Wait for one more entry. The read may have skipped an expired key that this
                     // server's cache still has, so looking now would repeat the attempt in a loop.
-                    false => self.defer(index.next(), Due::Look(number)),
+                    self.defer(index.next(), Due::Look(number));
                 }
             }
             (Purpose::Attempt(_), _) if is_skipped && !wait.has_left => {
@@ -341,8 +345,8 @@ impl<W> Waits<W> {
     pub fn advance(&mut self, now: Instant, cache: &Cache, applied: Index) {
         let mut looked = Vec::new();
         while let Some(due) = self.due.first_entry().filter(|due| *due.key() <= applied) {
-            for one in due.remove() {
-                match one {
+            for action in due.remove() {
+                match action {
                     Due::Release(claim) => self.queues.release(claim),
                     Due::Served(key, woken) => self.turns.on_served(now, &key, now.since(woken)),
                     Due::Look(number) => looked.push(number),
@@ -362,7 +366,9 @@ impl<W> Waits<W> {
 
         while let Some((_, number)) = self.timeouts.first().filter(|(at, _)| *at <= now) {
             looked.push(*number);
-            self.all.entry(*number).and_modify(|it| it.is_late = true);
+            self.all
+                .entry(*number)
+                .and_modify(|wait| wait.is_late = true);
             self.timeouts.pop_first();
         }
         for number in looked {
@@ -447,8 +453,10 @@ impl<W> Waits<W> {
             .get_mut(&number)
             .expect("a queued wait has not ended");
         let has_slept = wait.blocking.pops && wait.known != Known::NotAsked && !wait.is_late;
-        let elements = self.queues.unclaimed(&key, cache).filter(|_| has_slept);
-        if elements.is_some_and(|elements| self.turns.leave(now, &key, elements)) {
+        if let Some(elements) = self.queues.unclaimed(&key, cache)
+            && has_slept
+            && self.turns.leave(now, &key, elements)
+        {
             return self.queues.skip(&key);
         }
 
@@ -460,7 +468,11 @@ impl<W> Waits<W> {
     /// Asks the cluster about a new wait that has found nothing here, and ends one whose time is
     /// over.
     fn confirm(&mut self, number: u64, cache: &Cache, applied: Index) {
-        let Some(wait) = self.all.get(&number).filter(|it| it.phase != Phase::Trying) else {
+        let Some(wait) = self
+            .all
+            .get(&number)
+            .filter(|wait| wait.phase != Phase::Trying)
+        else {
             return;
         };
         let is_empty = || !wait.keys.iter().any(|(key, _)| key.exists(cache));

@@ -77,7 +77,8 @@ impl<H: ConnectionHost> Connection<H> {
                     continue;
                 }
                 Some(ask @ Translated::Ask { writes, .. }) => {
-                    (question.writes, question.translation) = (writes, Some(ask.into()));
+                    question.writes = writes;
+                    question.translation = Some(ask.into());
                 }
                 None => {}
             }
@@ -88,8 +89,10 @@ impl<H: ConnectionHost> Connection<H> {
 
     fn translated(&mut self, question: &CommandQuestion) -> Option<Translated> {
         let version = self.slot(question.number).version;
-        let is_new = question.translation.is_none();
-        is_new.then(|| self.host.translate(&question.operation, version))?
+        if question.translation.is_some() {
+            return None;
+        }
+        self.host.translate(&question.operation, version)
     }
 
     /// Turns the cluster's answers into replies. The cluster may answer only the first questions,
@@ -100,10 +103,12 @@ impl<H: ConnectionHost> Connection<H> {
             Ok(answers) => answers,
             Err(error) => return self.fail(asked, &error, shared),
         };
+
         let were_writes = self.questions.front().is_some_and(|first| first.writes);
         if were_writes {
             self.written = self.written.max(index);
         }
+
         for answer in answers.into_iter().take(asked) {
             let Some(mut question) = self.questions.pop_front() else {
                 return;
@@ -111,7 +116,8 @@ impl<H: ConnectionHost> Connection<H> {
             // A script was tried as a read, but the cluster has not cached it. Caching is a write,
             // so repeat the command through the log. The later reads stay queued, to keep their
             // order.
-            if !were_writes && matches!(&answer, Answer::Reply(it) if it.starts_with(b"-NOSCRIPT "))
+            if !were_writes
+                && matches!(&answer, Answer::Reply(reply) if reply.starts_with(b"-NOSCRIPT "))
             {
                 question.writes = true;
                 return self.questions.push_front(question);
@@ -119,6 +125,7 @@ impl<H: ConnectionHost> Connection<H> {
             if self.must_ask_again(&question, &answer, shared) {
                 return self.questions.push_front(question);
             }
+
             let answer = question.answer(answer);
             self.answered(question, answer, shared);
         }
@@ -161,6 +168,7 @@ impl<H: ConnectionHost> Connection<H> {
         if question.pauses() {
             self.pause = Pause::None;
         }
+
         let number = question.number;
         if let Answer::Found(Found::Replies(mut replies)) = answer {
             return self.finish_in_pieces(number, replies.pop().unwrap_or_default(), shared.now);
@@ -173,6 +181,7 @@ impl<H: ConnectionHost> Connection<H> {
             let watched = all.len() - commands.iter().filter(|own| own.is_none()).count();
             return self.executed(number, std::mem::take(commands), watched, answer, shared);
         }
+
         let reply = self.reply(question, answer, shared);
         self.finish(number, reply, shared.now);
     }

@@ -30,16 +30,19 @@ pub(super) enum Begun {
 impl<H: ConnectionHost> Connection<H> {
     pub(super) fn begin(&mut self, row: &'static Command, words: Vec<Bytes>, shared: &mut Shared) {
         let mut command = RedisCommand::new(words);
-        (command.database, command.resp3) = (self.database, self.version == Version::Resp3);
+        command.database = self.database;
+        command.resp3 = self.version == Version::Resp3;
         command.no_touch = self.no_touch && shared.applied_level >= Level::THREE;
         let number = self.open(Some((row, Arc::clone(&command.words))), shared.now);
         self.slot(number).is_silent = self.replies.skips();
+
         let begun = match self.run(number, row, command, shared) {
             Ok(Begun::Ask(question)) if question.writes => {
                 self.check_in_time(shared).map(|()| Begun::Ask(question))
             }
             other => other,
         };
+
         // HELLO and RESET reply in the version that they choose.
         self.slot(number).version = self.version;
         match begun {
@@ -148,7 +151,9 @@ impl<H: ConnectionHost> Connection<H> {
             ServerCommand::Multi => self.transaction.begin(),
             ServerCommand::Quit => self.closing = Some(Closing::Finished),
             ServerCommand::Reset => {
-                (self.version, self.database, self.transaction) = Default::default();
+                self.version = Version::default();
+                self.database = 0;
+                self.transaction = Transaction::default();
                 self.no_touch = false;
                 self.set_replies(number, Replies::On);
                 self.unsubscribe_all(shared);

@@ -73,7 +73,7 @@ pub(super) struct Connection<H> {
     /// The host was told of `closing`.
     is_closed: bool,
     /// What the host was told last.
-    told: ConnectionState,
+    reported_state: ConnectionState,
     /// Whether it is in `Connections::touched`, waiting to be advanced.
     pub is_touched: bool,
 }
@@ -141,7 +141,7 @@ impl<H: ConnectionHost> Connection<H> {
             substitute: None,
             closing: None,
             is_closed: false,
-            told: ConnectionState::default(),
+            reported_state: ConnectionState::default(),
             is_touched: false,
         }
     }
@@ -172,9 +172,12 @@ impl<H: ConnectionHost> Connection<H> {
         }
 
         let state = self.state();
-        let is_new = std::mem::replace(&mut self.told, state) != state;
+        let is_new = std::mem::replace(&mut self.reported_state, state) != state;
         let has_news = is_new || self.is_closed || self.late_write.is_some();
-        (has_news || !self.sent.is_empty()).then(|| ConnectionOutput {
+        if !has_news && self.sent.is_empty() {
+            return None;
+        }
+        Some(ConnectionOutput {
             connection: self.id,
             sent: std::mem::take(&mut self.sent),
             state,
@@ -193,7 +196,10 @@ impl<H: ConnectionHost> Connection<H> {
             is_blocked: matches!(self.pause, Pause::Blocked(_)),
             subscriptions: self.subscribed.counts,
             memory: self.transaction.memory()
-                + self.executing.as_ref().map_or(0, |it| it.memory())
+                + self
+                    .executing
+                    .as_ref()
+                    .map_or(0, |executing| executing.memory())
                 + self.subscribed.bytes
                 + self.reply_bytes,
         }
@@ -316,10 +322,12 @@ impl<H: ConnectionHost> Connection<H> {
             took: now.since(slot.began),
         });
         if slot.is_silent {
-            (pieces, *end) = Default::default();
+            pieces = Vec::new();
+            *end = Bytes::new();
         }
         slot.bytes = size_of::<Slot>() + end.len() + pieces.iter().map(Bytes::len).sum::<usize>();
-        (slot.pieces, slot.reply) = (pieces, Some(last));
+        slot.pieces = pieces;
+        slot.reply = Some(last);
         self.reply_bytes += slot.bytes;
         self.unanswered -= 1;
     }

@@ -65,6 +65,7 @@ impl<H: ConnectionHost> Connection<H> {
             }
             other => plain(other, version, shared.level),
         };
+
         self.finish(number, reply, shared.now);
     }
 
@@ -72,7 +73,10 @@ impl<H: ConnectionHost> Connection<H> {
     /// transaction or not.
     pub(super) fn on_host_reply(&mut self, number: u64, reply: &Value, shared: &mut Shared) {
         let reply = reply.encoded(self.slot(number).version);
-        let Some(mut executing) = self.executing.take_if(|it| it.number == number) else {
+        let Some(mut executing) = self
+            .executing
+            .take_if(|executing| executing.number == number)
+        else {
             return self.finish(number, reply, shared.now);
         };
         executing.reply.extend_from_slice(&reply);
@@ -88,7 +92,8 @@ impl<H: ConnectionHost> Connection<H> {
             let reply = match own {
                 Some((row, words)) => {
                     let Some(reply) = self.run_queued(number, row, &words, shared) else {
-                        (self.pause, self.executing) = (Pause::Answer, Some(executing.into()));
+                        self.pause = Pause::Answer;
+                        self.executing = Some(executing.into());
                         return;
                     };
                     reply.encoded(version)

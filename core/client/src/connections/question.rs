@@ -150,10 +150,14 @@ pub fn transaction_undone(command: usize, why: &str) -> Error {
 pub(super) fn unfinished_move(command: &RedisCommand, reply: &[u8]) -> Option<Error> {
     let why = reply.strip_prefix(b"-ERR ")?;
     let is_move = command.words[0].eq_ignore_ascii_case(b"SMOVE");
-    (is_move && why.starts_with(b"this takes more than")).then(|| {
-        let why = String::from_utf8_lossy(why.trim_ascii_end());
-        Error(format!("UNCERTAIN the member may be in both sets: {why}"))
-    })
+    if !is_move || !why.starts_with(b"this takes more than") {
+        return None;
+    }
+
+    let why = String::from_utf8_lossy(why.trim_ascii_end());
+    Some(Error(format!(
+        "UNCERTAIN the member may be in both sets: {why}"
+    )))
 }
 
 /// Encodes an answer that needs no further handling as a reply.

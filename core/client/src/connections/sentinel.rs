@@ -154,12 +154,15 @@ impl Sentinel {
         if !is_new && !is_due && self.without_leader == 0 {
             return;
         }
+
         if is_new {
-            (self.leader, self.is_leader_unreachable) = (leader, false);
+            self.leader = leader;
+            self.is_leader_unreachable = false;
         }
         if is_due {
             self.next_count = now + replica.config().raft.election_timeout_max;
         }
+
         let lacks_leader = leader.is_none()
             || raft.standing() == Standing::NonMember
             || self.is_leader_unreachable && is_asking
@@ -169,6 +172,7 @@ impl Sentinel {
         } else {
             0
         };
+
         self.members = raft.membership().members();
         self.majority = raft.membership().all_voters().len() / 2 + 1;
         self.has_changed = true;
@@ -178,8 +182,12 @@ impl Sentinel {
     /// release 0.1.0 announces nothing, so this server takes its place.
     fn master(&self) -> Option<&Announcement> {
         let (_, leader) = self.leader?;
-        let known = (self.announced.get(&leader)).or(self.announced.get(&self.server));
-        known.filter(|_| self.without_leader < GIVES_UP_LEADER_AFTER)
+        if self.without_leader >= GIVES_UP_LEADER_AFTER {
+            return None;
+        }
+        self.announced
+            .get(&leader)
+            .or(self.announced.get(&self.server))
     }
 
     /// Picks another member to name while there is no master. The former leader has the last turn,
@@ -260,9 +268,9 @@ impl Sentinel {
             other.or(sentinel.master()).cloned()
         };
         let reply = match (subcommand, &args[1..]) {
-            (b"MASTERS", []) => {
-                Value::from_iter(master(self).map(|it| self.master_record(&it, only_sentinel)))
-            }
+            (b"MASTERS", []) => Value::from_iter(
+                master(self).map(|master| self.master_record(&master, only_sentinel)),
+            ),
             (b"GET-MASTER-ADDR-BY-NAME", [name]) if *name != self.name => {
                 return Ok((Value::NilArray, None));
             }
@@ -398,7 +406,7 @@ impl<H: ConnectionHost> Connections<H> {
         }
         if shared.sentinel.closes_connections() && !closed_before {
             for id in Vec::from_iter(self.all.keys().copied()) {
-                self.change(id, |one, _| one.leaves_at_cut_off = true);
+                self.change(id, |connection, _| connection.leaves_at_cut_off = true);
             }
         }
     }

@@ -70,7 +70,10 @@ pub(super) fn too_late() -> Error {
 /// Tells whether the arguments of FLOTILLA change the members or the leader. A late order could
 /// undo a newer one, as a write could.
 pub(super) fn is_order(args: &[Bytes]) -> bool {
-    let is = |verb: &[u8]| args.first().is_some_and(|it| it.eq_ignore_ascii_case(verb));
+    let is = |verb: &[u8]| {
+        args.first()
+            .is_some_and(|word| word.eq_ignore_ascii_case(verb))
+    };
     is(b"CHANGE") || is(b"TRANSFER")
 }
 
@@ -87,7 +90,8 @@ impl<H: ConnectionHost> Connections<H> {
             return false;
         }
         let unread = &mut self.shared.unread;
-        (unread.stood, unread.may_have_expired_requests) = (stood, true);
+        unread.stood = stood;
+        unread.may_have_expired_requests = true;
         unread.backlogs += 1;
         // Writes that are queued but not sent yet may be outdated too. Return them to their
         // connections, so that they get the same check.
@@ -114,12 +118,12 @@ impl<H: ConnectionHost> Connections<H> {
 
     #[doc(hidden)]
     pub fn on_socket_read(&mut self, id: ConnectionId) {
-        self.change(id, |one, shared| match one.lateness {
+        self.change(id, |connection, shared| match connection.lateness {
             Lateness::Unread(1) => {
-                one.lateness = Lateness::None;
+                connection.lateness = Lateness::None;
                 shared.unread.forget(id);
             }
-            Lateness::Unread(reads) => one.lateness = Lateness::Unread(reads - 1),
+            Lateness::Unread(reads) => connection.lateness = Lateness::Unread(reads - 1),
             Lateness::None | Lateness::Ended | Lateness::Refusing => {}
         });
     }

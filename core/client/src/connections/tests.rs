@@ -63,10 +63,11 @@ impl Client {
         self.connections.receive(ID, commands.collect());
         let was_asking = self.connections.all[&ID].asked > 0;
         self.connections.advance_touched();
-        let one = &self.connections.all[&ID];
-        if !was_asking && one.asked > 0 {
-            let all = one.questions.iter().take(one.asked);
-            let kind = if one.questions[0].writes {
+
+        let connection = &self.connections.all[&ID];
+        if !was_asking && connection.asked > 0 {
+            let all = connection.questions.iter().take(connection.asked);
+            let kind = if connection.questions[0].writes {
                 "write"
             } else {
                 "read"
@@ -74,6 +75,7 @@ impl Client {
             let all = Vec::from_iter(all.map(|question| question.asked().to_string()));
             self.asks = Some(format!("{kind} {}", all.join(", ")));
         }
+
         let sent = self
             .connections
             .take_output()
@@ -89,8 +91,8 @@ impl Client {
     }
 
     fn answer(&mut self, answers: Answers) -> &mut Client {
-        self.connections.change(ID, |one, shared| {
-            one.on_answers(answers, Index::ZERO, shared)
+        self.connections.change(ID, |connection, shared| {
+            connection.on_answers(answers, Index::ZERO, shared)
         });
         self.send("")
     }
@@ -103,7 +105,7 @@ impl Client {
 
 fn replies(all: &str) -> Vec<Answer> {
     all.split(", ")
-        .map(|one| Answer::Reply(format!("{one}\r\n").into()))
+        .map(|reply| Answer::Reply(format!("{reply}\r\n").into()))
         .collect()
 }
 
@@ -137,9 +139,10 @@ fn messages_keep_their_order_behind_the_reply_to_a_write() {
     let mut client = Client::new();
     client.send("PUBLISH news 1\nGET k\n");
     for (message, reply) in [("*1\r\n+a\r\n", ":1"), ("*1\r\n+b\r\n", ":2")] {
-        client.connections.change(ID, |one, shared| {
-            (one.version, one.subscriber) = (Version::Resp3, Some(1));
-            one.on_delivery(Delivery::Message(message.into()), shared);
+        client.connections.change(ID, |connection, shared| {
+            connection.version = Version::Resp3;
+            connection.subscriber = Some(1);
+            connection.on_delivery(Delivery::Message(message.into()), shared);
         });
         client.answer(Ok(replies(reply)));
     }
@@ -162,6 +165,7 @@ fn a_transaction_is_one_batch_that_tests_the_watched_keys() {
             .asks(),
         "read watch k"
     );
+
     client.answer(Ok(vec![Answer::Found(Found::Watched(vec![
         Seen::Version(7),
     ]))]));
@@ -170,6 +174,7 @@ fn a_transaction_is_one_batch_that_tests_the_watched_keys() {
         "write batch: expect no change of k; SET k 1; DEL a in database 2"
     );
     assert_eq!(client.replies(), "+OK +OK +QUEUED +QUEUED +QUEUED ");
+
     client.answer(Ok(vec![Answer::Batch(
         [vec![Answer::AsExpected], replies("+OK, :1")].concat(),
     )]));
@@ -184,6 +189,7 @@ fn a_transaction_fails_as_a_whole() {
     let mut client = Client::new();
     client.send("MULTI\nSELECT 1\nINCR k\nEXEC\n").asks();
     client.replies();
+
     let failed = client
         .answer(not_done(0, replies("-ERR not an integer").remove(0)))
         .replies();
@@ -191,6 +197,7 @@ fn a_transaction_fails_as_a_whole() {
         failed,
         "-EXECABORT command 2 failed, so Flotilla has undone the whole transaction: ERR not an integer "
     );
+
     for command in ["FOO", "GET", "SELECT 16", "HELLO", "CONFIG SET level 2"] {
         let refused = client
             .send(&format!("MULTI\n{command}\nSET a 1\nEXEC\n"))
@@ -198,6 +205,7 @@ fn a_transaction_fails_as_a_whole() {
         assert!(refused.contains("-EXECABORT"), "{command}: {refused}");
     }
     assert_eq!(client.asks(), "nothing");
+
     let nothing = client.send("MULTI\nEXEC\nEXEC\nDISCARD\nGET k\n").replies();
     assert_eq!(
         nothing,

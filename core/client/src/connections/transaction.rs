@@ -108,13 +108,14 @@ impl Transaction {
         queued.bytes += command.size();
         queued.words += command.words.len();
         if let Run::Server(server) = row.run {
-            match (server == ServerCommand::Select).then(|| database(&command.words[1])) {
-                Some(Ok(database)) => queued.database = Some(database),
-                Some(Err(error)) => drop(
-                    self.failure
-                        .get_or_insert(transaction_undone(queued.commands.len() + 1, &error.0)),
-                ),
-                None => {}
+            if server == ServerCommand::Select {
+                match database(&command.words[1]) {
+                    Ok(database) => queued.database = Some(database),
+                    Err(error) => {
+                        let undone = transaction_undone(queued.commands.len() + 1, &error.0);
+                        self.failure.get_or_insert(undone);
+                    }
+                }
             }
             queued.commands.push(Some((row, command.words)));
         } else {
@@ -134,7 +135,10 @@ impl Transaction {
             failure,
             ..
         } = std::mem::take(self);
-        failure.map_or(Ok(()), Err)?;
+        if let Some(error) = failure {
+            return Err(error);
+        }
+
         let queued = open.unwrap_or_default();
         let unchanged = watched
             .into_iter()

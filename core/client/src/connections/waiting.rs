@@ -51,7 +51,8 @@ impl<H: ConnectionHost> Connection<H> {
         if blocking.pops {
             self.check_in_time(shared)?;
         }
-        (self.pause, self.needs_cluster) = (Pause::Blocked(number), true);
+        self.pause = Pause::Blocked(number);
+        self.needs_cluster = true;
         let connection = (self.id.0, self.written);
         let command = (command, blocking);
         shared.waits.begin(shared.now, connection, command, self.id);
@@ -85,7 +86,8 @@ impl<H: ConnectionHost> Connection<H> {
         shared.last_tries.remove(&self.id);
         shared.unread.forget(self.id);
         if let Some(wait) = shared.waits.leave(self.id.0) {
-            let is_attempt = |waiter: &_| matches!(waiter, Waiter::Wait(it) if it.is_of(wait));
+            let is_attempt =
+                |waiter: &_| matches!(waiter, Waiter::Wait(ticket) if ticket.is_of(wait));
             shared.calls.withdraw(is_attempt);
         }
     }
@@ -94,7 +96,8 @@ impl<H: ConnectionHost> Connection<H> {
         let Pause::Blocked(number) = self.pause else {
             return;
         };
-        (self.pause, self.written) = (Pause::None, self.written.max(index));
+        self.pause = Pause::None;
+        self.written = self.written.max(index);
         self.leaves_at_cut_off |= answers.is_err();
         let reply = match answers.map(|mut all| all.pop()) {
             Ok(None) => Vec::new(),
@@ -164,7 +167,7 @@ impl<H: ConnectionHost> Connection<H> {
                 self.subscribed = subscribed;
                 let arrays = replies
                     .iter()
-                    .map(|it| as_push(it.encoded(version), version));
+                    .map(|reply| as_push(reply.encoded(version), version));
                 let pieces = arrays.flat_map(|(kind, rest)| kind.into_iter().chain([rest]));
                 self.finish_change(pieces.collect(), now);
             }

@@ -37,7 +37,7 @@ impl Client {
     pub(super) fn is_connected_without(&self, former: FormerBehavior) -> bool {
         self.connected
             .as_ref()
-            .is_some_and(|it| !it.release.has(former))
+            .is_some_and(|connected| !connected.release.has(former))
     }
 
     pub(super) fn leader(&self) -> Option<NodeId> {
@@ -60,7 +60,8 @@ impl Client {
         if self.is_on_its_way(sent) {
             return Some(self.config.timeout);
         }
-        (self.nearby_for(now, sent) == Some(sent.asked)).then(|| self.nearby_timeout())
+        let is_at_nearby = self.nearby_for(now, sent) == Some(sent.asked);
+        is_at_nearby.then(|| self.nearby_timeout())
     }
 
     /// Tells whether a write may have been applied, or may still be. Without reliable connections,
@@ -74,7 +75,8 @@ impl Client {
 
     pub(super) fn note_given_up(&mut self, request: u64, sent: &InFlight) {
         let is_on_its_way = self.is_on_its_way(sent);
-        if let Some(connected) = self.connected.as_mut().filter(|_| sent.may_be_applied())
+        if let Some(connected) = &mut self.connected
+            && sent.may_be_applied()
             && let Purpose::Write {
                 call,
                 session,
@@ -98,7 +100,10 @@ impl Client {
     /// after it. The cluster rejects the abandoned write once a request acknowledges its number,
     /// and the next write can do that only when all writes with lower numbers are over.
     pub(super) fn must_wait_for_order(&self, session: SessionId) -> bool {
-        let uncertain = self.connected.as_ref().and_then(|it| it.uncertain);
+        let uncertain = self
+            .connected
+            .as_ref()
+            .and_then(|connected| connected.uncertain);
         uncertain.is_some_and(|(of, number)| of == session && self.acknowledged(of) <= number)
     }
 
@@ -120,16 +125,18 @@ impl Client {
         if self.may_be_applied(sent) || self.shutting_down {
             return false;
         }
+
         let mut waiting = Vec::from_iter(std::iter::from_fn(|| self.waiting.pop_front()));
         waiting.push(Waiting {
             id: *call,
             call: Call::Write(operation.clone()),
             since: sent.since,
         });
-        waiting.sort_by_key(|one| one.since);
-        for one in waiting {
-            self.waiting.push_back(one);
+        waiting.sort_by_key(|call| call.since);
+        for call in waiting {
+            self.waiting.push_back(call);
         }
+
         self.remove(now, request, out);
         true
     }

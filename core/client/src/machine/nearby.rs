@@ -32,7 +32,7 @@ impl Client {
 
     /// Returns the client's own server, if the next attempt of this request goes there.
     pub(super) fn nearby_for(&self, now: Instant, sent: &InFlight) -> Option<NodeId> {
-        let nearby = self.nearby.filter(|it| it.server != self.target)?;
+        let nearby = self.nearby.filter(|nearby| nearby.server != self.target)?;
         let suits = if self.is_connected_without(FormerBehavior::SlowReadsPassedOn) {
             !sent.was_redirected && self.leader().is_some() && !self.lags(now, nearby, sent)
         } else {
@@ -62,7 +62,9 @@ impl Client {
     }
 
     pub(super) fn note_timeout(&mut self, now: Instant, server: NodeId) {
-        if let Some(nearby) = self.nearby.as_mut().filter(|it| it.server == server) {
+        if let Some(nearby) = &mut self.nearby
+            && nearby.server == server
+        {
             nearby.avoided_until = now + self.config.timeout;
         }
     }

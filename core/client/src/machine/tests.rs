@@ -191,12 +191,14 @@ fn a_read_beside_the_log_needs_no_session() {
     let mut bench = Bench::new(CONFIG);
     let read = bench.get(None);
     assert!(matches!(read[0].1.body, RequestBody::Read { .. }));
+
     let found = Outcome::Read {
         index: Index(4),
         found: Found::Value(None),
         staleness: None,
     };
     bench.answer(&read[0], found);
+
     let reply = Reply::Found {
         index: Index(4),
         found: Found::Value(None),
@@ -280,6 +282,7 @@ fn a_read_from_one_server_asks_no_other() {
         window: 2,
         ..CONFIG
     });
+
     let read = bench.get(Some(N3));
     assert_eq!(read[0].0, N3);
     assert!(bench.answer(&read[0], sent_to(N2)).is_empty(), "it pauses");
@@ -288,6 +291,7 @@ fn a_read_from_one_server_asks_no_other() {
         N1,
         "only the read is bound to its server"
     );
+
     assert_eq!(bench.wait()[0].0, N3);
     let no_leader = Event::Retried {
         call: Some(CallId(2)),
@@ -400,16 +404,19 @@ fn a_write_never_moves_to_another_session() {
     });
     let first = bench.put("a");
     let second = bench.put("b");
+
     assert!(bench.applied(&first[0], expired(S1)).is_empty());
     let over = Err(CallError::SessionExpired { session: S1 });
     assert_eq!(bench.results(), [(2, over)]);
     assert!(bench.out.events.contains(&Event::SessionExpired(S1)));
+
     // The other write stays in the old session until it gets an answer. Later writes wait for the
     // new session.
     let open = bench.put("c");
     assert_eq!(command(&open[0]), &Command::OpenSession);
     let third = bench.applied(&open[0], Answer::SessionOpened(S2));
     assert_eq!((apply(&third[0]).session, numbers(&third[0])), (S2, (1, 1)));
+
     let again = bench.wait();
     assert_eq!((apply(&again[0]).session, numbers(&again[0])), (S1, (3, 3)));
     bench.applied(&second[0], expired(S1));
@@ -547,17 +554,21 @@ fn a_shut_down_finishes_requests_and_closes_the_session() {
     let mut bench = Bench::with_session(CONFIG);
     let first = bench.put("a");
     bench.put("b");
+
     assert!(
         bench
             .advance(|client, now, out| client.shut_down(now, out))
             .is_empty()
     );
     assert_eq!(bench.results(), [(3, Err(CallError::ShutDown))]);
+
     let close = bench.written(&first[0]);
     assert_eq!(command(&close[0]), &Command::CloseSession(S1));
+
     bench.put("c");
     assert_eq!(bench.results().last(), Some(&(4, Err(CallError::ShutDown))));
     assert!(!bench.client.has_shut_down());
+
     let again = bench.wait();
     bench.applied(&again[0], Answer::SessionClosed);
     assert!(bench.client.has_shut_down());

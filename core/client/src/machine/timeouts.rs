@@ -21,6 +21,7 @@ impl Client {
             });
             self.waiting.pop_front();
         }
+
         let is_late = |sent: &InFlight| sent.deadline(&config).is_some_and(|at| at <= now);
         for request in self.requests_where(is_late) {
             if let Some(sent) = self.abandon(request) {
@@ -28,6 +29,7 @@ impl Client {
                 self.on_given_up(now, &sent, out);
             }
         }
+
         let writes = |waiting: &Waiting| matches!(waiting.call, Call::Write(_));
         if !self.waiting.iter().any(writes) {
             self.cancel(|purpose| matches!(purpose, Purpose::OpenSession));
@@ -78,7 +80,10 @@ impl Client {
 
     /// Returns when to send a keep-alive. `None` while other requests keep the session alive.
     pub(super) fn keep_alive_at(&self) -> Option<Instant> {
-        let open = self.session.filter(|_| !self.shutting_down)?;
+        if self.shutting_down {
+            return None;
+        }
+        let open = self.session?;
         let busy = |sent: &InFlight| sent.purpose.session() == Some(open.id);
         let idle = !self.requests.values().any(busy);
         idle.then(|| open.confirmed_at + self.config.keep_alive)

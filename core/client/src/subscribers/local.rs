@@ -34,7 +34,11 @@ fn is_of_sentinel(scope: Scope, name: &[u8]) -> bool {
 
 impl Subscribing {
     pub(crate) fn adds_only_sentinel(&self) -> bool {
-        self.adds && self.names.iter().all(|it| is_of_sentinel(self.scope, it))
+        self.adds
+            && self
+                .names
+                .iter()
+                .all(|name| is_of_sentinel(self.scope, name))
     }
 }
 
@@ -55,7 +59,7 @@ impl<W: Clone> Subscribers<W> {
         let message = Bytes::from(message);
         self.deliver(Scope::Channel, "message", &[&channel, &message], |_| true);
         let patterns = self.by_name[Scope::Pattern as usize].keys();
-        let fits = |it: &&Bytes| matches(it, &channel);
+        let fits = |pattern: &&Bytes| matches(pattern, &channel);
         for pattern in Vec::from_iter(patterns.filter(fits).cloned()) {
             let is_reserved = is_of_sentinel(Scope::Pattern, &pattern);
             let gets = |own: &Subscriber<W>| is_reserved || own.only_sentinel;

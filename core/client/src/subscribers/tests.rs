@@ -87,6 +87,7 @@ fn a_subscriber_gets_exactly_the_messages_that_have_counted_it() {
         "2"
     );
     assert_eq!(server.settle().cluster.write("PUBLISH b late"), "1");
+
     let expected = [
         "1: [[subscribe a 1] [subscribe b 2]]",
         "2: [[psubscribe [a-c] 1]]",
@@ -96,12 +97,14 @@ fn a_subscriber_gets_exactly_the_messages_that_have_counted_it() {
         "2: [pmessage [a-c] b late]",
     ];
     assert_eq!(server.deliveries(), expected);
+
     let entries = server.cluster.index;
     assert_eq!(
         server.ask(1, "UNSUBSCRIBE").deliveries(),
         ["1: [[unsubscribe nil 0]]"]
     );
     assert_eq!(server.cluster.index, entries, "nothing has changed");
+
     server.subscribers.leave(2);
     assert_eq!(
         server.settle().cluster.cache.subscriptions(),
@@ -135,7 +138,7 @@ fn changes_that_wait_share_an_entry_and_a_refused_one_leaves_the_others_alone() 
     }
     let mut deliveries = server.deliveries();
     assert!(deliveries.remove(2).contains("257 bytes"));
-    let expected = ["a 1", "b 2", "b 2", "c 3"].map(|it| format!("1: [[subscribe {it}]]"));
+    let expected = ["a 1", "b 2", "b 2", "c 3"].map(|reply| format!("1: [[subscribe {reply}]]"));
     assert_eq!((deliveries, server.count("b")), (expected.into(), 1));
 }
 
@@ -216,8 +219,10 @@ fn a_subscription_that_is_applied_after_its_client_has_left_is_removed() {
     let error = CallError::DeadlineExceeded {
         may_have_been_applied: true,
     };
+
     server.subscribers.on_answer(late.clone(), &Err(error));
     assert_eq!(server.deliveries(), ["1: closed"]);
+
     assert_eq!(
         server.cluster.answer(late.asked()),
         Ok(vec![Answer::Configured])
@@ -233,6 +238,7 @@ fn a_change_beyond_a_limit_changes_nothing() {
         server.ask(1, &format!("PSUBSCRIBE{names}")).deliveries();
     }
     let before = server.cluster.cache.subscriptions().clone();
+
     let too_long = format!("SUBSCRIBE a {}", "x".repeat(257));
     for (line, words) in [
         ("PSUBSCRIBE 0:0* new", "10000 different patterns"),
@@ -242,6 +248,7 @@ fn a_change_beyond_a_limit_changes_nothing() {
         assert!(refused.contains(words), "{refused}");
     }
     assert_eq!(server.cluster.cache.subscriptions(), &before);
+
     assert_eq!(
         server.ask(2, "PSUBSCRIBE 0:0*").deliveries(),
         ["2: [[psubscribe 0:0* 1]]"]

@@ -139,8 +139,8 @@ impl Queues {
         {
             let key = Key::new(entry.database(), collection.kind(), entry.key(), None);
             // A key without a group sorts directly before the same key with its groups.
-            let groups = self.groups.range(&key..).take_while(|it| {
-                (it.database, it.kind, &it.name) == (key.database, key.kind, &key.name)
+            let groups = self.groups.range(&key..).take_while(|other| {
+                (other.database, other.kind, &other.name) == (key.database, key.kind, &key.name)
             });
             self.changed.extend(groups.cloned());
             if self.all.contains_key(&key) {

@@ -60,6 +60,7 @@ impl<W> Waits<W> {
         let (Some(wait), Ok(all)) = (self.all.get_mut(&number), &answers) else {
             return self.end(number, answers, Index::ZERO);
         };
+
         let mut words = wait.command.words.to_vec();
         let open = words[wait.first_id()..].iter_mut().filter(|id| *id == "$");
         for (id, answer) in open.zip(all) {
@@ -68,6 +69,7 @@ impl<W> Waits<W> {
                 None => return self.end(number, Ok(vec![answer.clone()]), Index::ZERO),
             }
         }
+
         wait.command.words = words.into();
         self.begin_reading(number);
     }

@@ -74,7 +74,9 @@ impl Server {
 
     fn attempts(&self) -> usize {
         let asked = self.questions.iter().map(|question| &question.asked);
-        asked.filter(|it| matches!(it, Asked::Write(_))).count()
+        asked
+            .filter(|asked| matches!(asked, Asked::Write(_)))
+            .count()
     }
 
     fn ended(&mut self) -> String {
@@ -114,6 +116,7 @@ fn only_as_many_try_as_can_succeed_and_the_oldest_first() {
     ] {
         server.begin(line).answer();
     }
+
     assert_eq!(server.write("RPUSH a 1 2 3").attempts(), 2);
     assert_eq!(
         server.answer().ended(),
@@ -121,12 +124,14 @@ fn only_as_many_try_as_can_succeed_and_the_oldest_first() {
     );
     assert_eq!(server.attempts(), 0, "this server still has the elements");
     assert_eq!(server.catch_up().begin("BLPOP a 0").answer().attempts(), 0);
+
     assert_eq!(server.write("RPUSH a 4").attempts(), 1);
     assert_eq!(server.write("RPUSH a 5 6").attempts(), 3);
     assert_eq!(
         server.answer().ended(),
         r#"3: ["a" "4"], 4: ["a" "5"], 5: ["a" "6"]"#
     );
+
     server.assert_empty();
 }
 
@@ -175,13 +180,16 @@ fn elements_may_come_from_another_database_a_transaction_or_a_snapshot() {
         command.database = 1;
         Operation::Redis(command)
     });
+
     for (operation, attempts) in elsewhere.into_iter().zip(0..) {
         server.cluster.apply(server.cluster.request(operation));
         assert_eq!(server.catch_up().attempts(), attempts);
     }
+
     let batch = Operation::Batch(vec![Operation::Redis(command("RPUSH a batch"))]);
     server.cluster.apply(server.cluster.request(batch));
     assert_eq!(server.catch_up().attempts(), 2);
+
     server.cluster.write("RPUSH a snapshot");
     server.cluster.notices = vec![Notice::Skipped];
     assert_eq!(server.catch_up().attempts(), 3);
@@ -196,12 +204,14 @@ fn an_entry_touches_only_the_waits_that_it_ends() {
         server.begin(&format!("XREAD BLOCK 0 STREAMS s {}", 1 + number));
     }
     server.answer().write("SET other 1");
+
     server.cluster.write("RPUSH a 1");
     server.cluster.write("RPUSH unwanted 1");
     server.cluster.write("XADD s 2 f v");
     for notice in &server.cluster.notices {
         server.waits.on_notice(notice, &server.cluster.cache);
     }
+
     assert_eq!(server.waits.queues.sizes(), (1_002, 2));
     assert_eq!(server.catch_up().questions.len(), 2);
 }
@@ -249,6 +259,7 @@ fn a_failed_attempt_ends_its_wait_and_lets_the_next_one_try() {
         !server.waits.unblock(1, None),
         "it may have taken something"
     );
+
     let error = CallError::DeadlineExceeded {
         may_have_been_applied: true,
     };
@@ -259,6 +270,7 @@ fn a_failed_attempt_ends_its_wait_and_lets_the_next_one_try() {
         server.advance().answer().ended(),
         format!(r#"1: {error}, 2: ["a" "1"]"#)
     );
+
     server.begin("BLPOP a 0").catch_up().waits.cut_off();
     assert!(server.ended().ends_with("nothing was changed"));
 }
@@ -274,9 +286,11 @@ fn each_group_wakes_only_as_many_consumers_as_it_has_entries_for() {
     }
     assert_eq!(server.answer().catch_up().pass(1).attempts(), 0);
     assert_eq!(server.cluster.write("XGROUP CREATECONSUMER s g eve"), "0");
+
     assert_eq!(server.write("XADD s 1 f v").attempts(), 2);
     let reply = r#"[["s" [["1-0" ["f" "v"]]]]]"#;
     assert_eq!(server.answer().ended(), format!("1: {reply}, 4: {reply}"));
+
     assert_eq!(
         server
             .write("XADD s 2 f v")
@@ -285,6 +299,7 @@ fn each_group_wakes_only_as_many_consumers_as_it_has_entries_for() {
         1
     );
     assert!(server.answer().ended().contains("3-0"));
+
     assert_eq!(server.catch_up().pass(8).ended(), "3: nil");
     server.assert_empty();
 }

@@ -14,7 +14,7 @@ use flotilla_types::{Duration, Fingerprint, Instant};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of slots in the table of keys. A key replaces another one with the same slot.
-const PLACES: u64 = 4_096;
+const SLOTS: u64 = 4_096;
 
 /// After this many of its own turns, a server tries leaving one more element. The number doubles
 /// each time that was in vain.
@@ -29,7 +29,7 @@ const LEFT_FOR_MAX: Duration = Duration::millis(200);
 pub(super) struct Turns {
     /// The members of the cluster besides this server.
     pub(super) other_servers: usize,
-    by_place: BTreeMap<u64, Turn>,
+    by_slot: BTreeMap<u64, Turn>,
     /// When elements that were left may be taken.
     timers: BTreeSet<(Instant, Key)>,
 }
@@ -42,28 +42,39 @@ struct Turn {
     others: usize,
     /// How many elements they are still due.
     due: usize,
-    /// The version of the key whose elements were left last, and until when.
-    left: Option<(u64, Instant)>,
+    /// The elements that were left last.
+    left: Option<LeftElements>,
     left_for: Duration,
     trial_gap: u32,
     since_trial: u32,
 }
 
+/// Elements that this server leaves to the others.
+#[derive(Clone, Copy, Debug)]
+struct LeftElements {
+    key_version: u64,
+    until: Instant,
+}
+
 impl Turns {
     /// Decides whether the elements are left to other servers for now.
     pub(super) fn leave(&mut self, now: Instant, key: &Key, elements: Unclaimed) -> bool {
-        let print = Fingerprint::of(key);
-        let turn = self.by_place.get_mut(&(print % PLACES));
-        let Some(turn) = turn.filter(|turn| turn.key == print) else {
+        let fingerprint = Fingerprint::of(key);
+        let turn = self.by_slot.get_mut(&(fingerprint % SLOTS));
+        let Some(turn) = turn.filter(|turn| turn.key == fingerprint) else {
             return false;
         };
         match turn.left {
-            Some((version, until)) if version == elements.version => return now < until,
+            Some(left) if left.key_version == elements.version => return now < left.until,
             _ if elements.count > turn.due => turn.left = None,
             _ => {
                 turn.due -= elements.count;
-                turn.left = Some((elements.version, now + turn.left_for));
-                self.timers.insert((now + turn.left_for, key.clone()));
+                let until = now + turn.left_for;
+                turn.left = Some(LeftElements {
+                    key_version: elements.version,
+                    until,
+                });
+                self.timers.insert((until, key.clone()));
             }
         }
         turn.left.is_some()
@@ -73,7 +84,7 @@ impl Turns {
     /// long.
     pub(super) fn on_served(&mut self, now: Instant, key: &Key, took: Duration) {
         let key = Fingerprint::of(key);
-        let turn = self.by_place.entry(key % PLACES).or_default();
+        let turn = self.by_slot.entry(key % SLOTS).or_default();
         if turn.key != key {
             *turn = Turn {
                 key,
@@ -81,17 +92,22 @@ impl Turns {
                 ..Turn::default()
             };
         }
+
         turn.since_trial += 1;
-        let was_left_in_vain = turn.left.take_if(|(_, until)| *until <= now).is_some();
+        let was_left_in_vain = turn.left.take_if(|left| left.until <= now).is_some();
         if was_left_in_vain {
             turn.others = turn.others.saturating_sub(1);
-            (turn.trial_gap, turn.since_trial) = (TRIAL_GAP_MAX.min(2 * turn.trial_gap), 0);
+            turn.trial_gap = TRIAL_GAP_MAX.min(2 * turn.trial_gap);
+            turn.since_trial = 0;
         } else if turn.others >= self.other_servers {
-            (turn.others, turn.since_trial) = (self.other_servers, 0);
+            turn.others = self.other_servers;
+            turn.since_trial = 0;
             turn.trial_gap = TRIAL_GAP_MIN;
         } else if turn.since_trial >= turn.trial_gap {
-            (turn.others, turn.since_trial) = (turn.others + 1, 0);
+            turn.others += 1;
+            turn.since_trial = 0;
         }
+
         turn.due = turn.others;
         turn.left_for = (took + took).clamp(LEFT_FOR_MIN, LEFT_FOR_MAX);
     }

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const TURN: Duration = Duration::secs(1);
 /// A member counts as recently heard within this time of the latest announcement of any member. The
 /// present time would not do, since a server that is cut off hears none.
-const RECENTLY: Duration = Duration(2 * PeerReport::PAUSE.0);
+const RECENCY_WINDOW: Duration = Duration(2 * PeerReport::PAUSE.0);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Substitutes {
@@ -35,10 +35,11 @@ impl Substitutes {
         {
             return Some(member);
         }
-        let known = (others.iter()).filter_map(|it| Some((*it, *self.heard_at.get(it)?)));
+        let known =
+            (others.iter()).filter_map(|member| Some((*member, *self.heard_at.get(member)?)));
         let latest = known.clone().map(|(_, at)| at).max()?;
         let (recent, silent): (Vec<_>, Vec<_>) =
-            known.partition(|(_, at)| latest.since(*at) <= RECENTLY);
+            known.partition(|(_, at)| latest.since(*at) <= RECENCY_WINDOW);
         // The members that this server hears may be cut off together with it. So if the silent ones
         // could form a majority, every second turn goes to one of them.
         let (group, turn) = match (silent.len() >= majority, self.turns % 2) {
@@ -47,14 +48,16 @@ impl Substitutes {
             (true, _) => (silent, self.turns / 2),
         };
         let (member, _) = group[turn % group.len()];
-        (self.current, self.turns) = (Some((member, now)), self.turns + 1);
+        self.current = Some((member, now));
+        self.turns += 1;
         self.named.insert(member);
         Some(member)
     }
 
     /// Ends the turns when the server has a leader again. Returns the members that it has named.
     pub fn end(&mut self) -> BTreeSet<NodeId> {
-        (self.current, self.turns) = (None, 0);
+        self.current = None;
+        self.turns = 0;
         std::mem::take(&mut self.named)
     }
 }
@@ -73,7 +76,7 @@ mod tests {
                 all.on_heard(Instant::ZERO + Duration::secs(second), member);
             }
         }
-        let times = (0..8).map(|it| Instant(it * asks_every.0) + Duration::secs(60));
+        let times = (0..8).map(|round| Instant(round * asks_every.0) + Duration::secs(60));
         let named = times.filter_map(|now| all.name(now, &others, 3));
         named.map(|member| member.0.to_string()).collect()
     }

@@ -85,6 +85,7 @@ impl ToyServer {
         let RequestBody::Command(command) = &request.body else {
             unreachable!("the test reads nothing");
         };
+
         let outcome = if at != self.leader {
             let knows = self.rng.below(2) == 0;
             let leader = knows.then_some(self.leader);
@@ -96,6 +97,7 @@ impl ToyServer {
                 _ => Outcome::Applied { index, answer },
             }
         };
+
         let client = request.client;
         let id = request.id;
         let response = Response {
@@ -152,14 +154,20 @@ fn run(seed: u64, window: u32) -> (BTreeMap<u64, CallResult>, ToyServer) {
     let mut results = BTreeMap::new();
     let mut called = 0;
     let mut next_call = Instant::ZERO;
+
     while results.len() < CALLS as usize || !toy.queue.is_empty() {
         let queued = toy.queue.first_key_value().map(|((at, _), _)| *at);
         let calls = (called < CALLS).then_some(next_call);
-        let deadline = client.deadline().filter(|_| results.len() < CALLS as usize);
+        let deadline = if results.len() < CALLS as usize {
+            client.deadline()
+        } else {
+            None
+        };
         let due = [queued, calls, deadline].into_iter().flatten().min();
         toy.now = toy
             .now
             .max(due.expect("something is due until all is over"));
+
         let mut out = Output::default();
         if queued.is_some_and(|at| at <= toy.now) {
             match toy.queue.pop_first().map(|(_, due)| due) {
@@ -184,6 +192,7 @@ fn run(seed: u64, window: u32) -> (BTreeMap<u64, CallResult>, ToyServer) {
         } else {
             client.on_deadline(toy.now, &mut out);
         }
+
         for (to, request) in out.requests {
             toy.send(Due::Request(to, request));
         }
