@@ -110,8 +110,10 @@ impl Arena {
         if new_size <= old_size {
             return block;
         }
+
         // SAFETY: the caller's promise.
         let arena = unsafe { &*arena.cast::<Arena>() };
+
         // The newest block grows in place. Any other is copied to the end. Blocks are aligned to 8
         // bytes.
         let offset = block.addr() % ALIGNMENT;
@@ -120,10 +122,12 @@ impl Arena {
         if new_size > CAPACITY_BYTES - start {
             return ptr::null_mut();
         }
+
         arena.used.set(start + new_size.next_multiple_of(8));
         if arena.used() > arena.writable.get() {
             arena.grow();
         }
+
         let new_block = arena.base.wrapping_add(start);
         if !is_last && !block.is_null() {
             // SAFETY: the new block is larger, and lies after all others.

@@ -251,6 +251,7 @@ impl Frame<'_> {
                 _ => pending = None,
             }
         }
+
         lua.meter.require_room(bytes)?;
         lua.meter.charge_bytes(bytes)?;
         lua.run.pending.set(pending);

@@ -66,6 +66,7 @@ impl Machine {
         let arena = Rc::new(Arena::new());
         // SAFETY: the machine keeps the arena, which does not move.
         let raw = unsafe { state::create(&arena) };
+
         let mut context = SetUp;
         let none = Script::new(b"", "");
         let run = Run::new(
@@ -73,12 +74,14 @@ impl Machine {
             0,
             &none,
         );
+
         // SAFETY: the state is new.
         let lua = unsafe { State::enter(raw, &arena, &run) };
         let libraries = [library::install, library::install_level_three].map(|install| {
             install(&lua).expect("the library is within the limits");
             arena.image()
         });
+
         Machine {
             arena: Rc::clone(&arena),
             raw,
@@ -136,10 +139,12 @@ impl Machine {
             library_bytes,
             script,
         );
+
         // SAFETY: the machine is borrowed for the whole run.
         let lua = unsafe { State::enter(self.raw, &arena, &run) };
         let result = action(self, &lua);
         run.meter.finish()?;
+
         result.map_err(|error| match error {
             Error::Thrown(Value::String(message)) => {
                 ScriptError::NotCompiled(reply::line(&message))
@@ -161,7 +166,8 @@ impl Machine {
     /// whether the script is in the cache or not.
     fn load(&mut self, lua: &State, script: &Script<'_>) -> Result<Value> {
         let cached = self.cache.get(script.sha1);
-        let cached = cached.filter(|it| *it.source == *script.source && it.level == script.level);
+        let cached = cached
+            .filter(|cached| *cached.source == *script.source && cached.level == script.level);
         let units = cached.map_or_else(|| compiling_units(script.source), |cached| cached.units);
         // If this log entry has already paid for compiling the script, charge only for recognizing
         // it.

@@ -60,12 +60,14 @@ pub fn general(number: f64, digits: usize) -> String {
     if number.is_infinite() {
         return number.to_string();
     }
+
     // As a shortcut, a whole number that fits into `digits` is printed as an integer.
     let integer = number as i64;
     let length = integer.unsigned_abs().checked_ilog10();
     if integer as f64 == number && length.is_some_and(|length| (length as usize) < digits.min(18)) {
         return integer.to_string();
     }
+
     let text = general_with_zeros(number, digits);
     let (mantissa, exponent) = text.split_at(text.find('e').unwrap_or(text.len()));
     if !mantissa.contains('.') {

@@ -153,6 +153,7 @@ fn scalar(lua: &State, table: Table) -> Result<Option<Reply>> {
     if let Value::String(digits) = lua.field(table, "big_number")? {
         return Ok(Some(Reply::BigNumber(counted_line(lua, &digits)?.into())));
     }
+
     if let Value::Table(verbatim) = lua.field(table, "verbatim_string")?
         && let Value::String(name) = lua.field(verbatim, "format")?
         && let Value::String(text) = lua.field(verbatim, "string")?

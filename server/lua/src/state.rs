@@ -240,7 +240,8 @@ impl<'a> State<'a> {
         // SAFETY: they only read the top slot.
         let number = unsafe {
             let number = ffi::lua_tonumber(self.raw, -1);
-            (number != 0.0 || ffi::lua_isnumber(self.raw, -1) != 0).then_some(number)
+            let is_number = number != 0.0 || ffi::lua_isnumber(self.raw, -1) != 0;
+            is_number.then_some(number)
         };
         self.pop();
         Ok(number)
@@ -376,15 +377,18 @@ impl<'a> State<'a> {
         self.push(function);
         arguments.iter().for_each(|&argument| self.push(argument));
         let count = arguments.len() as c_int;
+
         self.run.open_calls.update(|calls| calls + 1);
         // SAFETY: the call is protected.
         let status = unsafe { ffi::lua_pcall(self.raw, count, ffi::LUA_MULTRET, handler) };
         self.run.open_calls.update(|calls| calls - 1);
+
         if status != 0 {
             let thrown = self.pop();
             self.charge_error()?;
             return Err(Error::Thrown(thrown));
         }
+
         let mut results: Vec<_> = (height..self.height()).map(|_| self.pop()).collect();
         results.reverse();
         self.meter.charge(CALL_UNITS + results.len())?;

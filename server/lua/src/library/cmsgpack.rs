@@ -77,11 +77,13 @@ fn pack_table(lua: &State, buffer: &mut Buffer, table: Table, depth: usize) -> R
         });
         Ok(())
     })?;
+
     if max_index == count {
         add(buffer, |out| encode::write_array_len(out, count))?;
         return (1..=count as usize)
             .try_for_each(|index| pack_value(lua, buffer, table.get(index, lua.meter)?, depth));
     }
+
     add(buffer, |out| encode::write_map_len(out, count))?;
     table.for_each(lua.meter, |key, value| {
         pack_value(lua, buffer, key, depth)?;
@@ -96,9 +98,11 @@ fn unpack(lua: &State, limit: i64, offset: i64) -> Result {
     let rest = usize::try_from(offset)
         .ok()
         .and_then(|offset| text.get(offset..));
-    let Some(rest) = rest.filter(|_| limit >= 0) else {
-        return Err(Error::message("Invalid offset or limit."));
+    let rest = match rest {
+        Some(rest) if limit >= 0 => rest,
+        _ => return Err(Error::message("Invalid offset or limit.")),
     };
+
     let mut unpacker = Unpacker { lua, rest };
     if (limit, offset) == (0, 0) {
         while !unpacker.rest.is_empty() {
@@ -106,12 +110,14 @@ fn unpack(lua: &State, limit: i64, offset: i64) -> Result {
         }
         return Ok(());
     }
+
     let mut values = Vec::new();
     while !unpacker.rest.is_empty() && (values.len() as i64) < limit {
         // A Lua value takes 16 bytes.
         lua.meter.allocate(16)?;
         values.push(unpacker.value(0)?);
     }
+
     match unpacker.rest.len() {
         0 => lua.give(-1)?,
         rest => lua.give(text.len() - rest)?,
@@ -159,6 +165,7 @@ impl<'a, 'r> Unpacker<'a, 'r> {
             Marker::U64 | Marker::I64 | Marker::F64 => 8,
             _ => 0,
         })?;
+
         Ok(Item::Value(match marker {
             Marker::Null => Value::Nil,
             Marker::True => true.into(),

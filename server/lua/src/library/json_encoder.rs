@@ -94,11 +94,14 @@ impl Encoder<'_, '_> {
         while let Some((key, _)) = table.next(previous, self.lua.meter)? {
             match key {
                 Value::Number(index) if index >= 1.0 && index.floor() == index => {
-                    (length, count, previous) = (length.max(index as usize), count + 1, key);
+                    length = length.max(index as usize);
+                    count += 1;
+                    previous = key;
                 }
                 _ => return Ok(None),
             }
         }
+
         let Settings {
             sparse_ratio,
             sparse_safe,

@@ -89,7 +89,8 @@ impl<'a, 'r> Matcher<'a, 'r> {
                 },
             };
             let Some(end) = end else { return Ok(None) };
-            (at, pattern) = (end, rest);
+            at = end;
+            pattern = rest;
         }
     }
 

@@ -108,14 +108,17 @@ fn fail(lua: &State, message: &str) -> Result {
 }
 
 fn error_reply(lua: &State) -> Result {
-    let (1, Value::String(text)) = (lua.argument_count, lua.argument(1)) else {
-        return lua.give(error_table(lua, "wrong number or type of arguments")?);
+    let text = match lua.argument(1) {
+        Value::String(text) if lua.argument_count == 1 => text,
+        _ => return lua.give(error_table(lua, "wrong number or type of arguments")?),
     };
     lua.meter.charge(text.len())?;
+
     let mut message = text.strip_prefix(b"-").unwrap_or(&text);
     while let [rest @ .., b'\r' | b'\n'] = message {
         message = rest;
     }
+
     // An error begins with a code. Of several words, the first counts as that, and a single word
     // gets `ERR`.
     let code: &[u8] = if message.contains(&b' ') {

@@ -102,11 +102,13 @@ fn next_match(lua: &State) -> Result {
     else {
         unreachable!("only gmatch and this function write to the table")
     };
+
     let mut matcher = Matcher::new(lua.meter, &subject);
     let starts = start as usize..=subject.len();
     let Some(whole) = matcher.search(until_zero(lua, &pattern)?, starts)? else {
         return Ok(());
     };
+
     // Move on by one byte after an empty match, or it would be found for ever.
     lua.set(progress, 3, whole.end + usize::from(whole.is_empty()))?;
     lua.give_all(captures(lua, &matcher, &whole)?)
@@ -138,11 +140,9 @@ pub fn gsub(lua: &State) -> Result {
     {
         buffer.add(&subject[copied..whole.start])?;
         replace(lua, &mut buffer, &matcher, &whole, replacement)?;
-        (count, start, copied) = (
-            count + 1,
-            whole.end + usize::from(whole.is_empty()),
-            whole.end,
-        );
+        count += 1;
+        start = whole.end + usize::from(whole.is_empty());
+        copied = whole.end;
     }
 
     buffer.add(&subject[copied..])?;

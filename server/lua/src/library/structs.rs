@@ -87,6 +87,7 @@ impl<'a> Format<'a> {
                     continue;
                 }
             };
+
             let alignment = match kind {
                 Kind::Characters => 1,
                 _ => size.clamp(1, self.max_alignment),
@@ -142,6 +143,7 @@ fn pack(lua: &State) -> Result {
     let mut format = Format::new(lua, &text)?;
     let mut buffer = Buffer::new(lua);
     let mut position = 1;
+
     while let Some(Field { kind, size, gap }) = format.next(buffer.len())? {
         buffer.add(&[0; MAX_INTEGER_BYTES][..gap])?;
         position += usize::from(kind != Kind::Padding);

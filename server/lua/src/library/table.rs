@@ -22,6 +22,7 @@ fn concat(lua: &State) -> Result {
     let separator = lua.optional(2, State::text_at)?;
     let first = lua.integer_or(3, 1)?;
     let last = lua.integer_or(4, lua.length(table)? as i64)?;
+
     let mut buffer = Buffer::new(lua);
     for index in first..=last {
         let value = table.get(index, lua.meter)?;
@@ -32,7 +33,9 @@ fn concat(lua: &State) -> Result {
             )));
         };
         buffer.add(&*text)?;
-        if let Some(separator) = separator.filter(|_| index < last) {
+        if index < last
+            && let Some(separator) = separator
+        {
             buffer.add(&*separator)?;
         }
     }
@@ -129,9 +132,11 @@ fn merge_sort(
     if values.len() < 2 {
         return Ok(());
     }
+
     let middle = values.len() / 2;
     merge_sort(&mut values[..middle], left, is_less)?;
     merge_sort(&mut values[middle..], left, is_less)?;
+
     left.clear();
     left.extend_from_slice(&values[..middle]);
     let mut right = middle;
@@ -139,7 +144,8 @@ fn merge_sort(
     for &value in &*left {
         while right < values.len() && is_less(values[right], value)? {
             values[merged] = values[right];
-            (right, merged) = (right + 1, merged + 1);
+            right += 1;
+            merged += 1;
         }
         values[merged] = value;
         merged += 1;

@@ -66,7 +66,9 @@ impl Context {
         let arguments = [Bytes::from("a1")];
         let mut script = Script::new(source.as_bytes(), "SHA");
         script.level = self.level;
-        (script.keys, script.arguments, script.seed) = (&keys, &arguments, seed);
+        script.keys = &keys;
+        script.arguments = &arguments;
+        script.seed = seed;
         Lua.run(&script, self)
     }
 

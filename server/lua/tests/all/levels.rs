@@ -47,7 +47,9 @@ fn a_second_run_in_an_entry_costs_little_whatever_is_cached() {
 #[test]
 fn the_limit_on_memory_comes_with_the_script() {
     let limit = 1 << 20;
-    let (result, _) = run("return #string.rep('x', 2e6)", |it| it.memory_bytes = limit);
+    let (result, _) = run("return #string.rep('x', 2e6)", |script| {
+        script.memory_bytes = limit
+    });
     assert_eq!(result, Err(ScriptError::TooMuchMemory { limit }));
 }
 

@@ -29,6 +29,7 @@ fn nothing_runs_after_a_stop() {
         "pcall(tostring, setmetatable({}, {__tostring = f}))",
         "do return pcall(f) end",
     ];
+
     for (cause, expected) in causes {
         for catcher in catchers {
             let source = format!(
@@ -59,6 +60,7 @@ fn long_steps_are_charged_by_size() {
     let unbounded = "local t = {} for i = 1, 5000 do t[i] = '[' .. i .. ']=1' end
         for i = 13, 31 do t[#t + 1] = '[' .. 2^i .. ']=1' end
         t = loadstring('return {' .. table.concat(t, ',') .. '}')()";
+
     for (set_up, step) in [
         (long, "local _ = s < r"),
         (long, "local _ = s .. '2'"),

@@ -12,6 +12,7 @@ fn these_are_all_the_globals() {
          getmetatable ipairs load loadstring math next pairs pcall rawequal rawget rawset redis \
          select server setmetatable string struct table tonumber tostring type unpack xpcall"
     );
+
     check_error("return os.time()", "nonexistent global variable 'os'");
     check_error(
         "return loadstring('return dofile')()",
@@ -31,6 +32,7 @@ fn bytecode_is_neither_made_nor_loaded() {
         Lua.compile(b"\x1bLuaQ", &mut Context::new(WORK)),
         Err(refused)
     );
+
     check_error("assert(loadstring('\\27LuaQ'))", "bytecode is not accepted");
     check_error(
         "assert(load(('\\27LuaQ'):gmatch('.')))",
