@@ -23,7 +23,7 @@ use super::model::{
     CacheRowView, ComparisonView, EventView, ExportView, MessageDetail, PolicyView, SavedTest,
     ScenarioView, SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
-use super::steps::Sequel;
+use super::steps::Walkthrough;
 use super::{cache, export, messages, saved, series, settings};
 use flotilla_sim::internal::editing::Comments;
 use flotilla_sim::internal::{Action, Scenario, Step, Timeline};
@@ -86,7 +86,7 @@ pub struct Session {
     diagram: Diagram,
     search: Option<Search>,
     /// The walkthrough of what follows the reader's actions.
-    sequel: Option<Sequel>,
+    walkthrough: Option<Walkthrough>,
     known_steps: Option<KnownSteps>,
     step_search: Option<StepSearch>,
     branches: Branches,
@@ -116,6 +116,7 @@ impl Session {
         let keys = std::mem::take(&mut self.keys);
         let comments = Arc::clone(&self.comments);
         let changes = self.changes + 1;
+
         *self = match self.timeline.world().recording() {
             Some(recording) => Session::of_world(World::of_recording(
                 Arc::new(scenario),
@@ -123,11 +124,14 @@ impl Session {
             )),
             None => Session::with_exercise(scenario, self.exercise.take()),
         };
-        self.story = story.map(|it| OpenStory {
+
+        self.story = story.map(|story| OpenStory {
             is_restarted: true,
-            ..it
+            ..story
         });
-        (self.keys, self.comments, self.changes) = (keys, comments, changes);
+        self.keys = keys;
+        self.comments = comments;
+        self.changes = changes;
     }
 
     fn of_world(world: World) -> Session {
@@ -138,7 +142,7 @@ impl Session {
             logs: Logs::default(),
             diagram: Diagram::default(),
             search: None,
-            sequel: None,
+            walkthrough: None,
             known_steps: None,
             step_search: None,
             branches: Branches::default(),
@@ -294,7 +298,7 @@ impl Session {
         self.log.forget_after(&self.timeline, step);
         self.page.replace_markers();
         self.logs = Logs::default();
-        self.sequel = None;
+        self.walkthrough = None;
         self.known_steps = None;
         self.changes += 1;
     }
@@ -462,18 +466,23 @@ impl Session {
     #[must_use]
     pub fn scenario(&self) -> ScenarioView {
         let scenario = self.timeline.world().current_scenario();
+        let mutants = if self.exercise.as_ref().is_some_and(OpenExercise::hides_bug) {
+            Vec::new()
+        } else {
+            scenario
+                .mutants
+                .bugs()
+                .map(|bug| bug.name().into())
+                .collect()
+        };
+
         ScenarioView {
             name: scenario.name.clone(),
             about: scenario.about.clone(),
             seed: scenario.seed,
             nodes: scenario.nodes,
             actions: self.actions(),
-            mutants: scenario
-                .mutants
-                .bugs()
-                .filter(|_| !self.exercise.as_ref().is_some_and(OpenExercise::hides_bug))
-                .map(|bug| bug.name().into())
-                .collect(),
+            mutants,
             notice: format!("{} {}", scenario.notice, self.notice).trim().into(),
         }
     }

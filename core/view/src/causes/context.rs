@@ -54,7 +54,7 @@ impl Context {
             *self.stored.get_or_default(replica.id()) = replica.raft().durable_last();
         }
 
-        for event in step.traffic().filter(|it| it.connection == PROMPT) {
+        for event in step.traffic().filter(|event| event.connection == PROMPT) {
             let unanswered = self.unanswered.get_or_default(event.client);
             match event.traffic {
                 Traffic::Sent(_) => unanswered.push_back(step.time),

@@ -42,7 +42,7 @@ const MAX_CAUSES: usize = 400;
 const MAX_EVENTS: usize = 5;
 
 /// A replayed step, with the state that is needed to explain it.
-struct Known {
+struct ReplayedStep {
     step: Step,
     links: Vec<Link>,
     /// The labels of the messages that the step sent.
@@ -78,7 +78,7 @@ impl Write {
 
     /// Tells whether a cause is another client's request, or a server's work before it had this
     /// entry.
-    fn leaves_out(self, cause: &Known, reason: &Reason) -> bool {
+    fn leaves_out(self, cause: &ReplayedStep, reason: &Reason) -> bool {
         let lacks_entry = cause.log_end.is_some_and(|end| end < self.index);
         match reason {
             Reason::Sent(message) => match (message.from, message.to) {
@@ -96,27 +96,27 @@ impl Write {
 /// Reads past steps by replaying them, and caches those of the latest replay.
 struct Reader<'a> {
     timeline: &'a Timeline<RunObserver>,
-    known: SmallMap<u64, Known>,
+    cached: SmallMap<u64, ReplayedStep>,
     replayed: u64,
 }
 
 impl Reader<'_> {
     /// Returns step `number`, or `None` if it does not exist or the replay budget is spent.
-    fn read(&mut self, number: u64) -> Option<&Known> {
+    fn read(&mut self, number: u64) -> Option<&ReplayedStep> {
         if number == 0 || number > self.timeline.head_step() {
             return None;
         }
-        if !self.known.contains_key(&number) {
+        if !self.cached.contains_key(&number) {
             if self.replayed >= MAX_REPLAYED {
                 return None;
             }
-            self.known.clear();
+            self.cached.clear();
             let after = number.saturating_sub(REPLAY_STEPS);
             let timeline = self.timeline;
             self.replayed += number - timeline.checkpoint_before(after + 1);
             timeline.replay_observed(after, number, &mut |world, observer, step| {
                 let links = links(timeline, observer, step);
-                let known = Known {
+                let replayed = ReplayedStep {
                     step: step.clone(),
                     links,
                     sent: new_labels(world, step).collect(),
@@ -126,10 +126,10 @@ impl Reader<'_> {
                     by_hand: matches!(step.cause, Cause::Action(_))
                         && timeline.is_by_hand(world.actions_done()),
                 };
-                self.known.insert(step.number, known);
+                self.cached.insert(step.number, replayed);
             });
         }
-        self.known.get(&number)
+        self.cached.get(&number)
     }
 }
 
@@ -159,27 +159,32 @@ pub(super) fn why(
 ) -> Option<WhyView> {
     let mut reader = Reader {
         timeline,
-        known: SmallMap::new(),
+        cached: SmallMap::new(),
         replayed: 0,
     };
 
-    let known = reader.read(number)?;
-    let event = known.context.complete(views(&known.step).nth(place)?);
-    let write = known.step.events.get(place).and_then(Write::answered_by);
+    let replayed = reader.read(number)?;
+    let event = replayed.context.complete(views(&replayed.step).nth(place)?);
+    let write = replayed.step.events.get(place).and_then(Write::answered_by);
 
     // Leave out the links of the step's later events, which can't have led to this event.
-    let own = known.links.iter();
+    let own = replayed.links.iter();
     let own = own.filter(|link| link.event.is_none_or(|event| event <= place));
     let mut own: Vec<Link> = own.cloned().collect();
-    own.extend(command_link(timeline, known, place));
+    own.extend(command_link(timeline, replayed, place));
 
-    let origin = origin(known);
-    let commit = known.commit.clone().filter(|_| event.kind == "committed");
+    let origin = origin(replayed);
+    let commit = if event.kind == "committed" {
+        replayed.commit.clone()
+    } else {
+        None
+    };
+
     let mut reasons = Vec::new();
     // The steps still to visit, each with the ways in which it led to later steps.
     let mut wanted = SmallMap::<u64, Vec<(Reason, ReasonView)>>::new();
     for link in &own {
-        let view = reason(timeline, link, &known.step);
+        let view = reason(timeline, link, &replayed.step);
         reasons.push(view.clone());
         let reason = link.reason.clone();
         wanted.get_or_default(link.step).push((reason, view));
@@ -190,27 +195,34 @@ pub(super) fn why(
     while causes.len() < max
         && let Some((number, leads_to)) = wanted.pop_last()
     {
-        let Some(known) = reader.read(number) else {
+        let Some(replayed) = reader.read(number) else {
             wanted.insert(number, leads_to);
             break;
         };
-        if write.is_some_and(|write| leads_to.iter().all(|it| write.leaves_out(known, &it.0))) {
+        if let Some(write) = write
+            && leads_to
+                .iter()
+                .all(|(reason, _)| write.leaves_out(replayed, reason))
+        {
             continue;
         }
-        let earlier = known.links.iter().filter(|_| !is_request(&known.step));
-        for link in earlier {
-            let view = reason(timeline, link, &known.step);
-            let reason = link.reason.clone();
-            wanted.get_or_default(link.step).push((reason, view));
+
+        if !is_request(&replayed.step) {
+            for link in &replayed.links {
+                let view = reason(timeline, link, &replayed.step);
+                let reason = link.reason.clone();
+                wanted.get_or_default(link.step).push((reason, view));
+            }
         }
+
         let (reasons, leads_to): (Vec<Reason>, _) = leads_to.into_iter().unzip();
         causes.push(CauseView {
             step: number,
-            time: known.step.time.0,
-            short: short(known, &reasons),
+            time: replayed.step.time.0,
+            short: short(replayed, &reasons),
             leads_to,
-            events: important(known),
-            origin: self::origin(known),
+            events: important_events(replayed),
+            origin: self::origin(replayed),
         });
     }
 
@@ -226,9 +238,15 @@ pub(super) fn why(
 }
 
 /// Links an answer to the command at a prompt, if that had to wait before it became a request.
-fn command_link(timeline: &Timeline<RunObserver>, known: &Known, place: usize) -> Option<Link> {
-    let at = known.context.sent_at(event_id(known.step.number, place))?;
-    let Place::Client(client) = known.step.events[place].place else {
+fn command_link(
+    timeline: &Timeline<RunObserver>,
+    replayed: &ReplayedStep,
+    place: usize,
+) -> Option<Link> {
+    let at = replayed
+        .context
+        .sent_at(event_id(replayed.step.number, place))?;
+    let Place::Client(client) = replayed.step.events[place].place else {
         return None;
     };
     let client = Address::Client(client);
@@ -273,17 +291,17 @@ fn commit(world: &World, step: &Step) -> Option<CommitView> {
 }
 
 /// Describes a step in a few words: by its main event, or else by how it led to a later step.
-fn short(known: &Known, reasons: &[Reason]) -> String {
-    let step = &known.step;
+fn short(replayed: &ReplayedStep, reasons: &[Reason]) -> String {
+    let step = &replayed.step;
     // Skip alerts: they are raised in whichever step notices them, and cause nothing.
     let mut markers = step.events.iter().filter_map(|event| marker(step, event));
     let marker = markers.find(|marker| marker.kind != MarkerKind::Alert);
-    let label = |message: &SentMessage| known.sent.get(&message.id).map_or("", |label| &**label);
+    let label = |message: &SentMessage| replayed.sent.get(&message.id).map_or("", |label| &**label);
     let sent = reasons.iter().find_map(|reason| match reason {
         Reason::Sent(message) | Reason::InFlight(message) => Some((message, label(message))),
         _ => None,
     });
-    let sent = sent.map(|(message, label)| match &known.commit {
+    let sent = sent.map(|(message, label)| match &replayed.commit {
         Some(commit) if message.kind == MessageKind::Response => {
             words::committed_and_answered(message, commit.index)
         }
@@ -307,9 +325,12 @@ fn short(known: &Known, reasons: &[Reason]) -> String {
 }
 
 /// Describes what started a step, unless an earlier step did.
-fn origin(known: &Known) -> Option<String> {
-    let has_cause = known.links.iter().any(|link| link.event.is_none());
-    (!has_cause).then(|| words::origin(&known.step.cause, known.by_hand))
+fn origin(replayed: &ReplayedStep) -> Option<String> {
+    let has_cause = replayed.links.iter().any(|link| link.event.is_none());
+    if has_cause {
+        return None;
+    }
+    Some(words::origin(&replayed.step.cause, replayed.by_hand))
 }
 
 /// Tells whether a client begins a request in this step. The chain of causes ends there, because
@@ -342,8 +363,8 @@ fn reason(timeline: &Timeline<RunObserver>, link: &Link, effect: &Step) -> Reaso
 }
 
 /// Returns the step's first few events, without those of weight `Trace` unless there are no others.
-fn important(known: &Known) -> Vec<EventView> {
-    let all = Vec::from_iter(views(&known.step).map(|it| known.context.complete(it)));
+fn important_events(replayed: &ReplayedStep) -> Vec<EventView> {
+    let all = Vec::from_iter(views(&replayed.step).map(|event| replayed.context.complete(event)));
     let matters = |event: &&EventView| !matches!(event.weight, Weight::Trace);
     let mut events: Vec<EventView> = all.iter().filter(matters).cloned().collect();
     if events.is_empty() {

@@ -10,9 +10,11 @@ use crate::model::MessageKind;
 use crate::series::Series;
 use crate::stage::Recent;
 use crate::steps::OpenRequests;
+use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{
     AppendOutcome, CampaignReason, CommitReason, FollowReason, Message, Role, Timer,
 };
+use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_replica::{ClientId, DiskQueue, WriteId};
 use flotilla_sim::internal::{Cause, Observer, SimEvent, SimEventKind, Step};
 use flotilla_sim::{
@@ -114,8 +116,16 @@ struct ServerCauses {
     /// The last entry that each server has stored, as this leader knows.
     stored: Vec<(NodeId, Since<Index>)>,
     log_end: Index,
-    /// Entries that it added as a leader and that are not committed: first, last, step.
-    proposed: Vec<(Index, Index, u64)>,
+    /// Entries that it added as a leader and that are not committed.
+    proposed: Vec<Proposal>,
+}
+
+/// The entries that a leader appended in one step.
+#[derive(Clone, Debug)]
+struct Proposal {
+    first: Index,
+    last: Index,
+    step: u64,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -183,9 +193,9 @@ impl OpenCauses {
             .resize_with(world.clients().len(), Default::default);
         self.links.clear();
         self.ended.clear();
-        self.trigger(world, step);
+        self.link_trigger(world, step);
         for (place, event) in step.events.iter().enumerate() {
-            self.explain(world, (step.number, place), event);
+            self.explain(world, step.number, place, event);
             self.record(world, step.number, event);
         }
         for node in world.nodes() {
@@ -212,7 +222,7 @@ impl OpenCauses {
     }
 
     /// Links the step to its trigger, using the state from before the step.
-    fn trigger(&mut self, world: &World, step: &Step) {
+    fn link_trigger(&mut self, world: &World, step: &Step) {
         match &step.cause {
             Cause::Action(_) | Cause::Recorded(_) | Cause::Throttle(_) => {}
             Cause::Boot(node) => {
@@ -231,7 +241,7 @@ impl OpenCauses {
                     self.link(message.sent_step, None, Reason::Sent(message));
                 }
             }
-            Cause::Deadline(node) => self.deadline(world, *node),
+            Cause::Deadline(node) => self.link_deadline(world, *node),
             Cause::ClientDeadline(client) => {
                 let causes = &self.clients[client.0 as usize - 1];
                 if let Some(since) = causes.deadline {
@@ -239,15 +249,15 @@ impl OpenCauses {
                     self.link(since.step, None, Reason::ClientTimer { client });
                 }
             }
-            Cause::Disk(node, lane) => self.synced(*node, *lane),
-            Cause::Model => self.advised(world, step),
-            Cause::QueuedInput { node, since } => self.queued_input(*node, *since),
+            Cause::Disk(node, lane) => self.link_write(*node, *lane),
+            Cause::Model => self.link_question(world, step),
+            Cause::QueuedInput { node, since } => self.link_queued_input(*node, *since),
         }
     }
 
     /// Links an input to the step that queued it, and to the end of the pause that held it up, if
     /// any.
-    fn queued_input(&mut self, node: NodeId, since: u64) {
+    fn link_queued_input(&mut self, node: NodeId, since: u64) {
         let resumed = self.server(node).resumed;
         if let Some(step) = resumed.filter(|step| since < *step) {
             self.link(step, None, Reason::Resumed { node });
@@ -256,7 +266,7 @@ impl OpenCauses {
     }
 
     /// Links an expired timer to the step that started it.
-    fn deadline(&mut self, world: &World, node: NodeId) {
+    fn link_deadline(&mut self, world: &World, node: NodeId) {
         let causes = self.server(node);
         let due = causes.deadline.map(|deadline| deadline.value);
         let timer = causes.election_timer;
@@ -275,7 +285,7 @@ impl OpenCauses {
         }
     }
 
-    fn synced(&mut self, node: NodeId, lane: DiskQueue) {
+    fn link_write(&mut self, node: NodeId, lane: DiskQueue) {
         let mut writes = self.server(node).writes.iter();
         if let Some((write, step)) = writes.find(|(write, _)| write.queue == lane).copied() {
             self.link(step, None, Reason::Written { node, write });
@@ -283,15 +293,14 @@ impl OpenCauses {
     }
 
     /// Links an answer of the model service to the step in which it got the question.
-    fn advised(&mut self, world: &World, step: &Step) {
+    fn link_question(&mut self, world: &World, step: &Step) {
         for event in &step.events {
             let SimEventKind::Sent { message, to, .. } = event.kind else {
                 continue;
             };
-            let (Some(sent), Address::Node(node)) = (world.network().get(message), to) else {
-                continue;
-            };
-            if let Payload::Advice(advice) = &sent.payload
+            if let Address::Node(node) = to
+                && let Some(sent) = world.network().get(message)
+                && let Payload::Advice(advice) = &sent.payload
                 && let Some(step) = self.asked.remove(&(advice.run, advice.id))
             {
                 self.link(step, None, Reason::Asked { node });
@@ -299,32 +308,23 @@ impl OpenCauses {
         }
     }
 
-    /// Links an event to its causes other than the step's trigger. `at` is the step's number and
-    /// the event's index in it.
-    fn explain(&mut self, world: &World, at: (u64, usize), event: &SimEvent) {
-        let explains = Some(at.1);
+    /// Links an event to its causes other than the step's trigger. `place` is the event's index
+    /// in its step.
+    fn explain(&mut self, world: &World, step: u64, place: usize, event: &SimEvent) {
+        let explains = Some(place);
         match (&event.kind, event.place) {
-            (
-                SimEventKind::Replica(flotilla_replica::internal::Event::Raft(event)),
-                Place::Node(node),
-            ) => {
-                self.explain_raft(world, (node, at), event);
+            (SimEventKind::Replica(ReplicaEvent::Raft(event)), Place::Node(node)) => {
+                self.explain_raft(world, node, step, place, event);
+            }
+            (SimEventKind::Replica(ReplicaEvent::MakesWay { .. }), Place::Node(node)) => {
+                self.link_hindrances(node, explains);
             }
             (
-                SimEventKind::Replica(flotilla_replica::internal::Event::MakesWay { .. }),
+                SimEventKind::Replica(ReplicaEvent::MakesWayFor { follower, .. }),
                 Place::Node(node),
             ) => {
-                self.hindrances(node, explains);
-            }
-            (
-                SimEventKind::Replica(flotilla_replica::internal::Event::MakesWayFor {
-                    follower,
-                    ..
-                }),
-                Place::Node(node),
-            ) => {
-                self.hindrances(node, explains);
-                self.hindrances(*follower, explains);
+                self.link_hindrances(node, explains);
+                self.link_hindrances(*follower, explains);
             }
             (SimEventKind::MessageLost { to, why, .. }, _) if *why == LossReason::ReceiverDown => {
                 if let Address::Node(node) = to
@@ -334,7 +334,7 @@ impl OpenCauses {
                 }
             }
             (SimEventKind::MessageLost { from, to, why, .. }, _) if *why == LossReason::Cut => {
-                self.cut(*from, *to, explains);
+                self.link_cut(*from, *to, explains);
             }
             (SimEventKind::Client(ClientEvent::Retried { why, .. }), Place::Client(client))
                 if *why == RetryReason::TimedOut =>
@@ -342,7 +342,7 @@ impl OpenCauses {
                 let causes = &self.clients[client.0 as usize - 1];
                 let since = causes.deadline.map_or(0, |deadline| deadline.step);
                 if let Some(server) = causes.asked {
-                    self.silence((server, Address::Client(client)), since, explains);
+                    self.link_silence(server, Address::Client(client), since, explains);
                 }
             }
             (SimEventKind::Client(ClientEvent::Answered(answered)), Place::Client(client)) => {
@@ -359,52 +359,57 @@ impl OpenCauses {
     fn explain_raft(
         &mut self,
         world: &World,
-        (node, (step, place)): (NodeId, (u64, usize)),
-        event: &flotilla_raft::internal::Event,
+        node: NodeId,
+        step: u64,
+        place: usize,
+        event: &RaftEvent,
     ) {
         let explains = Some(place);
         match event {
-            flotilla_raft::internal::Event::BecamePreCandidate { why, .. }
-            | flotilla_raft::internal::Event::BecameCandidate { why, .. } => match why {
-                CampaignReason::NoLeader { .. } => {
-                    let causes = self.server(node);
-                    let since = causes.election_timer.map_or(0, |timer| timer.step);
-                    if let Some(leader) = causes.leader.filter(|leader| *leader != node) {
-                        self.silence((leader, Address::Node(node)), since, explains);
+            RaftEvent::BecamePreCandidate { why, .. } | RaftEvent::BecameCandidate { why, .. } => {
+                match why {
+                    CampaignReason::NoLeader { .. } => {
+                        let causes = self.server(node);
+                        let since = causes.election_timer.map_or(0, |timer| timer.step);
+                        if let Some(leader) = causes.leader.filter(|leader| *leader != node) {
+                            self.link_silence(leader, Address::Node(node), since, explains);
+                        }
                     }
+                    CampaignReason::PreVoteWon { .. } => self.link_votes(node, step, explains),
+                    CampaignReason::NoMajority { .. } => {
+                        self.link_missing_votes(world, node, explains)
+                    }
+                    CampaignReason::AskedByLeader { .. } => {}
                 }
-                CampaignReason::PreVoteWon { .. } => self.votes(node, step, explains),
-                CampaignReason::NoMajority { .. } => self.missing_votes(world, node, explains),
-                CampaignReason::AskedByLeader { .. } => {}
-            },
-            flotilla_raft::internal::Event::BecameLeader { .. } => self.votes(node, step, explains),
-            flotilla_raft::internal::Event::SteppedDown { .. } => self.hindrances(node, explains),
-            flotilla_raft::internal::Event::BecameFollower {
+            }
+            RaftEvent::BecameLeader { .. } => self.link_votes(node, step, explains),
+            RaftEvent::SteppedDown { .. } => self.link_hindrances(node, explains),
+            RaftEvent::BecameFollower {
                 why: FollowReason::QuorumLost { heard, .. },
                 ..
             } => {
                 let voters = voters(world, node).into_iter();
                 for silent in voters.filter(|voter| !heard.contains(voter)) {
-                    self.silence((silent, Address::Node(node)), 0, explains);
+                    self.link_silence(silent, Address::Node(node), 0, explains);
                 }
             }
-            flotilla_raft::internal::Event::CommitAdvanced {
+            RaftEvent::CommitAdvanced {
                 to,
                 why: CommitReason::Quorum { matched, .. },
                 ..
-            } => self.committed((node, *to), matched, (step, place)),
+            } => self.link_commit(node, *to, matched, step, explains),
             _ => {}
         }
     }
 
-    fn hindrances(&mut self, node: NodeId, explains: Option<usize>) {
+    fn link_hindrances(&mut self, node: NodeId, explains: Option<usize>) {
         for (by, step) in self.server(node).hindered.clone().iter() {
             self.link(*step, explains, Reason::Hindered { node, by: *by });
         }
     }
 
     /// Links a won election or pre-vote to the earlier votes of its majority.
-    fn votes(&mut self, node: NodeId, step: u64, explains: Option<usize>) {
+    fn link_votes(&mut self, node: NodeId, step: u64, explains: Option<usize>) {
         let votes = self.server(node).votes.clone();
         for (voter, counted) in votes.into_iter().filter(|(_, counted)| *counted < step) {
             self.link(counted, explains, Reason::Vote { node, voter });
@@ -412,38 +417,39 @@ impl OpenCauses {
     }
 
     /// Links to the faults that keep voters from answering a server that asks again.
-    fn missing_votes(&mut self, world: &World, node: NodeId, explains: Option<usize>) {
+    fn link_missing_votes(&mut self, world: &World, node: NodeId, explains: Option<usize>) {
         let mut missing = voters(world, node);
         let votes = &self.server(node).votes;
         missing.retain(|voter| votes.iter().all(|(known, _)| known != voter));
         let asking = Address::Node(node);
         for voter in missing {
-            if !self.fault((voter, asking), explains) {
-                self.cut(asking, Address::Node(voter), explains);
+            if !self.link_fault(voter, asking, explains) {
+                self.link_cut(asking, Address::Node(voter), explains);
             }
         }
     }
 
     /// Links a commit to the steps in which the leader appended the entry, and learned that each
     /// server had stored it.
-    fn committed(
+    fn link_commit(
         &mut self,
-        (leader, to): (NodeId, Index),
+        leader: NodeId,
+        to: Index,
         matched: &[(NodeId, Index)],
-        (step, place): (u64, usize),
+        step: u64,
+        explains: Option<usize>,
     ) {
-        let explains = Some(place);
         let causes = self.server(leader);
         let proposed = causes.proposed.iter();
         let proposed = proposed
             .rev()
-            .find(|(first, last, _)| (*first..=*last).contains(&to))
-            .map(|(_, _, step)| *step);
+            .find(|proposal| (proposal.first..=proposal.last).contains(&to))
+            .map(|proposal| proposal.step);
 
         let holders = matched.iter().filter(|(_, upto)| *upto >= to);
         let known = holders.filter_map(|(holder, _)| {
-            let stored = causes.stored.iter().find(|(node, _)| node == holder)?;
-            (stored.1.value >= to).then_some((*holder, stored.1))
+            let (_, stored) = causes.stored.iter().find(|(node, _)| node == holder)?;
+            (stored.value >= to).then_some((*holder, *stored))
         });
         let known: Vec<(NodeId, Since<Index>)> = known.collect();
         for (holder, since) in known.into_iter().filter(|(_, since)| since.step < step) {
@@ -461,11 +467,12 @@ impl OpenCauses {
     }
 
     /// Links to the reason why nothing was heard from a server since step `since`.
-    fn silence(&mut self, (from, to): (NodeId, Address), since: u64, explains: Option<usize>) {
+    fn link_silence(&mut self, from: NodeId, to: Address, since: u64, explains: Option<usize>) {
         let link = (Address::Node(from), to);
-        if self.fault((from, to), explains) {
+        if self.link_fault(from, to, explains) {
             return;
         }
+
         if let Some(step) = self.lost.get(&link).filter(|step| **step > since) {
             let (from, to) = link;
             return self.link(*step, explains, Reason::Lost { from, to });
@@ -475,29 +482,33 @@ impl OpenCauses {
             let (from, to) = back;
             return self.link(*step, explains, Reason::Lost { from, to });
         }
+
         if let Some(step) = self.server(from).stopped_leading {
             return self.link(step, explains, Reason::SteppedDown { node: from });
         }
-        let late = self.in_flight.values().find(|it| (it.from, it.to) == link);
+        let late = self
+            .in_flight
+            .values()
+            .find(|message| (message.from, message.to) == link);
         if let Some(late) = late.cloned() {
             self.link(late.sent_step, explains, Reason::InFlight(late));
         }
     }
 
     /// Links to the fault that keeps a server from being heard. Returns whether there is one.
-    fn fault(&mut self, (from, to): (NodeId, Address), explains: Option<usize>) -> bool {
+    fn link_fault(&mut self, from: NodeId, to: Address, explains: Option<usize>) -> bool {
         if let Some(step) = self.server(from).down {
             self.link(step, explains, Reason::Down { node: from });
         } else if let Some(step) = self.server(from).paused {
             self.link(step, explains, Reason::Paused { node: from });
         } else {
-            return self.cut(Address::Node(from), to, explains);
+            return self.link_cut(Address::Node(from), to, explains);
         }
         true
     }
 
     /// Links to the step that cut the network from `from` to `to`. Returns whether it is cut.
-    fn cut(&mut self, from: Address, to: Address, explains: Option<usize>) -> bool {
+    fn link_cut(&mut self, from: Address, to: Address, explains: Option<usize>) -> bool {
         let (Address::Node(from), Address::Node(to)) = (from, to) else {
             return false;
         };
@@ -591,7 +602,9 @@ impl OpenCauses {
         let Some(message) = self.in_flight.remove(id.0) else {
             return;
         };
-        if let Some(question) = message.question.filter(|_| lost.is_none()) {
+        if lost.is_none()
+            && let Some(question) = message.question
+        {
             self.asked.insert(question, step);
             // Forget the excess, because a silent service never removes a question by answering.
             while self.asked.len() > MAX_ASKED {
@@ -610,16 +623,16 @@ fn voters(world: &World, node: NodeId) -> Vec<NodeId> {
 }
 
 impl ServerCauses {
-    fn record(&mut self, step: u64, what: &SimEventKind) {
-        match what {
+    fn record(&mut self, step: u64, event: &SimEventKind) {
+        match event {
             SimEventKind::WriteIssued { write, .. } => self.writes.push((*write, step)),
             SimEventKind::WriteDurable { write } => self.writes.retain(|(known, _)| known != write),
             SimEventKind::Crashed { .. }
             | SimEventKind::Killed { .. }
             | SimEventKind::Stopped { .. }
             | SimEventKind::StartFailed { .. }
-            | SimEventKind::Replica(flotilla_replica::internal::Event::ShutDown) => self.stop(step),
-            SimEventKind::Replica(flotilla_replica::internal::Event::Superseded { .. }) => {
+            | SimEventKind::Replica(ReplicaEvent::ShutDown) => self.stop(step),
+            SimEventKind::Replica(ReplicaEvent::Superseded { .. }) => {
                 self.stop(step);
                 self.superseded = Some(step);
             }
@@ -649,9 +662,7 @@ impl ServerCauses {
             SimEventKind::Started { .. } | SimEventKind::RecordingBegins => {
                 *self = ServerCauses::default()
             }
-            SimEventKind::Replica(flotilla_replica::internal::Event::Raft(event)) => {
-                self.record_raft(step, event)
-            }
+            SimEventKind::Replica(ReplicaEvent::Raft(event)) => self.record_raft(step, event),
             _ => {}
         }
     }
@@ -664,23 +675,21 @@ impl ServerCauses {
         };
     }
 
-    fn record_raft(&mut self, step: u64, event: &flotilla_raft::internal::Event) {
+    fn record_raft(&mut self, step: u64, event: &RaftEvent) {
         match event {
-            flotilla_raft::internal::Event::BecamePreCandidate { .. }
-            | flotilla_raft::internal::Event::BecameCandidate { .. } => {
+            RaftEvent::BecamePreCandidate { .. } | RaftEvent::BecameCandidate { .. } => {
                 self.votes.clear();
             }
-            flotilla_raft::internal::Event::VoteCounted { from, granted, .. }
-            | flotilla_raft::internal::Event::PreVoteCounted { from, granted, .. }
+            RaftEvent::VoteCounted { from, granted, .. }
+            | RaftEvent::PreVoteCounted { from, granted, .. }
                 if *granted =>
             {
                 self.votes.push((*from, step));
             }
-            flotilla_raft::internal::Event::CommitAdvanced { to, .. } => {
-                self.proposed.retain(|(_, last, _)| last > to);
+            RaftEvent::CommitAdvanced { to, .. } => {
+                self.proposed.retain(|proposal| proposal.last > *to);
             }
-            flotilla_raft::internal::Event::BecameFollower { .. }
-            | flotilla_raft::internal::Event::SteppedDown { .. } => {
+            RaftEvent::BecameFollower { .. } | RaftEvent::SteppedDown { .. } => {
                 self.votes.clear();
                 self.proposed.clear();
             }
@@ -690,9 +699,13 @@ impl ServerCauses {
 
     /// Records which parts of the server's state are new after a step.
     fn compare(&mut self, node: &Node, step: u64) {
-        let Some(replica) = node.replica().filter(|_| self.changes != node.changes()) else {
+        let Some(replica) = node.replica() else {
             return;
         };
+        if self.changes == node.changes() {
+            return;
+        }
+
         self.changes = node.changes();
         let raft = replica.raft();
         update(&mut self.deadline, node.deadline(), step);
@@ -721,7 +734,11 @@ impl ServerCauses {
         self.stopped_leading = None;
 
         if end > before {
-            self.proposed.push((before.next(), end, step));
+            self.proposed.push(Proposal {
+                first: before.next(),
+                last: end,
+                step,
+            });
         }
         self.record_stored(replica.id(), raft.durable_last(), step);
         for progress in &leader.progress {

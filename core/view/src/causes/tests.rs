@@ -7,6 +7,8 @@ use crate::model::{CauseView, ReasonKind, WhyView};
 use crate::session::views;
 use expect_test::expect;
 use flotilla_raft::CommitReason;
+use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_sim::internal::{Action, Cause, Scenario, SimEvent, SimEventKind, Step, Timeline};
 use flotilla_sim::{Address, LossReason, MessageId, Place};
 use flotilla_types::internal::with_header;
@@ -97,16 +99,16 @@ fn run(text: &str) -> (Timeline<RunObserver>, Vec<(Step, Vec<Link>)>) {
     (timeline, steps)
 }
 
-fn has(step: &Step, place: Place, what: impl Fn(&SimEventKind) -> bool) -> bool {
+fn has(step: &Step, place: Place, is_wanted: impl Fn(&SimEventKind) -> bool) -> bool {
     let mut events = step.events.iter();
-    events.any(|event| event.place == place && what(&event.kind))
+    events.any(|event| event.place == place && is_wanted(&event.kind))
 }
 
-fn says(step: &Step, node: NodeId, what: impl Fn(&flotilla_raft::internal::Event) -> bool) -> bool {
+fn says(step: &Step, node: NodeId, is_wanted: impl Fn(&RaftEvent) -> bool) -> bool {
     has(
         step,
         Place::Node(node),
-        |happened| matches!(happened, SimEventKind::Replica(flotilla_replica::internal::Event::Raft(event)) if what(event)),
+        |kind| matches!(kind, SimEventKind::Replica(ReplicaEvent::Raft(event)) if is_wanted(event)),
     )
 }
 
@@ -114,7 +116,7 @@ fn says(step: &Step, node: NodeId, what: impl Fn(&flotilla_raft::internal::Event
 fn is_right(reason: &Reason, cause: &Step, effect: &Step) -> bool {
     match reason {
         Reason::Sent(sent_message) | Reason::InFlight(sent_message) => {
-            let sent = |what: &SimEventKind| match what {
+            let sent = |kind: &SimEventKind| match kind {
                 SimEventKind::Sent { message, to, .. } => {
                     (*message, *to) == (sent_message.id, sent_message.to)
                 }
@@ -127,56 +129,51 @@ fn is_right(reason: &Reason, cause: &Step, effect: &Step) -> bool {
         Reason::Delayed(message) => has(
             cause,
             Place::World,
-            |what| matches!(what, SimEventKind::MessageDelayed { message: known, .. } if known == message),
+            |kind| matches!(kind, SimEventKind::MessageDelayed { message: known, .. } if known == message),
         ),
         Reason::DeliveredNow(message) => has(
             cause,
             Place::World,
-            |what| matches!(what, SimEventKind::MessageDeliveredNow { message: known, .. } if known == message),
+            |kind| matches!(kind, SimEventKind::MessageDeliveredNow { message: known, .. } if known == message),
         ),
-        Reason::Queued { node } => has(cause, Place::Node(*node), |what| {
-            matches!(what, SimEventKind::InputQueued { .. })
+        Reason::Queued { node } => has(cause, Place::Node(*node), |kind| {
+            matches!(kind, SimEventKind::InputQueued { .. })
         }),
-        Reason::Resumed { node } => has(cause, Place::Node(*node), |what| {
-            matches!(what, SimEventKind::Resumed { .. })
+        Reason::Resumed { node } => has(cause, Place::Node(*node), |kind| {
+            matches!(kind, SimEventKind::Resumed { .. })
         }),
-        Reason::Paused { node } => has(cause, Place::Node(*node), |what| {
-            *what == SimEventKind::Paused
+        Reason::Paused { node } => has(cause, Place::Node(*node), |kind| {
+            *kind == SimEventKind::Paused
         }),
-        Reason::Hindered { node, .. } => has(cause, Place::Node(*node), |what| {
-            what.is_fault() || matches!(what, SimEventKind::ConnectionStalled { .. })
+        Reason::Hindered { node, .. } => has(cause, Place::Node(*node), |kind| {
+            kind.is_fault() || matches!(kind, SimEventKind::ConnectionStalled { .. })
         }),
         Reason::Written { node, write } => has(
             cause,
             Place::Node(*node),
-            |what| matches!(what, SimEventKind::WriteIssued { write: known, .. } if known == write),
+            |kind| matches!(kind, SimEventKind::WriteIssued { write: known, .. } if known == write),
         ),
         // Things due together happen some microseconds apart.
         Reason::ElectionTimer { waited, .. } => {
             effect.time.since(cause.time + *waited) < Duration::micros(50)
         }
         Reason::HeartbeatTimer { node, .. } => says(cause, *node, |event| {
-            matches!(event, flotilla_raft::internal::Event::BecameLeader { .. })
+            matches!(event, RaftEvent::BecameLeader { .. })
         }),
         Reason::Timer { .. } | Reason::ClientTimer { .. } => true,
-        Reason::Superseded { node } => has(cause, Place::Node(*node), |what| {
-            matches!(
-                what,
-                SimEventKind::Replica(flotilla_replica::internal::Event::Superseded { .. })
-            )
+        Reason::Superseded { node } => has(cause, Place::Node(*node), |kind| {
+            matches!(kind, SimEventKind::Replica(ReplicaEvent::Superseded { .. }))
         }),
-        Reason::Asked { .. } => has(cause, Place::Model, |what| {
-            matches!(what, SimEventKind::Delivered { .. })
+        Reason::Asked { .. } => has(cause, Place::Model, |kind| {
+            matches!(kind, SimEventKind::Delivered { .. })
         }),
         Reason::Vote { node, voter } => says(cause, *node, |event| match event {
-            flotilla_raft::internal::Event::VoteCounted { from, granted, .. }
-            | flotilla_raft::internal::Event::PreVoteCounted { from, granted, .. } => {
-                *granted && from == voter
-            }
+            RaftEvent::VoteCounted { from, granted, .. }
+            | RaftEvent::PreVoteCounted { from, granted, .. } => *granted && from == voter,
             _ => false,
         }),
         Reason::Stored { leader, holder, .. } => {
-            let from_holder = |what: &SimEventKind| match what {
+            let from_holder = |kind: &SimEventKind| match kind {
                 SimEventKind::Delivered { from, .. } => *from == Address::Node(*holder),
                 SimEventKind::WriteDurable { .. } => leader == holder,
                 _ => false,
@@ -187,24 +184,24 @@ fn is_right(reason: &Reason, cause: &Step, effect: &Step) -> bool {
         }
         // No event says that a leader adds entries: its log is longer after the step.
         Reason::Proposed { .. } => unreachable!("checked by the caller"),
-        Reason::Down { node } => has(cause, Place::Node(*node), |what| {
+        Reason::Down { node } => has(cause, Place::Node(*node), |kind| {
             matches!(
-                what,
+                kind,
                 SimEventKind::Crashed { .. } | SimEventKind::Killed { .. }
             )
         }),
         Reason::Cut { from, to } => has(
             cause,
             Place::World,
-            |what| matches!(what, SimEventKind::NetworkCut { cuts } if cuts.contains(&(*from, *to))),
+            |kind| matches!(kind, SimEventKind::NetworkCut { cuts } if cuts.contains(&(*from, *to))),
         ),
         Reason::Lost { from, to } => has(
             cause,
             Place::World,
-            |what| matches!(what, SimEventKind::MessageLost { from: f, to: t, .. } if (f, t) == (from, to)),
+            |kind| matches!(kind, SimEventKind::MessageLost { from: f, to: t, .. } if (f, t) == (from, to)),
         ),
         Reason::SteppedDown { node } => says(cause, *node, |event| {
-            matches!(event, flotilla_raft::internal::Event::BecameFollower { .. })
+            matches!(event, RaftEvent::BecameFollower { .. })
         }),
         Reason::Invoked { .. } => unreachable!("checked by the caller"),
     }
@@ -235,13 +232,14 @@ fn check_link(
         _ => link.step,
     };
     assert!(number < effect.number, "{link:?}");
+
     let cause = &steps[number as usize - 1].0;
     let right = match &link.reason {
         Reason::Invoked { client, at } => {
             assert_eq!(cause.time, *at);
-            has(cause, (*client).into(), |what| {
+            has(cause, (*client).into(), |kind| {
                 matches!(
-                    what,
+                    kind,
                     SimEventKind::Client(flotilla_sim::ClientEvent::Invoked(_))
                 )
             })
@@ -268,6 +266,7 @@ fn every_link_leads_to_the_step_that_it_names() {
             }
         }
     }
+
     for reason in [
         "Sent",
         "Written",
@@ -314,6 +313,7 @@ fn a_manual_delay_or_delivery_is_a_cause_of_the_arrival() {
         Reason::Delayed,
     );
     let delivered_now: Done = (|message| Action::Deliver { message }, Reason::DeliveredNow);
+
     for (action, reason) in [delayed, delivered_now] {
         let (mut timeline, _) = run(CRASH);
         timeline.seek(Instant(450_000), 0, &mut |_, _| {});
@@ -324,6 +324,7 @@ fn a_manual_delay_or_delivery_is_a_cause_of_the_arrival() {
             }
             timeline.step_forward().expect("heartbeats never end");
         };
+
         let acted = timeline.act(action(message)).expect("it is possible");
         let links = loop {
             let step = timeline.step_forward().expect("it will arrive");
@@ -331,6 +332,7 @@ fn a_manual_delay_or_delivery_is_a_cause_of_the_arrival() {
                 break timeline.observer().open_causes.links().to_vec();
             }
         };
+
         let because = Link {
             step: acted.number,
             event: None,
@@ -380,15 +382,15 @@ fn an_election_leads_back_to_votes_timeout_and_crash() {
     let won = find(&steps, |event| {
         matches!(
             event.kind,
-            SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
-                flotilla_raft::internal::Event::BecameLeader { .. }
-            ))
+            SimEventKind::Replica(ReplicaEvent::Raft(RaftEvent::BecameLeader { .. }))
         )
     });
+
     let why = why(&timeline, won, 60).expect("there is such an event");
     let winner = why.event.place.clone();
     assert_eq!(why.event.kind, "leader");
     assert_ne!(winner, "n1", "that one has crashed");
+
     let loser = if winner == "n2" { "n3" } else { "n2" };
     let voted = with_event(&why, "vote-granted", loser).expect("the vote of the other");
     let stood = with_event(&why, "candidate", &winner).expect("its candidacy");
@@ -399,10 +401,12 @@ fn an_election_leads_back_to_votes_timeout_and_crash() {
     }
     assert!(won.0 > voted.step && voted.step > stood.step);
     assert!(stood.step > waited.step && waited.step > crashed.step);
+
     let silence = &crashed.leads_to[0];
     assert_eq!(silence.kind, ReasonKind::Silence);
     assert_eq!(silence.effect, waited.step, "{silence:?}");
     assert_eq!(crashed.origin.as_deref(), Some("The scenario does this."));
+
     let timer = why.causes.iter().flat_map(|cause| &cause.leads_to);
     let timer = timer
         .filter(|reason| reason.effect == waited.step && reason.kind == ReasonKind::Timer)
@@ -417,8 +421,8 @@ fn an_election_leads_back_to_votes_timeout_and_crash() {
         has(
             heard,
             Place::Node(NodeId(winner[1..].parse().expect("n2"))),
-            |what| {
-                matches!(what, SimEventKind::Delivered { from, .. } if *from == Address::Node(NodeId(1)))
+            |kind| {
+                matches!(kind, SimEventKind::Delivered { from, .. } if *from == Address::Node(NodeId(1)))
             }
         ),
         "{heard:?}"
@@ -441,21 +445,20 @@ fn an_election_that_is_tried_again_names_the_faults_at_once() {
         ]
     "#
     ));
+
     let asks_again = find(&steps, |event| {
-        let SimEventKind::Replica(flotilla_replica::internal::Event::Raft(raft)) = &event.kind
-        else {
+        let SimEventKind::Replica(ReplicaEvent::Raft(raft)) = &event.kind else {
             return false;
         };
         event.place == Place::Node(NodeId(3))
-            && matches!(
-                raft,
-                flotilla_raft::internal::Event::BecamePreCandidate { .. }
-            )
+            && matches!(raft, RaftEvent::BecamePreCandidate { .. })
     });
+
     let why = why(&timeline, asks_again, 400).expect("there is such an event");
     let attempts = why.causes.iter().take_while(|cause| cause.origin.is_none());
     let attempts: BTreeSet<&str> = attempts.map(|cause| &*cause.short).collect();
     assert_eq!(attempts, ["n3 set its election timer"].into(), "no alert");
+
     let silent = why.reasons.iter();
     let silent = silent.filter(|reason| reason.kind == ReasonKind::Silence);
     let sentences: Vec<&str> = silent.map(|reason| &*reason.sentence).collect();
@@ -481,11 +484,10 @@ fn a_hand_over_without_progress_leads_back_to_the_fault() {
     ] {
         let (timeline, steps) = run(scenario);
         let hands_over = find(&steps, |event| {
-            let SimEventKind::Replica(flotilla_replica::internal::Event::Raft(raft)) = &event.kind
-            else {
+            let SimEventKind::Replica(ReplicaEvent::Raft(raft)) = &event.kind else {
                 return false;
             };
-            matches!(raft, flotilla_raft::internal::Event::TransferStarted { .. })
+            matches!(raft, RaftEvent::TransferStarted { .. })
         });
         let why = why(&timeline, hands_over, 400).expect("there is such an event");
         assert_eq!(why.causes[0].short, fault);
@@ -501,14 +503,17 @@ fn a_committed_write_leads_back_to_the_request() {
             SimEventKind::Client(flotilla_sim::ClientEvent::Answered(_))
         )
     });
+
     let explanation = why(&timeline, (answered, place), 60).expect("there is such an event");
     let asked = with_event(&explanation, "asks", "c1").expect("the request");
     assert_eq!(asked.origin.as_deref(), Some("The scenario does this."));
+
     let committed = with_event(&explanation, "committed", "n1").expect("the commit");
     let place = views(&steps[committed.step as usize - 1].0)
         .position(|event| event.kind == "committed")
         .expect("it is there");
     let why = why(&timeline, (committed.step, place), 60).expect("there is such an event");
+
     assert!(why.event.rule.is_some());
     assert!(leads_to(&why, asked.step));
     let kinds = why.reasons.iter().map(|reason| reason.kind);
@@ -538,14 +543,13 @@ fn a_write_is_not_explained_by_the_writes_before_it() {
     let committed = |event: &SimEvent| {
         matches!(
             &event.kind,
-            SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
-                flotilla_raft::internal::Event::CommitAdvanced {
-                    why: CommitReason::Quorum { .. },
-                    ..
-                },
-            ))
+            SimEventKind::Replica(ReplicaEvent::Raft(RaftEvent::CommitAdvanced {
+                why: CommitReason::Quorum { .. },
+                ..
+            },))
         )
     };
+
     let why = why(&timeline, find(&steps, committed), 100).expect("there is such an event");
     let first = why.causes.last().expect("it has causes");
     assert_eq!(first.short, "c1 asked: SET key-30 v30");
@@ -571,14 +575,16 @@ fn what_was_done_by_hand_is_told_from_the_scenario() {
 fn each_cause_is_told_in_a_few_words() {
     let (timeline, steps) = run(CRASH);
     let committed = |event: &SimEvent| {
-        matches!(&event.kind, SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
-            flotilla_raft::internal::Event::CommitAdvanced { to, why: CommitReason::Quorum { .. }, .. },
+        matches!(&event.kind, SimEventKind::Replica(ReplicaEvent::Raft(
+            RaftEvent::CommitAdvanced { to, why: CommitReason::Quorum { .. }, .. },
         )) if to.0 == 3)
     };
+
     let why = why(&timeline, find(&steps, committed), 6).expect("entry 3 is committed");
     let commit = why.commit.expect("the leader counted who stored it");
     let stored = commit.voters.iter().filter(|voter| voter.stored).count();
     assert_eq!((commit.index, commit.term, stored), (3, 1, 2));
+
     let short: Vec<&str> = why.causes.iter().map(|cause| &*cause.short).collect();
     expect![[r#"
         n3 stored entry 3
@@ -610,9 +616,11 @@ fn every_message_has_a_label_from_the_start_copies_too() {
 fn an_answer_has_as_many_causes_as_asked_for() {
     let (timeline, steps) = run(CRASH);
     let last = steps.last().expect("there are steps").0.number;
+
     let short = why(&timeline, (last, 0), 3).expect("there is such an event");
     assert_eq!(short.causes.len(), 3);
     assert!(short.more);
+
     let long = why(&timeline, (last, 0), 200).expect("there is such an event");
     assert!(!long.more, "down to the start of the run");
     assert!(
@@ -622,6 +630,7 @@ fn an_answer_has_as_many_causes_as_asked_for() {
             .is_sorted_by(|a, b| a > b)
     );
     assert_eq!(long.causes[..3], short.causes[..]);
+
     assert!(why(&timeline, (last, 50), 3).is_none(), "no such event");
     assert!(why(&timeline, (last + 1, 0), 3).is_none(), "not explored");
     assert!(why(&timeline, (0, 0), 3).is_none(), "nothing has happened");
@@ -640,12 +649,13 @@ fn a_replay_finds_the_same_causes_as_the_run() {
         at += 701;
     }
     assert_eq!(timeline.time_of(0), Instant::ZERO);
+
     let lost = |why| {
         steps.iter().any(|(step, _)| {
             has(
                 step,
                 Place::World,
-                |what| matches!(what, SimEventKind::MessageLost { why: known, .. } if *known == why),
+                |kind| matches!(kind, SimEventKind::MessageLost { why: known, .. } if *known == why),
             )
         })
     };
@@ -673,8 +683,8 @@ fn a_reply_at_a_prompt_is_explained_by_its_own_write() {
             format!("c2 gets its answer after {took}: OK.")
         );
 
-        let chain = Vec::from_iter(why.causes.iter().map(|it| &*it.short)).join("; ");
-        let indexes = BTreeSet::from_iter(chain.split("entry ").skip(1).map(|it| &it[..2]));
+        let chain = Vec::from_iter(why.causes.iter().map(|cause| &*cause.short)).join("; ");
+        let indexes = BTreeSet::from_iter(chain.split("entry ").skip(1).map(|rest| &rest[..2]));
         assert_eq!(indexes.len(), 1, "{chain}");
         assert!(
             chain.contains("committed entry") && !chain.contains("c1"),
@@ -690,9 +700,9 @@ fn a_finished_disk_write_names_its_entries() {
     session.frame();
     session.run_until(Instant(600_000), u64::MAX);
     let mut events = session.frame().events;
-    events.retain(|it| it.kind == "durable" && it.place == "n3");
+    events.retain(|event| event.kind == "durable" && event.place == "n3");
 
-    let captions = Vec::from_iter(events.iter().map(|it| &*it.caption));
+    let captions = Vec::from_iter(events.iter().map(|event| &*event.caption));
     expect![[r"
         n3 has finished a write to its log.
         n3 has stored entry 1.

@@ -28,7 +28,7 @@ border! {
         /// The last commit before the latest election.
         pub inherited: Option<StageCommit>,
         pub shadows: Vec<ShadowView>,
-        /// In a walkthrough, the newest snapshot that each server has taken.
+        /// The newest snapshot that each server has taken. Empty outside a story or walkthrough.
         pub snapshots: Vec<StageSnapshot>,
         /// All servers that exist at this moment.
         pub servers: Vec<StageServer>,

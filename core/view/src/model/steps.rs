@@ -1,4 +1,4 @@
-//! The page's data for a sequel: the steps that explain what followed from a reader's action.
+//! The page's data for a walkthrough: the steps that explain what followed from a reader's action.
 
 use super::{EntriesView, KeyName, MessageView, StoryStepView, border};
 use serde::Serialize;

@@ -293,7 +293,7 @@ impl Session {
         let world = self.first_world(scenario, &origin);
         *self = Session {
             branches: Branches {
-                recording: recording.filter(|_| !origin.is_recorded),
+                recording: if origin.is_recorded { None } else { recording },
                 origin: origin.into(),
                 ..std::mem::take(&mut self.branches)
             },
@@ -311,9 +311,9 @@ impl Session {
     }
 
     fn first_world(&self, scenario: Arc<Scenario>, origin: &Origin) -> World {
-        match self.latest_recording().filter(|_| origin.is_recorded) {
-            Some(recording) => World::of_recording(scenario, recording),
-            None => World::of(scenario),
+        match self.latest_recording() {
+            Some(recording) if origin.is_recorded => World::of_recording(scenario, recording),
+            _ => World::of(scenario),
         }
     }
 
@@ -354,6 +354,7 @@ impl Session {
             let accepted = format!("1 to {MAX_NAME} characters without line breaks");
             return Err(ConfigError::unread("name", name, accepted));
         }
+
         let mut names = self.branches.names();
         if names.any(|(other, used)| used == name && other != id) {
             return Err(ConfigError::unread(
@@ -363,6 +364,7 @@ impl Session {
             ));
         }
         drop(names);
+
         let label = if id == self.branches.shown.id {
             &mut self.branches.shown
         } else {

@@ -17,22 +17,29 @@ pub(super) struct CheckedRun {
     checkpoints: Checkpoints<Checker>,
     /// The past step that was last asked for, and its checker. The next request is often for a
     /// slightly later step, and can replay from here.
-    last_used: (u64, Checker),
+    last_used: PastChecker,
     /// For each check, the times at which it compared something.
     comparisons: Vec<StepTimes>,
 }
 
+/// The checker as it was after a step.
+#[derive(Debug, Default)]
+struct PastChecker {
+    step: u64,
+    checker: Checker,
+}
+
 /// The greatest distance between checkpoints, in steps. Checkers take more memory than worlds, and
 /// are needed less often.
-const FARTHEST: u64 = 50_000;
+const MAX_CHECKPOINT_GAP: u64 = 50_000;
 
 impl Default for CheckedRun {
     fn default() -> CheckedRun {
         CheckedRun {
             latest: Checker::default(),
             checked: 0,
-            checkpoints: Checkpoints::new(Checker::default(), FARTHEST),
-            last_used: Default::default(),
+            checkpoints: Checkpoints::new(Checker::default(), MAX_CHECKPOINT_GAP),
+            last_used: PastChecker::default(),
             comparisons: Check::ALL.map(|_| StepTimes::default()).into(),
         }
     }
@@ -84,17 +91,23 @@ impl CheckedRun {
         if step == self.checked {
             return self.latest.clone();
         }
+
         let (mut from, mut checker) = self.checkpoints.before(step);
-        if (from..=step).contains(&self.last_used.0) {
-            (from, checker) = (self.last_used.0, &self.last_used.1);
+        if (from..=step).contains(&self.last_used.step) {
+            from = self.last_used.step;
+            checker = &self.last_used.checker;
         }
+
         let mut checker = checker.clone();
         timeline.replay(from, step, &mut |world, step| {
             checker.observe(world, step);
             self.checkpoints
                 .add(step.number, step.number, || checker.clone());
         });
-        self.last_used = (step, checker.clone());
+        self.last_used = PastChecker {
+            step,
+            checker: checker.clone(),
+        };
         checker
     }
 

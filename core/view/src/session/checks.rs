@@ -38,6 +38,7 @@ pub(super) fn states(checks: &CheckedRun, world: &World) -> Vec<CheckState> {
     for violation in checks.violations(step) {
         *broken.get_or_default(violation.check) |= violation.step == step;
     }
+
     let state = |(check, compared)| {
         let standing = match broken.get(&check) {
             Some(true) => CheckStanding::BrokenHere,
@@ -114,48 +115,46 @@ impl Session {
         let contradiction = query
             .contradiction
             .and_then(|place| found.get(place as usize));
-        let wanted = |one: &&Recorded| {
-            let is_member = contradiction.is_none_or(|(_, it)| is_part_of(it, &one.call));
+        let wanted = |recorded: &&Recorded| {
+            let is_member = contradiction
+                .is_none_or(|(_, contradiction)| is_part_of(contradiction, &recorded.call));
             let key = query.key.as_deref();
-            is_member
-                && key.is_none_or(|key| {
-                    one.call.concerns(key)
-                        || redis_keys(&one.call.operation)
-                            .iter()
-                            .any(|named| named == key)
-                })
+            is_member && key.is_none_or(|key| concerns_key(&recorded.call, key))
         };
 
-        let fitting: Vec<&Recorded> = checker.record().iter().filter(wanted).collect();
-        let until = fitting.partition_point(|one| {
-            let began = one.call.began.time.0;
+        let matching: Vec<&Recorded> = checker.record().iter().filter(wanted).collect();
+        let until = matching.partition_point(|recorded| {
+            let began = recorded.call.began.time.0;
             query.until.is_none_or(|until| began <= until)
         });
         let limit = (query.limit as usize).min(MAX_OPERATIONS);
         let from = until.saturating_sub(limit);
 
-        let mut operations: Vec<OperationView> = fitting[from..until]
+        let mut operations: Vec<OperationView> = matching[from..until]
             .iter()
-            .map(|one| self.operation(one))
+            .map(|recorded| self.operation(recorded))
             .collect();
-        number(&mut operations, &fitting[from..until]);
-        let label = |one: &&Recorded| {
+        number_in_order(&mut operations, &matching[from..until]);
+        let label = |recorded: &&Recorded| {
             requests::label(
-                &one.call.operation,
-                one.answer.as_ref().map(|it| &it.1.result),
+                &recorded.call.operation,
+                recorded
+                    .answer
+                    .as_ref()
+                    .map(|(_, answered)| &answered.result),
             )
         };
-        let labels = fitting[from..until].iter().map(label).collect();
+        let labels = matching[from..until].iter().map(label).collect();
 
         let history = HistoryView {
             operations,
             earlier: from as u64,
-            later: (fitting.len() - until) as u64,
+            later: (matching.len() - until) as u64,
             dropped: checker.record().dropped(),
             keys: keys(checker),
             contradictions: found
                 .iter()
-                .map(|(step, it)| self.contradiction(*step, it))
+                .map(|(step, contradiction)| self.contradiction(*step, contradiction))
                 .collect(),
             undecided: checker.undecided(),
         };
@@ -172,54 +171,61 @@ impl Session {
         }
     }
 
-    fn operation(&self, one: &Recorded) -> OperationView {
-        let answer = one.answer.as_ref();
+    fn operation(&self, recorded: &Recorded) -> OperationView {
+        let answer = recorded.answer.as_ref();
         OperationView {
-            id: one.call.began.number,
-            client: one.call.client.0,
-            text: one.call.operation.to_string(),
-            writes: one.call.writes(),
-            began: one.call.began.time.0,
+            id: recorded.call.began.number,
+            client: recorded.call.client.0,
+            text: recorded.call.operation.to_string(),
+            writes: recorded.call.writes(),
+            began: recorded.call.began.time.0,
             ended: answer.map(|(ended, _)| ended.time.0),
             ended_id: answer.map(|(ended, _)| ended.number),
             answer: answer.map(|(_, answered)| result_text(&answered.result)),
-            sent: one.sent_step.map(|step| self.timeline.time_of(step).0),
-            fate: match one.status {
-                OperationStatus::Open => FateView::InFlight,
-                OperationStatus::Explained => FateView::Explained,
-                OperationStatus::OutcomeUnknown => FateView::Unknown,
-                OperationStatus::NotApplied => FateView::NotApplied,
-                OperationStatus::MaybeStale
-                    if one
-                        .call
-                        .operation
-                        .read()
-                        .is_none_or(|(_, path)| path != ReadPath::Stale) =>
-                {
-                    match answer.map(|(_, answered)| &answered.result) {
-                        Some(OperationResult::GivenUp {
-                            may_have_been_applied: true,
-                        }) if one.call.writes() => FateView::Unknown,
-                        Some(OperationResult::GivenUp { .. } | OperationResult::Refused(_)) => {
-                            FateView::NotApplied
-                        }
-                        _ => FateView::Answered,
-                    }
-                }
-                OperationStatus::MaybeStale => FateView::MaybeStale,
-                OperationStatus::Undecided => FateView::Undecided,
-                OperationStatus::Contradicted => FateView::Contradicted,
-            },
-            point: one.point.map(|point| point.before.time.0),
-            point_id: one.point.map(|point| point.before.number),
+            sent: recorded.sent_step.map(|step| self.timeline.time_of(step).0),
+            fate: fate(recorded),
+            point: recorded.point.map(|point| point.before.time.0),
+            point_id: recorded.point.map(|point| point.before.number),
             place: None,
         }
     }
 }
 
+fn fate(recorded: &Recorded) -> FateView {
+    let read = recorded.call.operation.read();
+    let is_stale_read = read.is_some_and(|(_, path)| path == ReadPath::Stale);
+    match recorded.status {
+        OperationStatus::Open => FateView::InFlight,
+        OperationStatus::Explained => FateView::Explained,
+        OperationStatus::OutcomeUnknown => FateView::Unknown,
+        OperationStatus::NotApplied => FateView::NotApplied,
+        OperationStatus::MaybeStale if is_stale_read => FateView::MaybeStale,
+        OperationStatus::MaybeStale => fate_from_reply(recorded),
+        OperationStatus::Undecided => FateView::Undecided,
+        OperationStatus::Contradicted => FateView::Contradicted,
+    }
+}
+
+/// Judges a request by its reply alone.
+fn fate_from_reply(recorded: &Recorded) -> FateView {
+    let answer = recorded.answer.as_ref();
+    match answer.map(|(_, answered)| &answered.result) {
+        Some(OperationResult::GivenUp {
+            may_have_been_applied: true,
+        }) if recorded.call.writes() => FateView::Unknown,
+        Some(OperationResult::GivenUp { .. } | OperationResult::Refused(_)) => FateView::NotApplied,
+        _ => FateView::Answered,
+    }
+}
+
+/// Tells whether a typed request or a Redis command is about `key`.
+fn concerns_key(call: &Call, key: &str) -> bool {
+    call.concerns(key) || redis_keys(&call.operation).iter().any(|named| named == key)
+}
+
 fn is_part_of(contradiction: &Contradiction, call: &Call) -> bool {
     let mut calls = contradiction.calls.iter();
-    calls.any(|one| one.began == call.began)
+    calls.any(|member| member.began == call.began)
 }
 
 /// Returns the contradictions of typed requests and of Redis commands, each with the step in which
@@ -228,18 +234,21 @@ fn contradictions(checker: &Checker) -> Vec<(u64, &Contradiction)> {
     // The checker records each contradiction together with a violation, so zipping the two lists
     // gives each contradiction its step.
     let violations = checker.failed().iter();
-    let noticed = violations.filter(|one| one.check == Check::Linearizable);
+    let noticed = violations.filter(|violation| violation.check == Check::Linearizable);
     let typed = noticed
-        .map(|one| one.step)
+        .map(|violation| violation.step)
         .zip(checker.contradictions().iter());
-    let replies = checker.wrong_replies().iter().map(|(step, it)| (*step, it));
+    let replies = checker
+        .wrong_replies()
+        .iter()
+        .map(|(step, wrong)| (*step, wrong));
     let mut all = Vec::from_iter(typed.chain(replies));
     all.sort_by_key(|(step, _)| *step);
     all
 }
 
 /// Numbers the requests in the order that the linearizability check has found.
-fn number(views: &mut [OperationView], operations: &[&Recorded]) {
+fn number_in_order(views: &mut [OperationView], operations: &[&Recorded]) {
     let mut order: Vec<usize> = (0..operations.len()).collect();
     order.retain(|at| operations[*at].point.is_some());
     order.sort_by_key(|at| (operations[*at].point, operations[*at].call.began));
@@ -253,25 +262,25 @@ fn keys(checker: &Checker) -> Vec<KeyView> {
         checker
             .record()
             .iter()
-            .flat_map(|one| redis_keys(&one.call.operation)),
+            .flat_map(|recorded| redis_keys(&recorded.call.operation)),
     );
-    let mut many: SmallMap<&str, u64> = SmallMap::new();
+    let mut counts: SmallMap<&str, u64> = SmallMap::new();
     for key in checker
         .record()
         .iter()
-        .flat_map(|one| one.call.keys())
+        .flat_map(|recorded| recorded.call.keys())
         .chain(named.iter().map(String::as_str))
     {
-        *many.get_or_default(key) += 1;
+        *counts.get_or_default(key) += 1;
     }
 
-    let mut busiest: Vec<(&str, u64)> = many.into_iter().collect();
+    let mut busiest: Vec<(&str, u64)> = counts.into_iter().collect();
     busiest.sort_by_key(|(key, operations)| (core::cmp::Reverse(*operations), *key));
     // Also offer the keys of contradictions, even if they are not among the busiest.
     let needed: SmallSet<&str> = checker
         .contradictions()
         .iter()
-        .flat_map(|one| one.calls.iter().flat_map(|call| call.keys()))
+        .flat_map(|contradiction| contradiction.calls.iter().flat_map(|call| call.keys()))
         .take(MAX_KEYS)
         .collect();
     let kept = busiest
@@ -314,10 +323,12 @@ mod tests {
         let broken = frame.violations.first().expect("a check fails").clone();
         let place = checks().iter().position(|check| check.name == broken.check);
         let place = place.expect("a known check");
+
         let mut standing = |time: u64| {
             session.seek(Instant(time), u64::MAX);
             session.frame().checks[place].standing
         };
+
         assert_eq!(standing(broken.time), CheckStanding::BrokenHere);
         assert_eq!(standing(frame.end_time), CheckStanding::BrokenEarlier);
         let before = standing(broken.time - 1);
@@ -339,12 +350,14 @@ mod tests {
             let history = ask(session, HistoryQuery::default());
             (frame.checks, frame.violations, history)
         };
+
         for time in [end / 2, end / 3, end / 3 * 2, end] {
             let mut straight = Session::parse(WITH_BUG).expect("a scenario");
             straight.run_until(Instant(time), u64::MAX);
             session.seek(Instant(time), 0);
             assert_eq!(seen(&mut session), seen(&mut straight), "{time}");
         }
+
         session.seek(Instant(end / 2), 0);
         session.carry_out(Action::Heal {}).expect("always possible");
         session.run_until(Instant(end), u64::MAX);
@@ -359,6 +372,7 @@ mod tests {
         assert!(session.frame().violations.is_empty());
         let names = session.scenario().mutants;
         assert!(names.is_empty());
+
         session
             .set_mutants(&["recovery-ignores-identity".into()])
             .expect("built in for tests");
@@ -366,9 +380,11 @@ mod tests {
         let end = session.timeline.world().current_scenario().end;
         session.run_until(end, u64::MAX);
         assert!(!session.frame().violations.is_empty());
+
         let error = session.set_mutants(&["none-such".into()]);
         assert_eq!(error.expect_err("unknown").field, "mutants");
         assert_eq!(session.scenario().mutants, ["recovery-ignores-identity"]);
+
         session.set_mutants(&[]).expect("none");
         session.run_until(end, u64::MAX);
         assert!(session.frame().violations.is_empty());
@@ -382,19 +398,25 @@ mod tests {
             { at = \"4s\", do = \"get\", client = 1, key = \"k7\" } ]"
         );
         let mut session = at_the_end(text);
+
         let newest = ask(&mut session, HistoryQuery::default());
         assert_eq!(
             (newest.operations.len(), newest.earlier, newest.later),
             (50, 71, 0)
         );
         assert!(newest.contradictions.is_empty());
+
         let read = newest.operations.last().expect("the read");
         assert_eq!((read.text.as_str(), read.writes), ("GET k7", false));
         assert_eq!(read.fate, FateView::Explained);
         assert!(read.point <= read.ended && read.point > Some(read.began));
         assert_eq!(read.place, Some(50), "it is the last of all");
         assert!(read.sent > Some(read.began) && read.sent < read.ended);
-        let until = newest.operations.first().map(|one| one.began - 1);
+
+        let until = newest
+            .operations
+            .first()
+            .map(|operation| operation.began - 1);
         let earlier = ask(
             &mut session,
             HistoryQuery {
@@ -406,6 +428,7 @@ mod tests {
             (earlier.operations.len(), earlier.earlier, earlier.later),
             (50, 21, 50)
         );
+
         let key = Some("k7".to_string());
         let of_key = ask(
             &mut session,
@@ -440,6 +463,7 @@ mod tests {
         let mut session = at_the_end(WITH_BUG);
         let all = ask(&mut session, HistoryQuery::default());
         let contradiction = all.contradictions.first().expect("clients see the bug");
+
         let alone = ask(
             &mut session,
             HistoryQuery {
@@ -447,13 +471,18 @@ mod tests {
                 ..HistoryQuery::default()
             },
         );
-        let ids: Vec<u64> = alone.operations.iter().map(|one| one.id).collect();
+
+        let ids: Vec<u64> = alone
+            .operations
+            .iter()
+            .map(|operation| operation.id)
+            .collect();
         assert_eq!(ids, contradiction.operations);
         assert!(ids.len() <= 3, "{alone:?}");
         let wrong = alone
             .operations
             .iter()
-            .filter(|one| one.fate == FateView::Contradicted);
+            .filter(|operation| operation.fate == FateView::Contradicted);
         assert_eq!(wrong.count(), 1);
     }
 
@@ -464,23 +493,29 @@ mod tests {
         let contradicting = |session: &mut Session| {
             let found = ask(session, HistoryQuery::default()).contradictions;
             let violations = session.frame().violations.into_iter();
-            let failed = violations.filter(|one| one.check == "Replies are right");
-            let moments = found.iter().map(|one| (one.step, one.time));
-            assert!(moments.eq(failed.map(|one| (one.step, one.time))));
+            let failed = violations.filter(|violation| violation.check == "Replies are right");
+            let moments = found
+                .iter()
+                .map(|contradiction| (contradiction.step, contradiction.time));
+            assert!(moments.eq(failed.map(|violation| (violation.step, violation.time))));
             let query = HistoryQuery {
                 contradiction: Some(0),
                 ..HistoryQuery::default()
             };
             let members = ask(session, query).operations.into_iter();
-            let members = members.filter(|_| !found.is_empty());
-            Vec::from_iter(members.map(|one| (one.client, one.fate)))
+            if found.is_empty() {
+                return Vec::new();
+            }
+            Vec::from_iter(members.map(|operation| (operation.client, operation.fate)))
         };
+
         let both = [(1, FateView::Answered), (2, FateView::Contradicted)];
         assert_eq!(contradicting(&mut session), both);
         session.seek(Instant(1_500_000), 0);
         assert_eq!(contradicting(&mut session), []);
         session.seek(Instant(2_500_000), u64::MAX);
         assert_eq!(contradicting(&mut session), both);
+
         // The followers get the first SET.
         session.seek(Instant(1_005_000), 0);
         session.carry_out(Action::Heal {}).expect("always possible");

@@ -9,8 +9,9 @@ use flotilla_sim::{ClientEvent, Operation};
 /// Tells whether a client sends a Redis command to the cluster in this step.
 #[must_use]
 pub fn sends_command(step: &Step) -> bool {
-    step.events.iter().any(|event| {
-        matches!(&event.kind, SimEventKind::Client(ClientEvent::Invoked(it)) if is_command(it))
+    step.events.iter().any(|event| match &event.kind {
+        SimEventKind::Client(ClientEvent::Invoked(operation)) => is_command(operation),
+        _ => false,
     })
 }
 

@@ -41,11 +41,11 @@ impl Session {
         self.check_not_fixed("the branch")?;
         let own = self.timeline.world().current_scenario();
         let other = self.branches.get(id)?.branch.scenario();
-        let named = self.branches().into_iter().find(|it| it.id == id);
+        let named = self.branches().into_iter().find(|branch| branch.id == id);
         Ok(compare::changes_to(
             own,
             other,
-            &named.map_or(other.name.clone(), |it| it.name),
+            &named.map_or(other.name.clone(), |branch| branch.name),
         ))
     }
 

@@ -94,9 +94,10 @@ impl Side {
 
     /// Returns the time up to which `events` is complete.
     fn complete_until(&self) -> u64 {
-        let full = self.events.len() >= MAX_COMPARED;
-        let last = self.events.last().filter(|_| full);
-        last.map_or(u64::MAX, |event| event.time)
+        if self.events.len() < MAX_COMPARED {
+            return u64::MAX;
+        }
+        self.events.last().map_or(u64::MAX, |event| event.time)
     }
 
     /// Returns the first events that the other branch does not have at any time.
@@ -147,7 +148,10 @@ impl Session {
     /// Tells whether either of the compared branches has Redis commands after the branch point.
     #[must_use]
     pub fn compares_redis_commands(&self) -> bool {
-        let mut sides = self.comparison.iter().flat_map(|it| &it.sides);
+        let mut sides = self
+            .comparison
+            .iter()
+            .flat_map(|comparison| &comparison.sides);
         sides.any(|side| side.has_commands)
     }
 
@@ -173,7 +177,11 @@ impl Session {
                 let simulated = self.timeline.head().max(branch.head());
                 let label = branch.label.clone();
                 let theirs = branch.branch.clone();
-                let apart = (!self.branches.shares_origin(branch)).then(|| self.world_of(branch));
+                let apart = if self.branches.shares_origin(branch) {
+                    None
+                } else {
+                    Some(self.world_of(branch))
+                };
                 self.begin_comparison(label, [ours, theirs], apart, simulated)
             }
         };
@@ -199,12 +207,15 @@ impl Session {
     ) -> Comparison {
         let timeline = &self.timeline;
         let [ours, theirs] = &branches;
-        // `None` here means that the branches differ from the start, and `u64::MAX` that they never
-        // do.
-        let branch_point = branch_point(ours.scenario(), theirs.scenario());
-        let branch_point = branch_point.filter(|_| apart.is_none());
-        let branch_point =
-            Some(branch_point.unwrap_or(Instant::ZERO)).filter(|time| *time < Instant(u64::MAX));
+
+        // The time is zero if the branches differ from the start, and `u64::MAX` if they never do.
+        let diverges_at = if apart.is_some() {
+            Instant::ZERO
+        } else {
+            branch_point(ours.scenario(), theirs.scenario()).unwrap_or(Instant::ZERO)
+        };
+        let branch_point = (diverges_at < Instant(u64::MAX)).then_some(diverges_at);
+
         let other_replay = match apart {
             Some(world) => Timeline::of(world, RunObserver::default()).replay_from(0),
             None => timeline.replay_branch(theirs),

@@ -10,7 +10,10 @@ impl Session {
     #[must_use]
     pub fn connections(&self) -> ConnectionsView {
         let world = self.timeline.world();
-        let prompts = world.clients().iter().map(|it| self.prompt_state(it.id()));
+        let prompts = world
+            .clients()
+            .iter()
+            .map(|client| self.prompt_state(client.id()));
         let messages = world.network().in_flight();
         ConnectionsView {
             level: self
@@ -18,9 +21,11 @@ impl Session {
                 .max(world.current_scenario().server.level.number()),
             has_redis_commands: self.has_redis_commands(),
             prompts: prompts
-                .filter(|it| it.changed_at > 0 || it.server.is_some())
+                .filter(|prompt| prompt.changed_at > 0 || prompt.server.is_some())
                 .collect(),
-            forwarded: messages.filter_map(|it| forwarded(world, it)).collect(),
+            forwarded: messages
+                .filter_map(|message| forwarded(world, message))
+                .collect(),
         }
     }
 
@@ -42,7 +47,10 @@ fn forwarded(world: &World, message: &InFlight) -> Option<ForwardedMessage> {
         Payload::Response(response) => (message.from, server(response.client, response.id)?),
         _ => return None,
     };
-    (from != to).then(|| ForwardedMessage {
+    if from == to {
+        return None;
+    }
+    Some(ForwardedMessage {
         id: message.id.0,
         from: from.to_string(),
         to: to.to_string(),

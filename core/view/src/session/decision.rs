@@ -1,4 +1,5 @@
-//! Finds the rule that decided an event, and opens a branch on which an injected bug skips that rule.
+//! Finds the rule that decided an event, and opens a branch on which an injected bug skips that
+//! rule.
 
 use super::{Session, event_log, views};
 use crate::decision;
@@ -32,17 +33,23 @@ impl Session {
     /// exercise hides the rules.
     #[must_use]
     pub fn evidence(&self, event: u64) -> Option<Evidence> {
-        let (number, at) = event_log::event_place(event).filter(|_| !self.hides_rules())?;
+        if self.hides_rules() {
+            return None;
+        }
+
+        let (number, at) = event_log::event_place(event)?;
         let mut replay = self.timeline.replay_from(number.checked_sub(1)?);
         let before = replay.world().clone();
         let step = replay
             .next(&self.timeline, number)
-            .filter(|it| it.number == number)?;
+            .filter(|step| step.number == number)?;
         decision::evidence::of(&before, replay.world(), &step, at)
     }
 
     pub(super) fn hides_rules(&self) -> bool {
-        self.exercise.as_ref().is_some_and(|it| it.hides_rules())
+        self.exercise
+            .as_ref()
+            .is_some_and(|exercise| exercise.hides_rules())
     }
 
     /// Continues on a branch that has this injected bug too. The branch differs from time 0 on;
@@ -52,7 +59,7 @@ impl Session {
     /// The name is unknown, or an exercise is open.
     pub fn branch_with_bug(&mut self, bug: &str) -> Result<String, ConfigError> {
         let on = self.timeline.world().current_scenario().mutants.bugs();
-        let names = on.map(|one| one.name()).chain([bug]);
+        let names = on.map(|enabled| enabled.name()).chain([bug]);
         self.branch_with_bugs(names, &format!("Bug: {}", bug.replace('-', " ")))
     }
 
@@ -77,7 +84,9 @@ impl Session {
             shown.saturating_sub(MAX_STEPS_BACK),
             shown,
             &mut |world, step| {
-                let is_ignored = |it: DecisionView| it.is_ignored && it.bug.as_deref() == Some(bug);
+                let is_ignored = |decision: DecisionView| {
+                    decision.is_ignored && decision.bug.as_deref() == Some(bug)
+                };
                 let mut places = 0..step.events.len();
                 if let Some(at) =
                     places.find(|at| decision::of_event(world, step, *at).is_some_and(is_ignored))
@@ -89,8 +98,8 @@ impl Session {
         found
     }
 
-    /// Finds the event, up to the moment shown, in which an injected bug applied `command` before its
-    /// commit. The bug can move the command to another index, so this returns the match that is
+    /// Finds the event, up to the moment shown, in which an injected bug applied `command` before
+    /// its commit. The bug can move the command to another index, so this returns the match that is
     /// nearest to `index`.
     #[doc(hidden)]
     #[must_use]

@@ -49,22 +49,22 @@ pub(super) struct Recorded {
     pub time: Instant,
     /// Its index in the step.
     place: usize,
-    event: Happened,
+    event: RecordedKind,
 }
 
 #[derive(Clone, Debug)]
-enum Happened {
+enum RecordedKind {
     Event(SimEvent),
     /// An event of a throttled server's regular pauses, which are too frequent to list. See
     /// [`Step::is_of_throttle`].
     OfThrottle(SimEvent),
-    /// An action that stands in for an event. See [`untold`].
+    /// An action that stands in for an event. See [`stand_in_event`].
     Action(ClientId, Box<Action>),
 }
 
 /// Returns an action on a connection as an extra, last event of its step. Such an action has no
 /// event of its own, only those of its traffic and of the requests that it leads to.
-fn untold(step: &Step) -> Option<Recorded> {
+fn stand_in_event(step: &Step) -> Option<Recorded> {
     let Cause::Action(action) = &step.cause else {
         return None;
     };
@@ -72,20 +72,24 @@ fn untold(step: &Step) -> Option<Recorded> {
     // A `Send` needs no stand-in if its step has events other than traffic, such as a request.
     let is_told =
         matches!(**action, Action::Send { .. }) && step.events.len() > step.traffic().count();
-    (!is_told).then(|| Recorded {
+    if is_told {
+        return None;
+    }
+
+    Some(Recorded {
         step: step.number,
         time: step.time,
         place: step.events.len(),
-        event: Happened::Action(client, action.clone()),
+        event: RecordedKind::Action(client, action.clone()),
     })
 }
 
 impl Recorded {
     pub fn all(step: &Step) -> impl Iterator<Item = Recorded> + '_ {
-        Recorded::those(step, |_| true)
+        Recorded::matching(step, |_| true)
     }
 
-    fn those<'a>(
+    fn matching<'a>(
         step: &'a Step,
         wanted: impl Fn(&SimEvent) -> bool + 'a,
     ) -> impl Iterator<Item = Recorded> + 'a {
@@ -96,26 +100,61 @@ impl Recorded {
             time: step.time,
             place,
             event: if step.is_of_throttle(event) {
-                Happened::OfThrottle(event.clone())
+                RecordedKind::OfThrottle(event.clone())
             } else {
-                Happened::Event(event.clone())
+                RecordedKind::Event(event.clone())
             },
         });
-        events.chain(untold(step))
+        events.chain(stand_in_event(step))
     }
 
     pub fn view(&self) -> EventView {
-        let at = (self.step, self.time);
         match &self.event {
-            Happened::Event(event) => view(at, self.place, event),
-            Happened::OfThrottle(event) => EventView {
+            RecordedKind::Event(event) => self.view_of_event(event),
+            RecordedKind::OfThrottle(event) => EventView {
                 weight: Weight::Trace,
-                ..view(at, self.place, event)
+                ..self.view_of_event(event)
             },
-            Happened::Action(client, action) => {
-                let client = Place::Client(*client);
-                told(at, self.place, client, actions::explain(action))
+            RecordedKind::Action(client, action) => {
+                self.view_with(Place::Client(*client), actions::explain(action))
             }
+        }
+    }
+
+    fn view_of_event(&self, event: &SimEvent) -> EventView {
+        EventView {
+            facts: facts::of(&event.kind),
+            ..self.view_with(event.place, explain(event))
+        }
+    }
+
+    fn view_with(&self, actor: Place, explanation: Explanation) -> EventView {
+        EventView {
+            id: event_id(self.step, self.place),
+            step: self.step,
+            time: self.time.0,
+            place: actor.to_string(),
+            kind: explanation.kind.into(),
+            weight: explanation.weight,
+            caption: explanation.caption,
+            reason: explanation.reason,
+            rule: explanation.rule,
+            facts: None,
+        }
+    }
+
+    /// Tells whether a leader commits `entry` in this event.
+    fn commits_by_quorum(&self, entry: Index) -> bool {
+        let RecordedKind::Event(event) = &self.event else {
+            return false;
+        };
+        match &event.kind {
+            SimEventKind::Replica(ReplicaEvent::Raft(RaftEvent::CommitAdvanced {
+                from,
+                to,
+                why: CommitReason::Quorum { .. },
+            })) => *from < entry && entry <= *to,
+            _ => false,
         }
     }
 }
@@ -131,7 +170,7 @@ impl EventLog {
         let important = |event: &SimEvent| {
             !matches!(weight(event), Weight::Trace) && !step.is_of_throttle(event)
         };
-        self.events.extend(Recorded::those(step, important));
+        self.events.extend(Recorded::matching(step, important));
         if self.events.len() > 2 * MAX_EVENTS {
             self.events.drain(..self.events.len() - MAX_EVENTS);
         }
@@ -183,7 +222,7 @@ impl EventLog {
                 step: step.number,
                 time: step.time,
                 place,
-                event: Happened::Event(step.events[place].clone()),
+                event: RecordedKind::Event(step.events[place].clone()),
             });
         }
         self.checks.observe(world, step);
@@ -199,20 +238,11 @@ impl EventLog {
 
     /// Returns the id of the newest event up to `step` in which a leader committed the entry.
     pub(super) fn commit_of(&self, entry: Index, step: u64) -> Option<u64> {
-        let by_majority = |recorded: &&Recorded| match &recorded.event {
-            Happened::Event(SimEvent {
-                kind:
-                    SimEventKind::Replica(ReplicaEvent::Raft(RaftEvent::CommitAdvanced {
-                        from,
-                        to,
-                        why: CommitReason::Quorum { .. },
-                    })),
-                ..
-            }) => *from < entry && entry <= *to,
-            _ => false,
-        };
         let past = self.events.partition_point(|event| event.step <= step);
-        let found = self.events[..past].iter().rev().find(by_majority)?;
+        let found = self.events[..past]
+            .iter()
+            .rev()
+            .find(|event| event.commits_by_quorum(entry))?;
         Some(event_id(found.step, found.place))
     }
 
@@ -221,7 +251,8 @@ impl EventLog {
         let past = self.events.partition_point(|event| event.step <= step);
         self.events.truncate(past);
         self.markers.retain(|marker| marker.time <= time.0);
-        self.key_recoveries.retain(|one| one.time <= time.0);
+        self.key_recoveries
+            .retain(|recovery| recovery.time <= time.0);
         self.first_command.take_if(|first| *first > step);
         self.journal.forget_after(step, time);
         if step < self.summary.steps {
@@ -259,34 +290,7 @@ pub(super) fn event_place(id: u64) -> Option<(u64, usize)> {
 }
 
 pub(crate) fn views(step: &Step) -> impl Iterator<Item = EventView> + '_ {
-    Recorded::all(step).map(|it| it.view())
-}
-
-fn view(at: (u64, Instant), place: usize, event: &SimEvent) -> EventView {
-    EventView {
-        facts: facts::of(&event.kind),
-        ..told(at, place, event.place, explain(event))
-    }
-}
-
-fn told(
-    (step, time): (u64, Instant),
-    place: usize,
-    actor: Place,
-    explanation: Explanation,
-) -> EventView {
-    EventView {
-        id: event_id(step, place),
-        step,
-        time: time.0,
-        place: actor.to_string(),
-        kind: explanation.kind.into(),
-        weight: explanation.weight,
-        caption: explanation.caption,
-        reason: explanation.reason,
-        rule: explanation.rule,
-        facts: None,
-    }
+    Recorded::all(step).map(|event| event.view())
 }
 
 /// Returns the timeline's mark for an event, if it gets one.
@@ -345,6 +349,7 @@ pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {
         SimEventKind::NetworkHealed { .. } => (MarkerKind::Network, "network healed".into()),
         _ => return None,
     };
+
     Some(Marker {
         time: step.time.0,
         kind,

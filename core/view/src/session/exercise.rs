@@ -97,7 +97,7 @@ impl Session {
         let bug = task.bug_to_find(self.timeline.world().current_scenario());
         Some(ExerciseView {
             start: (Instant::ZERO + task.start).0,
-            right_bug: bug.filter(|_| shows_bug).map(Into::into),
+            right_bug: if shows_bug { bug.map(Into::into) } else { None },
             file,
         })
     }
@@ -172,7 +172,11 @@ impl Session {
         let Some(file) = self.exercise_file() else {
             return Ok(());
         };
-        let place = self.timeline.branch().actions().position(|one| one.0 == id);
+        let place = self
+            .timeline
+            .branch()
+            .actions()
+            .position(|(action_id, _)| action_id == id);
         match place {
             Some(place) if !file.answer.own_actions.contains(&(place as u64 + 1)) => Err(
                 ConfigError::new("the action", "part of this exercise", "one that you added"),
@@ -191,6 +195,7 @@ impl Session {
         let mut without = self.without(solution)?;
         without.expect = observed.only(&["broken".into()]);
         let (unsolved, checker) = saved::run(&without)?;
+
         let mut goals = Vec::new();
         for name in observed.names() {
             let name = String::from(name);
@@ -200,13 +205,14 @@ impl Session {
             } else {
                 flotilla_check::expectations(&unsolved, &checker)
             };
-            let sentences: Vec<&str> = results.iter().map(|one| one.what.as_str()).collect();
+            let sentences: Vec<&str> = results.iter().map(|result| result.what.as_str()).collect();
             goals.push(GoalChoice {
                 name,
                 what: sentences.join("; "),
-                is_met_anyway: results.iter().all(|one| one.met),
+                is_met_anyway: results.iter().all(|result| result.met),
             });
         }
+
         let mut verbs = Vec::new();
         for (id, timed) in self.timeline.branch().actions() {
             if solution.contains(&id) {
@@ -250,24 +256,32 @@ impl Session {
         let (world, checker) = saved::run(self.timeline.world().current_scenario())?;
         let mut all = observed_expectations(&world);
         all.broken = saved::failed_checks(&checker);
+
         let sum = |count: fn(&Client) -> u64| world.clients().iter().map(count).sum::<u64>();
         let hits = sum(Client::hits);
         let misses = sum(Client::misses);
-        all.hit_percent_at_least = (hits * 100).checked_div(hits + misses).filter(|it| *it > 0);
+        all.hit_percent_at_least = (hits * 100)
+            .checked_div(hits + misses)
+            .filter(|percent| *percent > 0);
+
         let leader = world.leader().and_then(|id| world.node(id).replica());
         // Try each of these expectations, and keep those that the run meets.
         let further: [&dyn Fn(&mut Expect); 6] = [
-            &|it| it.keys = Some(0),
-            &|it| it.reads_found = Some(0),
-            &|it| it.reads_absent = Some(0),
-            &|it| it.lease_reads = Some(0),
-            &|it| it.elections_at_most = Some(0),
-            &|it| it.voters = leader.map_or(Vec::new(), |it| it.raft().membership().voters.clone()),
+            &|goal| goal.keys = Some(0),
+            &|goal| goal.reads_found = Some(0),
+            &|goal| goal.reads_absent = Some(0),
+            &|goal| goal.lease_reads = Some(0),
+            &|goal| goal.elections_at_most = Some(0),
+            &|goal| {
+                goal.voters = leader.map_or(Vec::new(), |leader| {
+                    leader.raft().membership().voters.clone()
+                })
+            },
         ];
         for add in further {
             let mut tried = all.clone();
             add(&mut tried);
-            if check_expect(&tried, &world).iter().all(|it| it.met) {
+            if check_expect(&tried, &world).iter().all(|result| result.met) {
                 all = tried;
             }
         }

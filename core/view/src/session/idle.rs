@@ -29,6 +29,7 @@ pub(crate) enum Busy {
 pub(super) fn reasons(world: &World) -> Vec<Busy> {
     let running = || world.nodes().iter().filter_map(|node| node.replica());
     let mut all = behind(running().collect());
+
     // Don't count heartbeats, status requests and their answers: they never stop, and change
     // nothing once all logs agree.
     let messages = world.network().in_flight().filter(|message| {
@@ -44,8 +45,10 @@ pub(super) fn reasons(world: &World) -> Vec<Busy> {
         0 => {}
         messages => all.push(Busy::Messages(messages)),
     }
+
     let writing = running().filter(|replica| replica.writes_pending() > 0);
     all.extend(writing.map(|replica| Busy::Writing(replica.id())));
+
     let waiting = world.clients().iter().filter(|client| {
         let draws_requests = client.has_workload() && !client.is_resting();
         draws_requests || client.in_flight() > 0 || client.queued() > 0
@@ -65,6 +68,7 @@ fn behind(running: Vec<&Replica>) -> Vec<Busy> {
             _ => Busy::Leaders(leaders.iter().map(|leader| leader.id()).collect()),
         }];
     };
+
     let last = leader.raft().log().last().index;
     let members = leader.raft().membership().members();
     let members = running

@@ -42,14 +42,14 @@ fn join<'a>(records: &[&'a Record], since: Instant) -> (Vec<Row<'a>>, Commands) 
             What::Asked(client, request) => Some(commands.ask(first.time, *client, request)),
             What::Answered(client, answer) => {
                 if let Some(id) = commands.answer(*client, answer)
-                    && let Some(row) = rows.iter_mut().rfind(|it| it.command == Some(id))
+                    && let Some(row) = rows.iter_mut().rfind(|row| row.command == Some(id))
                 {
                     row.answer = Some(answer);
                 }
                 continue;
             }
             What::Applied(index, applied)
-                if applied.origin.is_some_and(|it| it.time < since)
+                if applied.origin.is_some_and(|origin| origin.time < since)
                     || commands.apply((*index, first.time), applied) =>
             {
                 continue;
@@ -75,11 +75,11 @@ impl Session {
         }
 
         let all = &self.log.journal.records;
-        let (past, future) = all.split_at(all.partition_point(|it| it.time <= now));
+        let (past, future) = all.split_at(all.partition_point(|record| record.time <= now));
         let mut records = Vec::from_iter(
             past.iter()
                 .rev()
-                .filter(|it| it.is_about(&key))
+                .filter(|record| record.is_about(&key))
                 .take(RECORDS),
         );
         records.reverse();
@@ -89,11 +89,16 @@ impl Session {
         } else {
             Instant::ZERO
         };
-        records.extend(future.iter().filter(|it| it.is_about(&key)).take(RECORDS));
+        records.extend(
+            future
+                .iter()
+                .filter(|record| record.is_about(&key))
+                .take(RECORDS),
+        );
 
         let (rows, mut commands) = join(&records, since);
         commands.settle(self.timeline.world(), self.log.summary.overtaken().min(now));
-        let begun = rows.partition_point(|it| it.first.time <= now);
+        let begun = rows.partition_point(|row| row.first.time <= now);
         let shown = &rows[begun.saturating_sub(ROWS)..rows.len().min(begun + ROWS)];
         KeyHistory {
             about: self.about(&key),
@@ -130,8 +135,8 @@ impl Session {
         let now = self.timeline.cursor();
         let first = row.first;
         let entry = command
-            .map_or(first.index().zip(Some(first.time)), |it| it.entry)
-            .filter(|it| it.1 <= now);
+            .map_or(first.index().zip(Some(first.time)), |command| command.entry)
+            .filter(|(_, applied)| *applied <= now);
         let mut view = KeyHistoryRow {
             time: first.time.0,
             event: first.event,
@@ -149,8 +154,9 @@ impl Session {
             view.outcome = format!("entry {}", entry.0);
         }
         if let (What::Asked(client, _), Some(command)) = (&first.what, command) {
-            (view.client, view.outcome) = (Some(client.0), command.outcome(now));
-            match row.answer.filter(|it| it.answered_at <= now) {
+            view.client = Some(client.0);
+            view.outcome = command.outcome(now);
+            match row.answer.filter(|answer| answer.answered_at <= now) {
                 Some(answer) => view.reply = told(&answer.result).0,
                 None if first.time <= now => view.reply = "waits".into(),
                 None => {}
@@ -176,17 +182,24 @@ impl Session {
             .log
             .journal
             .reached(id, entry)
-            .filter(|it| it.time <= now);
-        let text = match reached.map(|it| (it.by_snapshot, span(it.time.since(since)))) {
-            Some((true, after)) => format!("{id} got it in a snapshot after {after}."),
-            Some((false, after)) => format!("{id} applied it after {after}."),
+            .filter(|reached| reached.time <= now);
+
+        let text = match reached {
+            Some(reached) => {
+                let after = span(reached.time.since(since));
+                if reached.by_snapshot {
+                    format!("{id} got it in a snapshot after {after}.")
+                } else {
+                    format!("{id} applied it after {after}.")
+                }
+            }
             None if node.is_unrecorded() => format!("{id} is not recorded."),
             None if node.replica().is_none() => format!("{id} is down, and has not applied it."),
             None => format!("{id} has not applied it."),
         };
         AppliedBy {
             text,
-            time: reached.map(|it| it.time.0),
+            time: reached.map(|reached| reached.time.0),
         }
     }
 }

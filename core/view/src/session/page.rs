@@ -136,7 +136,10 @@ impl Session {
             return None;
         }
         let logs = self.logs();
-        (self.page.logs.as_ref() != Some(&logs)).then(|| &*self.page.logs.insert(logs))
+        if self.page.logs.as_ref() == Some(&logs) {
+            return None;
+        }
+        Some(self.page.logs.insert(logs))
     }
 
     pub fn frame(&mut self) -> Frame {

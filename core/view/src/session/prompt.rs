@@ -24,8 +24,15 @@ struct Exchange {
     step: u64,
     client: ClientId,
     operation: Operation,
-    /// Once it is answered: the step, the index of the answer's event in that step, and the answer.
-    answered: Option<(u64, usize, Arc<Answered>)>,
+    reply: Option<ExchangeReply>,
+}
+
+#[derive(Debug)]
+struct ExchangeReply {
+    step: u64,
+    /// The index of its event in that step.
+    place: usize,
+    answered: Arc<Answered>,
 }
 
 impl Exchanges {
@@ -38,7 +45,7 @@ impl Exchanges {
                 step: step.number,
                 client: *client,
                 operation: operation.clone(),
-                answered: None,
+                reply: None,
             });
         }
 
@@ -51,13 +58,17 @@ impl Exchanges {
             let Some((client, answered)) = reply_in(event) else {
                 continue;
             };
-            let waits = |one: &&mut Exchange| {
-                one.answered.is_none()
-                    && one.client == client
-                    && one.operation == *answered.operation
+            let waits = |exchange: &&mut Exchange| {
+                exchange.reply.is_none()
+                    && exchange.client == client
+                    && exchange.operation == *answered.operation
             };
             if let Some(exchange) = self.0.iter_mut().find(waits) {
-                exchange.answered = Some((step.number, place, Arc::clone(answered)));
+                exchange.reply = Some(ExchangeReply {
+                    step: step.number,
+                    place,
+                    answered: Arc::clone(answered),
+                });
             }
         }
     }
@@ -65,31 +76,39 @@ impl Exchanges {
     /// Returns the latest step up to `step` in which the client sent a command or got its reply; 0
     /// if there is none.
     pub(super) fn changed_at(&self, client: ClientId, step: u64) -> u64 {
-        let latest = |one: &Exchange| one.answered_by(step).unwrap_or(one.step);
+        let latest = |exchange: &Exchange| {
+            exchange
+                .reply_by(step)
+                .map_or(exchange.step, |reply| reply.step)
+        };
         self.until(client, step).map(latest).max().unwrap_or(0)
     }
 
     fn until(&self, client: ClientId, step: u64) -> impl Iterator<Item = &Exchange> {
         let all = self.0.iter();
-        all.filter(move |one| one.client == client && one.step <= step)
+        all.filter(move |exchange| exchange.client == client && exchange.step <= step)
     }
 
     pub(super) fn forget_after(&mut self, step: u64) {
         self.0.retain_mut(|exchange| {
-            exchange.answered.take_if(|(at, ..)| *at > step);
+            exchange.reply.take_if(|reply| reply.step > step);
             exchange.step <= step
         });
     }
 }
 
 fn is_command(operation: &Operation) -> bool {
-    let is_queued =
-        |one: &Operation| matches!(one, Operation::Redis { .. } | Operation::Unchanged { .. });
+    let is_queued = |operation: &Operation| {
+        matches!(
+            operation,
+            Operation::Redis { .. } | Operation::Unchanged { .. }
+        )
+    };
     match operation {
         Operation::Batch { operations } => operations.iter().all(is_queued),
         Operation::SetSetting { name, .. } => name == "level",
-        one => matches!(
-            one,
+        single => matches!(
+            single,
             Operation::Redis { .. } | Operation::Watch { .. } | Operation::RaiseLevel {}
         ),
     }
@@ -98,8 +117,10 @@ fn is_command(operation: &Operation) -> bool {
 /// Returns the client and its answer, if this event is the reply to a Redis command.
 fn reply_in(event: &SimEvent) -> Option<(ClientId, &Arc<Answered>)> {
     match (event.place, &event.kind) {
-        (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
-            is_command(&answered.operation).then_some((client, answered))
+        (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered)))
+            if is_command(&answered.operation) =>
+        {
+            Some((client, answered))
         }
         _ => None,
     }
@@ -152,9 +173,9 @@ impl Session {
 }
 
 impl Exchange {
-    fn answered_by(&self, step: u64) -> Option<u64> {
-        let (at, ..) = self.answered.as_ref()?;
-        (*at <= step).then_some(*at)
+    /// Returns the reply, if it had come by this step.
+    fn reply_by(&self, step: u64) -> Option<&ExchangeReply> {
+        self.reply.as_ref().filter(|reply| reply.step <= step)
     }
 
     fn view(&self, shown: u64) -> ExchangeView {
@@ -166,8 +187,12 @@ impl Exchange {
             took: 0,
             conditions: Vec::new(),
         };
-        if let Some((step, place, answered)) =
-            self.answered.as_ref().filter(|(at, ..)| *at <= shown)
+
+        if let Some(ExchangeReply {
+            step,
+            place,
+            answered,
+        }) = self.reply_by(shown)
         {
             let mut reply = Vec::new();
             write_result(answered, &mut reply);
@@ -239,7 +264,7 @@ fn write_answer(operation: &Operation, answer: &Answer, out: &mut Vec<u8>) {
     let watched = match operation {
         Operation::Batch { operations } => operations
             .iter()
-            .filter(|one| matches!(one, Operation::Unchanged { .. }))
+            .filter(|operation| matches!(operation, Operation::Unchanged { .. }))
             .count(),
         _ => 0,
     };
@@ -251,7 +276,7 @@ fn write_answer(operation: &Operation, answer: &Answer, out: &mut Vec<u8>) {
             out.extend_from_slice(format!("*{}\r\n", answers.len() - watched).as_bytes());
             answers
                 .iter()
-                .for_each(|one| write_answer(operation, one, out));
+                .for_each(|answer| write_answer(operation, answer, out));
         }
         Answer::BatchNotDone { answer, .. } if matches!(**answer, Answer::NotSwapped { .. }) => {
             out.extend_from_slice(b"*-1\r\n");
@@ -280,7 +305,11 @@ fn write_error(error: Error, out: &mut Vec<u8>) {
 /// Returns the table of commands, for completion and help.
 #[must_use]
 pub fn redis_commands() -> Vec<RedisCommandInfo> {
-    let info = |row: &flotilla_redis::Command| RedisCommandInfo {
+    COMMANDS.iter().map(command_info).collect()
+}
+
+fn command_info(row: &flotilla_redis::Command) -> RedisCommandInfo {
+    RedisCommandInfo {
         name: row.name,
         syntax: row.syntax,
         summary: row.summary,
@@ -290,8 +319,7 @@ pub fn redis_commands() -> Vec<RedisCommandInfo> {
             Run::Server(_) | Run::Sentinel => "connection",
             _ => "cache",
         },
-    };
-    COMMANDS.iter().map(info).collect()
+    }
 }
 
 /// Splits a typed line into words, as `redis-cli` does. Invalid UTF-8 becomes U+FFFD.

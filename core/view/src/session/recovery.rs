@@ -5,6 +5,7 @@ use super::Session;
 use crate::model::LogsView;
 use crate::recovery;
 use flotilla_replica::ClientId;
+use flotilla_sim::internal::Step;
 use flotilla_types::{ConfigError, Instant, KnownBug};
 use serde::Deserialize;
 
@@ -46,33 +47,53 @@ impl Session {
         if stops == Stops::default() {
             return self.run_until(time, max_steps);
         }
+
         for _ in 0..max_steps {
-            let in_flight = || self.timeline.world().network().in_flight().next().is_some();
-            if stops.message && in_flight() || self.advance_to(time) {
+            if stops.message && self.has_message_in_flight() {
+                return true;
+            }
+            if self.advance_to(time) {
                 return true;
             }
             let Some(step) = self.next_step() else {
                 return true;
             };
-            if stops
-                .reply
-                .is_some_and(|id| self.is_reply(ClientId(id), &step))
-            {
-                return true;
-            }
-            let recovers = || recovery::key_server(self.timeline.world(), &step).is_some();
-            if stops.recovery && recovers() || stops.caught_up.is_some_and(|id| self.is_over(id)) {
+            if self.stops_after(&step, stops) {
                 return true;
             }
         }
         false
     }
 
+    fn has_message_in_flight(&self) -> bool {
+        self.timeline.world().network().in_flight().next().is_some()
+    }
+
+    /// Tells whether the step just taken meets one of the conditions about replies and recoveries.
+    fn stops_after(&mut self, step: &Step, stops: Stops) -> bool {
+        if let Some(client) = stops.reply
+            && self.is_reply(ClientId(client), step)
+        {
+            return true;
+        }
+        if stops.recovery && recovery::key_server(self.timeline.world(), step).is_some() {
+            return true;
+        }
+        stops
+            .caught_up
+            .is_some_and(|server| self.is_recovery_over(server))
+    }
+
     /// Tells whether a server's recovery is over, or it has none.
-    fn is_over(&mut self, server: u32) -> bool {
+    fn is_recovery_over(&mut self, server: u32) -> bool {
         let mut nodes = self.timeline.world().nodes().iter();
-        let node = nodes.find(|node| node.id().0 == server);
-        node.and_then(|node| Some(self.logs.recovery(node)?.is_over(node))) != Some(false)
+        let Some(node) = nodes.find(|node| node.id().0 == server) else {
+            return true;
+        };
+        let Some(recovery) = self.logs.recovery(node) else {
+            return true;
+        };
+        recovery.is_over(node)
     }
 
     /// Switches to a branch with or without the injected bug by which servers trust a snapshot
@@ -83,8 +104,10 @@ impl Session {
     /// This build has no injected bugs.
     pub fn trust_snapshots(&mut self, trust: bool) -> Result<String, ConfigError> {
         let bug = KnownBug::RecoveryIgnoresIdentity;
-        let on = self.timeline.world().current_scenario().mutants.bugs();
-        let bugs = on.filter(|one| *one != bug).chain(trust.then_some(bug));
+        let enabled = self.timeline.world().current_scenario().mutants.bugs();
+        let bugs = enabled
+            .filter(|other| *other != bug)
+            .chain(trust.then_some(bug));
         let name = if trust {
             "Trusts the snapshot"
         } else {

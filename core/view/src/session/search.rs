@@ -54,9 +54,9 @@ impl EventFilter {
                     own.then(|| words::deadline(NodeId(id)))
                 })
             }
-            EventFilter::Message => describe_first(step, |_, what| {
+            EventFilter::Message => describe_first(step, |_, kind| {
                 matches!(
-                    what,
+                    kind,
                     SimEventKind::Sent { .. } | SimEventKind::Delivered { .. }
                 )
             }),
@@ -72,7 +72,7 @@ impl EventFilter {
                 broken.map(|violation| words::broken(violation.check, &violation.seen))
             }
             EventFilter::Fault if matches!(step.cause, Cause::Throttle(_)) => None,
-            EventFilter::Fault => describe_first(step, |_, what| what.is_fault()),
+            EventFilter::Fault => describe_first(step, |_, kind| kind.is_fault()),
             EventFilter::KeyEvent => {
                 let kinds = [
                     EventFilter::Violation,
@@ -93,10 +93,10 @@ fn describe_first(step: &Step, matches: impl Fn(Place, &SimEventKind) -> bool) -
 }
 
 fn describe_raft(step: &Step, matches: impl Fn(&RaftEvent) -> bool) -> Option<String> {
-    describe_first(
-        step,
-        |_, what| matches!(what, SimEventKind::Replica(flotilla_replica::internal::Event::Raft(event)) if matches(event)),
-    )
+    describe_first(step, |_, kind| match kind {
+        SimEventKind::Replica(flotilla_replica::internal::Event::Raft(event)) => matches(event),
+        _ => false,
+    })
 }
 
 /// Tells whether a leader commits by majority. A follower that learns of a commit doesn't count.
@@ -168,12 +168,14 @@ impl Session {
         } else {
             shown.saturating_sub(1)
         };
+
         let scan = self.continue_search(Goal::Previous(filter)).scan.take();
         let mut scan = scan.unwrap_or_else(|| self.scan(before));
         for _ in 0..max_steps {
             if let Some(step) = scan.replay.next(&self.timeline, scan.upto) {
-                let sentence = filter.find(&step, &self.log.checks);
-                scan.last = sentence.map(|it| (step.number, it)).or(scan.last);
+                if let Some(sentence) = filter.find(&step, &self.log.checks) {
+                    scan.last = Some((step.number, sentence));
+                }
             } else if let Some((step, sentence)) = scan.last {
                 self.go_to_step(step);
                 return self.end_search(true, sentence);
@@ -183,6 +185,7 @@ impl Session {
                 scan = self.scan(scan.from);
             }
         }
+
         self.continue_search(Goal::Previous(filter)).scan = Some(scan);
         self.pause_search()
     }

@@ -48,7 +48,7 @@ impl Session {
             rows,
             named,
         } = &self.keys;
-        let of_story = self.story.iter().flat_map(|it| &it.file.stage.keys);
+        let of_story = self.story.iter().flat_map(|story| &story.file.stage.keys);
         let pinned = rows
             .iter()
             .cloned()
@@ -63,25 +63,11 @@ impl Session {
             now,
             has_failed_check: self.log.checks.violations(world.steps()).next().is_some(),
         });
-        let cache = |node| caches.as_ref()?.view(node, keys.iter().map(|it| &it.0));
+        let cache = |node| caches.as_ref()?.view(node, keys.iter().map(|(key, _)| key));
 
         let clients = world.clients().iter().take(MAX_CLIENTS);
         let hides_answers = self.exercise.is_some();
-        let server = |node: &Node| StageServer {
-            id: node.id().0,
-            disk_hangs: node.device().hangs(),
-            hanging_parts: Vec::from_iter(
-                node.device()
-                    .hanging_parts()
-                    .iter()
-                    .map(|it| crate::explain::disk_part(*it).into()),
-            ),
-            message_limit: world.network().message_limit_at(node.id()),
-            is_throttled: node.throttle().is_some(),
-            catch_up: recent.catch_ups.view(world, node.id(), now),
-            is_timeout_ordered: node.is_timeout_ordered(),
-            is_new_enough: stage::elections::is_new_enough(world, node).filter(|_| !hides_answers),
-        };
+        let server = |node| self.stage_server(node);
         StageView {
             keys: keys
                 .iter()
@@ -97,7 +83,7 @@ impl Session {
                 recent.entries(followed.as_ref()),
             ]
             .concat(),
-            clients: clients.map(|it| self.stage_client(it)).collect(),
+            clients: clients.map(|client| self.stage_client(client)).collect(),
             subjects: recent.subjects(world),
             inherited: recent.inherited.clone(),
             shadows: crate::cache::shadows(world).unwrap_or_default(),
@@ -114,6 +100,31 @@ impl Session {
         }
     }
 
+    fn stage_server(&self, node: &Node) -> StageServer {
+        let world = self.timeline.world();
+        let catch_ups = &self.timeline.observer().recent.catch_ups;
+        let hides_answers = self.exercise.is_some();
+        StageServer {
+            id: node.id().0,
+            disk_hangs: node.device().hangs(),
+            hanging_parts: node
+                .device()
+                .hanging_parts()
+                .iter()
+                .map(|part| crate::explain::disk_part(*part).into())
+                .collect(),
+            message_limit: world.network().message_limit_at(node.id()),
+            is_throttled: node.throttle().is_some(),
+            catch_up: catch_ups.view(world, node.id(), self.timeline.cursor()),
+            is_timeout_ordered: node.is_timeout_ordered(),
+            is_new_enough: if hides_answers {
+                None
+            } else {
+                stage::elections::is_new_enough(world, node)
+            },
+        }
+    }
+
     fn stage_client(&self, client: &Client) -> StageClient {
         let observer = self.timeline.observer();
         let asked = observer
@@ -123,13 +134,15 @@ impl Session {
         let lock = self
             .story
             .as_ref()
-            .and_then(|it| it.file.stage.lock.as_ref());
-        let answered = client.last_answer().filter(|_| client.current().is_none());
+            .and_then(|story| story.file.stage.lock.as_ref());
+        let has_old_reply = client
+            .last_answer()
+            .is_some_and(|answer| Some(answer.answered_at) < observer.recent.recreated);
+
         StageClient {
             id: client.id().0,
             is_resting: client.is_resting(),
-            is_of_old_cluster: answered
-                .is_some_and(|it| Some(it.answered_at) < observer.recent.recreated),
+            is_of_old_cluster: has_old_reply && client.current().is_none(),
             lock: lock.and_then(|lock| observer.recent.lock(client, &Key::plain(lock))),
             ..self
                 .prompt_on_stage(client)
@@ -146,7 +159,7 @@ impl Session {
             .world()
             .nodes()
             .iter()
-            .find(|it| it.id().0 == server);
+            .find(|node| node.id().0 == server);
         let command = node.and_then(Node::replica).and_then(|replica| {
             let mut found = replica
                 .raft()
@@ -172,12 +185,12 @@ impl Session {
             Some(id) => world
                 .nodes()
                 .iter()
-                .find(|it| it.id().0 == id)
+                .find(|node| node.id().0 == id)
                 .and_then(Node::replica),
             None => newest(world),
         };
         replica
-            .map(|it| cache::find(it.cache(), text, max))
+            .map(|replica| cache::find(replica.cache(), text, max))
             .unwrap_or_default()
     }
 }

@@ -6,7 +6,7 @@
 
 use super::Session;
 use crate::model::{SequelView, StoryStepView};
-use crate::steps::{Chooser, Followed, Sequel, StepId, reaction_time};
+use crate::steps::{Chooser, Followed, StepId, Walkthrough, reaction_time};
 use flotilla_sim::World;
 use flotilla_types::Instant;
 use serde::Deserialize;
@@ -51,10 +51,16 @@ pub(super) struct StepSearch {
     query: StepQuery,
     /// The step must come after this one, or before it.
     beyond: StepId,
-    /// The time of the best candidate so far, and how many simulator steps had been read when it
-    /// was found.
-    best: Option<(Instant, u64)>,
+    best: Option<Candidate>,
     found: Option<StepId>,
+}
+
+/// The best step that a search has so far.
+#[derive(Debug)]
+struct Candidate {
+    time: Instant,
+    /// How many simulator steps had been read when it was found.
+    found_after: u64,
 }
 
 impl Session {
@@ -77,7 +83,7 @@ impl Session {
         let followed = Vec::from_iter(all.filter(|((id, _), _)| ids.contains(id)));
         let first_action = followed.first().map(|((_, timed), _)| timed.at);
 
-        self.sequel = None;
+        self.walkthrough = None;
         let Some(beginning) = from.or(first_action) else {
             return;
         };
@@ -98,27 +104,27 @@ impl Session {
             other_writes: false,
             has_stages: !self.hides_bug(),
         };
-        self.sequel = Some(Sequel::new(self.chooser(before, followed)));
+        self.walkthrough = Some(Walkthrough::new(self.chooser(before, followed)));
     }
 
     /// Looks further, for at most `max_steps` steps of the simulator. Returns true when it is done.
     #[doc(hidden)]
     pub fn look_ahead(&mut self, max_steps: u64) -> bool {
-        let sequel = self.sequel.as_mut();
-        sequel.is_none_or(|it| it.look_ahead(max_steps))
+        let walkthrough = self.walkthrough.as_mut();
+        walkthrough.is_none_or(|walkthrough| walkthrough.look_ahead(max_steps))
     }
 
     /// Lets `look_ahead` go on from where it has stopped at its bound.
     #[doc(hidden)]
     pub fn continue_sequel(&mut self) {
-        if let Some(sequel) = &mut self.sequel {
-            sequel.go_on();
+        if let Some(walkthrough) = &mut self.walkthrough {
+            walkthrough.resume();
         }
     }
 
     #[cfg(test)]
-    pub(crate) fn open_sequel(&self) -> Option<&Sequel> {
-        self.sequel.as_ref()
+    pub(crate) fn walkthrough(&self) -> Option<&Walkthrough> {
+        self.walkthrough.as_ref()
     }
 
     /// Returns the steps that follow the actions of `follow_actions`, or `None` until `look_ahead`
@@ -126,9 +132,11 @@ impl Session {
     #[doc(hidden)]
     #[must_use]
     pub fn sequel(&self) -> Option<SequelView> {
-        let mut view = self.sequel.as_ref()?.view()?;
-        for step in &mut view.steps {
-            step.evidence.take_if(|_| self.hides_rules());
+        let mut view = self.walkthrough.as_ref()?.view()?;
+        if self.hides_rules() {
+            for step in &mut view.steps {
+                step.evidence = None;
+            }
         }
         Some(view)
     }
@@ -141,7 +149,7 @@ impl Session {
 
     fn has_open_questions(&self) -> bool {
         let file = self.exercise_file();
-        file.is_some_and(|it| it.answer.predictions.len() < it.questions.len())
+        file.is_some_and(|file| file.answer.predictions.len() < file.questions.len())
     }
 
     /// Returns the simulator's step from which the run is read, in order to know the steps after
@@ -183,7 +191,7 @@ impl Session {
     #[doc(hidden)]
     pub fn begin_step_search(&mut self, query: StepQuery) {
         let shown = self.timeline.world().steps();
-        let recorded = |world: &World| world.recording().map(|it| it.end());
+        let recorded = |world: &World| world.recording().map(|recording| recording.end());
         self.known_steps.take_if(|known| {
             let read = known.chooser.world().steps();
             let has_grown = recorded(known.chooser.world()) != recorded(self.timeline.world());
@@ -191,6 +199,7 @@ impl Session {
                 known.with_writes == query.with_writes && (known.from..=read).contains(&shown);
             has_grown || !fits || read > known.from + MAX_KEPT
         });
+
         let past_all = if query.forward { u32::MAX } else { 0 };
         self.step_search = Some(StepSearch {
             query,
@@ -243,7 +252,7 @@ impl Session {
 
         // Later events can still move or replace the nearest step. So it is certain only after
         // reading on for one reaction time, or for `MAX_CONTEXT` simulator steps.
-        let decides = match nearest {
+        let target = match nearest {
             _ if !forward => search.beyond.time,
             Some(nearest) => nearest.time,
             None => self.search_end(search.beyond.time),
@@ -251,12 +260,15 @@ impl Session {
         let read = known.chooser.world().steps();
         search
             .best
-            .take_if(|it| it.0 != decides || known.until < decides);
-        let (_, since) = *search.best.get_or_insert((decides, read));
-        let is_certain = known.until >= decides + reaction || read >= since + MAX_CONTEXT;
+            .take_if(|best| best.time != target || known.until < target);
+        let best = search.best.get_or_insert(Candidate {
+            time: target,
+            found_after: read,
+        });
+        let is_certain = known.until >= target + reaction || read >= best.found_after + MAX_CONTEXT;
 
         if !is_certain {
-            known.read(decides + reaction, max_steps);
+            known.read(target + reaction, max_steps);
         } else if nearest.is_some() {
             search.found = nearest;
         } else if forward || known.from == 0 {
@@ -276,7 +288,9 @@ impl Session {
     pub fn found_step(&self) -> Option<StoryStepView> {
         let id = self.step_search.as_ref()?.found?;
         let mut step = self.known_steps.as_ref()?.chooser.step(id)?;
-        step.evidence.take_if(|_| self.hides_rules());
+        if self.hides_rules() {
+            step.evidence = None;
+        }
         Some(step)
     }
 }

@@ -6,7 +6,7 @@ mod lag;
 use super::{Session, event_log, views};
 use crate::decision::evidence;
 use crate::model::{EventView, Evidence, StepSubject, StoryRun, StoryStepView, StoryView};
-use crate::steps::Scene;
+use crate::steps::{Scene, replay_to_before};
 use flotilla_sim::internal::{Scenario, Step, Story, branch_point};
 use flotilla_sim::{StoryStep, World};
 use flotilla_types::{Duration, Instant, NodeId};
@@ -64,7 +64,7 @@ impl Session {
         let run = open.run(scenario);
         let what_if = open.file.what_if.as_ref();
         let steps = match what_if {
-            Some(it) if run == StoryRun::WhatIf => core::slice::from_ref(&it.step),
+            Some(what_if) if run == StoryRun::WhatIf => core::slice::from_ref(&what_if.step),
             _ => &open.file.steps,
         };
 
@@ -72,9 +72,10 @@ impl Session {
         let mut time = Some(Instant::ZERO);
         let steps = Vec::from_iter(steps.iter().map(|step| {
             let start = world.clone();
-            let found = time.and_then(|before| moment(&mut world, step, before));
-            time = found.as_ref().map(|it| it.0);
-            let (event, cause) = found.and_then(|(_, event)| event).unzip();
+            let found = time.and_then(|before| find_moment(&mut world, step, before));
+            time = found.as_ref().map(|found| found.time);
+            let (event, cause) = found.and_then(|found| found.event).unzip();
+
             let subject = time.map(|time| {
                 run_until(&mut world, time);
                 let scene = Scene {
@@ -85,12 +86,16 @@ impl Session {
                 };
                 StepSubject::of_written(step, &scene)
             });
-            let shown = event.as_ref().filter(|_| !self.hides_rules());
+            let evidence = match &event {
+                Some(event) if !self.hides_rules() => evidence_at(start, event),
+                _ => None,
+            };
+
             StoryStepView {
                 step: step.clone(),
-                time: time.map(|it| it.0),
+                time: time.map(|time| time.0),
                 position: 0,
-                evidence: shown.and_then(|it| evidence_at(start, it)),
+                evidence,
                 event,
                 subject,
             }
@@ -98,20 +103,20 @@ impl Session {
 
         let lag = open.file.stage.lag.as_ref().and_then(|name| {
             let server = NodeId(name.strip_prefix('n')?.parse().ok()?);
-            let moments = steps.iter().filter_map(|it| it.time).collect();
+            let moments = steps.iter().filter_map(|step| step.time).collect();
             Some(lag::measure(
                 World::of(Arc::clone(scenario)),
                 server,
                 moments,
             ))
         });
-        let titles = open.file.steps.iter().map(|it| it.title.clone());
+        let titles = open.file.steps.iter().map(|step| step.title.clone());
         Some(StoryView {
             run,
             steps,
             lag,
             earlier: (run == StoryRun::WhatIf).then(|| titles.collect()),
-            what_if: what_if.map(|it| it.step.title.clone()),
+            what_if: what_if.map(|what_if| what_if.step.title.clone()),
         })
     }
 
@@ -119,18 +124,21 @@ impl Session {
     /// branch. Returns whether the session had to begin again for that, as after
     /// [`Session::configure`].
     pub fn open_what_if(&mut self) -> bool {
-        let other = self.story.as_ref().and_then(|it| it.file.what_if.clone());
-        other.is_some_and(|it| self.continue_with(it.scenario, "What if"))
+        let other = self
+            .story
+            .as_ref()
+            .and_then(|story| story.file.what_if.clone());
+        other.is_some_and(|other| self.continue_with(other.scenario, "What if"))
     }
 
     /// Switches back to the run that the story tells. Returns whether the session had to restart.
     pub fn return_to_story(&mut self) -> bool {
-        let told = self.story.as_ref().map(|it| it.file.told.clone());
-        told.is_some_and(|it| self.continue_with(it, "Story"))
+        let told = self.story.as_ref().map(|story| story.file.told.clone());
+        told.is_some_and(|told| self.continue_with(told, "Story"))
     }
 
     fn continue_with(&mut self, scenario: Scenario, name: &str) -> bool {
-        let restarted = self.story.take_if(|it| it.is_restarted);
+        let restarted = self.story.take_if(|story| story.is_restarted);
         let begins_again = restarted.is_some();
         if let Some(open) = restarted {
             self.restart(open.file.told.clone());
@@ -151,7 +159,8 @@ impl Session {
     pub(super) fn story_toml(&self) -> String {
         let shown = self.timeline.world().current_scenario();
         let open = self.story.as_ref();
-        open.map(|it| it.file.to_toml(shown)).unwrap_or_default()
+        open.map(|story| story.file.to_toml(shown))
+            .unwrap_or_default()
     }
 
     /// Writes the story as if it had been written for the current run. On the branch of the "What
@@ -162,7 +171,7 @@ impl Session {
         };
         let shown = self.timeline.world().current_scenario();
         let mut story = open.file.clone();
-        if let Some(what_if) = story.what_if.take_if(|it| it.scenario == **shown) {
+        if let Some(what_if) = story.what_if.take_if(|what_if| what_if.scenario == **shown) {
             story.steps = vec![what_if.step];
         }
         story.to_toml(&story.told)
@@ -175,20 +184,28 @@ fn run_until(world: &mut World, time: Instant) {
     }
 }
 
+/// Where a story's step is in the run.
+struct StoryMoment {
+    time: Instant,
+    /// The event that the story's step waits for, if any, with the simulator's step that has it.
+    event: Option<(EventView, Step)>,
+}
+
 /// Finds the time and the event of a story's step. `before` is the moment of the step before, which
 /// `world` has not passed.
-fn moment(
-    world: &mut World,
-    step: &StoryStep,
-    before: Instant,
-) -> Option<(Instant, Option<(EventView, Step)>)> {
+fn find_moment(world: &mut World, step: &StoryStep, before: Instant) -> Option<StoryMoment> {
     let from =
         (before + Duration::micros(1)).max(Instant::ZERO + step.at.unwrap_or(Duration::ZERO));
     let Some(kind) = &step.event else {
-        return Some((from + step.wait, None));
+        return Some(StoryMoment {
+            time: from + step.wait,
+            event: None,
+        });
     };
-    let matches =
-        |it: &EventView| it.kind == *kind && step.on.as_ref().is_none_or(|on| *on == it.place);
+
+    let matches = |event: &EventView| {
+        event.kind == *kind && step.on.as_ref().is_none_or(|on| *on == event.place)
+    };
     while world.steps() < MAX_STEPS && world.next_time()? <= world.current_scenario().end {
         let next = world.take_step()?;
         if next.time < from {
@@ -196,7 +213,10 @@ fn moment(
         }
         let event = views(&next).find(matches);
         if let Some(event) = event {
-            return Some((next.time + step.wait, Some((event, next))));
+            return Some(StoryMoment {
+                time: next.time + step.wait,
+                event: Some((event, next)),
+            });
         }
     }
     None
@@ -205,11 +225,9 @@ fn moment(
 /// Replays `world` up to an event, and returns what its server compared. That needs the world from
 /// before the event's step, and a second run is cheaper than copying the world at every step while
 /// searching for the event.
-pub(crate) fn evidence_at(mut world: World, event: &EventView) -> Option<Evidence> {
+pub(crate) fn evidence_at(world: World, event: &EventView) -> Option<Evidence> {
     let (number, at) = event_log::event_place(event.id)?;
-    while world.steps() + 1 < number {
-        world.take_step()?;
-    }
+    let mut world = replay_to_before(world, number)?;
     let before = world.clone();
     let step = world.take_step()?;
     evidence::of(&before, &world, &step, at)

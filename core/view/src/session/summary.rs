@@ -38,7 +38,7 @@ impl Session {
         // A text search also says where a value is at the end of the run, so it needs the final
         // cache. That is kept together with its step.
         if !query.text.is_empty() && query.limit > 0 && summary.last_cache.0 != head {
-            let cache = |world: &World| newest(world).map(|it| it.cache().clone());
+            let cache = |world: &World| newest(world).map(|replica| replica.cache().clone());
             summary.last_cache = match self.timeline.world() {
                 world if world.steps() == head => (head, cache(world)),
                 _ => (head, cache(self.timeline.replay_from(head).world())),
@@ -75,12 +75,14 @@ impl Session {
         let recorded = summary
             .recorded_scenario(world)
             .ok_or_else(|| ConfigError::new("the run", "a simulation", "a recording"))?;
+
         let mut scenario = recorded.with_settings(
             changes
                 .iter()
-                .map(|it| (it.path.as_str(), it.value.as_str())),
+                .map(|change| (change.path.as_str(), change.value.as_str())),
         )?;
         scenario.seed = seed;
+
         summary.estimate(world, incident, scenario).ok_or_else(|| {
             ConfigError::new(
                 "the simulation",

@@ -90,10 +90,12 @@ fn frames_put_together_are_all_messages_in_flight() {
             "{known:?} {in_flight:?}"
         );
     };
+
     for _ in 0..300 {
         session.step_forward();
         update(&mut session);
     }
+
     let late = session.timeline.world().network().in_flight().next();
     let message = late.expect("a message is in flight").id;
     let by = Duration(1_000);
@@ -101,12 +103,14 @@ fn frames_put_together_are_all_messages_in_flight() {
         .carry_out(Action::Delay { message, by })
         .expect("late");
     update(&mut session);
+
     for time in [20_000, 4_000_000, 900_000, 1_200_000] {
         session.seek(Instant(time), u64::MAX);
         update(&mut session);
     }
     session.step_back();
     update(&mut session);
+
     assert!(
         max > 2 && received < 500,
         "{max} at once, {received} in all"
@@ -130,24 +134,29 @@ fn details_put_together_are_all_servers() {
             assert_eq!(known.get(&detail.id), Some(&detail));
         }
     };
+
     for _ in 0..300 {
         session.step_forward();
         update(&mut session);
     }
+
     let copy = Action::KeepImage {
         node: NodeId(3),
         image: "copy".into(),
     };
     session.carry_out(copy).expect("a copy");
     update(&mut session);
+
     for time in [20_000, 4_000_000, 900_000, 1_200_000] {
         session.seek(Instant(time), u64::MAX);
         update(&mut session);
     }
+
     session
         .configure(&[change("raft.heartbeat_interval", "10ms")])
         .expect("possible");
     update(&mut session);
+
     assert!(received < 500, "{received} in 306 updates of three servers");
 }
 
@@ -171,15 +180,17 @@ fn a_failed_check_is_marked_once() {
     let text = include_str!("../../../../tests/scenarios/log-lost-believed.toml");
     let mut session = Session::parse(text).expect("a scenario");
     let end = session.timeline.world().current_scenario().end;
+
     for _ in 0..2 {
         session.seek(Instant(0), 0);
         while !session.run_until(end, 100) {}
     }
+
     let broken: Vec<u64> = session
         .frame()
         .violations
         .iter()
-        .map(|one| one.time)
+        .map(|violation| violation.time)
         .collect();
     let markers = session.log.markers.iter();
     let marked = markers.filter(|marker| marker.kind == MarkerKind::Violation);
@@ -227,6 +238,7 @@ fn a_fast_run_sends_few_events_until_it_is_quiet() {
         glance: true,
         ..Look::default()
     };
+
     let fast = session.update(&look).frame;
     let many = fast.events.len();
     assert!(fast.events_replaced && many <= 40, "{many} events");
@@ -235,11 +247,13 @@ fn a_fast_run_sends_few_events_until_it_is_quiet() {
             .iter()
             .all(|event| event.weight != Weight::Trace)
     );
+
     let quiet = session.frame();
     assert!(quiet.events_replaced && quiet.events.len() > fast.events.len());
     let shown = session.timeline.cursor();
     session.seek(shown, 0);
     assert_eq!(quiet.events, session.frame().events);
+
     session.step_forward();
     assert!(!session.frame().events_replaced);
 }

@@ -24,14 +24,14 @@ use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::collections::BTreeMap;
 
 /// How many lines of one client are shown.
-const SHOWN: usize = 100;
+const SHOWN_LINES: usize = 100;
 /// The minimum number of a client's newest lines that are kept. Older ones are dropped, because
 /// nothing else bounds a subscriber's messages.
-const KEPT: usize = 20_000;
+const KEPT_LINES: usize = 20_000;
 /// How long after another prompt's reply a blocked or subscribed client may still get something.
-const SOON: Duration = Duration::millis(50);
-/// The time that replaces `SOON` while the client's server has not applied that reply's entry.
-const LATE: Duration = Duration::millis(1_000);
+const WAKE_WINDOW: Duration = Duration::millis(50);
+/// Replaces `WAKE_WINDOW` while the client's server has not applied that reply's entry.
+const LAGGING_WAKE_WINDOW: Duration = Duration::millis(1_000);
 
 #[derive(Debug, Default)]
 pub(super) struct Transcripts(BTreeMap<ClientId, Transcript>);
@@ -43,11 +43,11 @@ struct Transcript(Vec<Line>);
 #[derive(Debug)]
 struct Line {
     step: u64,
-    what: What,
+    kind: LineKind,
 }
 
 #[derive(Debug)]
-enum What {
+enum LineKind {
     Command(Command),
     Message(Output),
     Opened(NodeId),
@@ -62,13 +62,25 @@ struct Command {
     sent: Instant,
     /// The connection's state when the command was sent.
     state: ConnectionState,
-    /// For a blocking command, each step that changed the number of its open requests to the
-    /// cluster, with the new number.
-    requests: Vec<(u64, u32)>,
+    /// For a blocking command, each change in the number of its open requests to the cluster.
+    requests: Vec<RequestCount>,
     /// The step in which a blocking command first found nothing.
     slept: Option<u64>,
-    /// The step of its reply, or that in which its connection was closed.
-    ended: Option<(u64, Option<Box<Reply>>)>,
+    ended: Option<CommandEnd>,
+}
+
+/// How many requests a command has open after a step.
+#[derive(Debug)]
+struct RequestCount {
+    step: u64,
+    open: u32,
+}
+
+#[derive(Debug)]
+struct CommandEnd {
+    step: u64,
+    /// The reply, or `None` if the connection was closed first.
+    reply: Option<Box<Reply>>,
 }
 
 #[derive(Debug)]
@@ -100,19 +112,20 @@ impl Transcripts {
                 ..
             } = &**action
         {
-            (sender, inputs) = (Some(*client), lines.clone().into_iter());
+            sender = Some(*client);
+            inputs = lines.clone().into_iter();
         }
 
         for event in step.traffic() {
             if event.connection == PROMPT {
                 let transcript = self.0.entry(event.client).or_default();
-                transcript.add((world, step), event.client, &event.traffic, &mut inputs);
+                transcript.add(world, step, event.client, &event.traffic, &mut inputs);
             }
         }
         if let Some(client) = sender {
             let lines = inputs.map(|input| Line {
                 step: step.number,
-                what: What::NotSent(input),
+                kind: LineKind::NotSent(input),
             });
             self.0.entry(client).or_default().0.extend(lines);
         }
@@ -125,9 +138,9 @@ impl Transcripts {
         for Transcript(lines) in self.0.values_mut() {
             lines.truncate(lines.partition_point(|line| line.step <= step));
             for command in lines.iter_mut().filter_map(Line::command_mut) {
-                command.requests.retain(|(at, _)| *at <= step);
+                command.requests.retain(|count| count.step <= step);
                 command.slept.take_if(|at| *at > step);
-                command.ended.take_if(|(at, _)| *at > step);
+                command.ended.take_if(|end| end.step > step);
             }
         }
     }
@@ -138,13 +151,16 @@ impl Transcripts {
     }
 
     fn until(&self, client: ClientId, step: u64) -> &[Line] {
-        let lines = self.0.get(&client).map_or(&[][..], |it| &it.0);
+        let lines = self
+            .0
+            .get(&client)
+            .map_or(&[][..], |transcript| &transcript.0);
         &lines[..lines.partition_point(|line| line.step <= step)]
     }
 
     /// Tells whether another prompt got a reply so recently that its command (a push or a PUBLISH,
     /// say) may still wake this client, which waits at `server`.
-    fn may_reach(&self, (client, server): (ClientId, &Node), step: u64, now: Instant) -> bool {
+    fn may_reach(&self, client: ClientId, server: &Node, step: u64, now: Instant) -> bool {
         let applied = server.replica().map(|replica| replica.applied().index);
         let others = self.0.keys().filter(|other| **other != client);
         let mut replies = others.filter_map(|other| {
@@ -152,7 +168,12 @@ impl Transcripts {
         });
         replies.any(|reply| {
             let is_behind = applied < Some(reply.applied);
-            now.since(reply.time) < if is_behind { LATE } else { SOON }
+            let window = if is_behind {
+                LAGGING_WAKE_WINDOW
+            } else {
+                WAKE_WINDOW
+            };
+            now.since(reply.time) < window
         })
     }
 }
@@ -160,14 +181,15 @@ impl Transcripts {
 impl Transcript {
     fn add(
         &mut self,
-        (world, step): (&World, &Step),
+        world: &World,
+        step: &Step,
         client: ClientId,
         traffic: &Traffic,
         inputs: &mut impl Iterator<Item = String>,
     ) {
-        let what = match traffic {
-            Traffic::Opened { server, .. } => What::Opened(*server),
-            Traffic::Sent(_) => What::Command(Command {
+        let kind = match traffic {
+            Traffic::Opened { server, .. } => LineKind::Opened(*server),
+            Traffic::Sent(_) => LineKind::Command(Command {
                 input: inputs.next().unwrap_or_default(),
                 sent: step.time,
                 state: self.state(),
@@ -185,25 +207,31 @@ impl Transcript {
                     applied: applied.unwrap_or(Index::ZERO),
                 };
                 if let Some(oldest) = self.open_commands().last() {
-                    oldest.ended = Some((step.number, Some(reply.into())));
+                    oldest.ended = Some(CommandEnd {
+                        step: step.number,
+                        reply: Some(reply.into()),
+                    });
                 }
                 return;
             }
-            Traffic::Message(encoded) => What::Message(Output::new(encoded, step, client)),
+            Traffic::Message(encoded) => LineKind::Message(Output::new(encoded, step, client)),
             Traffic::Closed(by) => {
                 let note = self.closed(client, *by, step.number);
                 for command in self.open_commands() {
-                    command.ended = Some((step.number, None));
+                    command.ended = Some(CommandEnd {
+                        step: step.number,
+                        reply: None,
+                    });
                 }
-                What::Closed(note)
+                LineKind::Closed(note)
             }
             _ => return,
         };
 
         let step = step.number;
-        self.0.push(Line { step, what });
-        if self.0.len() > 2 * KEPT {
-            self.0.drain(..KEPT);
+        self.0.push(Line { step, kind });
+        if self.0.len() > 2 * KEPT_LINES {
+            self.0.drain(..KEPT_LINES);
         }
     }
 
@@ -216,32 +244,32 @@ impl Transcript {
     /// Returns the connection's state after its latest reply.
     fn state(&self) -> ConnectionState {
         let mut lines = self.0.iter().rev();
-        let state = lines.find_map(|line| match &line.what {
-            What::Command(command) => Some(command.reply(u64::MAX)?.state),
-            What::Opened(_) => Some(ConnectionState::default()),
-            What::Message(_) | What::Closed(_) | What::NotSent(_) => None,
+        let state = lines.find_map(|line| match &line.kind {
+            LineKind::Command(command) => Some(command.reply(u64::MAX)?.state),
+            LineKind::Opened(_) => Some(ConnectionState::default()),
+            LineKind::Message(_) | LineKind::Closed(_) | LineKind::NotSent(_) => None,
         });
         state.unwrap_or_default()
     }
 
     fn closed(&self, client: ClientId, by: ClosedBy, step: u64) -> String {
-        let server = self.0.iter().rev().find_map(|line| match line.what {
-            What::Opened(server) => Some(server.to_string()),
+        let server = self.0.iter().rev().find_map(|line| match line.kind {
+            LineKind::Opened(server) => Some(server.to_string()),
             _ => None,
         });
         let server = server.unwrap_or("The server".into());
-        let what = match by {
+        let cause = match by {
             ClosedBy::Client => format!("{client} closed the connection."),
             ClosedBy::ServerDown => format!("{server} is down, so the connection was closed."),
             ClosedBy::CutOff(why) => format!("{server} closed the connection: {why}."),
             _ => format!("{server} closed the connection."),
         };
-        let doubt = if waiting(&self.0, step).is_some_and(|it| !it.sleeps(step)) {
+        let doubt = if waiting(&self.0, step).is_some_and(|command| !command.sleeps(step)) {
             " The last command may or may not have run."
         } else {
             ""
         };
-        format!("{what}{doubt} The next command connects again.")
+        format!("{cause}{doubt} The next command connects again.")
     }
 
     /// Tracks a blocking command's requests. The connection is also blocked while its server tries
@@ -254,15 +282,21 @@ impl Transcript {
         let Some(command) = self.open_commands().last() else {
             return;
         };
+
         let before = command.open_requests(step.number);
         let events = step.events.iter();
         let open = events.fold(before, |open, event| match client_event(event, client) {
             Some(ClientEvent::Invoked(operation)) if is_redis(operation) => open + 1,
-            Some(ClientEvent::Answered(it)) if is_redis(&it.operation) => open.saturating_sub(1),
+            Some(ClientEvent::Answered(answered)) if is_redis(&answered.operation) => {
+                open.saturating_sub(1)
+            }
             _ => open,
         });
         if open != before {
-            command.requests.push((step.number, open));
+            command.requests.push(RequestCount {
+                step: step.number,
+                open,
+            });
         }
         if open == 0 {
             command.slept.get_or_insert(step.number);
@@ -272,7 +306,7 @@ impl Transcript {
 
 fn client_event(event: &SimEvent, client: ClientId) -> Option<&ClientEvent> {
     match &event.kind {
-        SimEventKind::Client(what) if event.place == Place::Client(client) => Some(what),
+        SimEventKind::Client(kind) if event.place == Place::Client(client) => Some(kind),
         _ => None,
     }
 }
@@ -283,20 +317,22 @@ fn is_redis(operation: &Operation) -> bool {
 
 /// Returns the commands among `lines`, newest first.
 fn commands(lines: &[Line]) -> impl Iterator<Item = &Command> {
-    lines.iter().rev().filter_map(|line| match &line.what {
-        What::Command(command) => Some(command),
+    lines.iter().rev().filter_map(|line| match &line.kind {
+        LineKind::Command(command) => Some(command),
         _ => None,
     })
 }
 
 /// Returns the oldest command that has no reply after this step.
 fn waiting(lines: &[Line], step: u64) -> Option<&Command> {
-    commands(lines).take_while(|it| it.waits(step)).last()
+    commands(lines)
+        .take_while(|command| command.waits(step))
+        .last()
 }
 
 /// Returns the latest step up to `step` that changed the lines, or 0.
 fn changed_at(lines: &[Line], step: u64) -> u64 {
-    let mut ends = commands(lines).filter_map(|command| Some(command.ended.as_ref()?.0));
+    let mut ends = commands(lines).filter_map(|command| Some(command.ended.as_ref()?.step));
     let slept = waiting(lines, step).and_then(|command| command.slept);
     let changes = [
         lines.last().map(|line| line.step),
@@ -311,17 +347,21 @@ fn caption(client: ClientId, lines: &[Line], step: u64) -> Option<String> {
     lines
         .iter()
         .rev()
-        .take(SHOWN)
-        .find_map(|line| match &line.what {
-            What::Command(Command {
-                ended: Some((at, Some(reply))),
+        .take(SHOWN_LINES)
+        .find_map(|line| match &line.kind {
+            LineKind::Command(Command {
+                ended:
+                    Some(CommandEnd {
+                        step: at,
+                        reply: Some(reply),
+                    }),
                 ..
             }) if *at == step => Some(words::reply(client, &reply.output.encoded)),
-            What::Command(command) if command.slept == Some(step) => Some(words::waits(client)),
+            LineKind::Command(command) if command.slept == Some(step) => Some(words::waits(client)),
             _ if line.step != step => None,
-            What::Command(command) => Some(words::sends(client, &command.input)),
-            What::Message(output) => Some(words::message(client, &output.encoded)),
-            What::Opened(_) | What::Closed(_) | What::NotSent(_) => None,
+            LineKind::Command(command) => Some(words::sends(client, &command.input)),
+            LineKind::Message(output) => Some(words::message(client, &output.encoded)),
+            LineKind::Opened(_) | LineKind::Closed(_) | LineKind::NotSent(_) => None,
         })
 }
 
@@ -347,17 +387,17 @@ fn is_subscribed(state: ConnectionState) -> bool {
 
 impl Command {
     fn reply(&self, step: u64) -> Option<&Reply> {
-        let (_, reply) = self.ended.as_ref().filter(|(at, _)| *at <= step)?;
-        reply.as_deref()
+        let end = self.ended.as_ref().filter(|end| end.step <= step)?;
+        end.reply.as_deref()
     }
 
     fn waits(&self, step: u64) -> bool {
-        self.ended.as_ref().is_none_or(|(at, _)| *at > step)
+        self.ended.as_ref().is_none_or(|end| end.step > step)
     }
 
     fn open_requests(&self, step: u64) -> u32 {
-        let latest = self.requests.iter().rfind(|(at, _)| *at <= step);
-        latest.map_or(0, |(_, open)| *open)
+        let latest = self.requests.iter().rfind(|count| count.step <= step);
+        latest.map_or(0, |count| count.open)
     }
 
     /// Tells whether a blocking command has found nothing, and has no request to the cluster open.
@@ -381,10 +421,15 @@ impl Output {
     /// Pairs an output with the event that caused it: the cluster's answer for a reply, or the
     /// applied entry for a published message.
     fn new(encoded: &Bytes, step: &Step, client: ClientId) -> Output {
-        let is_answer =
-            |it: &SimEvent| matches!(client_event(it, client), Some(ClientEvent::Answered(_)));
-        let is_applied =
-            |it: &SimEvent| matches!(it.kind, SimEventKind::Replica(ReplicaEvent::Applied { .. }));
+        let is_answer = |event: &SimEvent| {
+            matches!(client_event(event, client), Some(ClientEvent::Answered(_)))
+        };
+        let is_applied = |event: &SimEvent| {
+            matches!(
+                event.kind,
+                SimEventKind::Replica(ReplicaEvent::Applied { .. })
+            )
+        };
         let place = step.events.iter().rposition(is_answer);
         let place = place.or_else(|| step.events.iter().rposition(is_applied));
         Output {
@@ -401,8 +446,8 @@ impl Output {
 
 impl Line {
     fn command_mut(&mut self) -> Option<&mut Command> {
-        match &mut self.what {
-            What::Command(command) => Some(command),
+        match &mut self.kind {
+            LineKind::Command(command) => Some(command),
             _ => None,
         }
     }
@@ -412,20 +457,22 @@ impl Line {
             step: self.step,
             ..TranscriptLine::default()
         };
-        match &self.what {
-            What::Command(command) => {
+        match &self.kind {
+            LineKind::Command(command) => {
                 line.label = label_of(client, command.state);
-                (line.input, line.waits) = (Some(command.input.clone()), command.waits(step));
+                line.input = Some(command.input.clone());
+                line.waits = command.waits(step);
                 if let Some(reply) = command.reply(step) {
                     reply.output.show(&mut line);
                     line.took = Some(reply.time.since(command.sent).0);
                 }
             }
-            What::Message(output) => output.show(&mut line),
-            What::Opened(server) => line.note = Some(format!("Connected to {server}.")),
-            What::Closed(note) => line.note = Some(note.clone()),
-            What::NotSent(input) => {
-                (line.label, line.input) = (label(client, 0, ""), Some(input.clone()));
+            LineKind::Message(output) => output.show(&mut line),
+            LineKind::Opened(server) => line.note = Some(format!("Connected to {server}.")),
+            LineKind::Closed(note) => line.note = Some(note.clone()),
+            LineKind::NotSent(input) => {
+                line.label = label(client, 0, "");
+                line.input = Some(input.clone());
                 line.note = Some("Not sent: the server is down.".into());
             }
         }
@@ -440,9 +487,9 @@ impl Session {
         let step = self.timeline.world().steps();
         let id = ClientId(client);
         let asked = self.prompt(client).exchanges.into_iter();
-        let mut lines = Vec::from_iter(asked.flat_map(|one| exchanges::lines(id, one)));
+        let mut lines = Vec::from_iter(asked.flat_map(|exchange| exchanges::lines(id, exchange)));
         let own = self.log.transcripts.until(id, step);
-        let newest = &own[own.len().saturating_sub(SHOWN)..];
+        let newest = &own[own.len().saturating_sub(SHOWN_LINES)..];
         lines.extend(newest.iter().map(|line| line.view(id, step)));
         lines.sort_by_key(|line| line.step);
         lines
@@ -454,16 +501,19 @@ impl Session {
         let transcripts = &self.log.transcripts;
         let own = transcripts.until(id, step);
         let state = world.connection(id, PROMPT);
-        let server = world
-            .server_of(id)
-            .filter(|_| state.is_some() || world.runs_application(id));
+        let is_connected = state.is_some() || world.runs_application(id);
+        let server = if is_connected {
+            world.server_of(id)
+        } else {
+            None
+        };
         let state = state.unwrap_or_default();
 
         let command = waiting(own, step);
         let is_busy = command.is_some_and(|command| !command.sleeps(step));
-        let listens_at = server.filter(|_| command.is_some() || is_subscribed(state));
+        let is_listening = command.is_some() || is_subscribed(state);
         let now = self.timeline.cursor();
-        let may_hear = |server| transcripts.may_reach((id, world.node(server)), step, now);
+        let may_hear = |server| transcripts.may_reach(id, world.node(server), step, now);
         let changed_at = changed_at(own, step).max(self.log.exchanges.changed_at(id, step));
         PromptState {
             client: id.0,
@@ -475,7 +525,7 @@ impl Session {
                 sent: command.sent.0,
                 waits_for: command.awaited(step),
             }),
-            expects_more: is_busy || listens_at.is_some_and(may_hear),
+            expects_more: is_busy || (is_listening && server.is_some_and(may_hear)),
             changed_at,
             caption: caption(id, own, changed_at),
         }

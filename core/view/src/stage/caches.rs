@@ -22,7 +22,7 @@ fn skips_entries(replica: &Replica) -> bool {
 
 /// Tells whether the server has applied an uncommitted entry of its log, which only an injected bug
 /// allows.
-fn is_early(replica: &Replica) -> bool {
+fn has_applied_uncommitted(replica: &Replica) -> bool {
     replica.applied().index > replica.raft().commit() && !skips_entries(replica)
 }
 
@@ -30,12 +30,12 @@ fn is_early(replica: &Replica) -> bool {
 /// only committed entries.
 pub(crate) fn newest(world: &World) -> Option<&Replica> {
     let running = world.nodes().iter().filter_map(Node::replica);
-    running.max_by_key(|it| {
+    running.max_by_key(|replica| {
         (
-            !skips_entries(it),
-            !is_early(it),
-            it.applied().index,
-            world.leader() == Some(it.raft().id()),
+            !skips_entries(replica),
+            !has_applied_uncommitted(replica),
+            replica.applied().index,
+            world.leader() == Some(replica.raft().id()),
         )
     })
 }
@@ -55,7 +55,7 @@ impl Caches<'_> {
         let log_time = replica.log_time(node.clock().at(self.now));
         let title = match applied {
             _ if skips_entries(replica) => format!("cache, claims entry {applied}"),
-            _ if is_early(replica) => "cache, not committed".into(),
+            _ if has_applied_uncommitted(replica) => "cache, not committed".into(),
             0 => "cache, empty".into(),
             _ => format!("cache, to entry {applied}"),
         };
@@ -71,33 +71,40 @@ impl Caches<'_> {
     fn value(&self, replica: &Replica, key: &Key, log_time: LogTime) -> StageValue {
         let held = key.get(replica.cache());
         let applied = replica.applied().index;
-        let change = self.recent.keys.iter().find(|it| it.key == *key);
-        let done = change.filter(|it| it.index <= applied);
+        let change = self.recent.keys.iter().find(|change| change.key == *key);
+        let done = change.filter(|change| change.index <= applied);
         // The index of the entry that last wrote or removed the key on this server.
-        let changed_by = held.map(|it| it.version).or(done.map(|it| it.index.0));
+        let changed_by = held
+            .map(|entry| entry.version)
+            .or(done.map(|change| change.index.0));
         let advance = self.recent.applied.get(&replica.raft().id());
-        let is_new = advance
-            .is_some_and(|it| changed_by > Some(it.from.0) && self.now.since(it.time) < NEW_FOR);
+        let is_new = advance.is_some_and(|advance| {
+            changed_by > Some(advance.from.0) && self.now.since(advance.time) < NEW_FOR
+        });
 
         let contents = |entry: &Entry| (entry.version, value_text(entry));
-        let state = match held.map(contents) == key.get(self.newest.cache()).map(contents) {
-            _ if is_early(replica) && changed_by > Some(replica.raft().commit().0) => {
+        let matches_newest = held.map(contents) == key.get(self.newest.cache()).map(contents);
+        let state =
+            if has_applied_uncommitted(replica) && changed_by > Some(replica.raft().commit().0) {
                 ValueState::Uncommitted
-            }
-            true if is_new => ValueState::New,
-            true => ValueState::Current,
-            false if self.has_failed_check && applied >= self.newest.applied().index => {
+            } else if matches_newest && is_new {
+                ValueState::New
+            } else if matches_newest {
+                ValueState::Current
+            } else if self.has_failed_check && applied >= self.newest.applied().index {
                 ValueState::Wrong
-            }
-            false => ValueState::Behind,
-        };
+            } else {
+                ValueState::Behind
+            };
 
         let absent = done
-            .and_then(|it| it.removed)
+            .and_then(|change| change.removed)
             .map_or("no key", removal_text);
         // When the expiry was set, or 0 if that is no longer known.
-        let since = change.and_then(|it| it.expiry).map_or(0, |it| it.0.0);
-        let percent_left = held.and_then(|it| it.expires).map(|end| {
+        let since = change
+            .and_then(|change| change.expiry)
+            .map_or(0, |expiry| expiry.set_at.0);
+        let percent_left = held.and_then(|entry| entry.expires).map(|end| {
             let left = end.0.saturating_sub(log_time.0);
             let whole = end.0.saturating_sub(since);
             left.div_ceil((whole / 100).max(1)).min(100)
@@ -109,7 +116,7 @@ impl Caches<'_> {
             state,
             percent_left,
             time_left: held
-                .and_then(|it| it.expires)
+                .and_then(|entry| entry.expires)
                 .map(|end| span(Duration::micros(end.0.saturating_sub(log_time.0)))),
         }
     }

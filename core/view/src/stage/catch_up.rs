@@ -22,7 +22,10 @@ pub(super) fn progress(world: &World, node: NodeId) -> Option<&Progress> {
     let Role::Leader(leader) = leader(world)?.role() else {
         return None;
     };
-    leader.progress.iter().find(|it| it.node == node)
+    leader
+        .progress
+        .iter()
+        .find(|progress| progress.node == node)
 }
 
 impl CatchUps {
@@ -50,8 +53,8 @@ impl CatchUps {
 
         let progress = progress(world, node)?;
         let last = leader(world)?.log().last().index;
-        if let ProgressState::Snapshot(it) = &progress.state {
-            return Some(catch_up.of_snapshot(node, (it.acknowledged, it.total), now));
+        if let ProgressState::Snapshot(transfer) = &progress.state {
+            return Some(catch_up.of_snapshot(node, transfer.acknowledged, transfer.total, now));
         }
         let text = match last.0.saturating_sub(progress.matched.0) {
             1 => "1 entry behind".into(),
@@ -67,12 +70,7 @@ impl CatchUps {
 }
 
 impl CatchUp {
-    fn of_snapshot(
-        &self,
-        node: NodeId,
-        (received, total): (u64, u64),
-        now: Instant,
-    ) -> CatchUpView {
+    fn of_snapshot(&self, node: NodeId, received: u64, total: u64, now: Instant) -> CatchUpView {
         let what = match (self.snapshots, self.snapshots % 10) {
             (..=1, _) => "snapshot".into(),
             (n, 1) if n % 100 != 11 => format!("{n}st snapshot"),

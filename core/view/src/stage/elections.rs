@@ -15,33 +15,36 @@ pub(crate) fn is_new_enough(world: &World, node: &Node) -> Option<bool> {
     let raft = node.replica()?.raft();
     let may_elect = world.are_timers_held() || world.leader().is_none();
     // Claim nothing for a recording, which may lack the other servers' logs.
-    raft.election_timer()
-        .filter(|_| may_elect && !world.is_replay())?;
+    if raft.election_timer().is_none() || !may_elect || world.is_replay() {
+        return None;
+    }
 
     let last_of = |other: &Node| match other.replica() {
         Some(replica) => replica.raft().log().last(),
         None => other
             .device()
             .stored()
-            .map_or(Position::ZERO, |it| it.last()),
+            .map_or(Position::ZERO, |stored| stored.last()),
     };
     let no_newer = world
         .nodes()
         .iter()
-        .filter(|it| last_of(it) <= raft.log().last());
+        .filter(|other| last_of(other) <= raft.log().last());
     let voters = Vec::from_iter(no_newer.map(Node::id));
     Some(election(raft.membership(), &voters) == Election::Won)
 }
 
 /// Tells whether an entry is one of the given logs, and not one that a leader has added in the run.
 pub(crate) fn is_given(world: &World, entry: Position) -> bool {
-    world.given_logs().is_some_and(|it| entry.term <= it.term)
+    world
+        .given_logs()
+        .is_some_and(|table| entry.term <= table.term)
 }
 
 /// Describes the given logs of a run. With `hides_answers`, it calls no entry safe.
 pub(crate) fn table(world: &World, hides_answers: bool) -> Option<StageTable> {
     let table = world.given_logs()?;
-    let safe = || table.safe_entries().iter().map(|it| it.0).collect();
+    let safe = || table.safe_entries().iter().map(|index| index.0).collect();
     Some(StageTable {
         text: table.to_string(),
         is_at_rest: world.actions_done() == 0,

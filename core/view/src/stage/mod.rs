@@ -136,7 +136,7 @@ impl Recent {
             world
                 .nodes()
                 .iter()
-                .filter_map(|it| Some(it.replica()?.raft().log()))
+                .filter_map(|node| Some(node.replica()?.raft().log()))
         };
         let mut found = SmallMap::new();
         for Index(end) in logs().map(|log| log.last().index) {
@@ -145,9 +145,14 @@ impl Recent {
             let around = logs().flat_map(|log| log.range(after, last));
             found.extend(around.map(|entry| (entry.position, entry)));
         }
+
         found.retain(|at, _| !elections::is_given(world, *at));
-        found.retain(|at, _| self.entries.iter().all(|it| it.0.position != *at));
-        Vec::from_iter(found.values().map(|it| self.entry(it, None, followed)))
+        found.retain(|at, _| self.entries.iter().all(|(entry, _)| entry.position != *at));
+        Vec::from_iter(
+            found
+                .values()
+                .map(|entry| self.entry(entry, None, followed)),
+        )
     }
 
     /// Returns the text in the cell of the newest entry at this index.
@@ -155,7 +160,7 @@ impl Recent {
         let (entry, leader) = self
             .entries
             .iter()
-            .rfind(|it| it.0.position.index == index)?;
+            .rfind(|(entry, _)| entry.position.index == index)?;
         Some(self.entry(entry, Some(*leader), None).text)
     }
 
@@ -166,7 +171,9 @@ impl Recent {
             index: entry.position.index.0,
             term: entry.position.term.0,
             text: match entry.payload {
-                Payload::Noop => leader.map_or("new leader".into(), |it| format!("{it} leads")),
+                Payload::Noop => {
+                    leader.map_or("new leader".into(), |leader| format!("{leader} leads"))
+                }
                 Payload::Membership(ref members) => {
                     self.members_label(entry.position.index, members)
                 }
@@ -176,8 +183,8 @@ impl Recent {
                 .clone()
                 .flat_map(Key::all_of)
                 .next()
-                .map(|it| it.name()),
-            is_followed: followed.is_some_and(|key| carried.any(|it| key.is_in(it))),
+                .map(|key| key.name()),
+            is_followed: followed.is_some_and(|key| carried.any(|request| key.is_in(request))),
             is_housekeeping: command.as_ref().is_some_and(is_housekeeping),
         }
     }
@@ -188,17 +195,18 @@ impl Recent {
             .entries
             .iter()
             .rev()
-            .filter(|it| it.0.position.index < index);
-        let before = earlier.find_map(|it| match &it.0.payload {
+            .filter(|(entry, _)| entry.position.index < index);
+        let before = earlier.find_map(|(entry, _)| match &entry.payload {
             Payload::Membership(before) => Some(on_hold(before)),
             _ => None,
         });
         let before = before.unwrap_or_default();
+
         let now = on_hold(members);
-        let held = now.iter().find(|it| !before.contains(it));
+        let held = now.iter().find(|id| !before.contains(id));
         let restored = before
             .iter()
-            .find(|it| !now.contains(it) && members.is_voter(**it));
+            .find(|id| !now.contains(id) && members.is_voter(**id));
         match (held, restored) {
             (Some(node), _) => format!("{node}: vote on hold"),
             (_, Some(node)) => format!("{node}: vote counts"),
@@ -212,8 +220,8 @@ impl Recent {
                 snapshot
                     .values
                     .iter()
-                    .find(|it| it.0 == *key)
-                    .map(|it| it.1.clone())
+                    .find(|(saved, _)| saved == key)
+                    .map(|(_, value)| value.clone())
             };
             StageSnapshot {
                 server: server.0,
@@ -232,20 +240,21 @@ impl Recent {
             let (entry, _) = self
                 .entries
                 .iter()
-                .rfind(|it| it.0.position.index == index)?;
+                .rfind(|(entry, _)| entry.position.index == index)?;
             Some(EventSubject {
                 time: time.0,
                 kind: "committed",
                 command: label(&command_of(entry)?),
             })
         });
+
         let answers = world.clients().iter().filter_map(Client::last_answer);
         let answer = answers
-            .max_by_key(|it| it.answered_at)
-            .map(|it| EventSubject {
-                time: it.answered_at.0,
+            .max_by_key(|answer| answer.answered_at)
+            .map(|answer| EventSubject {
+                time: answer.answered_at.0,
                 kind: "answered",
-                command: sent_label(&it.operation),
+                command: sent_label(&answer.operation),
             });
         commit.into_iter().chain(answer).collect()
     }
@@ -256,30 +265,32 @@ impl Recent {
         let created = self
             .created
             .get(&client.id())
-            .filter(|it| it.key == *lock)?;
-        Some(
-            created
-                .version
-                .map_or("holds the lock".into(), |it| format!("lock, token {it}")),
-        )
+            .filter(|created| created.key == *lock)?;
+        Some(created.version.map_or("holds the lock".into(), |token| {
+            format!("lock, token {token}")
+        }))
     }
 }
 
 /// Describes a client's open or last request. `asked` is the server that it asked last.
 pub(crate) fn client(client: &Client, asked: NodeId) -> StageClient {
-    let current = client.current().map(|it| it.0);
+    let current = client.current().map(|(request, ..)| request);
     let last = client.last_answer();
     let mut view = StageClient::default();
-    if let Some(request) = current.or(last.map(|it| &*it.operation)) {
+    if let Some(request) = current.or(last.map(|answer| &*answer.operation)) {
         view.command = sent_label(request);
         view.key = Key::all_of(&request.into()).first().map(Key::name);
     }
-    let reply = last.map(|it| told(&it.result));
+
+    let reply = last.map(|answer| told(&answer.result));
     if let Some(request) = current {
         view.short = short(request);
         let is_busy = client.queued() > 0 || client.has_workload();
-        (view.told, view.waits) = (format!("waits for {asked}"), true);
-        view.previous = reply.filter(|_| is_busy).map(|it| it.0);
+        view.told = format!("waits for {asked}");
+        view.waits = true;
+        if is_busy {
+            view.previous = reply.map(|(text, _)| text);
+        }
     } else {
         (view.told, view.tone) = reply.unwrap_or_default();
     }

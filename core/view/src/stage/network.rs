@@ -19,7 +19,7 @@ pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
     let config = &world.current_scenario().network;
     let mut sites = Vec::from_iter(network.sites().iter().map(|(name, nodes)| StageSite {
         name: name.clone(),
-        servers: nodes.iter().map(|it| it.0).collect(),
+        servers: nodes.iter().map(|id| id.0).collect(),
         labels: Vec::new(),
     }));
     sites.sort_by_key(|site| site.servers.iter().min().copied());
@@ -29,13 +29,16 @@ pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
         ..site.clone()
     };
 
-    let connections = sites.iter().enumerate().flat_map(|(place, one)| {
+    let connections = sites.iter().enumerate().flat_map(|(place, site)| {
         let others = sites[place + 1..].iter();
-        others.map(|other| Route::Connection(one.name.clone(), other.name.clone()))
+        others.map(|other| Route::Connection(site.name.clone(), other.name.clone()))
     });
     let limited = network.limited_routes();
     // List a link that is limited in both directions only once.
-    let is_first = |route: &&Route| matches!(route, Route::Link(from, to) if from < to || !limited.contains_key(&route.reversed()));
+    let is_first = |route: &&Route| match route {
+        Route::Link(from, to) => from < to || !limited.contains_key(&route.reversed()),
+        Route::Connection(..) => false,
+    };
     let routes = connections.chain(limited.keys().filter(is_first).cloned());
 
     let usual = LinkLimits {
@@ -60,18 +63,19 @@ fn link(world: &World, route: Route, now: Instant) -> StageLink {
         ways.reverse();
     }
 
-    let usage = ways.iter().filter_map(|it| network.usage(it, now));
-    let usage = usage.max_by_key(|it| (it.busy_percent, it.bytes));
+    let usage = ways.iter().filter_map(|way| network.usage(way, now));
+    let usage = usage.max_by_key(|usage| (usage.busy_percent, usage.bytes));
     let [back, there] = ways
         .each_ref()
-        .map(|it| limited.get(it).cloned().unwrap_or_default());
+        .map(|way| limited.get(way).cloned().unwrap_or_default());
     let own = values(&there);
     let lost = |ppm: u32| format!("{}% lost", f64::from(ppm) / 10_000.0);
     let words = [
         own.latency.clone(),
-        there.bandwidth.map(|it| it.to_string()),
-        there.loss_ppm.filter(|it| *it > 0).map(lost),
+        there.bandwidth.map(|bandwidth| bandwidth.to_string()),
+        there.loss_ppm.filter(|ppm| *ppm > 0).map(lost),
     ];
+
     let [_, route] = ways;
     StageLink {
         ends: match route {
@@ -84,11 +88,11 @@ fn link(world: &World, route: Route, now: Instant) -> StageLink {
         own,
         words: words.into_iter().flatten().collect(),
         is_one_way: there != back,
-        busy_percent: usage.as_ref().map_or(0, |it| it.busy_percent),
+        busy_percent: usage.as_ref().map_or(0, |usage| usage.busy_percent),
         filled_by: usage
             .as_ref()
-            .filter(|it| it.busy_percent >= FULL_PERCENT)
-            .map(|it| load(world, it)),
+            .filter(|usage| usage.busy_percent >= FULL_PERCENT)
+            .map(|usage| load(world, usage)),
         usage: usage.as_ref().map(usage_text).unwrap_or_default(),
     }
 }
@@ -101,7 +105,7 @@ fn values(limits: &LinkLimits) -> LinkValues {
     LinkValues {
         latency: limits.latency.as_ref().map(spaced),
         delay: limits.latency.as_ref().map(median),
-        bandwidth: limits.bandwidth.map(|it| it.0),
+        bandwidth: limits.bandwidth.map(|bandwidth| bandwidth.0),
         loss_ppm: limits.loss_ppm,
     }
 }
@@ -117,11 +121,13 @@ fn spaced(latency: &Latency) -> String {
 
 /// Names the traffic that fills a link: `the snapshot for n5`.
 fn load(world: &World, usage: &LinkUsage) -> String {
-    let mut states = usage.receivers.iter().filter_map(|it| progress(world, *it));
-    let what = match states.any(|it| matches!(it.state, ProgressState::Snapshot(_))) {
-        _ if usage.is_of_requests => "requests",
-        true => "the snapshot",
-        false => "entries",
+    let mut states = usage.receivers.iter().filter_map(|id| progress(world, *id));
+    let what = if usage.is_of_requests {
+        "requests"
+    } else if states.any(|progress| matches!(progress.state, ProgressState::Snapshot(_))) {
+        "the snapshot"
+    } else {
+        "entries"
     };
     match &usage.receivers[..] {
         few @ ([_] | [_, _]) => format!("{what} for {}", list(few)),

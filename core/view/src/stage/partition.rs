@@ -27,25 +27,25 @@ pub(super) fn of_world(world: &World, now: Instant) -> Vec<StageSide> {
     let server = |node: &Node| Server {
         view: screen::node(world, node),
         is_stalled: reach::working(node).is_none(),
-        may_campaign: node.replica().is_some_and(|it| it.raft().may_campaign()),
-    };
-    // A link that is not cut may still lose every message (a million ppm), or block large ones.
-    let is_broken = |from, to| {
-        let network = world.network();
-        let from = NodeId(from);
-        let to = NodeId(to);
-        let usual = world.current_scenario().network.loss_ppm;
-        network.limits(from, to).loss_ppm.unwrap_or(usual) == 1_000_000
-            || [from, to]
-                .iter()
-                .all(|it| network.message_limit_at(*it).is_some())
+        may_campaign: node
+            .replica()
+            .is_some_and(|replica| replica.raft().may_campaign()),
     };
     sides(
         world.nodes().iter().map(server),
         &screen::cuts(world),
-        is_broken,
+        |from, to| is_link_broken(world, NodeId(from), NodeId(to)),
         now,
     )
+}
+
+/// Tells whether a link loses every message (a million ppm) or blocks large ones, cut or not.
+fn is_link_broken(world: &World, from: NodeId, to: NodeId) -> bool {
+    let network = world.network();
+    let usual_loss = world.current_scenario().network.loss_ppm;
+    let loses_all = network.limits(from, to).loss_ppm.unwrap_or(usual_loss) == 1_000_000;
+    let limits_size = |server| network.message_limit_at(server).is_some();
+    loses_all || (limits_size(from) && limits_size(to))
 }
 
 /// Returns the sides of a clean partition, in which all links between sides are cut and all others
@@ -62,7 +62,7 @@ pub(crate) fn sides(
 
     let servers = Vec::from_iter(servers);
     let is_cut = |from, to| cuts.contains(&CutView { from, to });
-    let ids = || servers.iter().map(|it| it.view.id);
+    let ids = || servers.iter().map(|server| server.view.id);
     // The first server that a server reaches identifies its side.
     let first_reached = |from| ids().find(|to| !is_cut(from, *to));
     let is_clean = |from, to| {
@@ -77,39 +77,21 @@ pub(crate) fn sides(
     }
 
     let side = |first| {
-        Side(
-            servers
-                .iter()
-                .filter(|it| !is_cut(first, it.view.id))
-                .collect(),
-        )
+        let reached = servers
+            .iter()
+            .filter(|server| !is_cut(first, server.view.id));
+        Side(reached.collect())
     };
     let sides = Vec::from_iter(ids().filter(|id| first_reached(*id) == Some(*id)).map(side));
 
-    let winner = sides.iter().find_map(|it| it.winner(now)).map(|it| it.0);
-    let view = |side: &Side<'_>| {
-        let own = side.winner(now);
-        // A side that can't win is counted by the winning side's membership, because it may have
-        // missed a change of members. Without a winner, the newest log decides.
-        let counter = (own.map(|it| it.0).or(winner))
-            .or_else(|| best_informed(side.0.iter().copied()))
-            .or_else(|| best_informed(servers.iter()));
-        let can = match own {
-            Some((_, can)) => can,
-            None if counter.is_some_and(|it| side.has_majority(it, |_| true)) => {
-                "can't elect a leader"
-            }
-            None => "no majority",
-        };
-        StageSide {
-            servers: side.0.iter().map(|it| it.view.id).collect(),
-            majority: own.is_some(),
-            share: counter.map(|it| side.share(it)).unwrap_or_default(),
-            can,
-            is_down: !side.0.iter().any(|it| it.runs()),
-        }
-    };
-    sides.iter().map(view).collect()
+    let winner = sides
+        .iter()
+        .find_map(|side| side.winner(now))
+        .map(|(server, _)| server);
+    sides
+        .iter()
+        .map(|side| side.view(winner, &servers, now))
+        .collect()
 }
 
 /// Returns a site's labels, the longest first. It has them only if its side consists of whole
@@ -122,14 +104,25 @@ pub(super) fn site_labels(
     let is_on = |site: &StageSite, side: &StageSide| {
         site.servers.iter().all(|id| side.servers.contains(id))
     };
-    let Some(side) = sides.iter().find(|it| is_on(site, it) && !it.is_down) else {
+    let Some(side) = sides.iter().find(|side| is_on(site, side) && !side.is_down) else {
         return Vec::new();
     };
-    let whole = sites.iter().filter(|it| is_on(it, side));
-    if whole.clone().map(|it| it.servers.len()).sum::<usize>() < side.servers.len() {
+
+    let whole = sites.iter().filter(|other| is_on(other, side));
+    if whole
+        .clone()
+        .map(|other| other.servers.len())
+        .sum::<usize>()
+        < side.servers.len()
+    {
         return Vec::new();
     }
-    let others = Vec::from_iter(whole.map(|it| &it.name).filter(|it| **it != site.name));
+
+    let others = Vec::from_iter(
+        whole
+            .map(|other| &other.name)
+            .filter(|name| **name != site.name),
+    );
     let with = if others.is_empty() {
         String::new()
     } else {
@@ -147,9 +140,9 @@ fn log_end(server: &NodeView) -> (u64, u64) {
 /// or new knows no voters.
 fn best_informed<'s>(servers: impl Iterator<Item = &'s Server>) -> Option<&'s NodeView> {
     let informed = servers
-        .map(|it| &it.view)
-        .filter(|it| !it.membership.voters.is_empty());
-    informed.max_by_key(|it| log_end(it))
+        .map(|server| &server.view)
+        .filter(|view| !view.membership.voters.is_empty());
+    informed.max_by_key(|view| log_end(view))
 }
 
 impl Server {
@@ -171,30 +164,77 @@ impl Server {
 struct Side<'s>(Vec<&'s Server>);
 
 impl<'s> Side<'s> {
+    /// Describes this side. `winner` is the server that leads or can be elected, on any side.
+    fn view(&self, winner: Option<&NodeView>, all: &[Server], now: Instant) -> StageSide {
+        let own_winner = self.winner(now);
+        // A side that can't win is counted by the winning side's membership, because it may have
+        // missed a change of members. Without a winner, the newest log decides.
+        let counter = own_winner
+            .map(|(server, _)| server)
+            .or(winner)
+            .or_else(|| best_informed(self.0.iter().copied()))
+            .or_else(|| best_informed(all.iter()));
+
+        let can = match own_winner {
+            Some((_, can)) => can,
+            None if counter.is_some_and(|counter| self.has_majority(counter, |_| true)) => {
+                "can't elect a leader"
+            }
+            None => "no majority",
+        };
+        StageSide {
+            servers: self.0.iter().map(|server| server.view.id).collect(),
+            majority: own_winner.is_some(),
+            share: counter
+                .map(|counter| self.share(counter))
+                .unwrap_or_default(),
+            can,
+            is_down: !self.0.iter().any(|server| server.runs()),
+        }
+    }
+
     /// Finds a server that leads a majority or can be elected, and the words for that.
     fn winner(&self, now: Instant) -> Option<(&'s NodeView, &'static str)> {
-        let working = || self.0.iter().copied().filter(|it| it.works());
-        let leader = working().map(|it| &it.view).find(|it| {
-            it.role == RoleKind::Leader && self.has_majority(it, |voter| voter.term <= it.term)
-        });
-        let elected_at = |time: u64| {
-            let is_free =
-                |voter: &NodeView| voter.stickiness.as_ref().is_none_or(|it| it.until <= time);
-            let mut candidates = working().filter(|it| it.may_campaign).map(|it| &it.view);
-            candidates.find(|it| {
-                self.has_majority(it, |voter| log_end(voter) <= log_end(it) && is_free(voter))
-            })
+        if let Some(leader) = self.leader() {
+            return Some((leader, "can write"));
+        }
+        if let Some(candidate) = self.electable_at(now.0) {
+            return Some((candidate, "can elect a leader"));
+        }
+        Some((self.electable_at(u64::MAX)?, "can elect soon"))
+    }
+
+    /// Finds a leader that has a majority on this side.
+    fn leader(&self) -> Option<&'s NodeView> {
+        self.working().map(|server| &server.view).find(|server| {
+            server.role == RoleKind::Leader
+                && self.has_majority(server, |voter| voter.term <= server.term)
+        })
+    }
+
+    /// Finds a server for which a majority on this side would vote at `time`.
+    fn electable_at(&self, time: u64) -> Option<&'s NodeView> {
+        let is_free = |voter: &NodeView| {
+            let stickiness = voter.stickiness.as_ref();
+            stickiness.is_none_or(|stickiness| stickiness.until <= time)
         };
-        (leader.map(|it| (it, "can write")))
-            .or_else(|| Some((elected_at(now.0)?, "can elect a leader")))
-            .or_else(|| Some((elected_at(u64::MAX)?, "can elect soon")))
+        let candidates = self.working().filter(|server| server.may_campaign);
+        candidates.map(|server| &server.view).find(|candidate| {
+            self.has_majority(candidate, |voter| {
+                log_end(voter) <= log_end(candidate) && is_free(voter)
+            })
+        })
+    }
+
+    fn working(&self) -> impl Iterator<Item = &'s Server> {
+        self.0.iter().copied().filter(|server| server.works())
     }
 
     fn among(&self, voters: &[u32]) -> impl Iterator<Item = &'s Server> {
         self.0
             .iter()
             .copied()
-            .filter(|it| voters.contains(&it.view.id))
+            .filter(|server| voters.contains(&server.view.id))
     }
 
     /// Tells whether a majority of the voters in the log of `counter` is on this side and agrees.
@@ -205,13 +245,15 @@ impl<'s> Side<'s> {
             .map(|ids| Vec::from_iter(ids.iter().copied().map(NodeId)));
         Voters { incoming, outgoing }.is_quorum(|id| {
             self.among(&[id.0])
-                .any(|it| it.counts_for(counter) && agrees(&it.view))
+                .any(|server| server.counts_for(counter) && agrees(&server.view))
         })
     }
 
     fn share(&self, counter: &NodeView) -> String {
         let of = |voters: &[u32]| {
-            let counted = self.among(voters).filter(|it| it.counts_for(counter));
+            let counted = self
+                .among(voters)
+                .filter(|server| server.counts_for(counter));
             format!("{} of {}", counted.count(), voters.len())
         };
         let old = &counter.membership.outgoing;
@@ -219,13 +261,16 @@ impl<'s> Side<'s> {
         if !old.is_empty() {
             return format!("{} old and {} new", of(old), of(new));
         }
-        let left_out = self.among(new).filter(|it| !it.counts_for(counter));
+
+        let left_out = Vec::from_iter(self.among(new).filter(|server| !server.counts_for(counter)));
         // Say why voters on this side don't count: all of them are down, or one runs but can't
         // vote.
-        match left_out.map(Server::runs).max() {
-            None => of(new),
-            Some(false) => format!("{} running", of(new)),
-            Some(true) => format!("{} voting", of(new)),
+        if left_out.is_empty() {
+            of(new)
+        } else if left_out.into_iter().any(Server::runs) {
+            format!("{} voting", of(new))
+        } else {
+            format!("{} running", of(new))
         }
     }
 }

@@ -53,8 +53,13 @@ pub(super) struct ChangedKey {
     pub row: usize,
     pub index: Index,
     pub removed: Option<RemovalReason>,
-    /// When its expiry was set, and when it expires.
-    pub expiry: Option<(LogTime, LogTime)>,
+    pub expiry: Option<Expiry>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Expiry {
+    pub set_at: LogTime,
+    pub expires_at: LogTime,
 }
 
 #[derive(Debug)]
@@ -96,8 +101,8 @@ impl Recent {
                         ..Recent::default()
                     }
                 }
-                (Place::Client(id), SimEventKind::Client(ClientEvent::Answered(it))) => {
-                    self.on_answer(id, it)
+                (Place::Client(id), SimEventKind::Client(ClientEvent::Answered(answered))) => {
+                    self.on_answer(id, answered)
                 }
                 (Place::Node(id), SimEventKind::Replica(event)) => {
                     server = world.node(id).replica();
@@ -116,7 +121,7 @@ impl Recent {
         }
 
         if let Some(replica) = server {
-            self.follow(world, replica, step.time);
+            self.record_log(world, replica, step.time);
         }
         self.catch_ups.observe(world, step);
     }
@@ -125,8 +130,9 @@ impl Recent {
         let cache = replica.cache();
         match event {
             Event::SnapshotTaken { covers, .. } if *covers == replica.applied() => {
-                let value =
-                    |it: &ChangedKey| Some((it.key.clone(), value_text(it.key.get(cache)?)));
+                let value = |changed: &ChangedKey| {
+                    Some((changed.key.clone(), value_text(changed.key.get(cache)?)))
+                };
                 let snapshot = Snapshot {
                     last: covers.index,
                     time: now,
@@ -146,22 +152,24 @@ impl Recent {
                     .flat_map(Key::all_of)
                     .take(KEPT_KEYS)
                 {
-                    self.change(key, *index, cache, None);
+                    self.record_change(key, *index, cache, None);
                 }
             }
             Event::KeysRemoved { index, removed } if *index > known => {
                 for (place, gone) in removed.iter().enumerate() {
                     // The event names no database, so look for a remembered key of that name that
                     // is now gone. Of the other keys only the first is shown, as one of database 0.
-                    let mut keys = self.keys.iter().map(|it| &it.key);
+                    let mut keys = self.keys.iter().map(|changed| &changed.key);
                     let kept = keys.find(|key| key.bytes == gone.key && key.get(cache).is_none());
-                    let first = (place == 0).then(|| Key {
-                        database: 0,
-                        bytes: gone.key.clone(),
-                    });
-                    if let Some(key) = kept.cloned().or(first) {
-                        self.change(key, *index, cache, Some(gone.why));
-                    }
+                    let key = match kept {
+                        Some(key) => key.clone(),
+                        None if place == 0 => Key {
+                            database: 0,
+                            bytes: gone.key.clone(),
+                        },
+                        None => continue,
+                    };
+                    self.record_change(key, *index, cache, Some(gone.why));
                 }
             }
             Event::Raft(RaftEvent::CommitAdvanced {
@@ -175,9 +183,8 @@ impl Recent {
                 let majority = self.majority.get_or_insert_default();
                 majority.index = to.0;
                 majority.servers.clear();
-                majority
-                    .servers
-                    .extend(matched.iter().filter(|it| it.1 >= *to).map(|it| it.0.0));
+                let holders = matched.iter().filter(|(_, index)| index >= to);
+                majority.servers.extend(holders.map(|(server, _)| server.0));
             }
             Event::Raft(RaftEvent::BecameLeader { .. }) => {
                 self.inherited.clone_from(&self.majority)
@@ -188,17 +195,30 @@ impl Recent {
 
     /// Moves a changed key to the front. If it was not shown, it takes the row of the key that it
     /// displaces.
-    fn change(&mut self, key: Key, index: Index, cache: &Cache, removed: Option<RemovalReason>) {
-        let place = self.keys.iter().position(|it| it.key == key);
+    fn record_change(
+        &mut self,
+        key: Key,
+        index: Index,
+        cache: &Cache,
+        removed: Option<RemovalReason>,
+    ) {
+        let place = self.keys.iter().position(|changed| changed.key == key);
         let replaced = place.unwrap_or(SHOWN_KEYS).min(SHOWN_KEYS - 1);
-        let row = self.keys.get(replaced).map_or(self.keys.len(), |it| it.row);
+        let row = self
+            .keys
+            .get(replaced)
+            .map_or(self.keys.len(), |changed| changed.row);
+
         let before = place.and_then(|place| self.keys.remove(place).expiry);
         let expires = key.get(cache).and_then(|entry| entry.expires);
-        let expiry = expires.map(|end| {
-            before
-                .filter(|it| it.1 == end)
-                .unwrap_or((cache.time(), end))
+        let expiry = expires.map(|expires_at| match before {
+            Some(unchanged) if unchanged.expires_at == expires_at => unchanged,
+            _ => Expiry {
+                set_at: cache.time(),
+                expires_at,
+            },
         });
+
         self.keys.truncate(KEPT_KEYS - 1);
         self.keys.insert(
             0,
@@ -213,9 +233,10 @@ impl Recent {
     }
 
     /// Records a server's applied index and the new entries in its log.
-    fn follow(&mut self, world: &World, replica: &Replica, time: Instant) {
+    fn record_log(&mut self, world: &World, replica: &Replica, time: Instant) {
         let id = replica.raft().id();
         let log = replica.raft().log();
+
         let advance = self.applied.get_or_default(id);
         let to = replica.applied().index;
         if advance.to != to {
@@ -225,17 +246,18 @@ impl Recent {
                 time,
             };
         }
+
         let order = |at: Position| (at.term, at.index);
         let newest = order(
             self.entries
                 .back()
-                .map_or(Position::ZERO, |it| it.0.position),
+                .map_or(Position::ZERO, |(entry, _)| entry.position),
         );
         if order(log.last()) > newest {
             let after = Index(log.last().index.0.saturating_sub(KEPT_ENTRIES as u64));
             let new = log
                 .range(after, log.last().index)
-                .filter(|it| order(it.position) > newest && !is_given(world, it.position));
+                .filter(|entry| order(entry.position) > newest && !is_given(world, entry.position));
             self.entries.extend(new.map(|entry| (entry.clone(), id)));
             self.entries
                 .drain(..self.entries.len().saturating_sub(KEPT_ENTRIES));
@@ -244,9 +266,8 @@ impl Recent {
 
     /// Tracks the locks that clients take with a set-if-absent, and release with a delete.
     fn on_answer(&mut self, client: ClientId, answered: &Answered) {
-        let (request, OperationResult::Applied { answer, .. }) =
-            (&*answered.operation, &answered.result)
-        else {
+        let request = &*answered.operation;
+        let OperationResult::Applied { answer, .. } = &answered.result else {
             return;
         };
 
@@ -261,11 +282,7 @@ impl Recent {
                 Answer::Written { version },
             ) => Some(*version),
             (Request::Redis { command, .. }, Answer::Reply(reply))
-                if reply[..] == *b"+OK\r\n"
-                    && command
-                        .split(' ')
-                        .skip(3)
-                        .any(|it| it.eq_ignore_ascii_case("nx")) =>
+                if reply[..] == *b"+OK\r\n" && has_nx_option(command) =>
             {
                 None
             }
@@ -273,7 +290,7 @@ impl Recent {
                 if self
                     .created
                     .get(&client)
-                    .is_some_and(|it| deletes(request) && keys().contains(&it.key))
+                    .is_some_and(|created| deletes(request) && keys().contains(&created.key))
                 {
                     self.created.remove(&client);
                 }
@@ -284,6 +301,12 @@ impl Recent {
             self.created.insert(client, Created { key, version });
         }
     }
+}
+
+/// Tells whether a command such as `SET key value NX` has that option.
+fn has_nx_option(command: &str) -> bool {
+    let mut options = command.split(' ').skip(3);
+    options.any(|option| option.eq_ignore_ascii_case("nx"))
 }
 
 fn deletes(request: &Request) -> bool {

@@ -53,17 +53,21 @@ pub(super) fn has_majority(world: &World, leader: &Replica) -> bool {
 /// Tells whether a leader has a majority, and all servers that it reaches follow it and claim to
 /// have stored and applied `entry`.
 pub(super) fn is_settled(world: &World, entry: Index) -> bool {
-    leader(world).is_some_and(|leader| {
-        let follows = |replica: &Replica| {
-            let applied = replica.applied();
-            // A server that has trusted a stale snapshot stays ahead of the log, in another term.
-            let is_ahead = applied.index > leader.raft().log().last().index;
-            replica.raft().leader() == Some(leader.id())
-                && (applied.term == leader.term() || is_ahead)
-                && applied.index.min(stored_last(replica.raft())) >= entry
-        };
-        has_majority(world, leader) && served(world, leader).all(follows)
-    })
+    let Some(leader) = leader(world) else {
+        return false;
+    };
+    has_majority(world, leader)
+        && served(world, leader).all(|replica| has_caught_up(replica, leader, entry))
+}
+
+/// Tells whether a server follows `leader`, and has persisted and applied `entry`.
+fn has_caught_up(replica: &Replica, leader: &Replica, entry: Index) -> bool {
+    let applied = replica.applied();
+    // A server that has trusted a stale snapshot stays ahead of the log, in another term.
+    let is_ahead = applied.index > leader.raft().log().last().index;
+    replica.raft().leader() == Some(leader.id())
+        && (applied.term == leader.term() || is_ahead)
+        && applied.index.min(stored_last(replica.raft())) >= entry
 }
 
 impl Ending {
@@ -153,7 +157,10 @@ fn is_out_of_space(failure: &Failure) -> bool {
 fn absence(world: &World, node: &Node) -> Option<Absence> {
     Absence::of(node).or_else(|| {
         let leader = world.leader()?;
-        (!are_linked(world, leader, node.id())).then_some(Absence::CutOff { leader })
+        if are_linked(world, leader, node.id()) {
+            return None;
+        }
+        Some(Absence::CutOff { leader })
     })
 }
 
@@ -179,7 +186,10 @@ fn no_winner(world: &World, members: &Membership) -> Option<Fact> {
     let at_work = Vec::from_iter(at_work.filter(|id| voters.contains(id)));
     let quorum = members.quorum();
     if !quorum.is_quorum(|voter| at_work.contains(&voter)) {
-        return (!members.is_joint()).then(|| Fact::TooFewWork {
+        if members.is_joint() {
+            return None;
+        }
+        return Some(Fact::TooFewWork {
             voters: voters.len(),
             missing: quorum.min_size() - at_work.len(),
             working: at_work,

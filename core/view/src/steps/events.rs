@@ -94,5 +94,8 @@ fn of_raft(moment: &Moment, server: NodeId, raft: &Event, event: &SimEvent) -> O
 }
 
 fn by_weight(moment: &Moment, event: &SimEvent) -> Option<Note> {
-    (weight(event) == Weight::Story).then(|| actions::of_event(moment, event))
+    if weight(event) != Weight::Story {
+        return None;
+    }
+    Some(actions::of_event(moment, event))
 }

@@ -73,8 +73,9 @@ impl WatchedKeys {
         let cache = moment.replica(server)?.cache();
         let why = removed.first()?.why;
         let is_eviction = why != RemovalReason::Expired;
-        let (own, others): (Vec<_>, Vec<_>) =
-            removed.iter().partition(|one| self.0.contains(&one.key));
+        let (own, others): (Vec<_>, Vec<_>) = removed
+            .iter()
+            .partition(|removal| self.0.contains(&removal.key));
 
         let rank = if !own.is_empty() || displaces && is_eviction {
             Rank::Followed
@@ -88,7 +89,7 @@ impl WatchedKeys {
         let note = Note::new(Fact::RemovesKeys {
             server,
             index,
-            keys: named.map(|one| KeyName::new(0, &one.key)).collect(),
+            keys: named.map(|removal| KeyName::new(0, &removal.key)).collect(),
             count: removed.len(),
             why,
             limit: nearest_limit(cache),

@@ -30,7 +30,7 @@ pub(crate) struct StepId {
 
 /// A step of a walkthrough.
 #[derive(Clone, Debug)]
-pub(super) struct Chosen {
+pub(super) struct ChosenStep {
     pub id: StepId,
     pub note: Note,
     /// The headlines of the earlier, similar notes that share this step.
@@ -48,27 +48,27 @@ pub(super) struct Chosen {
 #[derive(Debug, Default)]
 pub(super) struct StepList {
     /// The steps, in the order of their ids.
-    steps: Vec<Chosen>,
-    told: Vec<Told>,
+    steps: Vec<ChosenStep>,
+    topics: Vec<SeenTopic>,
 }
 
 /// A topic that has its step already.
 #[derive(Debug)]
-struct Told {
+struct SeenTopic {
     topic: String,
     first: Instant,
     last: Instant,
     /// Its latest repetition.
-    repetition: Option<Chosen>,
+    repetition: Option<ChosenStep>,
 }
 
 impl StepList {
-    pub fn all(&self) -> &[Chosen] {
+    pub fn all(&self) -> &[ChosenStep] {
         &self.steps
     }
 
     pub fn forget_repetitions(&mut self) {
-        self.told.clear();
+        self.topics.clear();
     }
 
     /// Drops the steps so far, but still recognizes repetitions of their topics.
@@ -90,12 +90,13 @@ impl StepList {
         }
 
         let raft = &moment.world.current_scenario().server.raft;
-        let is_recent =
-            |step: &&mut Chosen| moment.step.time.since(step.id.time) < raft.election_timeout_min;
+        let is_recent = |step: &&mut ChosenStep| {
+            moment.step.time.since(step.id.time) < raft.election_timeout_min
+        };
         let repetitions = self
-            .told
+            .topics
             .iter_mut()
-            .filter_map(|told| told.repetition.as_mut());
+            .filter_map(|seen| seen.repetition.as_mut());
         let steps = self.steps.iter_mut().rev().take_while(is_recent);
         for step in steps.chain(repetitions.filter(is_recent)) {
             step.collect_messages(moment);
@@ -111,7 +112,7 @@ impl StepList {
             self.restore_repetitions(moment, &note);
         }
 
-        let mut step = Chosen::new(moment, note);
+        let mut step = ChosenStep::new(moment, note);
         // The stages of a recovery share one event, but the first has compared nothing yet.
         let only_reads = matches!(step.note.headline, Fact::Recovers { stage: 0, .. });
         if !only_reads && let Some(event) = &step.event {
@@ -120,7 +121,7 @@ impl StepList {
         step.data.add_removed(moment.earlier, moment.step);
 
         let raft = &moment.world.current_scenario().server.raft;
-        let is_similar = |last: &mut Chosen| {
+        let is_similar = |last: &mut ChosenStep| {
             step.id.time.since(last.id.time) < raft.election_timeout_min && step.resembles(last)
         };
         if let Some(last) = self.steps.pop_if(is_similar) {
@@ -135,10 +136,10 @@ impl StepList {
     fn count_repetition(&mut self, moment: &Moment, note: &Note) -> bool {
         let now = moment.step.time;
         let remembered = Duration(REMEMBERED_FOR * reaction_time(moment.world).0);
-        self.told.retain(|told| now.since(told.last) < remembered);
+        self.topics.retain(|seen| now.since(seen.last) < remembered);
 
-        let Some(told) = self.told.iter_mut().find(|told| told.topic == note.topic) else {
-            self.told.push(Told {
+        let Some(seen) = self.topics.iter_mut().find(|seen| seen.topic == note.topic) else {
+            self.topics.push(SeenTopic {
                 topic: note.topic.clone(),
                 first: now,
                 last: now,
@@ -146,22 +147,22 @@ impl StepList {
             });
             return false;
         };
-        told.last = now;
+        seen.last = now;
 
         // Don't count a repetition within one heartbeat interval: several messages in flight can
         // each cause the same event, and are still one attempt.
         let raft = &moment.world.current_scenario().server.raft;
-        if now.since(told.first) < raft.heartbeat_interval {
+        if now.since(seen.first) < raft.heartbeat_interval {
             return true;
         }
 
-        let repetition = Chosen::new(moment, note.clone());
-        if let Some(step) = step_of(&mut self.steps, told)
+        let repetition = ChosenStep::new(moment, note.clone());
+        if let Some(step) = step_of(&mut self.steps, seen)
             && step.repetitions.len() < KEPT_REPETITIONS
         {
             step.repetitions.push(repetition.headline());
         }
-        told.repetition = Some(repetition);
+        seen.repetition = Some(repetition);
         true
     }
 
@@ -174,22 +175,22 @@ impl StepList {
         };
         let raft = &moment.world.current_scenario().server.raft;
         let concerned = StepSubject::of([&news.headline]).marks();
-        let leads_to_it = |repetition: &mut Chosen| {
+        let leads_to_it = |repetition: &mut ChosenStep| {
             let marks = StepSubject::of([&repetition.note.headline]).marks();
             repetition.id.time > last
                 && moment.step.time.since(repetition.id.time) < raft.heartbeat_interval
                 && marks.iter().any(|mark| concerned.contains(mark))
         };
 
-        for told in &mut self.told {
-            let Some(mut repetition) = told.repetition.take_if(leads_to_it) else {
+        for seen in &mut self.topics {
+            let Some(mut repetition) = seen.repetition.take_if(leads_to_it) else {
                 continue;
             };
             let time = repetition.id.time;
-            if let Some(step) = step_of(&mut self.steps, told) {
+            if let Some(step) = step_of(&mut self.steps, seen) {
                 step.repetitions.retain(|claim| claim.time != time);
             }
-            told.first = time;
+            seen.first = time;
 
             let place = self.steps.partition_point(|step| step.id.time <= time);
             repetition.id = StepId::after(&self.steps[..place], time);
@@ -200,7 +201,7 @@ impl StepList {
 
 impl StepId {
     /// Returns the id of a step at `time` that follows `steps`.
-    pub(super) fn after(steps: &[Chosen], time: Instant) -> StepId {
+    pub(super) fn after(steps: &[ChosenStep], time: Instant) -> StepId {
         let position = match steps.last() {
             Some(last) if last.id.time == time => last.id.position + 1,
             _ => 0,
@@ -211,11 +212,11 @@ impl StepId {
 
 /// Finds the step that first showed a topic, unless that was dropped. It may be later than
 /// `told.first`, because a shared step has the time of its last note.
-fn step_of<'a>(steps: &'a mut [Chosen], told: &Told) -> Option<&'a mut Chosen> {
-    let from = steps.partition_point(|step| step.id.time < told.first);
+fn step_of<'a>(steps: &'a mut [ChosenStep], seen: &SeenTopic) -> Option<&'a mut ChosenStep> {
+    let from = steps.partition_point(|step| step.id.time < seen.first);
     steps[from..].iter_mut().find(|step| {
-        let is_shared = step.similar.iter().any(|claim| claim.time == told.first);
-        is_shared || step.note.topic == told.topic
+        let is_shared = step.similar.iter().any(|claim| claim.time == seen.first);
+        is_shared || step.note.topic == seen.topic
     })
 }
 
@@ -238,8 +239,8 @@ fn joined(mut notes: Vec<Note>) -> Option<Note> {
     })
 }
 
-impl Chosen {
-    fn new(moment: &Moment, note: Note) -> Chosen {
+impl ChosenStep {
+    fn new(moment: &Moment, note: Note) -> ChosenStep {
         // A note without an event takes the moment's first one, for the panel Why? to explain.
         let mut event = views(moment.step).nth(note.event.unwrap_or(0));
         if note.event.is_none()
@@ -258,16 +259,16 @@ impl Chosen {
             }
         }
 
-        Chosen {
+        ChosenStep {
             event,
             data,
             awaited: Vec::from_iter(Announced::of(&note.headline)),
-            ..Chosen::without_event(note, StepId::after(&[], moment.step.time))
+            ..ChosenStep::without_event(note, StepId::after(&[], moment.step.time))
         }
     }
 
-    pub fn without_event(note: Note, id: StepId) -> Chosen {
-        Chosen {
+    pub fn without_event(note: Note, id: StepId) -> ChosenStep {
+        ChosenStep {
             id,
             note,
             similar: Vec::new(),
@@ -305,7 +306,7 @@ impl Chosen {
 
     /// Tells whether other actors have done the same in an earlier step, so that one step can tell
     /// of all.
-    fn resembles(&self, earlier: &Chosen) -> bool {
+    fn resembles(&self, earlier: &ChosenStep) -> bool {
         let Some(own) = self.note.headline.plural() else {
             return false;
         };
@@ -313,7 +314,7 @@ impl Chosen {
             fact.plural()
                 .is_some_and(|other| other.verb == own.verb && other.actor != own.actor)
         };
-        let says_more = |step: &Chosen| {
+        let says_more = |step: &ChosenStep| {
             !step.note.mentions.is_empty()
                 || step.note.details.contains(&Fact::IsScripted)
                 || step.note.details.iter().any(events::is_deviation)
@@ -324,7 +325,7 @@ impl Chosen {
             && earlier.headlines().all(is_alike)
     }
 
-    fn absorb(&mut self, earlier: Chosen) {
+    fn absorb(&mut self, earlier: ChosenStep) {
         let headline = earlier.headline();
         self.similar = earlier.similar;
         self.similar.push(headline);

@@ -122,6 +122,7 @@ impl WatchedMessages {
         let find = |id| moment.earlier.network().get(id).map(Message::of);
         let since = moment.step.time;
         let event = moment.step.events.first()?;
+
         match event.kind {
             SimEventKind::MessageLost {
                 message,
@@ -241,7 +242,10 @@ impl WatchedMessages {
     pub fn not_resent(&self, from: Instant, now: Instant) -> impl Iterator<Item = Fact> {
         self.missed.iter().filter_map(move |missed| {
             let until = missed.until.filter(|until| *until <= now)?;
-            (missed.since >= from).then(|| Fact::IsNotResent {
+            if missed.since < from {
+                return None;
+            }
+            Some(Fact::IsNotResent {
                 message: missed.message,
                 since: missed.since,
                 within: until.since(missed.since),

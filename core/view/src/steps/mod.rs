@@ -6,9 +6,9 @@
 //! `list.rs` merges the notes of one moment, similar notes and repetitions. The [`Chooser`] does
 //! all that on a copy of the run, so looking ahead changes no history.
 //!
-//! Two modules use the chosen steps. `sequel.rs` lists those that follow an action, and its outcome
-//! (`ending.rs`) with what to try next (`experiments.rs`). `session/steps.rs` goes to the next or
-//! previous step.
+//! Two modules use the chosen steps. `walkthrough.rs` lists those that follow an action, and its
+//! outcome (`ending.rs`) with what to try next (`experiments.rs`). `session/steps.rs` goes to the
+//! next or previous step.
 //!
 //! The simulator also calls the handling of one input a step. Here, that is a [`Moment`].
 
@@ -25,17 +25,18 @@ mod moment;
 mod note;
 mod open_requests;
 mod requests;
-mod sequel;
 mod subject;
 #[cfg(test)]
 mod tests;
+mod walkthrough;
 mod words;
 
 pub use fact::Fact;
 pub(crate) use list::StepId;
+pub(crate) use moment::replay_to_before;
 pub(crate) use open_requests::OpenRequests;
-pub(crate) use sequel::Sequel;
 pub(crate) use subject::Scene;
+pub(crate) use walkthrough::Walkthrough;
 
 use crate::causes::RunObserver;
 use crate::model::StoryStepView;
@@ -46,7 +47,7 @@ use flotilla_sim::World;
 use flotilla_sim::internal::{Action, Observer, Replay};
 use flotilla_types::{Duration, Instant};
 use keys::WatchedKeys;
-use list::{Chosen, StepList};
+use list::{ChosenStep, StepList};
 use messages::WatchedMessages;
 use moment::{Before, Moment};
 use note::{Note, Rank};
@@ -92,7 +93,7 @@ pub(crate) struct Chooser {
     earlier: World,
     earlier_requests: OpenRequests,
     followed: Followed,
-    threads: Threads,
+    watched: Watched,
     steps: StepList,
     other_write: Option<Request>,
     /// The stages of other clients' writes. They count only where nothing else happens.
@@ -101,7 +102,7 @@ pub(crate) struct Chooser {
 
 /// What actions have touched. Each is followed until its fate is known.
 #[derive(Debug)]
-struct Threads {
+struct Watched {
     requests: Vec<Request>,
     messages: WatchedMessages,
     keys: WatchedKeys,
@@ -111,7 +112,7 @@ impl Chooser {
     /// Begins where `replay` stands. `checker` has seen the run up to there.
     pub fn new(replay: Replay<RunObserver>, checker: Checker, followed: Followed) -> Chooser {
         let writers = followed.actions.iter().chain(&followed.by_hand);
-        let threads = Threads {
+        let watched = Watched {
             requests: Vec::new(),
             messages: WatchedMessages::of_delayed(replay.world(), replay.observer()),
             keys: WatchedKeys::of_actions(replay.world(), writers),
@@ -122,7 +123,7 @@ impl Chooser {
             replay,
             checker,
             followed,
-            threads,
+            watched,
             steps: StepList::default(),
             other_write: None,
             other_steps: StepList::default(),
@@ -156,7 +157,7 @@ impl Chooser {
 
         let mut notes = failed_checks(&mut self.checker, &moment);
         if let Some(action) = moment.action()
-            && let Some(note) = self.threads.on_action(&moment, action, &self.followed)
+            && let Some(note) = self.watched.on_action(&moment, action, &self.followed)
         {
             // After a fault or a repair, a repeated event may have another outcome, so it gets a
             // step again.
@@ -167,10 +168,10 @@ impl Chooser {
         if self.followed.has_stages {
             replace_start(&mut notes, actions::recovery_stages(&moment));
         }
-        self.threads.follow(&moment, &mut notes);
+        self.watched.follow(&moment, &mut notes);
         self.steps.add(&moment, notes);
 
-        let is_idle = self.other_write.is_none() && self.threads.requests.is_empty();
+        let is_idle = self.other_write.is_none() && self.watched.requests.is_empty();
         if self.followed.other_writes && is_idle {
             self.other_write = Request::of_any_write(&moment);
         }
@@ -197,7 +198,7 @@ impl Chooser {
 
         // Leave out a write's stage between two steps that are close together, because it would
         // interrupt what those explain.
-        let is_calm = move |write: &&Chosen| {
+        let is_calm = move |write: &&ChosenStep| {
             let (earlier, later) = steps.split_at(steps.partition_point(|step| step.id < write.id));
             let around = earlier.last().zip(later.first());
             around.is_none_or(|(last, next)| next.id.time.since(last.id.time) > reaction)
@@ -212,7 +213,7 @@ impl Chooser {
     }
 }
 
-impl Threads {
+impl Watched {
     /// Begins to follow what an action touches. Returns the note for the action itself, unless it
     /// is a request, or belongs to the usual traffic.
     fn on_action(&mut self, moment: &Moment, action: &Action, followed: &Followed) -> Option<Note> {
@@ -243,7 +244,7 @@ impl Threads {
             self.add_request(write);
         }
         let write = self.requests.iter().find(|request| request.is_open_write());
-        Some(note.and_all(write.and_then(|write| write.openness(moment.world))))
+        Some(note.and_all(write.and_then(|write| write.open_fact(moment.world))))
     }
 
     fn add_request(&mut self, request: Request) {

@@ -242,11 +242,14 @@ impl Request {
     }
 
     /// Says how far the request has come, unless its outcome is known.
-    pub fn openness(&self, world: &World) -> Option<Fact> {
+    pub fn open_fact(&self, world: &World) -> Option<Fact> {
         let logged = self.trail.pending.iter().rev().find_map(|entry| {
             let holders = running(world).filter(|replica| self.is_held(replica, *entry));
             let holders = Vec::from_iter(holders.map(|replica| replica.id()));
-            (!holders.is_empty()).then_some(Progress::Logged {
+            if holders.is_empty() {
+                return None;
+            }
+            Some(Progress::Logged {
                 entry: *entry,
                 holders,
             })

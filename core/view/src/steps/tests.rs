@@ -169,8 +169,10 @@ fn a_recording_has_the_same_kinds_of_steps() {
     let file = include_bytes!("../../../../www/src/state/share/examples/leader-killed.flotilla");
     let recording = Recording::open(&file.to_vec().into()).expect("a recording");
     let mut session = Session::recorded(recording);
+
     let writes = Vec::from_iter(walk(&mut session, true, true).take(12));
     let others = Vec::from_iter(walk(&mut session, true, false).take(10));
+
     expect![[r#"
         n1's recording begins
         c1 sends RPUSH mail job:1

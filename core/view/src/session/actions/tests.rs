@@ -47,13 +47,18 @@ fn crash(node: u32) -> String {
 
 fn labels(session: &Session) -> Vec<(u32, u64, String)> {
     let actions = session.scenario().actions.into_iter();
-    actions.map(|one| (one.id, one.time, one.label)).collect()
+    actions
+        .map(|action| (action.id, action.time, action.label))
+        .collect()
 }
 
 /// Returns the action that was done last.
 fn last_by_hand(session: &Session) -> Option<u32> {
     let actions = session.scenario().actions.into_iter();
-    actions.filter(|one| one.by_hand).map(|one| one.id).max()
+    actions
+        .filter(|action| action.by_hand)
+        .map(|action| action.id)
+        .max()
 }
 
 /// Asserts that the saved file makes the same run.
@@ -85,16 +90,19 @@ fn a_scenario_lists_its_actions_and_those_by_hand() {
 fn a_removed_crash_does_not_happen() {
     let mut session = session();
     assert_eq!(faults(&session), [(2, crash(2)), (5, crash(3))]);
+
     // The page has gone back to the crash.
     let shown = Instant(5_000_100);
     session.seek(shown, u64::MAX);
     let kept = session.remove_action(4).expect("it was done by hand");
+
     assert_eq!(kept, "Original");
     assert!(session.timeline.cursor() < Instant(5_000_000));
     assert!(
         session.timeline.head_step() > 100,
         "the past is still there"
     );
+
     while !session.run_until(shown, 10) {}
     assert_eq!(session.timeline.cursor(), shown);
     session.run_until(END, u64::MAX);
@@ -139,7 +147,11 @@ fn the_former_run_can_be_opened_again() {
     session.run_until(END, u64::MAX);
     let without = session.fingerprint();
     assert_ne!(without, before);
-    let names: Vec<String> = session.branches().into_iter().map(|one| one.name).collect();
+    let names: Vec<String> = session
+        .branches()
+        .into_iter()
+        .map(|branch| branch.name)
+        .collect();
     assert_eq!(names, ["Original", "Removed: n2 crashed"]);
 
     while !session.compare(1, 1_000).expect("it is kept") {}
@@ -161,13 +173,16 @@ fn taking_back_an_action_opens_the_branch_before_it() {
     let mut session = Session::parse(SCENARIO).expect("a scenario");
     session.run_until(END, u64::MAX);
     let before = session.fingerprint();
+
     session.seek(Instant(1_000_000), u64::MAX);
     session
         .carry_out(Action::crash(NodeId(3)))
         .expect("it is up");
+
     let last = last_by_hand(&session).expect("the crash");
     let kept = session.remove_action(last).expect("it was done by hand");
     assert_eq!(kept, "n3 crash at 1000 ms");
+
     session.run_until(END, u64::MAX);
     assert_eq!(session.fingerprint(), before);
     let branches = session.branches();
@@ -186,11 +201,14 @@ fn the_last_action_by_hand_is_the_newest_and_not_the_latest() {
         .carry_out(put.asked_by(ClientId(1)))
         .expect("there is a client");
     assert_eq!(last_by_hand(&session), Some(5));
+
     session.move_action(5, Instant(500_000)).expect("possible");
     assert_eq!(labels(&session)[0].0, 5);
     assert_eq!(last_by_hand(&session), Some(5));
+
     session.remove_action(5).expect("it was done by hand");
     assert_eq!(last_by_hand(&session), Some(4));
+
     let error = session.remove_action(5).expect_err("it is removed");
     assert_eq!(
         error.to_string(),
@@ -220,17 +238,22 @@ fn the_facts_of_an_action_name_its_mark() {
         Action::Pause { node },
     ] {
         session.carry_out(action).expect("possible");
+
         let facts = session.action_facts().pop().expect("it was added");
         let markers = session.frame().markers;
         let now = session.timeline.cursor().0;
         let mark = markers
             .into_iter()
-            .find(|it| it.time == now)
+            .find(|marker| marker.time == now)
             .expect("it has one");
         let place = mark.node.map_or("world".into(), |id| format!("n{id}"));
         assert_eq!((facts.place, facts.marker), (place, Some(mark.kind)));
         session.run_until(Instant(now + 1_000), u64::MAX);
     }
+
     let recoveries = session.logs().key_recoveries.into_iter();
-    assert_eq!(Vec::from_iter(recoveries.map(|it| it.server)), [3]);
+    assert_eq!(
+        Vec::from_iter(recoveries.map(|recovery| recovery.server)),
+        [3]
+    );
 }

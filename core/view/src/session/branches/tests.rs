@@ -26,7 +26,11 @@ fn branched() -> (Session, String) {
 }
 
 fn names(session: &Session) -> Vec<String> {
-    session.branches().into_iter().map(|one| one.name).collect()
+    session
+        .branches()
+        .into_iter()
+        .map(|branch| branch.name)
+        .collect()
 }
 
 #[test]
@@ -53,10 +57,12 @@ fn a_refused_action_starts_no_branch() {
 fn an_action_in_the_past_keeps_the_former_history() {
     let (session, kept) = branched();
     assert_eq!(kept, "Original");
+
     let branches = session.branches();
     let [original, present] = &branches[..] else {
         panic!("{branches:?}");
     };
+
     assert!(present.shown && !original.shown);
     assert_eq!(present.name, "n1 crash at 2000 ms");
     assert_eq!(present.from.as_deref(), Some("Original"));
@@ -86,6 +92,7 @@ fn a_branch_replays_the_same_history() {
             session.toml(),
         ));
     }
+
     assert_eq!(seen[0], seen[2]);
     assert_eq!(seen[1], seen[3]);
     assert_ne!(seen[0].0, seen[1].0);
@@ -140,6 +147,7 @@ fn names_are_short_and_unique() {
     session
         .rename_branch(1, "without the crash")
         .expect("its own");
+
     let mut refused = |id, name: &str| {
         let error = session.rename_branch(id, name).expect_err("refused");
         error.to_string()

@@ -67,17 +67,20 @@ fn branches_differ_from_the_first_different_action() {
 fn servers_are_compared_at_the_moment_shown() {
     let mut session = branched();
     let compared = compare(&mut session);
+
     let first = &compared.servers[0];
     assert_eq!(
         (&first.ours.status, &first.theirs.status),
         (&NodeStatus::Down, &NodeStatus::Up)
     );
+
     // Each server has the state of its own branch.
     for (place, node) in session.timeline.world().nodes().iter().enumerate() {
         let replica = node.replica();
         let applied = replica.map_or(0, |replica| replica.applied().index.0);
         assert_eq!(compared.servers[place].ours.applied, applied);
     }
+
     session.switch_branch(1).expect("it is kept");
     session.run_until(HEAD, u64::MAX);
     for (place, node) in session.timeline.world().nodes().iter().enumerate() {
@@ -94,6 +97,7 @@ fn servers_are_compared_at_the_moment_shown() {
 fn only_events_of_one_branch_are_differences() {
     let mut session = branched();
     let compared = compare(&mut session);
+
     for (side, other) in [
         (&compared.ours, &compared.theirs),
         (&compared.theirs, &compared.ours),
@@ -108,6 +112,7 @@ fn only_events_of_one_branch_are_differences() {
             );
         }
     }
+
     let crash = &compared.ours.events[0];
     assert!(is_crash(crash), "{crash:?}");
 }
@@ -157,7 +162,12 @@ fn branches_with_the_same_actions_are_the_same() {
     assert!(compared.same);
     assert_eq!(compared.branched_at, None);
     assert!(compared.ours.events.is_empty() && compared.theirs.events.is_empty());
-    assert!(compared.servers.iter().all(|one| one.ours == one.theirs));
+    assert!(
+        compared
+            .servers
+            .iter()
+            .all(|server| server.ours == server.theirs)
+    );
 }
 
 #[test]
@@ -181,6 +191,7 @@ fn failed_checks_belong_to_their_branch() {
     let end = session.timeline.world().current_scenario().end;
     session.run_until(end, u64::MAX);
     let broken = session.frame().violations;
+
     session.seek(Instant(1_000), u64::MAX);
     for node in 1..=session.timeline.world().current_scenario().nodes {
         session
@@ -188,6 +199,7 @@ fn failed_checks_belong_to_their_branch() {
             .expect("there is one");
     }
     session.run_until(end, u64::MAX);
+
     let compared = compare(&mut session);
     assert_eq!(compared.theirs.violations, broken);
     assert_ne!(compared.ours.violations, broken);

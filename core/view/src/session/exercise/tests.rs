@@ -198,11 +198,13 @@ fn mistakes_in_an_exercise_are_named() {
         ("right = \"n1\"", "right = \"n3\""),
         ("[\"n1\", \"n2\"]", "[\"n1\"]"),
     ];
+
     let errors = mistakes.map(|(right, wrong)| {
         let text = format!("{SCENARIO}{}", TABLES.replace(right, wrong));
         let error = Session::parse(&text).expect_err("a mistake").to_string();
         format!("{}\n", error.lines().next().expect("a line"))
     });
+
     expect_test::expect![[r#"
         can't read the scenario: line 12, column 1: in `[exercise]`, there is no field `tasks`. Did you mean `task`?
         exercise.task is 0 bytes long, but must be 1 to 16384 bytes long
@@ -243,13 +245,15 @@ fn failed_checks_hit_rates_voters_and_counts_of_zero_can_be_goals() {
     ];
     let session =
         crate::session::stage::tests::run(&actions, "mutants = ['answers-before-commit']");
+
     let goals = session.exercise_choices(&[1, 2]).expect("short").goals;
     let is_needed = |name: &str| {
         goals
             .iter()
-            .find(|it| it.name == name)
-            .map(|it| !it.is_met_anyway)
+            .find(|goal| goal.name == name)
+            .map(|goal| !goal.is_met_anyway)
     };
+
     assert_eq!(
         ["broken", "hit_percent_at_least", "voters", "reads_absent"].map(is_needed),
         [true, true, false, false].map(Some)

@@ -15,7 +15,7 @@ fn around<T>(all: &[T], past: usize) -> &[T] {
 
 /// Counts the items up to the last one that has happened. They are in log order, which is not quite
 /// the order of their times.
-fn past<T>(all: &[T], has_happened: impl Fn(&T) -> bool) -> usize {
+fn count_past<T>(all: &[T], has_happened: impl Fn(&T) -> bool) -> usize {
     all.iter().rposition(has_happened).map_or(0, |at| at + 1)
 }
 
@@ -40,7 +40,7 @@ impl Session {
             }
         };
         let mut rows = Vec::new();
-        for &id in around(&ids, past(&ids, |id| time(*id) <= now)) {
+        for &id in around(&ids, count_past(&ids, |id| time(*id) <= now)) {
             let row = summary.row(id);
             rows.push(KeyHistoryRow {
                 sender: Some(row.sender),
@@ -57,19 +57,19 @@ impl Session {
                 .commands
                 .removals
                 .iter()
-                .filter(|it| it.2.key == key.bytes),
+                .filter(|(_, _, removed)| removed.key == key.bytes),
         );
-        for (time, index, removed) in around(&removals, removals.partition_point(|it| it.0 <= now))
-        {
+        let past_removals = removals.partition_point(|(time, ..)| *time <= now);
+        for (time, index, removed) in around(&removals, past_removals) {
             let row = KeyHistoryRow {
                 command: removal_text(removed.why).into(),
                 outcome: format!("entry {index}"),
                 ..self.recorded_row(*time, Some((*index, *time)))
             };
-            rows.insert(past(&rows, |it| it.time <= time.0), row);
+            rows.insert(count_past(&rows, |row| row.time <= time.0), row);
         }
 
-        let past = past(&rows, |it| it.time <= now.0);
+        let past = count_past(&rows, |row| row.time <= now.0);
         Some(KeyHistory {
             about: self.about(key),
             has_earlier: past > ROWS,
@@ -86,12 +86,14 @@ impl Session {
             event: event_id(self.timeline.step_at(time), 0),
             ..KeyHistoryRow::default()
         };
-        if let Some((index, applied)) = entry.filter(|it| it.1 <= self.timeline.cursor()) {
+        if let Some((index, applied)) = entry
+            && applied <= self.timeline.cursor()
+        {
             let records = &self.log.journal.records;
-            let later = records[records.partition_point(|it| it.time < applied)..].iter();
+            let later = records[records.partition_point(|record| record.time < applied)..].iter();
             if let Some(record) = later
-                .take_while(|it| it.time == applied)
-                .find(|it| it.index() == Some(index))
+                .take_while(|record| record.time == applied)
+                .find(|record| record.index() == Some(index))
             {
                 row.event = record.event;
                 row.servers = self.servers_of((index, applied), time);

@@ -6,7 +6,7 @@ use flotilla_types::Duration;
 
 fn history(session: &Session) -> Vec<String> {
     let rows = session.key_history(&KeyName::new(0, b"a")).rows.into_iter();
-    rows.map(|it| format!("{}|{}|{}", it.command, it.reply, it.outcome))
+    rows.map(|row| format!("{}|{}|{}", row.command, row.reply, row.outcome))
         .collect()
 }
 
@@ -20,6 +20,7 @@ fn requests_have_their_replies_and_entries_once_those_have_come() {
         (800, "PEXPIRE a 50"),
     ];
     let session = &mut run(&actions, "");
+
     let all = [
         "INCR a|1|entry 3",
         "INCR a|2|entry 5",
@@ -63,7 +64,7 @@ fn another_entry_at_the_same_index_does_not_count() {
     let session = &mut run(&actions, "mutants = ['answers-before-commit']");
     let rows = at(session, 3_000).key_history(&KeyName::new(0, b"a")).rows;
     assert_eq!(
-        Vec::from_iter(rows[0].servers.iter().map(|it| it.time.is_some())),
+        Vec::from_iter(rows[0].servers.iter().map(|server| server.time.is_some())),
         [true, false, false]
     );
 }
@@ -75,7 +76,7 @@ fn a_busy_key_has_the_rows_around_the_moment_shown() {
     let found = at(session, 900).key_history(&KeyName::new(0, b"a"));
     assert!(found.has_earlier && found.has_later);
     assert_eq!(
-        found.rows.iter().position(|it| it.reply == "waits"),
+        found.rows.iter().position(|row| row.reply == "waits"),
         Some(11)
     );
 }
@@ -105,10 +106,17 @@ fn an_eviction_is_listed_with_the_servers_that_applied_it() {
     let session = &mut run(&actions, "[cache]\ncapacity_bytes = 1024\npolicy = 'lru'");
     let rows = at(session, 4_000).key_history(&KeyName::new(0, b"a")).rows;
     assert_eq!(
-        Vec::from_iter(rows.iter().map(|it| &it.command)),
+        Vec::from_iter(rows.iter().map(|row| &row.command)),
         ["SET a 1", "evicted"]
     );
-    assert_eq!(rows[1].servers.iter().filter_map(|it| it.time).count(), 3);
+    assert_eq!(
+        rows[1]
+            .servers
+            .iter()
+            .filter_map(|server| server.time)
+            .count(),
+        3
+    );
 }
 
 /// Returns the outcomes of the commands on `a` as they were sent, on which the history of the key
@@ -120,11 +128,11 @@ fn outcomes(session: &mut Session) -> Vec<String> {
         ..SentQuery::default()
     };
     let mut found = session.sent(&query).rows;
-    found.sort_by_key(|it| it.id);
-    let listed = Vec::from_iter(found.into_iter().map(|it| it.outcome));
+    found.sort_by_key(|row| row.id);
+    let listed = Vec::from_iter(found.into_iter().map(|row| row.outcome));
     let rows = session.key_history(&KeyName::new(0, b"a")).rows;
     assert_eq!(
-        Vec::from_iter(rows.into_iter().map(|it| it.outcome)),
+        Vec::from_iter(rows.into_iter().map(|row| row.outcome)),
         listed
     );
     listed
@@ -133,7 +141,7 @@ fn outcomes(session: &mut Session) -> Vec<String> {
 /// Delays the only request in flight.
 fn delay(session: &mut Session, by: Duration) {
     let mut messages = session.timeline.world().network().in_flight();
-    let request = messages.find(|it| matches!(it.payload, Payload::Request(_)));
+    let request = messages.find(|message| matches!(message.payload, Payload::Request(_)));
     let message = request.expect("it was just sent").id;
     drop(messages);
     session
@@ -165,7 +173,7 @@ fn of_two_equal_open_requests_the_one_that_arrives_first_has_the_first_entry() {
         while outcomes(session).concat().is_empty() {
             assert!(session.step_forward());
         }
-        assert!(history(session).iter().all(|it| it.contains("waits")));
+        assert!(history(session).iter().all(|line| line.contains("waits")));
         assert_eq!(outcomes(session), first_entry, "{second}, {delayed_by}");
     }
 }

@@ -105,6 +105,7 @@ fn failures_get_the_errors_of_the_server() {
          ERR value is not an integer or out of range"
     );
     assert_eq!(send(&mut session, 1, redis("GET a")), "$-1");
+
     for node in [1, 2] {
         session
             .carry_out(Action::crash(NodeId(node)))
@@ -121,11 +122,19 @@ fn the_prompt_is_that_of_the_moment_and_the_branch_shown() {
     let asked = session.prompt(1).exchanges[0].step;
     assert_eq!(send(&mut session, 1, redis("INCR a")), ":2");
     assert_eq!(session.prompt(2).exchanges, []);
+
     let replies = |session: &Session| {
-        Vec::from_iter(session.prompt(1).exchanges.into_iter().map(|one| one.reply))
+        Vec::from_iter(
+            session
+                .prompt(1)
+                .exchanges
+                .into_iter()
+                .map(|exchange| exchange.reply),
+        )
     };
     session.go_to_step(asked);
     assert_eq!(replies(&session), [""]);
+
     for node in [1, 2] {
         session
             .carry_out(Action::crash(NodeId(node)))
@@ -164,6 +173,7 @@ fn no_check_fails_when_commands_and_other_requests_share_keys() {
         }
     }
     let fill = (0..12).map(|key| redis(&format!("SETRANGE large{key} 500 x")));
+
     for commands in [
         vec![redis("SET a other")],
         vec![redis("RENAME a b")],
@@ -180,6 +190,7 @@ fn no_check_fails_when_commands_and_other_requests_share_keys() {
                 ttl: None,
             },
         );
+
         for command in &commands {
             assert!(!send(&mut session, 1, command.clone()).starts_with('-'));
         }
@@ -193,6 +204,7 @@ fn no_check_fails_when_commands_and_other_requests_share_keys() {
                 },
             );
         }
+
         assert_eq!(
             session.log.checks.latest().failed().len(),
             0,

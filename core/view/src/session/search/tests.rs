@@ -50,7 +50,7 @@ fn has_kind(kinds: &[&str], step: &Step) -> bool {
     let mut kinds_of_step = step
         .events
         .iter()
-        .map(|one| crate::explain::explain(one).kind);
+        .map(|event| crate::explain::explain(event).kind);
     kinds_of_step.any(|kind| kinds.contains(&kind))
 }
 
@@ -83,7 +83,8 @@ fn a_search_finds_commits_only_at_the_leader() {
     let highest = std::cell::Cell::new(0);
     let wanted = all(SCENARIO, |session, _| {
         let nodes = session.timeline.world().nodes().iter();
-        let commits = nodes.filter_map(|node| node.replica().map(|one| one.raft().commit().0));
+        let commits =
+            nodes.filter_map(|node| node.replica().map(|replica| replica.raft().commit().0));
         let now = commits.max().unwrap_or(0);
         now > highest.replace(highest.get().max(now))
     });
@@ -108,7 +109,7 @@ fn a_search_finds_failed_checks() {
 #[test]
 fn a_search_finds_every_event_of_a_server() {
     let place = Place::Node(NodeId(2));
-    let concerns = |step: &Step| step.events.iter().any(|one| one.place == place);
+    let concerns = |step: &Step| step.events.iter().any(|event| event.place == place);
     let deadline = Cause::Deadline(NodeId(2));
     let wanted = all(SCENARIO, |_, step| concerns(step) || step.cause == deadline);
     check(SCENARIO, EventFilter::Node(2), &wanted);
@@ -116,14 +117,16 @@ fn a_search_finds_every_event_of_a_server() {
 
 #[test]
 fn a_search_finds_messages_when_sent_and_when_delivered() {
-    let sent_or_delivered = |what: &SimEventKind| {
+    let sent_or_delivered = |kind: &SimEventKind| {
         matches!(
-            what,
+            kind,
             SimEventKind::Sent { .. } | SimEventKind::Delivered { .. }
         )
     };
     let wanted = all(SCENARIO, |_, step| {
-        step.events.iter().any(|one| sent_or_delivered(&one.kind))
+        step.events
+            .iter()
+            .any(|event| sent_or_delivered(&event.kind))
     });
     check(SCENARIO, EventFilter::Message, &wanted);
 }
@@ -148,15 +151,18 @@ fn skipping_idle_time_stops_at_a_message() {
         message: true,
         ..Default::default()
     };
+
     assert!(session.run_until_stop(far, stops, u64::MAX));
     let sent = session.timeline.world().steps();
     assert!(in_flight(&session) > 0 && session.timeline.cursor() < far);
+
     assert!(session.run_until_stop(far, stops, u64::MAX));
     assert_eq!(
         session.timeline.world().steps(),
         sent,
         "it is still in flight"
     );
+
     session.step_back();
     assert_eq!(in_flight(&session), 0, "no earlier step sent a message");
     let soon = Instant(session.timeline.cursor().0 + 1);
@@ -186,19 +192,22 @@ fn run_until_idle(session: &mut Session) -> (bool, String) {
 fn a_cluster_is_idle_when_all_have_applied_the_write() {
     let mut session = session(SCENARIO);
     session.run_until(Instant(1_000_000), u64::MAX);
+
     let (idle, sentence) = run_until_idle(&mut session);
     assert!(idle, "{sentence}");
+
     let world = session.timeline.world();
     assert!(session.timeline.cursor() < Instant(2_000_000));
     let last = world.nodes()[0]
         .replica()
-        .map(|one| one.raft().log().last());
+        .map(|replica| replica.raft().log().last());
     for node in world.nodes() {
         let replica = node.replica().expect("all run");
         assert_eq!(Some(replica.applied()), last);
         assert_eq!(replica.cache().len(), 1);
     }
     assert_eq!(world.clients()[0].answers().all, 1);
+
     let before = session.timeline.cursor();
     assert!(run_until_idle(&mut session).0);
     assert_eq!(session.timeline.cursor(), before);
@@ -212,6 +221,7 @@ fn a_cluster_that_stays_busy_ends_the_search_after_a_minute() {
     session.carry_out(isolate).expect("there are three");
     session.run_until(Instant(2_500_000), u64::MAX);
     let began = session.timeline.cursor();
+
     // n2 comes back at 3 s, and n3 never hears of it.
     let put = Operation::Put {
         key: "k".into(),
@@ -220,6 +230,7 @@ fn a_cluster_that_stays_busy_ends_the_search_after_a_minute() {
     }
     .asked_by(flotilla_replica::ClientId(1));
     session.carry_out(put).expect("there is a client");
+
     let (idle, sentence) = run_until_idle(&mut session);
     assert!(!idle, "{sentence}");
     assert!(sentence.contains("n3"), "{sentence}");

@@ -27,11 +27,11 @@ pub(crate) fn at(session: &mut Session, ms: u64) -> &Session {
 /// ones, and `?` uncommitted ones.
 pub(crate) fn caches(session: &Session) -> String {
     let lines = session.stage().caches.into_iter().map(|cache| {
-        let values = cache.values.into_iter().map(|it| match it.state {
-            ValueState::Behind => format!("({})", it.text),
-            ValueState::Wrong => format!("{}!", it.text),
-            ValueState::Uncommitted => format!("{}?", it.text),
-            _ => it.text,
+        let values = cache.values.into_iter().map(|value| match value.state {
+            ValueState::Behind => format!("({})", value.text),
+            ValueState::Wrong => format!("{}!", value.text),
+            ValueState::Uncommitted => format!("{}?", value.text),
+            _ => value.text,
         });
         format!("n{} {}", cache.server, Vec::from_iter(values).join(" "))
     });
@@ -41,17 +41,19 @@ pub(crate) fn caches(session: &Session) -> String {
 /// Returns the words at each pipe, and at each server whose disk hangs or that catches up.
 pub(crate) fn network(session: &Session) -> Vec<String> {
     let stage = session.stage();
-    let links = stage.network.links.into_iter().map(|it| {
-        let full = it.filled_by.map(|what| format!("full: {what}"));
-        Vec::from_iter(it.words.into_iter().chain(full)).join(", ")
+    let links = stage.network.links.into_iter().map(|link| {
+        let full = link.filled_by.map(|what| format!("full: {what}"));
+        Vec::from_iter(link.words.into_iter().chain(full)).join(", ")
     });
-    let servers = stage.servers.into_iter().flat_map(|it| {
-        let hangs = it.disk_hangs.then(|| "disk hangs".into());
-        let catch_up = it.catch_up.map(|it| format!("{} {}", it.what, it.text));
+    let servers = stage.servers.into_iter().flat_map(|server| {
+        let hangs = server.disk_hangs.then(|| "disk hangs".into());
+        let catch_up = server
+            .catch_up
+            .map(|progress| format!("{} {}", progress.what, progress.text));
         hangs
             .into_iter()
             .chain(catch_up)
-            .map(move |text: String| format!("n{}: {}", it.id, text.trim()))
+            .map(move |text: String| format!("n{}: {}", server.id, text.trim()))
     });
     links.chain(servers).collect()
 }
@@ -61,7 +63,7 @@ fn keys(session: &Session) -> Vec<String> {
         .stage()
         .keys
         .into_iter()
-        .map(|it| it.key.name)
+        .map(|shown| shown.key.name)
         .collect()
 }
 
@@ -94,8 +96,8 @@ fn a_key_keeps_its_row_and_a_followed_one_stays() {
         .stage()
         .entries
         .into_iter()
-        .filter(|it| it.is_followed);
-    assert_eq!(Vec::from_iter(marked.map(|it| it.index)), [3]);
+        .filter(|entry| entry.is_followed);
+    assert_eq!(Vec::from_iter(marked.map(|entry| entry.index)), [3]);
 }
 
 #[test]
@@ -107,7 +109,7 @@ fn an_expiry_runs_down_and_the_key_is_seen_to_go() {
                 && cache.values[0]
                     .time_left
                     .as_ref()
-                    .is_some_and(|it| it.ends_with(" ms")),
+                    .is_some_and(|left| left.ends_with(" ms")),
             "{cache:?}"
         );
     }
@@ -154,7 +156,7 @@ fn an_entry_names_each_of_its_keys_once() {
     let session = &mut run(&[(400, "MSET a 1 b 2 a 3")], "");
     assert_eq!(
         at(session, 900).entry_keys(2, 3),
-        [b"a", b"b"].map(|it| KeyName::new(0, it))
+        [b"a", b"b"].map(|key| KeyName::new(0, key))
     );
     for (server, index) in [(2, 0), (2, 1), (2, 99), (9, 3)] {
         assert_eq!(session.entry_keys(server, index), []);
@@ -199,17 +201,20 @@ fn every_view_follows_a_server_that_is_added_and_going_back_takes_it_away() {
         without: Vec::new(),
         traces: true,
     };
+
     for (ms, servers) in [(2_000, 4), (900, 3), (2_000, 4)] {
         at(session, ms);
         let sent = session.update(&Look::default()).frame.nodes;
-        assert_eq!(sent.last().map(|it| it.id), Some(servers));
+        assert_eq!(sent.last().map(|node| node.id), Some(servers));
         assert_eq!(session.series().servers.len(), servers as usize);
         assert_eq!(session.comparison().servers.len(), servers as usize);
         assert_eq!(session.window(&query).servers, 4);
     }
+
     let bands = session.window(&query).bands;
-    let first = bands.iter().find(|it| it.lane == 3);
-    assert_eq!(first.map(|it| it.from), Some(1_000_000));
+    let first = bands.iter().find(|band| band.lane == 3);
+    assert_eq!(first.map(|band| band.from), Some(1_000_000));
+
     let needed = "the action \"n4 crashed\" is on a server that would not exist yet, but must be taken back or moved first";
     assert_eq!(
         session
@@ -232,20 +237,22 @@ fn a_throttle_is_told_once_and_not_for_each_pause() {
         )],
         "",
     );
+
     at(session, 3_000);
     let mut events = Vec::new();
     session
         .timeline
         .replay(0, u64::MAX, &mut |_, step| events.extend(views(step)));
+
     for kind in ["paused", "resumed", "clock-jumped"] {
         let weights = Vec::from_iter(
             events
                 .iter()
-                .filter(|it| it.kind == kind)
-                .map(|it| it.weight),
+                .filter(|event| event.kind == kind)
+                .map(|event| event.weight),
         );
         assert!(
-            weights.len() > 3 && weights.iter().all(|it| *it == Weight::Trace),
+            weights.len() > 3 && weights.iter().all(|weight| *weight == Weight::Trace),
             "{kind}: {weights:?}"
         );
     }
@@ -294,8 +301,8 @@ fn resting_and_waking_are_refused_where_they_change_nothing() {
     let mut refusals = Vec::new();
     let timeline = &at(&mut session, 6).timeline;
     timeline.replay_observed(0, timeline.head_step(), &mut |_, _, step| {
-        let refused = views(step).filter(|it| it.kind == "refused");
-        refusals.extend(refused.map(|it| it.caption));
+        let refused = views(step).filter(|event| event.kind == "refused");
+        refusals.extend(refused.map(|event| event.caption));
     });
     let expected = [
         "c1 has nothing left to send.",
@@ -313,7 +320,7 @@ fn the_entries_at_which_a_follower_is_far_behind_keep_their_commands() {
         (510, "do = 'write', client = 1, keys = 60, prefix = 'k'"),
     ];
     let entries = at(&mut run(&actions, ""), 3_000).stage().entries;
-    let has = |text: &str| entries.iter().any(|it| it.text == text);
+    let has = |text: &str| entries.iter().any(|entry| entry.text == text);
     assert!(has("SET color red") && has("SET k1 v1") && has("SET k60 v60"));
     assert!(!has("SET k20 v20"));
 }
@@ -334,8 +341,8 @@ fn a_run_from_logs_claims_only_what_the_table_proves() {
         let new_enough = stage
             .servers
             .iter()
-            .filter(|it| it.is_new_enough == Some(true));
-        let new_enough = Vec::from_iter(new_enough.map(|it| it.id));
+            .filter(|server| server.is_new_enough == Some(true));
+        let new_enough = Vec::from_iter(new_enough.map(|server| server.id));
         (
             table.is_at_rest,
             table.safe,
@@ -343,6 +350,7 @@ fn a_run_from_logs_claims_only_what_the_table_proves() {
             stage.entries.len(),
         )
     };
+
     assert_eq!(claims(text, 1), (true, Some(vec![1]), vec![2, 3, 5], 0));
     assert_eq!(
         claims(text, 1_000),

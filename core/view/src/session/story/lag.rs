@@ -15,16 +15,20 @@ pub(super) fn measure(mut world: World, server: NodeId, moments: Vec<u64>) -> La
     let mut times = moments;
     times.extend((0..POINTS).map(|at| end / POINTS * at));
     times.sort_unstable();
+
     let mut points = Vec::new();
     let mut committed = 0;
     let mut stored = 0;
     for time in times {
-        while world.steps() < MAX_STEPS && world.next_time().is_some_and(|it| it <= Instant(time)) {
+        while world.steps() < MAX_STEPS
+            && world.next_time().is_some_and(|next| next <= Instant(time))
+        {
             world.take_step();
         }
         if world.steps() >= MAX_STEPS {
             break;
         }
+
         // A server that is down keeps its last value.
         for replica in world.nodes().iter().filter_map(Node::replica) {
             committed = replica.raft().commit().0.max(committed);
@@ -38,6 +42,7 @@ pub(super) fn measure(mut world: World, server: NodeId, moments: Vec<u64>) -> La
             stored,
         });
     }
+
     LagView {
         server: server.0,
         points,

@@ -52,10 +52,10 @@ fn open(text: &str) -> Session {
 /// Formats evidence in one line. An entry is written as `index/term`.
 fn in_a_line(evidence: &Evidence) -> String {
     let rows = evidence.rows.iter().map(|row| {
-        let cells = row.cells.iter().map(|it| match it.look {
-            EvidenceLook::Compared => format!(" [{}/{}]", it.index, it.term),
-            EvidenceLook::Earlier => format!(" {}/{}", it.index, it.term),
-            EvidenceLook::Removed => format!(" ~{}/{}~", it.index, it.term),
+        let cells = row.cells.iter().map(|cell| match cell.look {
+            EvidenceLook::Compared => format!(" [{}/{}]", cell.index, cell.term),
+            EvidenceLook::Earlier => format!(" {}/{}", cell.index, cell.term),
+            EvidenceLook::Removed => format!(" ~{}/{}~", cell.index, cell.term),
             EvidenceLook::Awaited | EvidenceLook::Absent => " -".into(),
         });
         format!("{}{} {}", row.name, String::from_iter(cells), row.note)
@@ -96,25 +96,28 @@ fn tell(session: &mut Session, text: &mut String) {
         session.seek(Instant(step.time.expect("every step comes")), u64::MAX);
         let _ = writeln!(text, "{}\n  {}", step.step.title, caches(session));
         let _ = writeln!(text, "  about {}", named(&step.subject.expect("a subject")));
-        let of_why = step.event.and_then(|it| session.evidence(it.id));
+
+        let of_why = step.event.and_then(|event| session.evidence(event.id));
         assert_eq!(step.evidence, of_why);
         if let Some(evidence) = &step.evidence {
             let _ = writeln!(text, "  {}", in_a_line(evidence));
         }
-        let mut points = story.lag.iter().flat_map(|it| &it.points);
-        if let Some(it) = points.find(|it| Some(it.time) == step.time) {
-            let _ = writeln!(text, "  chart: {} of {}", it.stored, it.committed);
+
+        let mut points = story.lag.iter().flat_map(|lag| &lag.points);
+        if let Some(point) = points.find(|point| Some(point.time) == step.time) {
+            let _ = writeln!(text, "  chart: {} of {}", point.stored, point.committed);
         }
+
         for client in session
             .stage()
             .clients
             .iter()
-            .filter(|it| !it.command.is_empty())
+            .filter(|client| !client.command.is_empty())
         {
             let lock = client
                 .lock
                 .as_ref()
-                .map_or(String::new(), |it| format!(" ({it})"));
+                .map_or(String::new(), |lock| format!(" ({lock})"));
             let old = if client.is_of_old_cluster {
                 " (old cluster)"
             } else {
@@ -126,17 +129,28 @@ fn tell(session: &mut Session, text: &mut String) {
                 client.id, client.command, client.told
             );
         }
-        for it in session.stage().snapshots {
-            let values = Vec::from_iter(it.values.iter().map(|it| it.as_deref().unwrap_or("-")));
-            let foreign = if it.is_foreign { " (old cluster)" } else { "" };
+
+        for snapshot in session.stage().snapshots {
+            let values = Vec::from_iter(
+                snapshot
+                    .values
+                    .iter()
+                    .map(|value| value.as_deref().unwrap_or("-")),
+            );
+            let foreign = if snapshot.is_foreign {
+                " (old cluster)"
+            } else {
+                ""
+            };
             let _ = writeln!(
                 text,
                 "  n{}'s snapshot to {}: {}{foreign}",
-                it.server,
-                it.last,
+                snapshot.server,
+                snapshot.last,
                 values.join(" ")
             );
         }
+
         for line in network(session) {
             let _ = writeln!(text, "  {line}");
         }
@@ -167,13 +181,13 @@ fn each_step_shows_what_its_text_says() {
         assert_eq!(
             open(&session.toml())
                 .story
-                .map(|it| it.file)
+                .map(|story| story.file)
                 .as_ref()
-                .map(|it| (&it.steps, it.to_toml(&it.told))),
+                .map(|file| (&file.steps, file.to_toml(&file.told))),
             session
                 .story
                 .as_ref()
-                .map(|it| (&it.file.steps, it.file.to_toml(&it.file.told))),
+                .map(|story| (&story.file.steps, story.file.to_toml(&story.file.told))),
             "{id} is saved whole"
         );
         tell(session, &mut text);
@@ -282,21 +296,25 @@ fn each_way_to_read_states_its_average_latency() {
 fn a_change_can_prevent_a_step_and_there_is_a_way_back() {
     let session = &mut open(&file("story-write"));
     let told = at(session, 1_001).story();
+
     session
         .carry_out(Action::Isolate { node: NodeId(3) })
         .expect("a server");
     let changed = session.story().expect("a story");
     assert_eq!(changed.run, StoryRun::Changed);
     assert_eq!(
-        changed.steps.iter().position(|it| it.time.is_none()),
+        changed.steps.iter().position(|step| step.time.is_none()),
         Some(4)
     );
+
     let mut saved = open(&session.toml());
     assert_eq!(saved.story(), Some(changed));
     assert!(!saved.return_to_story());
     assert_eq!(saved.toml(), open(&file("story-write")).toml());
+
     assert!(!session.return_to_story());
     assert_eq!(session.story(), told);
+
     session.reseed(5).expect("a seed");
     assert!(open(&session.toml()).return_to_story());
     assert!(session.return_to_story());
@@ -337,11 +355,12 @@ fn an_error_says_what_is_wrong_and_in_which_line() {
         ),
         ("do = \"crash\"", "do = \"crush\"", "Did you mean `crash`?"),
     ];
+
     let text = file("story-write");
     for (right, wrong, says) in table {
         let line = 1 + text
             .lines()
-            .position(|it| it.contains(right))
+            .position(|line| line.contains(right))
             .expect("it is there");
         let error = Session::parse(&text.replacen(right, wrong, 1))
             .map(drop)

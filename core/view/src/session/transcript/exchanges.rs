@@ -18,17 +18,22 @@ pub(super) fn lines(client: ClientId, exchange: ExchangeView) -> Vec<TranscriptL
         waits: output.is_empty(),
         ..TranscriptLine::default()
     };
+
     let mut lines = Vec::new();
     let mut mode = "";
     if let Operation::Batch { operations } = &exchange.operation {
         lines.push(line(mode, "MULTI".into(), "+OK\r\n"));
         mode = "(TX)";
-        let queued = operations.iter().filter(|one| super::is_redis(one));
-        lines.extend(queued.map(|one| line(mode, input(one), "+QUEUED\r\n")));
+        let queued = operations
+            .iter()
+            .filter(|operation| super::is_redis(operation));
+        lines.extend(queued.map(|operation| line(mode, input(operation), "+QUEUED\r\n")));
     }
+
     let mut last = line(mode, input(&exchange.operation), &exchange.reply);
     if !last.waits {
-        (last.event, last.took) = (Some(exchange.event), Some(exchange.took));
+        last.event = Some(exchange.event);
+        last.took = Some(exchange.took);
     }
     lines.push(last);
     lines

@@ -1,7 +1,7 @@
 //! Shows the last command of a client's prompt in the drawing of the cluster. The typed command
 //! tells the reader more than the requests that its server makes for it.
 
-use super::{What, commands, waiting};
+use super::{LineKind, commands, waiting};
 use crate::Session;
 use crate::explain::cache::told_reply;
 use crate::key::Key;
@@ -17,16 +17,20 @@ impl Session {
         let step = self.timeline.world().steps();
         let lines = self.log.transcripts.until(client.id(), step);
         let command = waiting(lines, step).or_else(|| commands(lines).next())?;
+
         // `told` is the text below the command: the latest message or reply, or what the client
         // waits for.
-        let (told, tone) = match (&command.ended, &lines.last()?.what) {
-            (_, What::Message(message)) => told_reply(&message.encoded),
-            (Some((ended, reply)), _) if *ended <= step => {
-                let asked = client.last_answer().map(|it| it.invoked_at);
-                if client.current().is_some() || asked > Some(self.timeline.time_of(*ended)) {
+        let (told, tone) = match (&command.ended, &lines.last()?.kind) {
+            (_, LineKind::Message(message)) => told_reply(&message.encoded),
+            (Some(end), _) if end.step <= step => {
+                let asked = client.last_answer().map(|answer| answer.invoked_at);
+                if client.current().is_some() || asked > Some(self.timeline.time_of(end.step)) {
                     return None;
                 }
-                let reply = reply.as_ref().map(|it| told_reply(&it.output.encoded));
+                let reply = end
+                    .reply
+                    .as_ref()
+                    .map(|reply| told_reply(&reply.output.encoded));
                 reply.unwrap_or(("no answer".into(), Tone::Warn))
             }
             _ if command.awaited(step) == Awaited::Reply => {
@@ -34,6 +38,7 @@ impl Session {
             }
             _ => ("waits for an element".into(), Tone::Plain),
         };
+
         let mut sent = RedisCommand::new(split_line(command.input.as_bytes())?);
         sent.database = command.state.database;
         Some(StageClient {

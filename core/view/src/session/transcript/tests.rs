@@ -44,7 +44,7 @@ fn type_lines(session: &mut Session, client: u32, lines: &[&str]) {
             .connections()
             .prompts
             .iter()
-            .any(|it| it.expects_more)
+            .any(|prompt| prompt.expects_more)
         {
             assert!(session.timeline.cursor() < limit, "{line} never settles");
             session.run_until(later(session, 1), u64::MAX);
@@ -56,7 +56,9 @@ fn text(session: &Session, client: u32) -> String {
     let view = session.prompt_state(ClientId(client));
     let mut text = String::new();
     for line in session.transcript(client) {
-        let output = line.output.map(|it| it.trim_end().replace("\r\n", " "));
+        let output = line
+            .output
+            .map(|output| output.trim_end().replace("\r\n", " "));
         let waits = line.waits.then(|| "…".into());
         let input = line.input.map(|input| format!("{} {input}", line.label));
         let parts = [input, output, line.note, waits].into_iter().flatten();
@@ -121,11 +123,13 @@ fn a_consumer_waits_for_an_entry_and_the_cache_shows_it_as_pending() {
         &["XGROUP CREATE jobs workers $ MKSTREAM", read],
     );
     assert_eq!(waits_for(&session, 1), Some(Awaited::Element));
+
     type_lines(
         &mut session,
         2,
         &["XADD jobs 5 do mail", "XADD jobs 6 do pdf"],
     );
+
     assert!(text(&session, 1).contains("$3 5-0 *2 $2 do $4 mail"));
     let stream = session
         .cache_rows(2)
@@ -156,7 +160,11 @@ fn a_request_leaves_from_the_server_of_its_connection() {
         send(&mut session, client, "SET a 1");
     }
     let forwarded = session.connections().forwarded;
-    let ways = Vec::from_iter(forwarded.iter().map(|it| (&*it.from, &*it.to)));
+    let ways = Vec::from_iter(
+        forwarded
+            .iter()
+            .map(|message| (&*message.from, &*message.to)),
+    );
     assert_eq!(ways, [("n1", "n2")], "c2 is connected to the leader");
 }
 
@@ -203,10 +211,12 @@ fn a_skip_stops_where_a_command_begins_to_wait_and_at_its_timeout() {
 fn a_subscriber_gets_messages_until_it_closes() {
     let mut session = start(SCENARIO);
     type_lines(&mut session, 1, &["SUBSCRIBE a b"]);
+
     type_lines(&mut session, 2, &["PUBLISH b hello"]);
     let lines = session.transcript(1);
     let event = lines.last().and_then(|line| line.event);
     assert!(session.why(event.expect("an entry"), 10).is_some());
+
     type_lines(&mut session, 1, &["PING"]);
     let close = Action::Close {
         client: ClientId(1),
@@ -215,6 +225,7 @@ fn a_subscriber_gets_messages_until_it_closes() {
     };
     session.carry_out(close).expect("possible");
     type_lines(&mut session, 2, &["PUBLISH b unheard"]);
+
     expect![[r#"
         Connected to n1.
         c1> SUBSCRIBE a b | *3 $9 subscribe $1 a :1 *3 $9 subscribe $1 b :2
@@ -262,6 +273,7 @@ fn a_connection_ends_with_its_server() {
     let mut session = start(SCENARIO);
     type_lines(&mut session, 1, &["SELECT 1"]);
     send(&mut session, 1, "SET a 1");
+
     session
         .carry_out(Action::crash(NodeId(1)))
         .expect("possible");
@@ -272,6 +284,7 @@ fn a_connection_ends_with_its_server() {
             .expect("possible");
     }
     type_lines(&mut session, 1, &["GET b"]);
+
     expect![[r#"
         Connected to n1.
         c1> SELECT 1 | +OK
@@ -355,7 +368,7 @@ fn the_commands_for_the_real_server_are_those_that_a_simulated_one_refuses() {
         type_lines(&mut session, 1, &[&line.expect("few arguments")]);
         let lines = session.transcript(1);
         let reply = lines.into_iter().rev().find_map(|line| line.output);
-        let is_refused = reply.is_some_and(|it| it.contains("needs the real server"));
+        let is_refused = reply.is_some_and(|reply| reply.contains("needs the real server"));
         assert_eq!(
             is_refused,
             real_server_commands().contains(&row.name),
@@ -392,16 +405,19 @@ fn no_check_fails_when_a_prompt_changes_the_keys_of_other_requests() {
             node: None,
             path: ReadPath::default(),
         };
+
         session
             .carry_out(put.asked_by(ClientId(2)))
             .expect("possible");
         session.run_until(later(&session, 200), u64::MAX);
         assert!(!session.has_redis_commands());
+
         type_lines(&mut session, 1, lines);
         session
             .carry_out(get.asked_by(ClientId(2)))
             .expect("possible");
         session.run_until(later(&session, 200), u64::MAX);
+
         assert!(session.has_redis_commands());
         assert_eq!(session.frame().violations, [], "{lines:?}");
     }
@@ -413,6 +429,7 @@ fn no_check_fails_when_a_prompt_changes_the_keys_of_a_running_workload() {
     let mut session = start(&format!("{SCENARIO}{workload}"));
     let keys = session.cache_rows(1);
     let key = &keys.first().expect("the workload has written").entry.key;
+
     for line in [
         "SET # other",
         "DEL #",

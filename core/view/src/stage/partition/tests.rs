@@ -20,7 +20,7 @@ fn network_at(session: &mut Session, ms: u64) -> StageNetwork {
 
 /// Returns the network as it is shown after `faults`. The faults come at 1 s, while n1 leads.
 fn after(sites: &str, faults: &[&str], ms: u64) -> StageNetwork {
-    let actions = Vec::from_iter(faults.iter().map(|it| (1_000, it.to_string())));
+    let actions = Vec::from_iter(faults.iter().map(|fault| (1_000, fault.to_string())));
     let text = scenario(&format!("seed = 11\nsites = {{ {sites} }}"), &actions);
     network_at(&mut Session::parse(&text).expect("a scenario"), ms)
 }
@@ -49,7 +49,9 @@ fn a_side_counts_the_voters_that_work() {
         (&[SPLIT, "'cut', from = 1, to = 2"], ""),
     ] {
         let sides = after("", faults, 1_060).sides;
-        let labels = sides.iter().map(|it| format!("{}: {}", it.share, it.can));
+        let labels = sides
+            .iter()
+            .map(|side| format!("{}: {}", side.share, side.can));
         assert_eq!(Vec::from_iter(labels).join("; "), expected);
     }
 }
@@ -68,7 +70,7 @@ fn a_site_takes_no_credit_for_the_servers_of_another() {
         ),
     ] {
         let sites = after(sites, &[fault], 2_000).sites;
-        let labels = sites.iter().filter_map(|it| it.labels.first().cloned());
+        let labels = sites.iter().filter_map(|site| site.labels.first().cloned());
         assert_eq!(Vec::from_iter(labels).join("; "), expected);
     }
 }
@@ -80,6 +82,7 @@ fn random_faults(rng: &mut Rng) -> Vec<(u64, String)> {
         let bits = rng.between(1, 30);
         (1..=5).partition(|id| (bits >> (id - 1)) & 1 == 1)
     };
+
     let count = rng.between(2, 5);
     let mut ms = 600;
     let mut faults = Vec::new();
@@ -90,6 +93,7 @@ fn random_faults(rng: &mut Rng) -> Vec<(u64, String)> {
         let on = |verb: &str| format!("'{verb}', node = {node}");
         let link = format!("from = {node}, to = {}", node % 5 + 1);
         let change = format!("'change_membership', voters = {some:?}");
+
         let actions = match rng.below(11) {
             _ if place == partition => {
                 vec![format!("'partition', groups = [{some:?}, {others:?}]")]
@@ -104,9 +108,10 @@ fn random_faults(rng: &mut Rng) -> Vec<(u64, String)> {
             7 | 8 => vec![format!("{change}, learners = {others:?}")],
             _ => vec![change],
         };
+
         let longest = [20, 300][rng.below(2) as usize];
         ms += rng.between(1, longest);
-        faults.extend(actions.into_iter().map(|it| (ms, it)));
+        faults.extend(actions.into_iter().map(|action| (ms, action)));
     }
     faults
 }
@@ -120,6 +125,7 @@ fn in_random_runs_a_write_succeeds_on_the_sides_that_are_said_to_have_a_majority
         // Messages from before the last fault have arrived.
         let now = actions[actions.len() - 1].0 + rng.between(60, 300);
         actions.push((now, "'put', client = 1, key = 'probe', value = 'x'".into()));
+
         let (west, east): (Vec<u32>, Vec<u32>) =
             (1..=5).partition(|id| u64::from(*id) <= seed % 4 + 1);
         let head = format!(
@@ -128,9 +134,11 @@ fn in_random_runs_a_write_succeeds_on_the_sides_that_are_said_to_have_a_majority
         );
         let text = scenario(&head, &actions);
         let session = &mut Session::parse(&text).expect("a scenario");
+
         let network = network_at(session, now);
         let leader = session.comparison().leader;
         network_at(session, now + 8_000);
+
         let has_it = |id: &u32| !session.find_keys(Some(*id), "probe", 1).rows.is_empty();
         for side in &network.sides {
             let wrote = side.servers.iter().any(has_it);
@@ -141,11 +149,12 @@ fn in_random_runs_a_write_succeeds_on_the_sides_that_are_said_to_have_a_majority
             seen.extend(
                 ["old", "running", "voting"]
                     .into_iter()
-                    .filter(|it| side.share.contains(it)),
+                    .filter(|word| side.share.contains(word)),
             );
         }
+
         for site in &network.sites {
-            if site.labels.iter().any(|it| it == "can write") {
+            if site.labels.iter().any(|label| label == "can write") {
                 let mut writers = (1..=5).filter(has_it);
                 assert!(
                     writers.all(|id| site.servers.contains(&id)),
@@ -155,6 +164,7 @@ fn in_random_runs_a_write_succeeds_on_the_sides_that_are_said_to_have_a_majority
             }
         }
     }
+
     assert_eq!(
         Vec::from_iter(seen).join(", "),
         "can elect a leader, can elect soon, can write, no majority, old, running, site, voting"

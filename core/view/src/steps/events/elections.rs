@@ -19,13 +19,14 @@ pub(super) fn election(
 ) -> Option<Note> {
     // A vote or refusal gets no step if its candidate has already changed its role, because it then
     // decides nothing.
-    let is = |candidate: &NodeId, role| moment.role(*candidate).is_none_or(|now| now == role);
+    let has_role = |candidate: &NodeId, role| moment.role(*candidate).is_none_or(|now| now == role);
+
     Some(match raft {
         Event::BecamePreCandidate { why, .. } => timeout(moment, server, why, true),
         Event::BecameCandidate { term, why } => candidate(moment, server, *term, why),
         Event::VoteGranted {
             candidate, term, ..
-        } if is(candidate, RoleKind::Candidate) => {
+        } if has_role(candidate, RoleKind::Candidate) => {
             // A server that stops because it can't store its vote never sends it.
             moment.replica(server)?;
             if working(moment.node(server)?).is_none() {
@@ -42,10 +43,10 @@ pub(super) fn election(
             };
             Note::new(fact).alone()
         }
-        Event::VoteRefused { candidate, .. } if is(candidate, RoleKind::Candidate) => {
+        Event::VoteRefused { candidate, .. } if has_role(candidate, RoleKind::Candidate) => {
             Note::of_event(event)
         }
-        Event::PreVoteRefused { candidate, .. } if is(candidate, RoleKind::PreCandidate) => {
+        Event::PreVoteRefused { candidate, .. } if has_role(candidate, RoleKind::PreCandidate) => {
             Note::of_event(event)
         }
         Event::BecameLeader { term, votes, .. } => {

@@ -5,6 +5,7 @@
 use crate::reach::are_linked;
 use crate::steps::Moment;
 use crate::steps::fact::{Content, Entries, Fact, Message};
+use crate::steps::moment::compacted_next;
 use crate::steps::note::{Note, Rank};
 use flotilla_raft::internal::Event;
 use flotilla_raft::{AppendRefusal, Message as RaftMessage};
@@ -39,7 +40,7 @@ pub(super) fn repair_message(moment: &Moment, id: MessageId) -> Option<Note> {
         }
         (_, Content::Snapshot { offset: 0, .. }) => {
             let note = Note::new(Fact::SendsSnapshot { message });
-            Some(note.and_all(need(moment, leader, follower)))
+            Some(note.and_all(needed_entry(moment, leader, follower)))
         }
         _ => None,
     }
@@ -47,15 +48,15 @@ pub(super) fn repair_message(moment: &Moment, id: MessageId) -> Option<Note> {
 
 /// Says which entry a follower needs next, if the leader has dropped it. For a follower that is
 /// down, its disk tells.
-fn need(moment: &Moment, leader: NodeId, follower: NodeId) -> Option<Fact> {
+fn needed_entry(moment: &Moment, leader: NodeId, follower: NodeId) -> Option<Fact> {
     let node = moment.node(follower)?;
     let last = match node.replica() {
         Some(replica) => replica.raft().log().last(),
         None if moment.world.is_replay() => return None,
         None => node.device().stored()?.last(),
     };
-    let index = last.index.next();
-    (index < moment.replica(leader)?.raft().log().first()).then_some(Fact::Needs {
+    let index = compacted_next(moment.replica(leader)?, last)?;
+    Some(Fact::Needs {
         follower,
         leader,
         index,
@@ -129,7 +130,10 @@ fn rejection(
     match *why {
         AppendRefusal::Missing { last, .. } => {
             let leader_last = moment.replica(leader)?.raft().log().last().index;
-            (last < leader_last).then_some(Fact::IsBehind {
+            if last >= leader_last {
+                return None;
+            }
+            Some(Fact::IsBehind {
                 follower,
                 leader,
                 last,
@@ -154,7 +158,7 @@ fn compaction(moment: &Moment, server: NodeId, first: Index) -> Option<Note> {
     let members = moment.replica(server)?.raft().membership().members();
     let needs = members
         .into_iter()
-        .filter_map(|id| need(moment, server, id));
+        .filter_map(|id| needed_entry(moment, server, id));
     Some(note.and_all(needs))
 }
 

@@ -95,6 +95,7 @@ impl Request {
         let note = Note::new(Fact::Sends(self.asked.clone())).ranked(Rank::Action);
         let tried = moment.observer.open_causes.asked(client);
         let is_sent = self.attempts.request.or(self.attempts.session).is_some();
+
         match (self.via(moment), tried) {
             (Some(server), _) => {
                 let note = note.and(Fact::IsConnected { client, server });
@@ -121,6 +122,7 @@ impl Request {
         let client = self.asked.client;
         let has_begun =
             self.operation.is_some() || matches!(self.source, Source::Connection { .. });
+
         match &event.kind {
             SimEventKind::Client(ClientEvent::Invoked(operation)) => {
                 self.on_invoked(moment, operation);
@@ -148,7 +150,10 @@ impl Request {
                     (_, OperationResult::GivenUp { .. } | OperationResult::Refused(_)) => {
                         Some(self.fail(Note::of_event(event)))
                     }
-                    (_, result) => Some(self.answered(moment, told(result))),
+                    (_, result) => {
+                        let (reply, tone) = told(result);
+                        Some(self.answered(moment, reply, tone))
+                    }
                 }
             }
             _ => None,
@@ -330,7 +335,10 @@ impl Request {
                 *ahead -= 1;
                 None
             }
-            Traffic::Reply(reply) => Some(self.answered(moment, told_reply(reply))),
+            Traffic::Reply(reply) => {
+                let (text, tone) = told_reply(reply);
+                Some(self.answered(moment, text, tone))
+            }
             Traffic::Closed(_) => {
                 Some(self.fail(Note::new(Fact::LosesConnection(self.asked.clone()))))
             }
@@ -338,7 +346,7 @@ impl Request {
         }
     }
 
-    fn answered(&mut self, moment: &Moment, (reply, tone): (String, Tone)) -> Note {
+    fn answered(&mut self, moment: &Moment, reply: String, tone: Tone) -> Note {
         let note = Note::new(Fact::GetsAnswer {
             request: self.asked.clone(),
             reply,

@@ -159,6 +159,7 @@ impl Request {
             return None;
         };
         let replica = moment.replica(server)?;
+
         let note = match event {
             Event::Raft(RaftEvent::EntriesAppended {
                 leader: Some(leader),
@@ -353,6 +354,7 @@ impl Request {
         if !self.is_read() {
             return None;
         }
+
         match event.kind {
             SimEventKind::Delivered { kind, from, .. } => {
                 let client = self.asked.client;

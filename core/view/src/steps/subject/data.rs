@@ -5,6 +5,7 @@ use crate::model::{
     CarriedSnapshot, EntriesLook, EntriesView, RemovedEntries, StepMessage, StepSubject,
 };
 use crate::steps::fact::{Content, Fact, Message};
+use crate::steps::replay_to_before;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{Log, Message as RaftMessage};
 use flotilla_replica::internal::Event;
@@ -145,9 +146,10 @@ impl StepSubject {
     /// state before that step.
     pub(in crate::steps) fn add_removed(&mut self, earlier: &World, step: &Step) {
         let removed = step.events.iter().find_map(|event| {
-            let (Place::Node(server), SimEventKind::Replica(Event::Raft(raft))) =
-                (event.place, &event.kind)
-            else {
+            let Place::Node(server) = event.place else {
+                return None;
+            };
+            let SimEventKind::Replica(Event::Raft(raft)) = &event.kind else {
                 return None;
             };
             let indexes = match raft {
@@ -160,10 +162,7 @@ impl StepSubject {
                 _ => return None,
             };
 
-            let mut before = earlier.clone();
-            while before.steps() + 1 < step.number {
-                before.take_step()?;
-            }
+            let before = replay_to_before(earlier.clone(), step.number)?;
             let log = before.node(server).replica()?.raft().log();
             Some(RemovedEntries {
                 server: server.0,

@@ -3,7 +3,7 @@
 use crate::key::Key;
 use crate::messages::labeled;
 use crate::model::{NeededEntry, StepSubject};
-use crate::steps::moment::running;
+use crate::steps::moment::{compacted_next, running};
 use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::{ClientId, Replica};
 use flotilla_sim::internal::Step;
@@ -171,13 +171,17 @@ fn prefer(messages: &mut Vec<&InFlight>, is_preferred: impl Fn(&&InFlight) -> bo
 
 /// Returns the entry for want of which a follower gets this message, if it is a snapshot.
 fn needed_by(world: &World, sent: &InFlight) -> Option<NeededEntry> {
+    if sent.payload.kind() != MessageKind::Snapshot {
+        return None;
+    }
+
     let replica_at = |address| -> Option<&Replica> {
         running(world).find(|replica| Address::Node(replica.id()) == address)
     };
     let follower = replica_at(sent.to)?;
-    let index = follower.raft().log().last().index.next();
-    let is_compacted = index < replica_at(sent.from)?.raft().log().first();
-    (sent.payload.kind() == MessageKind::Snapshot && is_compacted).then_some(NeededEntry {
+    let leader = replica_at(sent.from)?;
+    let index = compacted_next(leader, follower.raft().log().last())?;
+    Some(NeededEntry {
         server: follower.id().0,
         index: index.0,
     })

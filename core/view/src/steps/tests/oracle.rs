@@ -54,8 +54,11 @@ pub(super) fn errors(scenario: Arc<Scenario>, claims: &[Claim], span: [Instant; 
             }
         }
 
+        if !(first..=last).contains(&now) {
+            continue;
+        }
         let is_told = |wanted: fn(&Fact) -> bool| due.iter().any(|claim| wanted(&claim.fact));
-        for event in step.events.iter().filter(|_| (first..=last).contains(&now)) {
+        for event in &step.events {
             let SimEventKind::Replica(Event::Raft(event)) = &event.kind else {
                 continue;
             };
@@ -113,7 +116,11 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             was_leader,
             unstored,
         } => {
-            let former = scene.before.node(*server).replica().map(|one| one.raft());
+            let former = scene
+                .before
+                .node(*server)
+                .replica()
+                .map(|replica| replica.raft());
             let pending = former.map(|raft| (raft.durable_last().next(), raft.log().last().index));
             world.node(*server).replica().is_none()
                 && *was_leader == former.is_some_and(|raft| matches!(raft.role(), Role::Leader(_)))
@@ -373,7 +380,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
         Fact::HasCaughtUp { server, applied } => {
             let lag = scene
                 .running()
-                .map(|one| one.raft().commit().since(*applied));
+                .map(|replica| replica.raft().commit().since(*applied));
             // Clients may have committed a few entries while the last round was on its way.
             scene.replica(*server)?.applied().index == *applied && lag.max()? <= 32
         }
@@ -520,7 +527,9 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                 })
             };
             let holders = Vec::from_iter(world.nodes().iter().filter(has_it).map(|node| node.id()));
-            let judge = scene.running().max_by_key(|one| one.raft().commit())?;
+            let judge = scene
+                .running()
+                .max_by_key(|replica| replica.raft().commit())?;
             scene.is_majority(judge.id(), &holders)?
         }
         Fact::CachesHave {
@@ -585,10 +594,10 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                 None => true,
                 Some(ReadBasis::Stale) => is_stale,
                 Some(ReadBasis::Lease) => {
-                    events.any(|one| matches!(one, RaftEvent::LeaseRead { .. }))
+                    events.any(|event| matches!(event, RaftEvent::LeaseRead { .. }))
                 }
                 Some(ReadBasis::Majority) => {
-                    events.any(|one| matches!(one, RaftEvent::ReadsConfirmed { .. }))
+                    events.any(|event| matches!(event, RaftEvent::ReadsConfirmed { .. }))
                 }
                 Some(ReadBasis::ReadIndex) => !is_stale && !scene.leads(*server),
             };
@@ -665,10 +674,12 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                     } if own == index => Some(removed),
                     _ => None,
                 })?;
-            let removed = Vec::from_iter(removed.iter().filter(|one| one.why == *why));
+            let removed = Vec::from_iter(removed.iter().filter(|removal| removal.why == *why));
             let is_gone = |key: &crate::model::KeyName| {
                 // A later entry of the same moment, or this one, may write the key again.
-                removed.iter().any(|one| one.key == key.name.as_bytes())
+                removed
+                    .iter()
+                    .any(|removal| removal.key == key.name.as_bytes())
                     && value(replica, key).is_none_or(|held| held.version >= index.0)
             };
             // The runs of these tests set `maxmemory` only below the capacity.
@@ -700,7 +711,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                 !scene.is_paused(*leader) && scene.is_majority(*leader, &supporters)?;
             scene.leads(*leader) && can_commit == *has_majority
         }
-        Fact::HasNoLeader => !scene.running().any(|one| scene.leads(one.id())),
+        Fact::HasNoLeader => !scene.running().any(|replica| scene.leads(replica.id())),
         Fact::AllAreDown => scene.running().next().is_none(),
         Fact::AreAbsent { servers, why } => {
             servers.iter().all(|server| is_absent(scene, *server, *why))
@@ -717,7 +728,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             };
             scene
                 .running()
-                .any(|one| is_as_told(one.raft().membership()))
+                .any(|replica| is_as_told(replica.raft().membership()))
                 && working.len() + missing == voters / 2 + 1
         }
         Fact::NoneCanWin(told) => {
@@ -744,12 +755,13 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                 let running = members.iter().filter(|id| scene.replica(**id).is_some());
                 running.eq(servers) && (servers.len() == world.nodes().len()) == *are_all
             };
-            servers
-                .iter()
-                .all(|id| scene.replica(*id).is_some_and(|one| contents(one) == first))
-                && scene
-                    .running()
-                    .any(|one| is_complete(&one.raft().membership().members()))
+            servers.iter().all(|id| {
+                scene
+                    .replica(*id)
+                    .is_some_and(|replica| contents(replica) == first)
+            }) && scene
+                .running()
+                .any(|replica| is_complete(&replica.raft().membership().members()))
         }
         Fact::CachesLag { servers, ahead } => {
             let ahead = scene.replica(*ahead)?;
@@ -768,12 +780,14 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
         } => {
             let own = scene.replica(*server)?;
             let reference = scene.replica(*other)?;
-            let data = |one| value(one, key).map(|held| held.data);
+            let data = |replica| value(replica, key).map(|held| held.data);
             let is_due = match value(reference, key) {
                 Some(held) => held.version <= applied.0,
                 None => reference.applied().index <= *applied,
             };
-            let allies = scene.running().filter(|one| data(one) == data(reference));
+            let allies = scene
+                .running()
+                .filter(|replica| data(replica) == data(reference));
             let members = reference.raft().membership().members().len();
             own.applied().index == *applied
                 && is_due
@@ -799,7 +813,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
 
 fn has_state(scene: &Scene, server: NodeId, state: ServerState) -> Option<bool> {
     let is_newest = || {
-        let newest = scene.running().map(|one| one.term()).max();
+        let newest = scene.running().map(|replica| replica.term()).max();
         scene.raft(server).map(|raft| raft.term()) == newest
     };
     Some(match state {
@@ -823,7 +837,8 @@ fn is_counted(scene: &Scene, leader: NodeId, index: Index, count: &Count) -> Opt
     };
     let is_believed = |server: &NodeId| {
         let mut followers = state.progress.iter();
-        *server == leader || followers.any(|one| one.node == *server && one.matched >= index)
+        *server == leader
+            || followers.any(|progress| progress.node == *server && progress.matched >= index)
     };
     Some(
         count.stored.iter().all(is_believed)
@@ -838,14 +853,16 @@ fn is_open(scene: &Scene, request: &Asked, progress: &Progress) -> Option<bool> 
         Progress::Unanswered => is_waiting,
         Progress::Blocked => scene.world.connection(request.client, 1)?.is_blocked,
         Progress::Logged { entry, holders } => {
-            let real = scene.running().filter(|one| scene.holds(one.id(), *entry));
+            let real = scene
+                .running()
+                .filter(|replica| scene.holds(replica.id(), *entry));
             let is_unsure = |id: &NodeId| {
                 scene
                     .raft(*id)
                     .is_some_and(|raft| raft.commit() < entry.index)
             };
             scene.past.is_entry_of(*entry, request)
-                && real.map(|one| one.id()).eq(holders.iter().copied())
+                && real.map(|replica| replica.id()).eq(holders.iter().copied())
                 && holders.iter().all(is_unsure)
         }
         Progress::Committed(entry) => {

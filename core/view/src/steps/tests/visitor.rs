@@ -86,13 +86,13 @@ impl Visitor {
 
     pub fn look_ahead(&mut self) -> SequelView {
         while !self.session.look_ahead(1_000) {}
-        let sequel = self.session.open_sequel().expect("steps");
-        let walkthrough = sequel.walkthrough().expect("it is done");
-        let steps = &walkthrough.steps;
+        let walkthrough = self.session.walkthrough().expect("steps");
+        let outline = walkthrough.outline().expect("it is done");
+        let steps = &outline.steps;
         assert!(steps.is_sorted_by(|one, next| one.id < next.id));
 
         let span = [steps[0].id.time, steps[steps.len() - 1].id.time];
-        let ending = walkthrough.ending.into_iter().map(|fact| Claim {
+        let ending = outline.ending.into_iter().map(|fact| Claim {
             time: span[1],
             fact,
         });

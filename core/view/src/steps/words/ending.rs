@@ -13,7 +13,8 @@ pub(super) fn removal(
     keys: &[KeyName],
     count: usize,
     why: RemovalReason,
-    (setting, limit): (&str, u64),
+    setting: &str,
+    limit: u64,
 ) -> Words {
     let mut names = Vec::from_iter(keys.iter().map(|key| quoted(&key.name)));
     if count > keys.len() {
@@ -67,6 +68,7 @@ pub(super) fn absence(servers: &[NodeId], why: Absence) -> Words {
     let is = agree(servers.len(), "is", "are");
     let has = agree(servers.len(), "has", "have");
     let them = agree(servers.len(), "it", "them");
+
     match why {
         Absence::Down => Words::title(format!("{names} {is} down until you restart {them}")),
         Absence::DiskFull => Words::new(

@@ -468,8 +468,8 @@ impl Fact {
                 keys,
                 count,
                 why,
-                limit,
-            } => ending::removal(*server, *index, keys, *count, *why, *limit),
+                limit: (setting, limit),
+            } => ending::removal(*server, *index, keys, *count, *why, setting, *limit),
             Fact::WillExpire { server, key, left } => ending::expiry(*server, key, *left),
 
             Fact::Leads {

@@ -125,7 +125,7 @@ pub(super) fn carries(command: &LogCommand, request: &Asked) -> bool {
     is_rewritten
         || operations
             .iter()
-            .any(|one| is_command(&AsCommand(one).to_string(), request))
+            .any(|operation| is_command(&AsCommand(operation).to_string(), request))
 }
 
 impl Past {
@@ -242,6 +242,7 @@ impl Past {
             RaftMessage::SnapshotRequest(piece) => piece.data.is_empty(),
             _ => false,
         };
+
         let has_content = match (&later.payload, &earlier.payload) {
             (Payload::Request(new), Payload::Request(old)) => new.id == old.id,
             (Payload::Response(new), Payload::Response(old)) => new.id == old.id,
@@ -409,6 +410,7 @@ impl Past {
                 _ => {}
             }
         }
+
         let traffic = self
             .at(Place::Client(request.client))
             .filter_map(|kind| match kind {
@@ -421,6 +423,7 @@ impl Past {
             Traffic::Closed(_) => 0,
             _ => open,
         });
+
         open + on_connection > 0
     }
 }

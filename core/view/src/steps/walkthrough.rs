@@ -1,10 +1,10 @@
-//! The sequel of an action: a walkthrough of its consequences until the cluster is calm again and
-//! the fate of all that it touched is known. A "moment" is one step of the simulator.
+//! The walkthrough of an action: its consequences, until the cluster is calm again and the fate of
+//! all that it touched is known. A "moment" is one step of the simulator.
 
 use super::ending::{Ending, is_settled};
 use super::fact::{Fact, Message};
 use super::keys::WatchedKeys;
-use super::list::{Chosen, StepId};
+use super::list::{ChosenStep, StepId};
 use super::moment::running;
 use super::note::{Note, Rank};
 use super::requests::Request;
@@ -22,12 +22,12 @@ const MAX_MOMENTS: u64 = 30_000;
 /// The maximum number of steps that are listed after the same.
 const MAX_STEPS: usize = 20;
 /// How long an unsettled cluster is watched after its last step, in multiples of `reaction_time`.
-const PATIENCE: u64 = 10;
+const UNSETTLED_TIMEOUT: u64 = 10;
 /// A key that expires within this many `reaction_time`s is awaited. A later expiry is announced.
 const AWAITED_EXPIRY: u64 = 3;
 
 #[derive(Debug)]
-pub(crate) struct Sequel {
+pub(crate) struct Walkthrough {
     chooser: Chooser,
     /// Where the bounds of looking ahead count from: the latest followed action, or the place at
     /// which the reader has continued.
@@ -35,7 +35,7 @@ pub(crate) struct Sequel {
     /// The entry that all reachable members must have before the cluster counts as settled.
     awaited: Index,
     /// The final state, unless another step comes.
-    end: Option<End>,
+    end: Option<FinalState>,
     stop: Option<Stop>,
     /// The keys of the followed actions.
     keys: WatchedKeys,
@@ -52,7 +52,7 @@ struct Start {
 }
 
 #[derive(Clone, Debug)]
-struct End {
+struct FinalState {
     time: Instant,
     is_settled: bool,
     ending: Ending,
@@ -72,10 +72,10 @@ enum Stop {
     Bound,
 }
 
-/// All steps of a sequel.
+/// All steps of a walkthrough, before they are put into words.
 #[derive(Debug)]
-pub(super) struct Walkthrough {
-    pub steps: Vec<Chosen>,
+pub(super) struct Outline {
+    pub steps: Vec<ChosenStep>,
     /// The facts about the final state that the last step adds to its own.
     pub ending: Vec<Fact>,
     needs_rescue: bool,
@@ -95,11 +95,11 @@ fn has_slow_fault(world: &World) -> bool {
     })
 }
 
-impl Sequel {
-    /// Starts a sequel. `chooser` must stand before its beginning, and reads up to there as
+impl Walkthrough {
+    /// Starts a walkthrough. `chooser` must stand before its beginning, and reads up to there as
     /// context.
-    pub fn new(chooser: Chooser) -> Sequel {
-        Sequel {
+    pub fn new(chooser: Chooser) -> Walkthrough {
+        Walkthrough {
             start: Start::at(&chooser),
             keys: WatchedKeys::of_actions(chooser.world(), chooser.followed.actions.iter()),
             chooser,
@@ -123,7 +123,7 @@ impl Sequel {
     }
 
     /// Lets `look_ahead` go as far again, from where it has stopped.
-    pub fn go_on(&mut self) {
+    pub fn resume(&mut self) {
         self.start = Start::at(&self.chooser);
         self.stop = None;
     }
@@ -160,7 +160,7 @@ impl Sequel {
             };
         }
         if self.first_key.is_none() {
-            self.first_key = self.chooser.threads.requests.iter().find_map(Request::key);
+            self.first_key = self.chooser.watched.requests.iter().find_map(Request::key);
         }
         self.update_end();
 
@@ -177,8 +177,8 @@ impl Sequel {
         let last = last.unwrap_or(Instant::ZERO).max(self.start.time);
 
         let is_calm = self.end.as_ref().is_some_and(|end| end.is_settled) && !has_slow_fault(world);
-        let mut horizon = last + reaction.times(if is_calm { 1 } else { PATIENCE });
-        if let Some(due) = self.chooser.threads.messages.due(world) {
+        let mut horizon = last + reaction.times(if is_calm { 1 } else { UNSETTLED_TIMEOUT });
+        if let Some(due) = self.chooser.watched.messages.due(world) {
             // The simulator runs one event in a microsecond, so a message can be a little late.
             horizon = horizon.max(due + Duration::millis(1));
         }
@@ -211,33 +211,35 @@ impl Sequel {
         }
 
         let mut catch_ups = self.chooser.replay.observer().recent.catch_ups.all();
-        let is_settled = !self.chooser.threads.requests.iter().any(Request::is_busy)
+        let is_settled = !self.chooser.watched.requests.iter().any(Request::is_busy)
             && catch_ups.all(|(_, catch_up)| catch_up.ended.is_some())
             && is_settled(world, self.awaited);
         let has_reacted = world.now().since(last.id.time) >= reaction_time(world);
         if is_settled || has_reacted && self.end.is_none() {
-            self.end = Some(End {
+            self.end = Some(FinalState {
                 is_settled,
-                ..self.present()
+                ..self.current_state()
             });
         }
     }
 
     /// Describes the state after the last moment that was read.
-    fn present(&self) -> End {
+    fn current_state(&self) -> FinalState {
         let world = self.chooser.world();
-        let threads = &self.chooser.threads;
-        let requests = threads
+        let watched = &self.chooser.watched;
+        let requests = watched
             .requests
             .iter()
-            .filter_map(|request| request.openness(world));
-        let messages = threads.messages.in_flight(world).map(Message::of);
+            .filter_map(|request| request.open_fact(world));
+        let messages = watched.messages.in_flight(world).map(Message::of);
+
         let failed = first_failures(&self.chooser.checker);
         let failed_checks = failed.map(|violation| Fact::CheckHasFailed {
             check: violation.check,
             at: violation.time,
         });
-        End {
+
+        FinalState {
             time: world.now(),
             is_settled: false,
             ending: Ending::of(world),
@@ -249,26 +251,26 @@ impl Sequel {
     }
 
     /// Returns the steps with their ending, or `None` until looking ahead is done.
-    pub(super) fn walkthrough(&self) -> Option<Walkthrough> {
+    pub(super) fn outline(&self) -> Option<Outline> {
         let stop = self.stop?;
         let mut steps = self.chooser.steps.all().to_vec();
-        let present = self.present();
+        let present = self.current_state();
 
         // An unsettled state is shown from when it first held, provided that it still does.
-        let holds = |end: &&End| {
+        let holds = |end: &&FinalState| {
             let is_calm = matches!(stop, Stop::Calm(_));
             is_calm && (end.is_settled || end.ending.cluster == present.ending.cluster)
         };
         let end = self.end.as_ref().filter(holds).unwrap_or(&present);
-        let is_waiting = self.chooser.threads.requests.iter().any(Request::is_busy);
+        let is_waiting = self.chooser.watched.requests.iter().any(Request::is_busy);
         let mut ending = self.ending_facts(end, stop, &steps);
 
         // An ending without bad news shares the last step, if that has the same moment.
         let id = StepId::after(&steps, end.time);
         if id.position == 0 || !end.is_settled || !end.failed_checks.is_empty() {
-            steps.push(Chosen::without_event(Note::new(ending.remove(0)), id));
+            steps.push(ChosenStep::without_event(Note::new(ending.remove(0)), id));
         }
-        Some(Walkthrough {
+        Some(Outline {
             steps,
             ending,
             needs_rescue: end.ending.needs_rescue,
@@ -278,7 +280,7 @@ impl Sequel {
     }
 
     /// Puts the facts of an ending in order, the gravest first.
-    fn ending_facts(&self, end: &End, stop: Stop, steps: &[Chosen]) -> Vec<Fact> {
+    fn ending_facts(&self, end: &FinalState, stop: Stop, steps: &[ChosenStep]) -> Vec<Fact> {
         let world = self.chooser.world();
         let mut facts = end.failed_checks.clone();
         let caches = end.ending.caches.iter().cloned();
@@ -302,7 +304,7 @@ impl Sequel {
 
         let began = steps.first().map_or(end.time, |step| step.id.time);
         facts.extend_from_slice(&end.open);
-        facts.extend(self.chooser.threads.messages.not_resent(began, read_until));
+        facts.extend(self.chooser.watched.messages.not_resent(began, read_until));
         facts.extend(caches);
         facts.extend(end.expiry.clone());
         if matches!(stop, Stop::Bound) {
@@ -313,23 +315,21 @@ impl Sequel {
 
     /// Renders the walkthrough, or returns `None` until looking ahead is done.
     pub fn view(&self) -> Option<SequelView> {
-        let walkthrough = self.walkthrough()?;
-        let (last, earlier) = walkthrough.steps.split_last()?;
+        let outline = self.outline()?;
+        let (last, earlier) = outline.steps.split_last()?;
         let mut steps = Vec::from_iter(earlier.iter().map(|step| step.view(&[])));
-        steps.push(last.view(&walkthrough.ending));
+        steps.push(last.view(&outline.ending));
 
-        let mut requests = self.chooser.threads.requests.iter();
+        let mut requests = self.chooser.watched.requests.iter();
         Some(SequelView {
-            title: self
-                .title()
-                .or_else(|| title_of_recovery(&walkthrough.steps))?,
+            title: self.title().or_else(|| title_of_recovery(&outline.steps))?,
             rows: self.rows(&steps),
             steps,
-            experiments: walkthrough.experiments,
+            experiments: outline.experiments,
             key: self.first_key.clone(),
-            needs_rescue: walkthrough.needs_rescue,
+            needs_rescue: outline.needs_rescue,
             has_open_request: requests.any(|request| !request.is_adopted()),
-            can_continue: walkthrough.can_continue,
+            can_continue: outline.can_continue,
         })
     }
 
@@ -360,7 +360,7 @@ impl Sequel {
     }
 }
 
-fn title_of_recovery(steps: &[Chosen]) -> Option<String> {
+fn title_of_recovery(steps: &[ChosenStep]) -> Option<String> {
     match steps.first()?.note.headline {
         Fact::Recovers { server, .. } => Some(format!("{server} starts from its disk")),
         _ => None,
