@@ -88,14 +88,15 @@ pub(crate) const ALL: &[File] = menu![
 
 /// Returns the name and the description of each scenario, for the menu.
 pub(crate) fn infos() -> Result<Vec<ScenarioInfo>, ScenarioError> {
-    let info = |file: &File| {
-        let scenario = Scenario::parse(file.text)?;
-        Ok(ScenarioInfo {
-            group: file.group.into(),
-            id: file.id.into(),
-            name: scenario.name,
-            about: scenario.about,
-        })
-    };
     ALL.iter().map(info).collect()
+}
+
+fn info(file: &File) -> Result<ScenarioInfo, ScenarioError> {
+    let scenario = Scenario::parse(file.text)?;
+    Ok(ScenarioInfo {
+        group: file.group.into(),
+        id: file.id.into(),
+        name: scenario.name,
+        about: scenario.about,
+    })
 }

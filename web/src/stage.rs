@@ -23,7 +23,7 @@ impl Playground {
         let followed: Option<KeyName> = serde_wasm_bindgen::from_value(followed)?;
         self.0.show_keys(
             followed.as_ref(),
-            Some(of_lesson).filter(|it| !it.is_empty()),
+            Some(of_lesson).filter(|key| !key.is_empty()),
         );
         self.stage()
     }

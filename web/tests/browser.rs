@@ -119,6 +119,7 @@ fn a_saved_run_has_the_same_history() {
 fn every_kind_of_action_is_understood() {
     let mut playground = playground("concurrent-writes");
     playground.run_until(SECOND, u32::MAX);
+
     for json in [
         r#"{ "do": "isolate", "node": 1 }"#,
         r#"{ "do": "partition", "groups": [[1], [2, 3]] }"#,
@@ -164,6 +165,7 @@ fn every_kind_of_action_is_understood() {
             panic!("{json}: {}", message(error));
         }
     }
+
     assert!(playground.run_until(5.0 * SECOND, u32::MAX));
 }
 
@@ -172,18 +174,22 @@ fn errors_say_what_is_wrong_and_what_would_be_right() {
     let wrong = Playground::new(with_header!("name = \"x\"\nend = \"1s\"\nnodes = 0")).err();
     let wrong = message(wrong.expect("no servers"));
     assert_eq!(wrong, "nodes is 0, but must be between 1 and 9");
+
     let mut playground = playground("leader-crash");
     let wrong = playground
         .act(action(r#"{ "do": "crash", "node": 9 }"#))
         .err();
     let wrong = message(wrong.expect("there are three"));
     assert_eq!(wrong, "node is 9, but must be a server, 1 to 3");
+
     let wrong = playground.act(action(r#"{ "do": "explode" }"#)).err();
     assert!(
         message(wrong.expect("no such action")).contains("`do` can't be `explode`. There are `")
     );
+
     let wrong = playground.reseed(-1.0).err();
     assert!(message(wrong.expect("no seed")).contains("must be a whole number"));
+
     // The run can go on.
     assert!(playground.run_until(SECOND, u32::MAX));
 }
@@ -196,7 +202,7 @@ fn settings_are_described_changed_and_refused() {
         let all = tables
             .iter()
             .flat_map(|table| list(&table, "settings").to_vec());
-        let named = |one: &JsValue| get(one, "path").as_string().as_deref() == Some(path);
+        let named = |setting: &JsValue| get(setting, "path").as_string().as_deref() == Some(path);
         all.into_iter()
             .find(named)
             .unwrap_or_else(|| panic!("no {path}"))
@@ -233,14 +239,17 @@ fn settings_are_described_changed_and_refused() {
 fn servers_and_messages_have_details() {
     let mut playground = playground("follower-recovery");
     playground.run_until(SECOND, u32::MAX);
+
     let opened = list(&update(&mut playground, 8), "details");
     let node = opened.get(0);
     assert_eq!((opened.length(), number(&node, "id")), (3, 1.0));
     let files = list(&get(&node, "disk"), "files");
     assert!(list(&node, "log").length() > 1 && files.length() > 0);
+
     // Nothing has changed since then.
     let opened = list(&update(&mut playground, 8), "details");
     assert_eq!(opened.length(), 0);
+
     let message = (0..500).find_map(|_| {
         playground.step_forward();
         list(&frame(&mut playground), "messages").iter().next()
@@ -295,6 +304,7 @@ fn search_result(playground: &Playground) -> JsValue {
 fn a_run_is_searched_in_both_directions() {
     let mut playground = playground("leader-crash");
     let fault = JsValue::from_str("fault");
+
     to_the_end(|| {
         playground
             .seek_next(fault.clone(), 50)
@@ -302,6 +312,7 @@ fn a_run_is_searched_in_both_directions() {
     });
     assert_eq!(get(&search_result(&playground), "found"), JsValue::TRUE);
     let crash = playground.fingerprint();
+
     to_the_end(|| playground.run_until_idle(50));
     assert_ne!(playground.fingerprint(), crash);
     to_the_end(|| {
@@ -310,6 +321,7 @@ fn a_run_is_searched_in_both_directions() {
             .expect("a known filter")
     });
     assert_eq!(playground.fingerprint(), crash);
+
     let node = action(r#"{ "node": 2 }"#);
     to_the_end(|| {
         playground
@@ -324,21 +336,26 @@ fn the_former_history_is_kept_as_a_branch() {
     let mut playground = playground("leader-crash");
     playground.run_until(2.0 * SECOND, u32::MAX);
     let before = playground.fingerprint();
+
     playground.seek(0.5 * SECOND, 0);
     let crash = action(r#"{ "do": "crash", "node": 2 }"#);
     let kept = playground.act(crash).expect("it is possible");
     assert_eq!(kept.as_deref(), Some("Original"));
     playground.run_until(2.0 * SECOND, u32::MAX);
+
     to_the_end(|| playground.compare(1, 50).expect("it is kept"));
     let comparison = playground.branch_comparison().expect("plain data");
     assert_eq!(number(&comparison, "branchedAt"), 0.5 * SECOND);
     assert_eq!(list(&comparison, "servers").length(), 3);
+
     let branch = playground.switch_branch(1).expect("it is kept");
     playground.run_until(number(&branch, "head"), u32::MAX);
     assert_eq!(playground.fingerprint(), before);
+
     playground.rename_branch(2, "with a crash").expect("a name");
     let refused = message(playground.rename_branch(2, " ").expect_err("no name"));
     assert!(refused.contains("1 to 40 characters"), "{refused}");
+
     playground.delete_branch(2).expect("it is not shown");
     let left = Array::from(&playground.branches().expect("plain data"));
     assert_eq!(left.length(), 1);
