@@ -1,5 +1,5 @@
 //! Carries out actions: the faults, requests and operator commands that a scenario lists or a user
-//! triggers on the page. An action that is impossible at its time is refused with an event.
+//! triggers on the playground. An action that is impossible at its time is refused with an event.
 
 use super::client::Client;
 use super::network::MessageId;
@@ -19,6 +19,7 @@ pub(super) fn act(world: &mut World, action: &Action) {
     if let Some(node) = world.awaited_server(action) {
         return world.refuse(ActionRefusal::NotAdded { node });
     }
+
     match action {
         Action::Crash { node, keep } => world.crash(*node, keep),
         Action::Restart { node } => world.restart(*node),
@@ -107,10 +108,9 @@ pub(super) fn act(world: &mut World, action: &Action) {
         }
         Action::Mend { from, to } => world.mend(*from, *to),
         Action::SetLink { .. } | Action::SetConnection { .. } => {
-            action
-                .link_change()
-                .into_iter()
-                .for_each(|it| world.change_link(it));
+            if let Some(change) = action.link_change() {
+                world.change_link(change);
+            }
         }
         Action::SetSite { name, nodes } => world.set_site(name, nodes),
         Action::AddServer { site, replaces } => world.add_server(site.as_deref(), *replaces),
@@ -122,7 +122,7 @@ pub(super) fn act(world: &mut World, action: &Action) {
             file,
             offset,
             bit,
-        } => world.corrupt(*node, file, (*offset, *bit)),
+        } => world.corrupt(*node, file, *offset, *bit),
         Action::Tear { node, file, bytes } => world.tear(*node, file, *bytes),
         Action::RemoveFile { node, file } => world.remove_file(*node, file),
         Action::WipeDisk { node } => world.wipe_disk(*node),

@@ -68,7 +68,13 @@ impl Alerts {
 
     /// Processes the peers' reports and recomputes the cluster alerts. `now` is on the server's
     /// clock.
-    fn hear(&mut self, replica: &Replica, now: Instant, reports: Vec<Report>, mut host: HostFacts) {
+    fn on_reports(
+        &mut self,
+        replica: &Replica,
+        now: Instant,
+        reports: Vec<Report>,
+        mut host: HostFacts,
+    ) {
         for Report { from, peer, health } in reports {
             if !peer.has_other_founding(replica) {
                 self.readiness.on_report(&peer);
@@ -87,6 +93,7 @@ impl Alerts {
         if self.raised.is_empty() && alerts().next().is_none() {
             return events;
         }
+
         self.raised.retain(|raised| {
             let persists = alerts().any(|new| new.key() == raised.alert.key());
             if !persists {
@@ -96,6 +103,7 @@ impl Alerts {
             }
             persists
         });
+
         for alert in alerts().cloned() {
             let known = |raised: &RaisedAlert| raised.alert.key() == alert.key();
             if !is_muted && !self.raised.iter().any(known) {
@@ -122,6 +130,7 @@ impl World {
             {
                 continue;
             }
+
             let id = node.id;
             let is_replay = self.is_replay();
             let is_muted = self.waits_for_held_election(id);
@@ -161,11 +170,15 @@ impl World {
             }
             if let Some((reports, host)) = news {
                 alerts.next_reports = now + PeerReport::PAUSE;
-                alerts.hear(replica, clock_now, reports, host);
+                alerts.on_reports(replica, clock_now, reports, host);
                 // The health monitor's inputs join the server's next step. A replay drops them,
                 // because the recording has them already.
-                let inputs = alerts.monitor.health.take_inputs().into_iter();
-                (inputs.filter(|_| !is_replay)).for_each(|input| node.inputs.push(input));
+                let inputs = alerts.monitor.health.take_inputs();
+                if !is_replay {
+                    for input in inputs {
+                        node.inputs.push(input);
+                    }
+                }
             }
             if !is_uncorrected && alerts.of_cluster.contains(&Alert::Removed) {
                 alerts.of_replica.clear();
@@ -197,10 +210,10 @@ impl World {
 
         let seen = &mut host.connectivity;
         seen.writes = self.client_writes(id);
-        let is_cut = |from, to| (self.network).is_cut(Address::Node(from), Address::Node(to));
+        let is_cut = |from, to| self.network.is_cut(Address::Node(from), Address::Node(to));
         let delay = |from, to| {
             let own = self.network.limits(from, to).latency;
-            (own.as_ref())
+            own.as_ref()
                 .unwrap_or(&self.current_scenario().network.latency)
                 .shortest()
         };
@@ -208,7 +221,7 @@ impl World {
         for other in self
             .nodes
             .iter()
-            .filter(|it| it.id != id && it.replica().is_some())
+            .filter(|node| node.id != id && node.replica().is_some())
         {
             let other = other.id;
             if is_cut(id, other) || is_cut(other, id) {
@@ -217,11 +230,9 @@ impl World {
             }
             seen.round_trips
                 .push((other, delay(id, other) + delay(other, id)));
-            seen.working.extend(
-                self.network
-                    .carries_large(other, id, self.now())
-                    .then_some(other),
-            );
+            if self.network.carries_large(other, id, self.now()) {
+                seen.working.push(other);
+            }
         }
         host
     }
@@ -236,37 +247,43 @@ impl World {
 
     /// Collects the reports of the servers that can reach `to`. They bypass the simulated network.
     pub(super) fn reports_to(&self, to: NodeId) -> Vec<Report> {
-        let reaches = |from: &&Node| {
-            from.id != to
-                && !from.input_queue.is_paused()
-                && from.last_start().map(|it| it.identity.cluster)
-                    == self.node(to).last_start().map(|it| it.identity.cluster)
-                && !self
-                    .network
-                    .is_cut(Address::Node(from.id), Address::Node(to))
-                && !self.network.is_stalled(from.id, to, self.now())
-        };
-        let report = |from: &Node| {
-            let replica = from.replica()?;
-            let mut report = PeerReport::default();
-            (report.last, report.commit) =
-                (replica.raft().log().last().index, replica.raft().commit());
-            report.leads = replica.raft().leader() == Some(from.id);
-            report.has_vote = replica.raft().standing() == Standing::Voter;
-            report.founding = replica.founding();
-            report.bootstraps_with = self.bootstraps_with(from.id);
-            report.has_removed_receiver = replica.removed_members().contains(&to);
-            Some(Report {
-                from: from.id,
-                peer: report,
-                health: from.alerts.health().report().clone(),
-            })
-        };
         self.nodes
             .iter()
-            .filter(reaches)
-            .filter_map(report)
+            .filter(|from| self.report_reaches(from, to))
+            .filter_map(|from| self.report_of(from, to))
             .collect()
+    }
+
+    fn report_reaches(&self, from: &Node, to: NodeId) -> bool {
+        from.id != to
+            && !from.input_queue.is_paused()
+            && from.last_start().map(|start| start.identity.cluster)
+                == self
+                    .node(to)
+                    .last_start()
+                    .map(|start| start.identity.cluster)
+            && !self
+                .network
+                .is_cut(Address::Node(from.id), Address::Node(to))
+            && !self.network.is_stalled(from.id, to, self.now())
+    }
+
+    /// Returns what `from` reports to `to`, or `None` if it is down.
+    fn report_of(&self, from: &Node, to: NodeId) -> Option<Report> {
+        let replica = from.replica()?;
+        let mut report = PeerReport::default();
+        report.last = replica.raft().log().last().index;
+        report.commit = replica.raft().commit();
+        report.leads = replica.raft().leader() == Some(from.id);
+        report.has_vote = replica.raft().standing() == Standing::Voter;
+        report.founding = replica.founding();
+        report.bootstraps_with = self.bootstraps_with(from.id);
+        report.has_removed_receiver = replica.removed_members().contains(&to);
+        Some(Report {
+            from: from.id,
+            peer: report,
+            health: from.alerts.health().report().clone(),
+        })
     }
 }
 

@@ -297,8 +297,10 @@ impl Client {
         if self.paused.is_some() {
             return None;
         }
+        if self.is_resting() {
+            return self.protocol_deadline;
+        }
         let workload = self.workload.as_ref().map(RunningWorkload::wakes_at);
-        let workload = workload.filter(|_| !self.is_resting());
         earlier(self.protocol_deadline, workload)
     }
 
@@ -421,7 +423,7 @@ impl Client {
         for event in output.events {
             match event {
                 flotilla_client::Event::Answered { call, result } => {
-                    self.on_answer(now, (call, result), out)
+                    self.on_answer(now, call, result, out)
                 }
                 other => out.events.extend(shown::event(other)),
             }
@@ -466,14 +468,15 @@ impl Client {
             let result = results.next().unwrap_or(Err(CallError::DeadlineExceeded {
                 may_have_been_applied,
             }));
-            self.on_answer(now, (call, result), out);
+            self.on_answer(now, call, result, out);
         }
     }
 
     fn on_answer(
         &mut self,
         now: Instant,
-        (call, result): (CallId, CallResult),
+        call: CallId,
+        result: CallResult,
         out: &mut ClientOutput,
     ) {
         let Some(SentOperation {
@@ -484,19 +487,24 @@ impl Client {
         else {
             return;
         };
+
         let answered = Arc::new(Answered {
             operation,
             invoked_at,
             answered_at: now,
             result: OperationResult::of(result),
         });
+
         let (hits, misses) = answered.hits_and_misses();
         self.hits += hits;
         self.misses += misses;
-        if let Some(operation) = on_miss.filter(|_| misses > 0) {
+        if let Some(operation) = on_miss
+            && misses > 0
+        {
             let on_miss = None;
             self.queue.push_front(Queued { operation, on_miss });
         }
+
         self.answers.count(&answered.result);
         self.last_answer = Some(Arc::clone(&answered));
         out.events.push(ClientEvent::Answered(answered));

@@ -26,6 +26,7 @@ use crate::scenario::Action;
 use crate::step::ActionRefusal;
 use crate::world::World;
 use bytes::Bytes;
+use flotilla_cache::Notice;
 use flotilla_client::ConnectionState;
 use flotilla_replica::internal::ClientWrites;
 use flotilla_replica::{ClientId, Response};
@@ -127,7 +128,7 @@ impl World {
     pub fn runs_application(&self, client: ClientId) -> bool {
         self.served
             .get(&client)
-            .is_some_and(|it| it.runs_application())
+            .is_some_and(|served| served.runs_application())
     }
 
     pub(crate) fn act_on_connection(&mut self, client: ClientId, action: &Action) {
@@ -153,7 +154,10 @@ impl World {
         // `Served` recognizes its requests by their high numbers. With `clients.connections`, the
         // client's own requests have such numbers too, so exclude those.
         let is_own = self.current_scenario().clients.connections > 0 && !served.has_asked(request);
-        served.server_of_request(request).filter(|_| !is_own)
+        if is_own {
+            return None;
+        }
+        served.server_of_request(request)
     }
 
     /// Sums up the writes of all clients that are connected to this server.
@@ -161,15 +165,15 @@ impl World {
         let all = self
             .served
             .values()
-            .filter_map(|it| it.client_writes(server))
+            .filter_map(|served| served.client_writes(server))
             .chain(
                 self.clients
                     .iter()
-                    .filter_map(|it| it.client_writes(server)),
+                    .filter_map(|client| client.client_writes(server)),
             );
-        all.fold(ClientWrites::default(), |sum, one| ClientWrites {
-            are_waiting: sum.are_waiting || one.are_waiting,
-            answered: sum.answered + one.answered,
+        all.fold(ClientWrites::default(), |sum, writes| ClientWrites {
+            are_waiting: sum.are_waiting || writes.are_waiting,
+            answered: sum.answered + writes.answered,
         })
     }
 
@@ -179,7 +183,7 @@ impl World {
 
     /// Returns the client for which a server forwards this request or gets this answer, if the
     /// message travels over a reliable connection.
-    fn passed_on_for(&self, payload: &Payload) -> Option<ClientId> {
+    fn forwarded_for(&self, payload: &Payload) -> Option<ClientId> {
         let (client, request) = match payload {
             Payload::Request(request) => (request.client, request.id),
             Payload::Response(response) => (response.client, response.id),
@@ -188,14 +192,14 @@ impl World {
         let all_go_through = self.current_scenario().clients.connections > 0
             && !self.has(FormerBehavior::SimplerConnections)
             && !self.is_replay();
-        let is_passed_on = all_go_through || self.server_of_request(client, request).is_some();
-        (is_passed_on && self.has_reliable_links()).then_some(client)
+        let is_forwarded = all_go_through || self.server_of_request(client, request).is_some();
+        (is_forwarded && self.has_reliable_links()).then_some(client)
     }
 
     /// Tells whether a message travels over a reliable connection, which never duplicates it.
     pub(crate) fn is_in_connection(&self, message: MessageId) -> bool {
         let sent = self.network.get(message);
-        sent.is_some_and(|it| self.passed_on_for(&it.payload).is_some())
+        sent.is_some_and(|sent| self.forwarded_for(&sent.payload).is_some())
     }
 
     /// Breaks the connection that carried a lost message: as with TCP, no data is lost unless the
@@ -217,7 +221,7 @@ impl World {
         let ((Address::Node(server), _) | (_, Address::Node(server))) = (from, to) else {
             return None;
         };
-        Some((self.passed_on_for(payload)?, server))
+        Some((self.forwarded_for(payload)?, server))
     }
 
     pub(crate) fn end_connection(&mut self, client: ClientId, server: NodeId) {
@@ -269,27 +273,32 @@ impl World {
                 .values()
                 .filter(|other| other.server() == server);
             let has_neighbors = neighbors.count() > 1;
-            let mut take_notices = |nodes: &mut [crate::Node], server: NodeId| {
-                let taken = notices.get_or_insert_with(server, || {
-                    match &mut nodes[server.0 as usize - 1].status {
-                        Status::Up(replica) => Arc::make_mut(replica).take_notices(),
-                        Status::Down | Status::Failed(_) => Vec::new(),
-                    }
-                });
-                taken.clone()
-            };
+
             let Some(served) = self.served.get_mut(&client).map(Arc::make_mut) else {
                 continue;
             };
             let events = &mut self.connection_events;
             served.follow_servers(now, &self.nodes, events);
             served.hear_reports(now, &self.nodes, &self.network);
-            let notices = served.server().map(|it| take_notices(&mut self.nodes, it));
+
+            let notices = served.server().map(|server| {
+                let node = &mut self.nodes[server.0 as usize - 1];
+                notices
+                    .get_or_insert_with(server, || take_notices(node))
+                    .clone()
+            });
             let mut out = ClientOutput::default();
             let notices = notices.unwrap_or_default();
             served.advance(now, &self.nodes, &notices, has_neighbors, events);
             served.show(now, &mut self.clients[client.0 as usize - 1], &mut out);
             self.carry_out_client(client, out);
         }
+    }
+}
+
+fn take_notices(node: &mut crate::Node) -> Vec<Notice> {
+    match &mut node.status {
+        Status::Up(replica) => Arc::make_mut(replica).take_notices(),
+        Status::Down | Status::Failed(_) => Vec::new(),
     }
 }

@@ -178,7 +178,9 @@ impl Device {
                     let drawn = self.config.sync_latency.draw(&mut self.latencies);
                     let slowed = drawn.0.saturating_mul(u64::from(self.slowness));
                     let bytes = std::mem::take(&mut self.lane(lane).unsynced_bytes);
-                    let writing = self.bandwidth.map_or(0, |it| it.time_for(bytes).0);
+                    let writing = self
+                        .bandwidth
+                        .map_or(0, |bandwidth| bandwidth.time_for(bytes).0);
                     return Progress::Syncing(Duration(slowed.saturating_add(writing)));
                 }
                 Some(op) => {

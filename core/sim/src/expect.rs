@@ -105,6 +105,7 @@ impl Results {
             let what = format!("{} that found a value", count_in_digits(reads, "read"));
             self.add(what, found == reads, found);
         }
+
         if let Some(min) = expect.hit_percent_at_least {
             let hits: u64 = world.clients().iter().map(Client::hits).sum();
             let misses: u64 = world.clients().iter().map(Client::misses).sum();
@@ -117,6 +118,7 @@ impl Results {
             let what = format!("reads found at least {min} % of their keys");
             self.add(what, met, found);
         }
+
         if let Some(min) = expect.repeated_at_least {
             let repeated = world.repeated_requests();
             let what = match min {
@@ -132,8 +134,10 @@ impl Results {
             let values: Vec<(NodeId, Option<&Entry>)> = running_members(world)
                 .map(|(node, replica)| (node.id(), replica.cache().get(key.as_bytes())))
                 .collect();
-            let is_equal = |it: &Entry| it.collection().is_none() && it.value() == value.as_bytes();
-            let met = !values.is_empty() && values.iter().all(|(_, it)| it.is_some_and(is_equal));
+            let is_equal =
+                |entry: &Entry| entry.collection().is_none() && entry.value() == value.as_bytes();
+            let met =
+                !values.is_empty() && values.iter().all(|(_, entry)| entry.is_some_and(is_equal));
             let found = values.iter().map(|(node, found)| match found {
                 Some(found) if found.collection().is_some() => {
                     format!("{node}: a {}", found.type_name())
@@ -152,6 +156,7 @@ impl Results {
             let what = format!("{id} installed a snapshot from a leader");
             self.add(what, installed > 0, format!("{installed} installed"));
         }
+
         let terms = world.elections();
         let found = count_in_digits(terms, "term");
         if let Some(min) = expect.elections {
@@ -162,11 +167,13 @@ impl Results {
             let what = format!("at most {} with a leader", count_in_digits(max, "term"));
             self.add(what, terms <= max, found);
         }
+
         if let Some(reads) = expect.lease_reads {
             let found = world.lease_reads();
             let what = format!("{} answered by lease", count_in_digits(reads, "read"));
             self.add(what, found == reads, found);
         }
+
         if !expect.voters.is_empty() {
             let (met, found) = voters(world, &expect.voters);
             let names = join(expect.voters.iter().map(ToString::to_string));

@@ -107,6 +107,7 @@ impl World {
             except: except.clone(),
         };
         self.record(Place::World, recreated);
+
         self.break_connections();
         let ids: Vec<NodeId> = self.nodes.iter().map(|node| node.id).collect();
         for id in &ids {
@@ -114,6 +115,7 @@ impl World {
                 self.lose_power(*id, &Keep::Drawn);
             }
         }
+
         for id in ids.into_iter().filter(|id| !except.contains(id)) {
             self.wipe_disk(id);
             // The server never belonged to this cluster, so it can't have lost anything.
@@ -131,7 +133,7 @@ impl World {
         }
     }
 
-    pub(super) fn corrupt(&mut self, id: NodeId, file: &str, (offset, bit): (u64, u8)) {
+    pub(super) fn corrupt(&mut self, id: NodeId, file: &str, offset: u64, bit: u8) {
         let disk = self.node_mut(id).device.disk_mut();
         if let Err(error) = disk.flip_bit(file, offset, bit) {
             return self.refuse(damage_refusal(id, file, &error));

@@ -15,7 +15,8 @@ impl World {
         let servers = self.nodes.len() as u32;
         let clients = self.clients.len() as u32;
         // The smallest cluster for which the action is valid ends with that server.
-        let needed = (servers..=bounds::NODES).find(|it| action.validate(*it, clients).is_ok())?;
+        let needed =
+            (servers..=bounds::NODES).find(|count| action.validate(*count, clients).is_ok())?;
         (needed > servers).then_some(NodeId(needed))
     }
 
@@ -25,6 +26,7 @@ impl World {
             Ok(change) => change,
             Err(why) => return self.refuse(why),
         };
+
         let former = replaces.and_then(|node| self.network.site_of(node));
         let site = site.or(former).map(String::from);
         if let Some(site) = &site {
@@ -32,11 +34,13 @@ impl World {
             nodes.push(id);
             self.change_limits(|limits| limits.set_site(site, &nodes));
         }
+
         let node = Node::of(self.current_scenario(), id);
         self.nodes.push(node);
         for client in &mut self.clients {
             client.add_server(id);
         }
+
         self.record(
             Place::Node(id),
             SimEventKind::ServerAdded { site, replaces },
@@ -56,22 +60,26 @@ impl World {
         if id.0 > bounds::NODES {
             return Err(ActionRefusal::TooManyServers);
         }
-        if let Some(site) = site.filter(|it| !self.network.sites().contains_key(*it)) {
+        if let Some(site) = site.filter(|site| !self.network.sites().contains_key(*site)) {
             return Err(ActionRefusal::NoSuchSite { site: site.into() });
         }
-        let leader = self.leader().and_then(|it| self.node(it).replica());
+
+        let leader = self.leader().and_then(|leader| self.node(leader).replica());
         let members = leader.ok_or(ActionRefusal::NoLeader)?.raft().membership();
-        if let Some(node) = replaces.filter(|it| !members.members().contains(it)) {
+        if let Some(node) = replaces.filter(|node| !members.members().contains(node)) {
             return Err(ActionRefusal::NoMember { node });
         }
+
         let stays = |node: &NodeId| Some(*node) != replaces;
         let wanted = members
             .wanted
             .as_ref()
-            .map_or(&members.voters, |it| &it.voters);
+            .map_or(&members.voters, |wanted| &wanted.voters);
         let voters = Vec::from_iter(wanted.iter().copied().filter(stays).chain([id]));
         let learners = members.learners.iter().copied().filter(stays);
-        let learners = learners.filter(|it| !voters.contains(it)).collect();
+        let learners = learners
+            .filter(|learner| !voters.contains(learner))
+            .collect();
         Ok(MembershipChange { voters, learners })
     }
 }

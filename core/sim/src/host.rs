@@ -166,7 +166,8 @@ impl World {
         if let Message::SnapshotRequest(piece) = &mut envelope.message
             && piece.to_read > 0
         {
-            (piece.data, piece.to_read) = (read_piece(self.node(id).device.disk(), piece)?, 0);
+            piece.data = read_piece(self.node(id).device.disk(), piece)?;
+            piece.to_read = 0;
         }
         Some(envelope)
     }
@@ -187,7 +188,7 @@ impl World {
         }
 
         for envelope in effects.messages {
-            if matches!(&envelope.message, Message::SnapshotRequest(it) if it.to_read > 0)
+            if matches!(&envelope.message, Message::SnapshotRequest(request) if request.to_read > 0)
                 && self.read_hangs(id, envelope.to)
             {
                 continue;
@@ -195,7 +196,8 @@ impl World {
             let Some(envelope) = self.with_piece(id, envelope) else {
                 continue;
             };
-            if matches!(&envelope.message, Message::AppendRequest(it) if it.entries.is_empty()) {
+            if matches!(&envelope.message, Message::AppendRequest(request) if request.entries.is_empty())
+            {
                 self.repeat_heartbeat(id, envelope.to);
             }
             let to = Address::Node(envelope.to);

@@ -1,11 +1,11 @@
 //! The inputs that wait for a server because it is paused or slow.
 //!
 //! Usually a server handles an input when it arrives, and needs no time for it. A slow server
-//! handles one input at a time, and each takes it [`WORK`] times its factor. A paused server (a
-//! stopped process, a virtual machine that is not scheduled, a long garbage collection) handles
-//! nothing. Waiting inputs are handled in the order of their arrival. Disk and clock belong to the
-//! machine and go on. Timers fire only when no input waits, so a server that was paused or is
-//! overloaded finds them overdue.
+//! handles one input at a time, and each takes it [`TIME_PER_INPUT`] times its factor. A paused
+//! server (a stopped process, a virtual machine that is not scheduled, a long garbage collection)
+//! handles nothing. Waiting inputs are handled in the order of their arrival. Disk and clock belong
+//! to the machine and go on. Timers fire only when no input waits, so a server that was paused or
+//! is overloaded finds them overdue.
 //!
 //! Costly commands keep any server busy for a while, and inputs and timers wait for that too.
 //!
@@ -17,7 +17,7 @@ use flotilla_replica::internal::Input;
 use flotilla_types::{Duration, Instant, List};
 
 /// How long an input takes a slow server, times its factor. With factor 1 it takes no time.
-const WORK: Duration = Duration::millis(1);
+const TIME_PER_INPUT: Duration = Duration::millis(1);
 
 /// The most queued inputs. As with a socket's buffer, further messages are dropped.
 const MAX_WAITING: usize = 4_096;
@@ -27,8 +27,8 @@ const MAX_WAITING: usize = 4_096;
 pub struct InputQueue {
     pause: Option<Pause>,
     paused_at: Instant,
-    /// When the latest pause ended, and how long it lasted.
-    past_pause: Option<(Instant, Duration)>,
+    /// The latest pause that has ended.
+    past_pause: Option<PastPause>,
     slowness: u32,
     gather: Duration,
     waiting: List<QueuedInput>,
@@ -42,6 +42,12 @@ pub struct InputQueue {
 enum Pause {
     ByAction,
     ByThrottle,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct PastPause {
+    pub ended_at: Instant,
+    pub lasted: Duration,
 }
 
 #[derive(Clone, Debug)]
@@ -125,7 +131,10 @@ impl InputQueue {
     /// Returns when the server has handled the first waiting input. `None` if it is paused or none
     /// waits.
     pub(super) fn ready_at(&self) -> Option<Instant> {
-        (!self.is_paused() && !self.waiting.is_empty()).then_some(self.ready_at)
+        if self.is_paused() || self.waiting.is_empty() {
+            return None;
+        }
+        Some(self.ready_at)
     }
 
     /// Tells whether the server handles a waiting input in the next steps.
@@ -134,24 +143,30 @@ impl InputQueue {
     }
 
     pub(super) fn pause(&mut self, now: Instant) {
-        (self.pause, self.paused_at) = (Some(Pause::ByAction), now);
+        self.pause = Some(Pause::ByAction);
+        self.paused_at = now;
     }
 
     pub(super) fn pause_by_throttle(&mut self, now: Instant) {
-        (self.pause, self.paused_at) = (Some(Pause::ByThrottle), now);
+        self.pause = Some(Pause::ByThrottle);
+        self.paused_at = now;
     }
 
-    pub(super) fn past_pause(&self) -> Option<(Instant, Duration)> {
+    pub(super) fn past_pause(&self) -> Option<PastPause> {
         self.past_pause
     }
 
     pub(super) fn resume(&mut self, now: Instant) {
         self.pause = None;
-        self.past_pause = Some((now, now.since(self.paused_at)));
+        self.past_pause = Some(PastPause {
+            ended_at: now,
+            lasted: now.since(self.paused_at),
+        });
         self.start_work(now);
     }
 
-    /// Each input takes `factor` times [`WORK`] from now on, including the one in progress.
+    /// Each input takes `factor` times [`TIME_PER_INPUT`] from now on, including the one in
+    /// progress.
     pub(super) fn slow_down(&mut self, now: Instant, factor: u32) {
         self.slowness = factor;
         self.start_work(now);
@@ -191,7 +206,7 @@ impl InputQueue {
     fn start_work(&mut self, now: Instant) {
         let work = match self.slowness {
             1 => self.gather,
-            factor => Duration(WORK.0 * u64::from(factor)),
+            factor => Duration(TIME_PER_INPUT.0 * u64::from(factor)),
         };
         self.ready_at = now.max(self.busy_until) + work;
     }

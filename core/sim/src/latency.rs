@@ -60,20 +60,7 @@ impl SettingValue for Latency {
     }
 
     fn read(text: &str) -> Result<Latency, String> {
-        let parts = || -> Result<Latency, DurationError> {
-            if let Some((low, high)) = text.split_once(" to ") {
-                return Ok(Latency::Uniform(low.parse()?, high.parse()?));
-            }
-            let Some((min, rest)) = text.split_once(", median ") else {
-                return Ok(Latency::Constant(text.parse()?));
-            };
-            let (median, p99) = rest.split_once(", 99th percentile ").unwrap_or((rest, ""));
-            let min = min.parse()?;
-            let median = median.parse()?;
-            let p99 = p99.parse()?;
-            Ok(Latency::LongTail { min, median, p99 })
-        };
-        parts().map_err(|_| FORMAT.into())
+        parse_latency(text).map_err(|_| FORMAT.into())
     }
 
     /// Checks that the distribution's parameters are in ascending order, and in the accepted range.
@@ -99,6 +86,20 @@ impl SettingValue for Latency {
         }
         Ok(())
     }
+}
+
+fn parse_latency(text: &str) -> Result<Latency, DurationError> {
+    if let Some((low, high)) = text.split_once(" to ") {
+        return Ok(Latency::Uniform(low.parse()?, high.parse()?));
+    }
+    let Some((min, rest)) = text.split_once(", median ") else {
+        return Ok(Latency::Constant(text.parse()?));
+    };
+    let (median, p99) = rest.split_once(", 99th percentile ").unwrap_or((rest, ""));
+    let min = min.parse()?;
+    let median = median.parse()?;
+    let p99 = p99.parse()?;
+    Ok(Latency::LongTail { min, median, p99 })
 }
 
 impl core::fmt::Display for Latency {
@@ -127,6 +128,7 @@ mod tests {
             median: ms(5),
             p99: ms(50),
         };
+
         let mut draws: Vec<u64> = (0..2000).map(|_| tail.draw(&mut rng).as_micros()).collect();
         draws.sort_unstable();
         assert!(draws[0] >= 1_000 && draws[1999] <= 100_000);
@@ -135,6 +137,7 @@ mod tests {
             "median {}",
             draws[1000]
         );
+
         let uniform = Latency::Uniform(ms(2), ms(3));
         assert!((0..100).all(|_| (2_000..=3_000).contains(&uniform.draw(&mut rng).as_micros())));
     }

@@ -1,7 +1,7 @@
 //! A deterministic simulation of servers, disks, network and clients.
 //!
-//! One scenario gives one run, on every target. The simulation knows nothing of the page and checks
-//! no invariants.
+//! One scenario gives one run, on every target. The simulation knows nothing of the playground and
+//! checks no invariants.
 //!
 //! A *scenario* has a seed, settings and timed *actions*, such as a crash or a write. A *world*
 //! runs it in *steps*, each of which handles one action, message or timer, and reports *events*.

@@ -64,7 +64,8 @@ impl NetworkConfig {
     /// Draws the delay of a message, and whether it is lost.
     fn draw(
         &self,
-        (from, to): (Address, Address),
+        from: Address,
+        to: Address,
         limits: Option<&LinkLimits>,
         rng: &mut Rng,
     ) -> (Duration, bool) {
@@ -283,7 +284,7 @@ impl Network {
         let unsent = Vec::from_iter(
             unsent
                 .into_iter()
-                .filter_map(|it| Some((it, self.in_flight.remove(it.id.0)?))),
+                .filter_map(|unsent| Some((unsent, self.in_flight.remove(unsent.id.0)?))),
         );
 
         // Recompute each link's latest arrival without the unsent messages.
@@ -302,7 +303,7 @@ impl Network {
         for (unsent, mut message) in unsent {
             let (limits, route) = self.limits.of(unsent.link.0, unsent.link.1);
             let left = limits.bandwidth.map_or(now, |bandwidth| {
-                self.queues.push((route, bandwidth), unsent, now).1
+                self.queues.push(route, bandwidth, unsent, now).1
             });
             let before = message.arrives_at;
             message.arrives_at = left + unsent.delay;
@@ -322,9 +323,12 @@ impl Network {
     }
 
     fn unsent(&mut self, servers: Servers, traffic: Traffic, now: Instant) -> u64 {
-        let Some((from, to)) = servers.filter(|_| !self.limits.is_empty()) else {
+        let Some((from, to)) = servers else {
             return 0;
         };
+        if self.limits.is_empty() {
+            return 0;
+        }
         let (_, route) = self.limits.of(from, to);
         self.queues.unsent(&(route, traffic), (from, to), now)
     }
@@ -336,17 +340,19 @@ impl Network {
         payload: Payload,
         (now, step): (Instant, u64),
     ) -> &InFlight {
-        self.send_between((from, to), servers(from, to), payload, (now, step))
-            .0
+        let (message, _) = self.send_between(from, to, servers(from, to), payload, now, step);
+        message
     }
 
     /// Sends over the link between `servers`. Returns the message, and how long it is queued.
     fn send_between(
         &mut self,
-        (from, to): (Address, Address),
+        from: Address,
+        to: Address,
         servers: Servers,
         payload: Payload,
-        (now, step): (Instant, u64),
+        now: Instant,
+        step: u64,
     ) -> (&InFlight, Duration) {
         self.sent += 1;
         let id = MessageId(self.sent);
@@ -359,10 +365,14 @@ impl Network {
         };
         let link = self.links.get_or_insert_with((from, to), new_link);
 
-        let limited = servers.filter(|_| !self.limits.is_empty());
+        let limited = if self.limits.is_empty() {
+            None
+        } else {
+            servers
+        };
         let limited = limited.map(|(from, to)| (self.limits.of(from, to), (from, to)));
         let limits = limited.as_ref().map(|((limits, _), _)| limits);
-        let (delay, will_be_lost) = self.config.draw((from, to), limits, &mut link.rng);
+        let (delay, will_be_lost) = self.config.draw(from, to, limits, &mut link.rng);
         let mut begins = now;
         let mut left = now;
         if let Some(((limits, route), link)) = limited
@@ -377,7 +387,7 @@ impl Network {
                 bytes,
                 delay,
             };
-            (begins, left) = self.queues.push((route, bandwidth), unsent, now);
+            (begins, left) = self.queues.push(route, bandwidth, unsent, now);
         }
 
         let mut arrives_at = left + delay;
@@ -402,17 +412,20 @@ impl Network {
     }
 
     /// Sends a message over another connection: it waits for none, and delays none behind it.
-    fn send_apart(
+    fn send_out_of_band(
         &mut self,
-        (from, to): (Address, Address),
+        from: Address,
+        to: Address,
         payload: Payload,
-        (now, step): (Instant, u64),
+        now: Instant,
+        step: u64,
     ) -> Option<&mut InFlight> {
         let limits = servers(from, to).map(|(from, to)| self.limits(from, to));
         let link = self.links.get_mut(&(from, to))?;
         let (delay, will_be_lost) = self
             .config
-            .draw((from, to), limits.as_ref(), &mut link.copies);
+            .draw(from, to, limits.as_ref(), &mut link.copies);
+
         self.sent += 1;
         let message = InFlight {
             id: MessageId(self.sent),
@@ -432,16 +445,18 @@ impl Network {
     }
 
     /// Sends a message whose arrival is known, and whether it will be lost then.
-    pub(super) fn send_until(
+    pub(super) fn send_with_arrival(
         &mut self,
         link: (Address, Address),
         payload: Payload,
         sent: (Instant, u64),
-        end: (Instant, bool),
+        arrives_at: Instant,
+        will_be_lost: bool,
     ) -> MessageId {
         let id = self.send(link, payload, sent).id;
         if let Some(message) = self.in_flight.get_mut(id.0) {
-            (message.arrives_at, message.will_be_lost) = end;
+            message.arrives_at = arrives_at;
+            message.will_be_lost = will_be_lost;
         }
         id
     }
@@ -461,7 +476,8 @@ impl Network {
         (now, step): (Instant, u64),
     ) -> Option<&InFlight> {
         let original = self.get(original)?.clone();
-        let copy = self.send_apart((original.from, original.to), original.payload, (now, step))?;
+        let copy =
+            self.send_out_of_band(original.from, original.to, original.payload, now, step)?;
         copy.copy_of = Some(original.id);
         Some(copy)
     }
@@ -542,6 +558,7 @@ mod tests {
         let mut network = Network::new(config, 5);
         let from = Address::Client(ClientId(1));
         let to = Address::Node(NodeId(1));
+
         let mut newest = Instant::ZERO;
         let mut overtakings = 0;
         for n in 0..100 {

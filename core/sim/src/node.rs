@@ -98,23 +98,18 @@ impl Node {
     /// Creates a machine that is down, with an empty disk.
     pub(super) fn of(scenario: &Scenario, id: NodeId) -> Node {
         let stream = |purpose: &str| {
-            Rng::new(
-                StableHash::of(scenario.seed)
-                    .text(purpose)
-                    .number(id.0)
-                    .finish(),
-            )
+            let seed = StableHash::of(scenario.seed).text(purpose).number(id.0);
+            Rng::new(seed.finish())
         };
         let device = Device::new(
             scenario.disk.clone(),
             stream("disk"),
             stream("disk crashes"),
         );
-        let status = Status::Down;
-        let recovery = Vec::new();
+
         Node {
             id,
-            status,
+            status: Status::Down,
             deadline: None,
             changes: 0,
             device,
@@ -125,7 +120,7 @@ impl Node {
             inputs: Inputs::default(),
             setup: Setup::default(),
             runs: 0,
-            recovery,
+            recovery: Vec::new(),
             snapshots_installed: 0,
             alerts: Alerts::default(),
             powered: false,

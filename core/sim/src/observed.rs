@@ -6,9 +6,9 @@ use super::world::World;
 use flotilla_types::{SmallMap, SmallSet};
 
 /// The most keys whose values a test lists. With more, it expects only their number.
-const VALUES: usize = 12;
+const MAX_VALUES: usize = 12;
 /// The longest key or value that a test lists, in bytes.
-const VALUE: usize = 64;
+const MAX_VALUE_BYTES: usize = 64;
 
 /// Returns the strictest expectations that the world meets now. Failed checks are not among them;
 /// the checker adds those.
@@ -20,7 +20,10 @@ pub fn observed_expectations(world: &World) -> Expect {
     let mut try_out = |fill: &dyn Fn(&mut Expect)| {
         let mut tried = observed.clone();
         fill(&mut tried);
-        if check_expect(&tried, world).iter().all(|one| one.met) {
+        if check_expect(&tried, world)
+            .iter()
+            .all(|expectation| expectation.met)
+        {
             observed = tried;
         }
     };
@@ -35,14 +38,14 @@ pub fn observed_expectations(world: &World) -> Expect {
 
     let found = count_answers(world, |answers| answers.found);
     let absent = count_answers(world, |answers| answers.not_found);
-    try_out(&|expect| expect.reads_found = some(found));
-    try_out(&|expect| expect.reads_absent = some(absent));
+    try_out(&|expect| expect.reads_found = non_zero(found));
+    try_out(&|expect| expect.reads_absent = non_zero(absent));
     try_out(&|expect| {
-        expect.elections = some(world.elections());
+        expect.elections = non_zero(world.elections());
         expect.elections_at_most = expect.elections;
     });
-    try_out(&|expect| expect.lease_reads = some(world.lease_reads()));
-    try_out(&|expect| expect.repeated_at_least = some(world.repeated_requests()));
+    try_out(&|expect| expect.lease_reads = non_zero(world.lease_reads()));
+    try_out(&|expect| expect.repeated_at_least = non_zero(world.repeated_requests()));
 
     try_out(&|expect| {
         let nodes = world.nodes().iter();
@@ -66,7 +69,7 @@ pub fn observed_expectations(world: &World) -> Expect {
 }
 
 /// Returns `None` for zero, which is not worth expecting.
-fn some(count: u64) -> Option<u64> {
+fn non_zero(count: u64) -> Option<u64> {
     (count > 0).then_some(count)
 }
 
@@ -76,14 +79,20 @@ fn values(world: &World) -> SmallMap<String, String> {
         return SmallMap::new();
     };
     let cache = replica.cache();
-    if cache.len() > VALUES {
+    if cache.len() > MAX_VALUES {
         return SmallMap::new();
     }
+
     let text = |bytes: &[u8]| {
         let text = core::str::from_utf8(bytes).ok()?;
-        (text.len() <= VALUE && !text.chars().any(char::is_control)).then(|| text.to_string())
+        if text.len() > MAX_VALUE_BYTES || text.chars().any(char::is_control) {
+            return None;
+        }
+        Some(text.to_string())
     };
-    let pairs = cache.iter().filter(|(_, it)| it.collection().is_none());
+    let pairs = cache
+        .iter()
+        .filter(|(_, entry)| entry.collection().is_none());
     let pairs: Option<_> = pairs
         .map(|(_, entry)| Some((text(entry.key())?, text(entry.value())?)))
         .collect();

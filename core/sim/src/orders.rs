@@ -17,10 +17,8 @@ impl World {
         let id = node.id;
         let reports = self.reports_to(node.id);
         let highest_level = |node| {
-            reports
-                .iter()
-                .any(|report| report.from == node)
-                .then_some(Level::NEWEST.number())
+            let has_reported = reports.iter().any(|report| report.from == node);
+            has_reported.then_some(Level::NEWEST.number())
         };
         let order = replica.member_order(add, remove, highest_level, node.alerts.health());
 

@@ -76,7 +76,10 @@ impl Playback {
         let mut end = all.len();
         while passed < end {
             let middle = passed.midpoint(end);
-            if all.get(middle).is_some_and(|it| it.place <= self.place) {
+            if all
+                .get(middle)
+                .is_some_and(|notes| notes.place <= self.place)
+            {
                 passed = middle + 1;
             } else {
                 end = middle;
@@ -86,9 +89,9 @@ impl Playback {
             .rev()
             .take(MAX_NOTES_SEARCHED)
             .filter_map(|at| all.get(at))
-            .take_while(move |it| it.time >= since)
-            .filter(move |it| it.node == server)
-            .flat_map(|it| Note::decode_all(&it.encoded))
+            .take_while(move |notes| notes.time >= since)
+            .filter(move |notes| notes.node == server)
+            .flat_map(|notes| Note::decode_all(&notes.encoded))
     }
 }
 
@@ -137,7 +140,8 @@ impl World {
         }
 
         for node in &mut world.nodes {
-            (node.last_start, node.recovery) = (None, Vec::new());
+            node.last_start = None;
+            node.recovery = Vec::new();
         }
         world.playback().state = State::Beginning;
         world
@@ -154,7 +158,10 @@ impl World {
     pub fn recorded_notes(&self, number: usize) -> Option<(Instant, NodeId, &[u8])> {
         let playback = self.playback.as_ref()?;
         let notes = playback.recording.notes.get(number)?;
-        (notes.place < playback.begun).then_some((notes.time, notes.node, &notes.encoded))
+        if notes.place >= playback.begun {
+            return None;
+        }
+        Some((notes.time, notes.node, &notes.encoded))
     }
 
     /// Returns a script run that the replay has passed, by its [`ScriptRun::key`].
@@ -236,7 +243,8 @@ impl World {
             }
             Record::Missing => {
                 let node = self.node_mut(id);
-                (node.status, node.is_unrecorded) = (Status::Down, true);
+                node.status = Status::Down;
+                node.is_unrecorded = true;
                 self.record(Place::Node(id), SimEventKind::NotRecorded);
             }
             Record::Paused if self.node(id).replica().is_some() => self.pause(id),
@@ -274,7 +282,9 @@ impl World {
         node.device.disk_mut().load(&begin.files);
         node.clock.align(now, begin.step.at);
         node.input_queue.stop();
-        (node.status, node.is_unrecorded, node.powered) = (Status::Down, false, true);
+        node.status = Status::Down;
+        node.is_unrecorded = false;
+        node.powered = true;
         node.runs += 1;
 
         let mut effects = Effects::default();
@@ -320,7 +330,7 @@ impl World {
     }
 
     /// Finds the message in flight that carries a recorded input.
-    fn carrier(&self, to: NodeId, input: &Input) -> Option<MessageId> {
+    fn message_carrying(&self, to: NodeId, input: &Input) -> Option<MessageId> {
         let mut arriving = self
             .network
             .in_flight()
@@ -345,7 +355,7 @@ impl World {
         let servers = 1..=self.nodes.len() as u32;
         for input in &step.inputs {
             let (from, payload) = match input {
-                _ if self.carrier(id, input).is_some() => continue,
+                _ if self.message_carrying(id, input).is_some() => continue,
                 Input::Message(envelope) if servers.contains(&envelope.from.0) => (
                     Address::Node(envelope.from),
                     Payload::Peer(envelope.clone()),
@@ -360,7 +370,7 @@ impl World {
                 Input::Model(response) => (Address::Model, Payload::Advice(response.clone())),
                 _ => continue,
             };
-            self.send_recorded((from, Address::Node(id)), payload, Some(0));
+            self.send_recorded(from, Address::Node(id), payload, Some(0));
             first = first.or(Some(from));
         }
         first
@@ -369,15 +379,18 @@ impl World {
     fn repeat_step(&mut self, timed: &Timed, step: &Step) -> Cause {
         let id = timed.node;
         let now = self.now();
+
         let mut cause = None;
         for input in &step.inputs {
             let own = self.show_input(id, input);
             cause = cause.or(own);
         }
+
         self.playback().scripts.add(&step.scripts);
         let scripts = self.playback().scripts.clone();
         let node = self.node_mut(id);
         node.clock.align(now, step.at);
+
         let mut effects = Effects::default();
         if let Status::Up(replica) = &mut node.status {
             if Arc::make_mut(replica).repeat_step(step, &scripts, &mut effects) {
@@ -418,7 +431,7 @@ impl World {
                 Some(Cause::Disk(id, write.queue))
             }
             _ => {
-                let message = self.carrier(id, input)?;
+                let message = self.message_carrying(id, input)?;
                 let message = self.network.remove(message)?;
                 self.record_delivery(&message);
                 Some(Cause::Arrival(message.id))
@@ -462,8 +475,10 @@ impl World {
         );
         for ((envelope, delay), (to, _)) in envelopes.into_iter().zip(&timed.delays).zip(&step.sent)
         {
-            if let Some(envelope) = envelope.filter(|_| servers.contains(&to.0)) {
-                self.send_recorded((from, Address::Node(*to)), Payload::Peer(envelope), *delay);
+            if let Some(envelope) = envelope
+                && servers.contains(&to.0)
+            {
+                self.send_recorded(from, Address::Node(*to), Payload::Peer(envelope), *delay);
             }
         }
 
@@ -473,13 +488,14 @@ impl World {
             .filter(|response| servers.contains(&response.client.0))
         {
             self.send_recorded(
-                (from, Address::Client(response.client)),
+                from,
+                Address::Client(response.client),
                 Payload::Response(response),
                 Some(0),
             );
         }
         for question in effects.questions {
-            self.send_recorded((from, Address::Model), Payload::Question(question), Some(0));
+            self.send_recorded(from, Address::Model, Payload::Question(question), Some(0));
         }
     }
 
@@ -499,18 +515,13 @@ impl World {
 
     /// Puts a recorded message in flight. `delay` is in microseconds, and `None` if it never
     /// arrived. Its arrival is scheduled unless a recorded step receives it.
-    fn send_recorded(
-        &mut self,
-        (from, to): (Address, Address),
-        payload: Payload,
-        delay: Option<u64>,
-    ) {
+    fn send_recorded(&mut self, from: Address, to: Address, payload: Payload, delay: Option<u64>) {
         let kind = payload.kind();
         let sent = (self.now(), self.steps());
         let at = self.now() + delay.map_or(LOST_AFTER, |delay| Duration(delay.max(1)));
-        let message = self
-            .network
-            .send_until((from, to), payload, sent, (at, delay.is_none()));
+        let message =
+            self.network
+                .send_with_arrival((from, to), payload, sent, at, delay.is_none());
         if delay.is_none() || !matches!(to, Address::Node(_)) {
             self.schedule(at, Due::Arrival(message));
         }

@@ -138,6 +138,7 @@ impl ModelService {
         let drawn = self.config.thinking.draw(&mut self.rng);
         let run = request.run;
         let id = request.id;
+
         let scores = match self.mode {
             ServiceMode::Silent => return None,
             ServiceMode::Down => Err(ModelError::Unreachable),
@@ -148,6 +149,7 @@ impl ModelService {
             ServiceMode::Down => Duration::ZERO,
             _ => drawn,
         };
+
         let number = self.asked;
         self.pending
             .insert(number, (from, ModelResponse { run, id, scores }));
@@ -208,21 +210,23 @@ fn break_scores(mode: ServiceMode, mut scores: Vec<Scored>) -> Vec<Scored> {
     match mode {
         ServiceMode::Works | ServiceMode::Slow | ServiceMode::Silent | ServiceMode::Down => {}
         ServiceMode::Partial => scores = scores.into_iter().skip(1).step_by(2).collect(),
-        ServiceMode::NotANumber => break_thirds(&mut scores, |one| one.score = Score(f64::NAN)),
-        ServiceMode::OutOfRange => break_thirds(&mut scores, |one| one.score = Score(7.5)),
+        ServiceMode::NotANumber => {
+            break_thirds(&mut scores, |scored| scored.score = Score(f64::NAN))
+        }
+        ServiceMode::OutOfRange => break_thirds(&mut scores, |scored| scored.score = Score(7.5)),
         ServiceMode::Repeats => {
             let again: Vec<Scored> = scores.iter().step_by(3).copied().collect();
             scores.extend(again);
         }
         ServiceMode::Invents => {
-            break_thirds(&mut scores, |one| {
-                one.entry = EntryId(one.entry.0 + 1_000_000)
+            break_thirds(&mut scores, |scored| {
+                scored.entry = EntryId(scored.entry.0 + 1_000_000)
             });
         }
         ServiceMode::Lies => {
             scores
                 .iter_mut()
-                .for_each(|one| one.score = Score(1.0 - one.score.0));
+                .for_each(|scored| scored.score = Score(1.0 - scored.score.0));
         }
     }
     scores

@@ -65,8 +65,10 @@ impl World {
     #[doc(hidden)]
     #[must_use]
     pub fn given_logs(&self) -> Option<&LogTable> {
-        let table = self.current_scenario().logs.as_deref();
-        table.filter(|_| self.recreations == 0)
+        if self.recreations > 0 {
+            return None;
+        }
+        self.current_scenario().logs.as_deref()
     }
 
     /// Returns what a server is told at its next start.
@@ -138,16 +140,19 @@ impl World {
         let id = identity.node;
         let run = self.node(identity.node).runs;
         self.record(Place::Node(id), SimEventKind::Started { run });
+
         let findings = effects.events.iter().filter_map(|event| match event {
             Event::Recovery(finding) => Some(finding.clone()),
             _ => None,
         });
         let findings = findings.collect();
         let last_start = self.note_start(identity, &effects.events, started.as_ref().err());
+
         let node = self.node_mut(id);
         node.last_start = Some(Arc::new(last_start));
         node.alerts.mark_stale();
         node.add_recovery(findings);
+
         match started {
             Ok(replica) => {
                 node.status = Status::Up(Arc::new(replica));
@@ -169,7 +174,7 @@ impl World {
         let is_member = node
             .last_start()
             .is_none_or(|start| start.identity.cluster == self.cluster());
-        node.replica().filter(|_| is_member)
+        if is_member { node.replica() } else { None }
     }
 
     /// Captures a start for later display. Call it before recovery's repairs are written.

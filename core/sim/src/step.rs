@@ -94,7 +94,7 @@ impl Step {
             )) => self
                 .events
                 .iter()
-                .any(|it| it.kind == SimEventKind::LateByThrottle),
+                .any(|event| event.kind == SimEventKind::LateByThrottle),
             _ => false,
         }
     }

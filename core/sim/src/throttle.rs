@@ -77,7 +77,7 @@ impl World {
         };
         self.node(id)
             .throttle
-            .is_some_and(|it| *late < it.stands + it.runs)
+            .is_some_and(|throttle| *late < throttle.stands + throttle.runs)
     }
 
     fn remove_throttle(&mut self, id: NodeId) {

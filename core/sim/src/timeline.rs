@@ -60,7 +60,7 @@ struct Moment<O> {
 }
 
 /// Why replaying an explored step can't fail: the run is deterministic.
-const REPEATS: &str = "it happened before, and will again";
+const DETERMINISTIC: &str = "it happened before, and will again";
 
 /// Replays a part of a run without moving the cursor.
 #[derive(Clone, Debug)]
@@ -73,7 +73,10 @@ impl<O: Observer> Replay<O> {
     /// on the same branch.
     pub fn next(&mut self, timeline: &Timeline<O>, upto: u64) -> Option<Step> {
         let upto = upto.min(timeline.head_step());
-        (self.moment.world.steps() < upto).then(|| self.moment.step().expect(REPEATS))
+        if self.moment.world.steps() >= upto {
+            return None;
+        }
+        Some(self.moment.step().expect(DETERMINISTIC))
     }
 
     /// Takes the next step, explored or not. `None` if it happens after `until`.
@@ -118,8 +121,8 @@ fn replay_cost(step: &Step) -> u64 {
 
 /// Writing this many bytes takes about as long as an ordinary step.
 const BYTES_PER_STEP: u64 = 1_024;
-/// The page shows the steps before a destination, and people go back to them. So one moment is kept
-/// at least this many steps before it, and at most three times as many.
+/// The playground shows the steps before a destination, and people go back to them. So one moment
+/// is kept at least this many steps before it, and at most three times as many.
 const NEARBY: u64 = 48;
 
 impl<O: Observer> Timeline<O> {
@@ -225,10 +228,10 @@ impl<O: Observer> Timeline<O> {
     /// action will end the replay.
     fn last_possible(&self) -> Instant {
         let world = self.world();
-        let recording = world
-            .recording()
-            .filter(|_| world.current_scenario().actions.is_empty());
-        recording.map_or(Instant::ZERO + bounds::END, |recording| recording.end())
+        match world.recording() {
+            Some(recording) if world.current_scenario().actions.is_empty() => recording.end(),
+            _ => Instant::ZERO + bounds::END,
+        }
     }
 
     /// Replaces the run's recording with a longer version of it.
@@ -260,9 +263,11 @@ impl<O: Observer> Timeline<O> {
         if self.world().steps() == number {
             return Some(max_steps);
         }
+
         if self.nearest(number).world.steps() != self.world().steps() {
             self.present = self.copy_of_nearest(number);
         }
+
         // Some kept moment must lie between `early` and `late`. A new one is taken at `middle`.
         let [late, middle, early] = [1, 2, 3].map(|times| number.saturating_sub(times * NEARBY));
         let replayed = (number - self.world().steps()).min(max_steps);
@@ -270,9 +275,10 @@ impl<O: Observer> Timeline<O> {
             if middle > 0 && self.world().steps() == middle {
                 self.nearby = Some(self.present.clone());
             }
-            self.present.step().expect(REPEATS);
+            self.present.step().expect(DETERMINISTIC);
             self.add_checkpoint();
         }
+
         if self.world().steps() < number {
             self.cursor = self.time_of(self.world().steps());
             return None;
@@ -321,7 +327,7 @@ impl<O: Observer> Timeline<O> {
         let mut moment = self.copy_of_nearest(number);
         let replayed = number - moment.world.steps();
         for _ in 0..replayed {
-            moment.step().expect(REPEATS);
+            moment.step().expect(DETERMINISTIC);
         }
         (moment, replayed)
     }
@@ -430,19 +436,23 @@ impl<O: Observer> Timeline<O> {
         let kept = self.ids[done..].iter().copied().zip(future);
         let kept = kept.filter(|(id, _)| *id <= self.last_opened);
         let (kept_ids, kept): (Vec<u32>, Vec<TimedAction>) = kept.unzip();
+
         // Actions of the scenario may be due but not done yet, because each takes a step. The new
         // action goes before them, so it must not have a later time than they have.
         let waiting = kept.first().map_or(self.cursor, |timed| timed.at);
         let at = self.cursor.min(waiting);
         let timed = TimedAction { at, action };
         timed.validate(self.world().nodes().len() as u32, scenario.clients.count)?;
+
         scenario.actions.push(timed);
         scenario.actions.extend(kept);
         check_totals(&scenario.actions)?;
+
         self.newest += 1;
         self.ids.truncate(done);
         self.ids.push(self.newest);
         self.ids.extend(kept_ids);
+
         self.present.world.set_scenario(Arc::new(scenario));
         self.discard_future();
         Ok(self.step_forward().expect("the action is due"))
@@ -501,13 +511,13 @@ impl<O: Observer> Timeline<O> {
         }
     }
 
-    /// Returns a branch with other actions, injected bugs or settings of Raft. The actions that this
-    /// one lacks count as done by hand.
+    /// Returns a branch with other actions, injected bugs or settings of Raft. The actions that
+    /// this one lacks count as done by hand.
     pub fn branch_with(&mut self, scenario: Scenario) -> Branch {
         let shown = self.branch();
         let mut known = Vec::from_iter(shown.actions());
         let ids = scenario.actions.iter().map(|timed| {
-            if let Some(place) = known.iter().position(|it| it.1 == timed) {
+            if let Some(place) = known.iter().position(|(_, action)| *action == timed) {
                 return known.remove(place).0;
             }
             self.newest += 1;

@@ -63,7 +63,7 @@ impl World {
             Timers::ReleasedAt(at) => self.now() < at + longest.times(TIMEOUTS_TO_ELECT),
         };
         let replica = self.node(id).replica();
-        is_held && replica.is_some_and(|it| it.raft().recent_leader().is_none())
+        is_held && replica.is_some_and(|replica| replica.raft().recent_leader().is_none())
     }
 
     /// Makes a server time out as soon as it may. Unless it must wait, that is in this step.
@@ -73,8 +73,9 @@ impl World {
             self.start(id);
         }
         let node = self.node(id);
-        let Some(replica) = node.replica().filter(|_| !node.input_queue.is_paused()) else {
-            return self.refuse(ActionRefusal::NotRunning { node: id });
+        let replica = match node.replica() {
+            Some(replica) if !node.input_queue.is_paused() => replica,
+            _ => return self.refuse(ActionRefusal::NotRunning { node: id }),
         };
         let raft = replica.raft();
         if raft.election_timer().is_none() {
@@ -85,7 +86,7 @@ impl World {
         }
 
         let now = node.clock.at(self.now());
-        let waits = raft.earliest_election().map(|it| it.since(now));
+        let waits = raft.earliest_election().map(|earliest| earliest.since(now));
         let leader = raft.leader();
         self.record(
             Place::Node(id),
@@ -125,8 +126,10 @@ impl World {
     }
 
     fn running_timers(&self) -> Vec<RunningTimer> {
-        let timers = self.nodes.iter().filter_map(running);
-        timers.filter(|_| !self.are_timers_held()).collect()
+        if self.are_timers_held() {
+            return Vec::new();
+        }
+        self.nodes.iter().filter_map(running).collect()
     }
 
     fn set_timers(&mut self, timers: Vec<(NodeId, Instant)>) {
@@ -147,7 +150,10 @@ impl Node {
     /// Postpones an election timer that has just run out. This comes before each step of the
     /// replica while timers are held.
     pub(super) fn hold_timer(&mut self, now: Instant) {
-        let Some(replica) = self.replica().filter(|_| !self.is_timeout_ordered) else {
+        if self.is_timeout_ordered {
+            return;
+        }
+        let Some(replica) = self.replica() else {
             return;
         };
         let config = &replica.config().raft;

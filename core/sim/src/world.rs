@@ -209,8 +209,8 @@ impl World {
         Some(step)
     }
 
-    /// Leaves out the events that name an injected bug from now on. The run and its fingerprint stay
-    /// the same.
+    /// Leaves out the events that name an injected bug from now on. The run and its fingerprint
+    /// stay the same.
     pub fn hide_bugs(&mut self) {
         self.hides_bugs = true;
     }
@@ -469,7 +469,7 @@ impl World {
         let later = actions[self.next_action..]
             .iter()
             .rev()
-            .take_while(|it| it.at > action.at);
+            .take_while(|timed| timed.at > action.at);
         actions.insert(actions.len() - later.count(), action);
     }
 
@@ -520,7 +520,9 @@ impl World {
     /// Returns the cluster to which servers that start now belong.
     #[must_use]
     pub fn cluster(&self) -> ClusterId {
-        if let Some(recording) = self.recording().filter(|_| self.recreations == 0) {
+        if let Some(recording) = self.recording()
+            && self.recreations == 0
+        {
             return recording.header().cluster;
         }
         let seed = self.scenario.seed;

@@ -84,15 +84,18 @@ fn two_crashes_of_three_leave_a_server_that_knows_of_no_leader() {
     let leader = leader(&world);
     let last = NodeId(world.leader().map_or(1, |id| id.0 % 3 + 1));
     let other = NodeId(last.0 % 3 + 1);
+
     act(&mut world, Action::crash(leader));
     act(&mut world, Action::crash(other));
     let early = run(&mut world, 1_900);
     assert_eq!(changes(&early, AlertKind::NoLeader), []);
+
     let late = run(&mut world, 2_700);
     assert_eq!(
         changes(&late, AlertKind::NoLeader),
         [(Place::Node(last), true)]
     );
+
     // A server that is down raises no alerts.
     act(&mut world, Action::crash(last));
     assert_eq!(kinds(world.node(last)), []);
@@ -105,10 +108,12 @@ fn a_follower_cut_off_under_writes_falls_behind() {
     run(&mut world, 1_000);
     let leader = leader(&world);
     let node = NodeId(leader.0 % 3 + 1);
+
     act(&mut world, Action::Isolate { node });
     let broken = run(&mut world, 5_000);
     let place = Place::Node(leader);
     assert_eq!(changes(&broken, AlertKind::FollowerBehind), [(place, true)]);
+
     act(&mut world, Action::Heal {});
     let healed = run(&mut world, 7_000);
     assert_eq!(
@@ -134,6 +139,7 @@ const ROUGH: &str =
 fn alerts_match_the_server_after_every_step() {
     let mut world = world(STORM, &format!("{ROUGH}\n[alerts]\nfollower_lag = 10"));
     let mut rng = Rng::new(1);
+
     let mut seen = 0;
     while world.now() < Instant(20_000_000) {
         world.take_step();
@@ -142,41 +148,35 @@ fn alerts_match_the_server_after_every_step() {
             assert_eq!(kinds(node), []);
             continue;
         };
+
         let expected = replica.present_alerts(world.now(), None);
         let mut expected: Vec<AlertKey> = expected.iter().map(|alert| alert.key()).collect();
         let mut raised: Vec<AlertKey> = node
             .raised_alerts()
             .iter()
-            .map(|one| one.alert.key())
+            .map(|raised| raised.alert.key())
             .collect();
         expected.sort_unstable();
         raised.sort_unstable();
         assert_eq!(expected, raised, "{} at {}", node.id(), world.now());
         seen += expected.len();
     }
+
     assert!(seen > 500, "{seen} alerts were compared");
 }
 
 #[test]
 fn thresholds_change_only_alerts() {
-    let course = |alerts: &str| -> Vec<(Instant, Cause, Vec<SimEventKind>)> {
+    let history = |alerts: &str| -> Vec<(Instant, Cause, Vec<SimEventKind>)> {
         let mut world = world(STORM, &format!("{ROUGH}\n{alerts}"));
         let steps = run(&mut world, 20_000).into_iter();
-        let kinds = |step: Step| {
-            let rest = step.events.into_iter().map(|event| event.kind);
-            let rest = rest.filter(|kind| {
-                !matches!(
-                    kind,
-                    SimEventKind::AlertRaised { .. } | SimEventKind::AlertCleared { .. }
-                )
-            });
-            (step.time, step.cause, rest.collect())
-        };
-        steps.map(kinds).collect()
+        steps.map(without_alerts).collect()
     };
+
     let quick = "[alerts]\nleaderless = \"1ms\"\nfollower_silence = \"1ms\"\nfollower_lag = 1";
-    let usual = course("");
-    let quick = course(quick);
+    let usual = history("");
+    let quick = history(quick);
+
     assert!(
         usual == quick,
         "of {} and {} steps some differ",
@@ -186,10 +186,22 @@ fn thresholds_change_only_alerts() {
     assert!(usual.len() > 2_000);
 }
 
+fn without_alerts(step: Step) -> (Instant, Cause, Vec<SimEventKind>) {
+    let rest = step.events.into_iter().map(|event| event.kind);
+    let rest = rest.filter(|kind| {
+        !matches!(
+            kind,
+            SimEventKind::AlertRaised { .. } | SimEventKind::AlertCleared { .. }
+        )
+    });
+    (step.time, step.cause, rest.collect())
+}
+
 #[test]
 fn an_alert_has_its_duration() {
     let mut world = world(STORM, ROUGH);
     let steps = run(&mut world, 20_000);
+
     let mut open: Vec<(Place, AlertKey, Instant)> = Vec::new();
     let mut ended = 0;
     for step in &steps {
@@ -200,17 +212,20 @@ fn an_alert_has_its_duration() {
                 SimEventKind::AlertCleared { alert, lasted } => {
                     let at = open
                         .iter()
-                        .position(|(p, key, _)| (*p, key) == (place, alert));
+                        .position(|(raised_on, key, _)| (*raised_on, key) == (place, alert));
                     let (_, _, since) = open.remove(at.expect("it was raised"));
                     assert_eq!(*lasted, step.time.since(since));
                     assert!(*lasted > Duration::ZERO);
                     ended += 1;
                 }
-                SimEventKind::Crashed { .. } => open.retain(|(p, _, _)| *p != place),
+                SimEventKind::Crashed { .. } => {
+                    open.retain(|(raised_on, _, _)| *raised_on != place)
+                }
                 _ => {}
             }
         }
     }
+
     assert!(ended > 5, "{ended} alerts ended");
 }
 
@@ -224,7 +239,10 @@ fn raised_after(seconds: u64, head: &str, actions: &str, tables: &str) -> Vec<St
     run(&mut world, seconds * 1_000);
     let of_node = |node: &Node| {
         let keys = node.raised_alerts().iter().map(|raised| raised.alert.key());
-        let about = |key: AlertKey| key.follower.map_or(String::new(), |it| format!(" {it}"));
+        let about = |key: AlertKey| {
+            key.follower
+                .map_or(String::new(), |follower| format!(" {follower}"))
+        };
         Vec::from_iter(keys.map(|key| format!("{} {}{}", node.id(), key.kind.name(), about(key))))
     };
     world.nodes().iter().flat_map(of_node).collect()
@@ -334,9 +352,9 @@ fn claims_no_leader_is_possible(steps: &[Step]) -> [bool; 2] {
     let mut events = steps.iter().flat_map(|step| &step.events);
     [
         !changes(steps, AlertKind::TooManyVotesOnHold).is_empty(),
-        events.any(|it| {
+        events.any(|event| {
             matches!(
-                it.kind,
+                event.kind,
                 SimEventKind::Replica(Raft(TooManyVotesOnHold { .. }))
             )
         }),
@@ -370,7 +388,7 @@ fn nor_does_a_server_that_missed_the_restorations_and_cannot_reach_the_leader() 
     for (release, is_claimed) in [(Release::V0_3, true), (Release::NEWEST, false)] {
         let mut world = of_release(release, 5);
         let leader = leader(&world);
-        let others: Vec<NodeId> = (1..=5).map(NodeId).filter(|it| *it != leader).collect();
+        let others: Vec<NodeId> = (1..=5).map(NodeId).filter(|node| *node != leader).collect();
         let lagging = others[0];
         act(
             &mut world,
@@ -409,14 +427,17 @@ fn a_leader_that_reports_no_health_excuses_waiting_writes_for_a_minute() {
         .node(NodeId(leader.0 % 3 + 1))
         .replica()
         .expect("it runs");
+
     let mut monitor = super::Monitor::default();
     let mut host = super::HostFacts::default();
     host.connectivity.writes.are_waiting = true;
+
     let first_stall = (1..100).find(|second| {
         let now = Instant::ZERO + Duration::secs(*second);
         (monitor.health).on_report(leader, follower.applied().index, None, now);
         monitor.cluster_alerts(follower, now, &host);
         monitor.health.report().stalled_for > Duration::ZERO
     });
+
     assert_eq!(first_stall, Some(61));
 }

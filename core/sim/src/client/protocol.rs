@@ -16,13 +16,13 @@ use flotilla_types::{CalendarTime, Instant, KnownBug, NodeId, Rng, SmallMap, ear
 #[derive(Clone, Debug)]
 pub(super) enum Protocol {
     Direct(Box<Client>),
-    Through(Box<Through>),
+    Proxied(Box<Proxied>),
 }
 
 /// A client that sends through a server, as Redis clients do. When that server's process ends, it
 /// moves to another.
 #[derive(Clone, Debug)]
-pub(super) struct Through {
+pub(super) struct Proxied {
     calls: Calls<CallId>,
     config: ClientConfig,
     behavior: Behavior,
@@ -50,19 +50,19 @@ impl Behavior {
         Behavior {
             release: scenario.release,
             has_reliable_links: !scenario.release.has(FormerBehavior::RepeatsUnderLoad)
-                && bugs.all(|it| it != KnownBug::RepeatsUnderLoad),
+                && bugs.all(|bug| bug != KnownBug::RepeatsUnderLoad),
         }
     }
 
     /// Tells whether the run has the connections of release 0.5.0 or earlier, without a write
     /// window.
-    fn is_simpler(self) -> bool {
+    fn lacks_write_window(self) -> bool {
         self.release.has(FormerBehavior::SimplerConnections)
     }
 
     fn calls(self, client: Client, limits: flotilla_cache::Config) -> Calls<CallId> {
         let calls = Calls::new(client, limits, Consistency::Quorum);
-        if self.is_simpler() {
+        if self.lacks_write_window() {
             calls.as_in_old_scenarios()
         } else {
             calls.as_in_server(self.release, self.has_reliable_links)
@@ -82,7 +82,7 @@ impl Protocol {
         if config.connections == 0 {
             return Protocol::Direct(Box::new(client));
         }
-        Protocol::Through(Box::new(Through {
+        Protocol::Proxied(Box::new(Proxied {
             calls: behavior.calls(client, flotilla_cache::Config::default()),
             config: config.clone(),
             behavior,
@@ -98,34 +98,34 @@ impl Protocol {
     pub(super) fn client(&self) -> &Client {
         match self {
             Protocol::Direct(client) => client,
-            Protocol::Through(through) => through.calls.client(),
+            Protocol::Proxied(proxied) => proxied.calls.client(),
         }
     }
 
     pub(super) fn server(&self) -> Option<NodeId> {
         match self {
             Protocol::Direct(_) => None,
-            Protocol::Through(through) => through.server.map(|(server, _)| server),
+            Protocol::Proxied(proxied) => proxied.server.map(|(server, _)| server),
         }
     }
 
     /// Returns the writes that count for the health of this server.
     pub(super) fn client_writes(&self, server: NodeId) -> Option<ClientWrites> {
         match self {
-            Protocol::Through(through)
-                if self.server() == Some(server) && !through.behavior.is_simpler() =>
+            Protocol::Proxied(proxied)
+                if self.server() == Some(server) && !proxied.behavior.lacks_write_window() =>
             {
-                Some(through.calls.client_writes())
+                Some(proxied.calls.client_writes())
             }
-            Protocol::Through(_) | Protocol::Direct(_) => None,
+            Protocol::Proxied(_) | Protocol::Direct(_) => None,
         }
     }
 
     pub(super) fn on_loss(&mut self, now: Instant, server: NodeId) {
-        if let Protocol::Through(through) = self
-            && !through.behavior.is_simpler()
+        if let Protocol::Proxied(proxied) = self
+            && !proxied.behavior.lacks_write_window()
         {
-            through.broken.on_loss(now, server);
+            proxied.broken.on_loss(now, server);
         }
     }
 
@@ -133,52 +133,52 @@ impl Protocol {
         match self {
             Protocol::Direct(client) => client.add_server(server),
             // `Calls` learns of new members from its own server.
-            Protocol::Through(through) => through.runs.push(None),
+            Protocol::Proxied(proxied) => proxied.runs.push(None),
         }
     }
 
     pub(super) fn has_room(&self) -> bool {
         match self {
             Protocol::Direct(client) => client.has_room(),
-            Protocol::Through(through) => through.open.len() < through.config.connections as usize,
+            Protocol::Proxied(proxied) => proxied.open.len() < proxied.config.connections as usize,
         }
     }
 
     pub(super) fn deadline(&self) -> Option<Instant> {
         match self {
             Protocol::Direct(client) => client.deadline(),
-            Protocol::Through(through) => {
-                earlier(through.calls.deadline(), through.broken.next_end())
+            Protocol::Proxied(proxied) => {
+                earlier(proxied.calls.deadline(), proxied.broken.next_end())
             }
         }
     }
 
     pub(super) fn call(&mut self, now: Instant, call: Call, out: &mut Output) -> CallId {
-        let through = match self {
+        let proxied = match self {
             Protocol::Direct(client) => return client.call(now, call, out),
-            Protocol::Through(through) => through,
+            Protocol::Proxied(proxied) => proxied,
         };
-        through.last_call += 1;
-        let id = CallId(through.last_call);
+        proxied.last_call += 1;
+        let id = CallId(proxied.last_call);
         let asked = match call {
             Call::Write(operation) => Asked::Write(vec![operation]),
             Call::Read { query, .. } => Asked::Read(vec![query]),
         };
-        through.open.insert(id, asked);
-        through.ask(now, id);
-        through.flush(now, out);
+        proxied.open.insert(id, asked);
+        proxied.ask(now, id);
+        proxied.flush(now, out);
         id
     }
 
     pub(super) fn on_deadline(&mut self, now: Instant, out: &mut Output) {
         match self {
             Protocol::Direct(client) => client.on_deadline(now, out),
-            Protocol::Through(through) => {
-                for server in through.broken.take_ended(now) {
-                    through.calls.on_disconnected(now, server);
+            Protocol::Proxied(proxied) => {
+                for server in proxied.broken.take_ended(now) {
+                    proxied.calls.on_disconnected(now, server);
                 }
-                through.calls.on_deadline(now);
-                through.flush(now, out);
+                proxied.calls.on_deadline(now);
+                proxied.flush(now, out);
             }
         }
     }
@@ -192,9 +192,9 @@ impl Protocol {
     ) {
         match self {
             Protocol::Direct(client) => client.on_response(now, from, response, out),
-            Protocol::Through(through) => {
-                through.calls.on_response(now, from, response);
-                through.flush(now, out);
+            Protocol::Proxied(proxied) => {
+                proxied.calls.on_response(now, from, response);
+                proxied.flush(now, out);
             }
         }
     }
@@ -202,30 +202,30 @@ impl Protocol {
     /// Notices servers that have stopped, and follows the state of the client's own server. The
     /// world calls it after each step.
     pub(super) fn follow(&mut self, now: Instant, nodes: &[Node], out: &mut Output) {
-        let Protocol::Through(through) = self else {
+        let Protocol::Proxied(proxied) = self else {
             return;
         };
         let run = |node: &Node| node.replica().map(|_| node.runs());
-        for (node, known) in nodes.iter().zip(&mut through.runs) {
+        for (node, known) in nodes.iter().zip(&mut proxied.runs) {
             if std::mem::replace(known, run(node)).is_some_and(|before| Some(before) != *known) {
-                through.calls.on_disconnected(now, node.id());
+                proxied.calls.on_disconnected(now, node.id());
             }
         }
         let of = |server: NodeId| &nodes[server.0 as usize - 1];
-        if through
+        if proxied
             .server
             .is_none_or(|(server, known)| run(of(server)) != Some(known))
         {
-            through.move_on(nodes, out);
+            proxied.fail_over(nodes, out);
         }
-        if let Some(replica) = through.server.and_then(|(server, _)| of(server).replica()) {
-            through.calls.follow(now, replica);
+        if let Some(replica) = proxied.server.and_then(|(server, _)| of(server).replica()) {
+            proxied.calls.follow(now, replica);
         }
-        through.flush(now, out);
+        proxied.flush(now, out);
     }
 }
 
-impl Through {
+impl Proxied {
     fn ask(&mut self, now: Instant, call: CallId) {
         if let Some(asked) = self.open.get(&call) {
             self.calls
@@ -234,7 +234,7 @@ impl Through {
     }
 
     /// Moves to the next running server, and fails all calls that were open at the former one.
-    fn move_on(&mut self, nodes: &[Node], out: &mut Output) {
+    fn fail_over(&mut self, nodes: &[Node], out: &mut Output) {
         let id = self.calls.client().id();
         // Ids count from 1, so a server's id is the index of the next one. Client n begins with
         // server n.
@@ -243,6 +243,7 @@ impl Through {
         let Some((node, replica)) = next.find_map(|node| Some((node, node.replica()?))) else {
             return;
         };
+
         for (call, asked) in std::mem::take(&mut self.open) {
             let may_have_been_applied = matches!(asked, Asked::Write(_));
             let result = Err(CallError::DeadlineExceeded {
@@ -250,6 +251,7 @@ impl Through {
             });
             out.events.push(Event::Answered { call, result });
         }
+
         // Start the request numbers at random, so that late answers to the former server match
         // none.
         let rng = Rng::new(self.rng.below(u64::MAX));
@@ -267,7 +269,9 @@ impl Through {
     fn flush(&mut self, now: Instant, out: &mut Output) {
         // A slow answer shortens the time for which the other writes may wait, so their deadline
         // may have passed already.
-        if !self.behavior.is_simpler() && self.calls.deadline().is_some_and(|due| due <= now) {
+        if !self.behavior.lacks_write_window()
+            && self.calls.deadline().is_some_and(|due| due <= now)
+        {
             self.calls.on_deadline(now);
         }
         self.calls.send(now);

@@ -58,7 +58,7 @@ impl OperationResult {
                 index,
                 found,
                 staleness,
-            }) => of_found(found, (index.0, staleness)),
+            }) => of_found(found, index.0, staleness),
             Ok(Reply::Applied { index, answer }) => of_answer(index.0, answer),
             Err(CallError::Refused(refusal)) => OperationResult::Refused(refusal),
             Err(CallError::SessionExpired { session }) => {
@@ -101,26 +101,31 @@ impl Answered {
             return self.result.hits_and_misses();
         };
         let name = self.operation.redis_command().map(|row| row.name);
-        let reply = matches!(name, Some("get" | "mget")).then(|| Value::decode(&mut &reply[..]));
-        let values = match reply.flatten() {
+        if !matches!(name, Some("get" | "mget")) {
+            return (0, 0);
+        }
+
+        let values = match Value::decode(&mut &reply[..]) {
             Some(Value::Array(all)) => all,
-            one => Vec::from_iter(one),
+            value => Vec::from_iter(value),
         };
-        let hits = values.iter().filter(|one| matches!(one, Value::Bulk(_)));
-        let misses = values.iter().filter(|one| matches!(one, Value::Nil));
+        let hits = values
+            .iter()
+            .filter(|value| matches!(value, Value::Bulk(_)));
+        let misses = values.iter().filter(|value| matches!(value, Value::Nil));
         (hits.count() as u64, misses.count() as u64)
     }
 }
 
 fn of_answer(index: u64, answer: Answer) -> OperationResult {
     match answer {
-        Answer::Found(found) => of_found(found, (index, None)),
+        Answer::Found(found) => of_found(found, index, None),
         Answer::Refused(refusal) => OperationResult::Refused(refusal),
         answer => OperationResult::Applied { index, answer },
     }
 }
 
-fn of_found(found: Found, (index, staleness): (u64, Option<Staleness>)) -> OperationResult {
+fn of_found(found: Found, index: u64, staleness: Option<Staleness>) -> OperationResult {
     let value = |entry: Option<VersionedValue>| entry.map(|entry| entry.value);
     match found {
         Found::Value(entry) => OperationResult::Found {

@@ -1,5 +1,5 @@
 //! Converts the requests that a server sends for its Redis connections into client operations, so
-//! that the page can show them. Recordings and simulated connections use this.
+//! that the playground can show them. Recordings and simulated connections use this.
 
 use super::ClientEvent;
 use crate::scenario::{Operation, ReadPath};
@@ -113,6 +113,7 @@ pub(crate) fn results(outcome: Outcome) -> Option<Vec<CallResult>> {
         Outcome::Refused(refusal) => return Some(vec![Err(CallError::Refused(refusal))]),
         Outcome::NotLeader { .. } | Outcome::Busy(_) | Outcome::Unknown => return None,
     };
+
     Some(
         answers
             .into_iter()

@@ -87,6 +87,7 @@ fn operations_are_sent_one_after_the_other() {
     let mut bench = Bench::new(1);
     let sent = bench.enqueue((1..=30).map(|n| put(&format!("a-{n}"))));
     let mut sent = bench.applied(&sent[0], Answer::SessionOpened(SessionId(1)));
+
     for left in (0..30).rev() {
         assert_eq!(
             (sent.len(), bench.client.queued()),
@@ -98,6 +99,7 @@ fn operations_are_sent_one_after_the_other() {
         sent = bench.applied(&sent[0], Answer::Written { version: 9 });
     }
     bench.applied(&sent[0], Answer::Written { version: 9 });
+
     let last = bench.client.last_answer().expect("30 are over");
     assert_eq!(*last.operation, put("a-30"));
     assert_eq!(bench.client.in_flight(), 0);
@@ -137,8 +139,10 @@ fn busy(workload: &Workload) -> (Bench, Vec<Request>) {
 fn a_miss_is_followed_by_a_write_of_that_key() {
     let (mut bench, sent) = busy(&cache_aside());
     assert!(matches!(sent[0].body, RequestBody::Read { .. }));
+
     bench.enqueue([put("later")]);
     bench.found(&sent[0], None);
+
     let Some((Operation::Put { key, .. }, _)) = bench.client.current() else {
         panic!("no write follows: {:?}", bench.client.current());
     };
@@ -169,6 +173,7 @@ fn a_hit_is_counted_and_nothing_is_written() {
 #[test]
 fn a_workload_ends_by_itself_or_is_stopped() {
     let (mut bench, mut sent) = busy(&cache_aside());
+
     let mut sent_reads = 0;
     while bench.client.has_workload() {
         sent_reads += sent.len();
@@ -177,12 +182,14 @@ fn a_workload_ends_by_itself_or_is_stopped() {
         }
         sent = bench.wait();
     }
+
     assert!(bench.out.events.contains(&ClientEvent::WorkloadEnded));
     assert!(
         (150..250).contains(&sent_reads),
         "{sent_reads} at 100 in a second for 2 s"
     );
     assert!(bench.now >= Instant::ZERO + Duration::secs(2));
+
     let (mut bench, _) = busy(&cache_aside());
     let mut stopped = Vec::new();
     for _ in 0..2 {

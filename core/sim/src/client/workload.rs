@@ -112,6 +112,7 @@ impl RunningWorkload {
             ttl,
             ..
         } = *self.workload;
+
         let mut rng = Rng::new(StableHash::of(self.sizes).text(key).finish());
         let size = if long_tail {
             // Pick one of 11 equally likely ranges: from half to all of the span, from a quarter to
@@ -123,6 +124,7 @@ impl RunningWorkload {
             rng.between(min, max)
         };
         let size = size as usize;
+
         let mut value = format!("v{}", self.drawn);
         value.truncate(size);
         value += &".".repeat(size - value.len());

@@ -31,7 +31,7 @@ const LAST_ATTEMPTS: u32 = 3;
 const RECONNECT: Duration = Duration::millis(20);
 /// How long a program waits for the reply to a change of subscriptions. At a server that gets no
 /// entries, none comes for as long as a session lasts.
-const SUBSCRIBER_WAITS: Duration = Duration::secs(10);
+const SUBSCRIBER_TIMEOUT: Duration = Duration::secs(10);
 
 #[derive(Clone, Debug)]
 pub(super) struct Program {
@@ -102,7 +102,7 @@ struct Turn {
     /// Whether the program closes its sending side at once.
     ends_input: bool,
     /// How long the program waits for all replies before it closes the connection.
-    patience: Option<Duration>,
+    reply_timeout: Option<Duration>,
     /// A command may block for ever, so it closes the connection when its time is over.
     blocks: bool,
     /// How long it rests after the replies, instead of its usual pause.
@@ -173,7 +173,8 @@ impl Program {
     pub(super) fn new(
         now: Instant,
         action: &Action,
-        (number, place): (u32, u32),
+        number: u32,
+        place: u32,
         mut rng: Rng,
         release: Release,
         seed: u64,
@@ -189,6 +190,7 @@ impl Program {
         else {
             return None;
         };
+
         Some(Program {
             application,
             until: now + duration,
@@ -239,7 +241,8 @@ impl Program {
 
     /// Schedules a reconnect after the connection has closed, or could not be opened.
     pub(super) fn on_closed(&mut self, now: Instant) {
-        (self.memory, self.awaited) = (Memory::Nothing, 0);
+        self.memory = Memory::Nothing;
+        self.awaited = 0;
         self.replies.clear();
         self.wakes_at = Some(now + RECONNECT + Duration(self.draw.rng.below(self.pause.0)));
     }
@@ -261,7 +264,9 @@ impl Program {
                 return Move::End;
             }
             Turn::of(["UNWATCH".into()].into_iter().chain(lines))
-        } else if let Some(end) = self.silent_until(now).filter(|_| !self.is_busy(&memory)) {
+        } else if let Some(end) = self.silent_until(now)
+            && !self.is_busy(&memory)
+        {
             self.wakes_at = Some(end + Duration(self.draw.rng.below(self.pause.0)));
             return Move::Rest;
         } else if let Some(turn) = self.turn(memory, &replies) {
@@ -275,11 +280,13 @@ impl Program {
 
         let subscribes = turn.lines.iter().any(|line| line.contains("SUBSCRIBE"));
         let gives_up = turn
-            .patience
-            .or(subscribes.then_some(SUBSCRIBER_WAITS))
-            .map(|patience| now + patience);
+            .reply_timeout
+            .or(subscribes.then_some(SUBSCRIBER_TIMEOUT))
+            .map(|reply_timeout| now + reply_timeout);
         self.wakes_at = gives_up.or(turn.blocks.then_some(self.until));
-        (self.memory, self.awaited, self.rest) = (turn.memory, turn.lines.len(), turn.rest);
+        self.memory = turn.memory;
+        self.awaited = turn.lines.len();
+        self.rest = turn.rest;
         let lines = turn.lines;
         let ends_input = turn.ends_input;
         Move::Send { lines, ends_input }
@@ -288,7 +295,9 @@ impl Program {
     /// Returns the end of the current silence, if the program sends in bursts and is between two.
     fn silent_until(&self, now: Instant) -> Option<Instant> {
         let burst = self.burst?.0;
-        (now.0 / burst % 2 == 1).then_some(Instant((now.0 / burst + 1) * burst))
+        let period = now.0 / burst;
+        let is_silent = period % 2 == 1;
+        is_silent.then_some(Instant((period + 1) * burst))
     }
 
     /// Tells whether the program keeps sending between bursts. Workers go on waiting for jobs while

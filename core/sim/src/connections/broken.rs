@@ -4,7 +4,7 @@
 use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 
 /// After this time, a real server replaces a connection to another one that is silent.
-const SILENCE: Duration = Duration::secs(1);
+const IDLE_TIMEOUT: Duration = Duration::secs(1);
 
 /// For each peer with a broken connection, the time at which that ends.
 #[derive(Clone, Debug, Default)]
@@ -12,7 +12,7 @@ pub(crate) struct BrokenConnections(SmallMap<NodeId, Instant>);
 
 impl BrokenConnections {
     pub(crate) fn on_loss(&mut self, now: Instant, server: NodeId) {
-        self.0.get_or_insert_with(server, || now + SILENCE);
+        self.0.get_or_insert_with(server, || now + IDLE_TIMEOUT);
     }
 
     pub(crate) fn next_end(&self) -> Option<Instant> {

@@ -13,16 +13,17 @@ fn calls(source: &[u8]) -> Result<Vec<Vec<Bytes>>, ScriptError> {
         let why = "Lua needs the real server. Start one with \"flotilla dev\"";
         return Err(ScriptError::NotCompiled(why.into()));
     };
-    let words = |call: &[u8]| {
-        let words = call.split(u8::is_ascii_whitespace);
-        Vec::from_iter(
-            words
-                .filter(|word| !word.is_empty())
-                .map(Bytes::copy_from_slice),
-        )
-    };
-    let calls = list.split(|byte| *byte == b';').map(words);
+    let calls = list.split(|byte| *byte == b';').map(split_words);
     Ok(calls.filter(|words| !words.is_empty()).collect())
+}
+
+fn split_words(call: &[u8]) -> Vec<Bytes> {
+    let words = call.split(u8::is_ascii_whitespace);
+    Vec::from_iter(
+        words
+            .filter(|word| !word.is_empty())
+            .map(Bytes::copy_from_slice),
+    )
 }
 
 impl ScriptEngine for CallList {

@@ -4,6 +4,7 @@ use super::applications::{Move, Program};
 use super::host::Host;
 use super::{BrokenConnections, ClosedBy, ConnectionEvent, Traffic};
 use crate::client::{Client, ClientOutput, shown};
+use crate::input_queue::PastPause;
 use crate::network::{Address, Network};
 use crate::node::Node;
 use crate::scenario::{Action, MAX_CONNECTIONS, ReadPath};
@@ -67,20 +68,23 @@ struct Serving {
     followed: Option<u64>,
     /// The next timer of `connections`, on the server's clock.
     deadline: Option<Instant>,
-    /// The end and length of the latest pause that `connections` was told of.
-    past_pause: Option<(Instant, Duration)>,
+    /// The latest pause that `connections` was told of.
+    past_pause: Option<PastPause>,
     next_reports: Instant,
     broken: BrokenConnections,
 }
 
 impl Serving {
     /// Returns how long the server was paused, if `connections` has not been told yet.
-    fn standstill(&self, node: &Node, release: Release) -> Option<Duration> {
+    fn unreported_pause(&self, node: &Node, release: Release) -> Option<Duration> {
         let queue = node.input_queue();
         let is_news = queue.past_pause() != self.past_pause
             && !queue.is_paused()
             && !release.has(FormerBehavior::LateWritesApply);
-        Some(queue.past_pause().filter(|_| is_news)?.1)
+        if !is_news {
+            return None;
+        }
+        Some(queue.past_pause()?.lasted)
     }
 }
 
@@ -150,12 +154,18 @@ impl Served {
     }
 
     pub(super) fn client_writes(&self, server: NodeId) -> Option<ClientWrites> {
-        let serving = self.serving.as_ref().filter(|it| it.server == server)?;
+        let serving = self
+            .serving
+            .as_ref()
+            .filter(|serving| serving.server == server)?;
         Some(serving.connections.client_writes())
     }
 
     pub(super) fn server_of_request(&self, request: u64) -> Option<NodeId> {
-        self.latest.filter(|_| request >= FIRST_REQUEST)
+        if request < FIRST_REQUEST {
+            return None;
+        }
+        self.latest
     }
 
     pub(super) fn has_asked(&self, request: u64) -> bool {
@@ -207,7 +217,8 @@ impl Served {
                 ..
             } => {
                 if self.serving.is_none() {
-                    (self.wanted, self.reads) = (node, consistency(path));
+                    self.wanted = node;
+                    self.reads = consistency(path);
                     self.request_timeout = timeout;
                 }
                 for place in 0..connections {
@@ -216,13 +227,15 @@ impl Served {
                     let program = Program::new(
                         now,
                         action,
-                        (self.last_program, place),
+                        self.last_program,
+                        place,
                         rng,
                         self.release,
                         self.seed,
                     );
-                    self.programs
-                        .extend(program.map(|it| (self.last_program, it)));
+                    if let Some(program) = program {
+                        self.programs.insert(self.last_program, program);
+                    }
                 }
             }
             _ => unreachable!("no other action concerns connections"),
@@ -238,7 +251,13 @@ impl Served {
             }
             | Action::RunApplication {
                 node: Some(node), ..
-            } if self.serving.as_ref().is_some_and(|it| it.server != node) => Some("node"),
+            } if self
+                .serving
+                .as_ref()
+                .is_some_and(|serving| serving.server != node) =>
+            {
+                Some("node")
+            }
             Action::RunApplication { path, .. }
                 if path != ReadPath::default() && consistency(path) != self.reads =>
             {
@@ -271,11 +290,16 @@ impl Served {
     pub(super) fn deadline(&self, nodes: &[Node]) -> Option<Instant> {
         let of_server = self.serving.as_ref().and_then(|serving| {
             let node = node_of(nodes, serving.server);
-            let due = serving.deadline.filter(|_| !node.input_queue().is_paused());
-            Some(node.clock().when(due?))
+            if node.input_queue().is_paused() {
+                return None;
+            }
+            Some(node.clock().when(serving.deadline?))
         });
         let of_programs = self.programs.values().filter_map(Program::wakes_at);
-        let end = self.serving.as_ref().and_then(|it| it.broken.next_end());
+        let end = self
+            .serving
+            .as_ref()
+            .and_then(|serving| serving.broken.next_end());
         of_programs.chain(of_server).chain(end).min()
     }
 
@@ -284,7 +308,7 @@ impl Served {
             let node = node_of(nodes, serving.server);
             serving.followed != Some(node.changes())
                 || !serving.inputs.is_empty() && !node.input_queue().is_paused()
-                || serving.standstill(node, self.release).is_some()
+                || serving.unreported_pause(node, self.release).is_some()
         };
         self.serving.as_ref().is_some_and(has_news)
             || !nodes.iter().map(run_of).eq(self.runs.iter().copied())
@@ -330,7 +354,10 @@ impl Served {
         }
 
         let is_awake = |program: &Program| program.wakes_at().is_some_and(|at| at <= now);
-        let awake = self.programs.iter().filter(|(_, it)| is_awake(it));
+        let awake = self
+            .programs
+            .iter()
+            .filter(|(_, program)| is_awake(program));
         for number in Vec::from_iter(awake.map(|(number, _)| *number)) {
             self.wake(now, number, nodes, events);
         }
@@ -339,7 +366,11 @@ impl Served {
     /// Announces the peers that run and can reach the server, as their periodic reports would.
     /// Reports bypass the simulated network.
     pub(super) fn hear_reports(&mut self, now: Instant, nodes: &[Node], network: &Network) {
-        let Some(serving) = self.serving.as_mut().filter(|it| it.next_reports <= now) else {
+        let Some(serving) = self
+            .serving
+            .as_mut()
+            .filter(|serving| serving.next_reports <= now)
+        else {
             return;
         };
         serving.next_reports = now + PeerReport::PAUSE;
@@ -358,7 +389,11 @@ impl Served {
         nodes: &[Node],
         events: &mut Vec<ConnectionEvent>,
     ) {
-        let Some(next) = self.programs.get_mut(&number).map(|it| it.wake(now)) else {
+        let Some(next) = self
+            .programs
+            .get_mut(&number)
+            .map(|program| program.wake(now))
+        else {
             return;
         };
         match next {
@@ -392,14 +427,15 @@ impl Served {
         // server n.
         let first = self.latest.map_or(self.client.0 - 1, |latest| latest.0) as usize;
         let next = nodes.iter().cycle().skip(first).take(nodes.len());
-        let mut allowed = next.filter(|node| self.wanted.is_none_or(|it| it == node.id()));
+        let mut allowed = next.filter(|node| self.wanted.is_none_or(|wanted| wanted == node.id()));
         let Some((node, replica)) = allowed.find_map(|node| Some((node, node.replica()?))) else {
             return Err(self.wanted.unwrap_or(nodes[first % nodes.len()].id()));
         };
 
         let limits = replica.config().cache.clone();
         let mut config = ConnectionsConfig::new(node.id(), nodes.len() as u32, limits);
-        (config.client, config.reads) = (self.client, self.reads);
+        config.client = self.client;
+        config.reads = self.reads;
         config.request_timeout = self.request_timeout;
         config.release = self.release;
         config.has_reliable_links = self.has_reliable_links;
@@ -474,7 +510,11 @@ impl Served {
         traffic.extend(commands.iter().cloned().map(Traffic::Sent));
         socket.unanswered += commands.len();
         serving.inputs.push(Input::Commands(socket.id, commands));
-        events.extend(traffic.into_iter().map(|it| self.event(number, it)));
+        events.extend(
+            traffic
+                .into_iter()
+                .map(|traffic| self.event(number, traffic)),
+        );
     }
 
     fn end_input(&mut self, number: u32, events: &mut Vec<ConnectionEvent>) {
@@ -519,7 +559,7 @@ impl Served {
             return;
         };
         let node = node_of(nodes, serving.server);
-        let stood = serving.standstill(node, self.release);
+        let stood = serving.unreported_pause(node, self.release);
         let connections = &mut serving.connections;
         let Some(replica) = node.replica() else {
             return;
@@ -566,7 +606,10 @@ impl Served {
         }
 
         // Close the half-closed connections that have all their replies.
-        let sockets = self.serving.iter().flat_map(|it| it.sockets.iter());
+        let sockets = self
+            .serving
+            .iter()
+            .flat_map(|serving| serving.sockets.iter());
         let done = sockets.filter(|(_, socket)| socket.has_ended && socket.unanswered == 0);
         for number in Vec::from_iter(done.map(|(number, _)| *number)) {
             self.close(now, number, ClosedBy::Server, events);
@@ -580,10 +623,12 @@ impl Served {
         output: ConnectionOutput,
         events: &mut Vec<ConnectionEvent>,
     ) {
-        let Some(sockets) = self.serving.as_mut().map(|it| &mut it.sockets) else {
+        let Some(sockets) = self.serving.as_mut().map(|serving| &mut serving.sockets) else {
             return;
         };
-        let number = sockets.iter().find(|(_, it)| it.id == output.connection);
+        let number = sockets
+            .iter()
+            .find(|(_, socket)| socket.id == output.connection);
         let number = number.map_or(0, |(number, _)| *number);
         let Some(socket) = sockets.get_mut(&number) else {
             return;
@@ -595,7 +640,8 @@ impl Served {
             .map(|stood| Traffic::LateWriteRefused { stood });
         let named = (output.substitute).map(|member| Traffic::SubstituteNamed { member });
         let decisions = refused.into_iter().chain(named);
-        events.extend(decisions.map(|it| ConnectionEvent::new(self.client, number, it)));
+        events
+            .extend(decisions.map(|decision| ConnectionEvent::new(self.client, number, decision)));
 
         for sent in output.sent {
             let whole = match &sent {
@@ -634,26 +680,32 @@ impl Served {
                 client.show_answered(now, calls, results, false, out);
             }
         }
-        let connections = self.serving.as_mut().map(|it| &mut it.connections);
+
+        let connections = self
+            .serving
+            .as_mut()
+            .map(|serving| &mut serving.connections);
         let is_awaited = |id: u64| {
             connections
                 .as_ref()
-                .is_some_and(|it| it.client().awaits(id))
+                .is_some_and(|connections| connections.client().awaits(id))
         };
         for id in Vec::from_iter(self.shown.keys().copied().filter(|id| !is_awaited(*id))) {
             let calls = self.shown.remove(&id).unwrap_or_default();
             client.show_answered(now, calls, Vec::new(), true, out);
         }
+
         let Some(connections) = connections else {
             return;
         };
         let events = connections.take_events().into_iter();
         out.events
             .extend(events.filter_map(|event: Event| shown::event(event)));
+
         for (to, request) in connections.take_requests() {
             self.shown.get_or_insert_with(request.id, || {
                 let operations = shown::operations(&request.body).into_iter();
-                Vec::from_iter(operations.map(|one| client.show_invoked(now, one, out)))
+                Vec::from_iter(operations.map(|operation| client.show_invoked(now, operation, out)))
             });
             out.requests.push((to, request));
         }

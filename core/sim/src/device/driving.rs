@@ -127,7 +127,8 @@ impl World {
         if !device.hangs_anywhere() {
             return self.refuse(ActionRefusal::DiskDoesNotHang { node });
         }
-        (device.hangs, device.hanging_parts) = (false, SmallSet::new());
+        device.hangs = false;
+        device.hanging_parts = SmallSet::new();
         let run = self.node(node).runs;
         let mut syncs = 0;
         for lane in [DiskQueue::Log, DiskQueue::Snapshot] {

@@ -98,8 +98,10 @@ impl SimDisk {
 
     /// Replaces all files with those of a copy.
     pub fn restore(&mut self, image: &DiskImage) {
-        (self.names, self.files) = (SmallMap::new(), SmallMap::new());
-        (self.durable_names, self.changes) = (SmallMap::new(), List::new());
+        self.names = SmallMap::new();
+        self.files = SmallMap::new();
+        self.durable_names = SmallMap::new();
+        self.changes = List::new();
         self.add(image);
         self.log_was_durable = self.log_was_durable || self.has_log();
     }

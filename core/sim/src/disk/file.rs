@@ -130,6 +130,7 @@ impl File {
         let mut left = File::default();
         let mut crash = FileCrash::default();
         let mut missing = 0u64;
+
         for piece in &self.pieces {
             let len = piece.bytes.len() as u64;
             let kept = match piece.state {
@@ -146,12 +147,14 @@ impl File {
                 let bytes = piece.bytes.slice(..kept as usize);
                 left.push(bytes, PieceState::Durable, piece.number);
             }
+
             if piece.state != PieceState::Durable {
                 crash.kept += kept;
             }
             crash.lost += len - kept;
             missing += len - kept;
         }
+
         left.finished = left.pieces.len();
         left.flipped.clone_from(&self.flipped);
         left.flipped.retain(|(offset, _)| *offset < left.len);
@@ -186,7 +189,10 @@ impl File {
                 bytes[(offset - start) as usize] ^= 1 << bit;
                 piece.bytes = bytes.freeze();
                 // The second flip of a bit repairs it.
-                let known = self.flipped.iter().position(|one| *one == (offset, bit));
+                let known = self
+                    .flipped
+                    .iter()
+                    .position(|flipped| *flipped == (offset, bit));
                 match known {
                     Some(known) => drop(self.flipped.remove(known)),
                     None => self.flipped.push((offset, bit)),

@@ -128,14 +128,17 @@ fn survivors_are_numbered_in_the_order_of_writing() {
     let mut disk = unsynced();
     disk.append("b", b"xyz").expect("room");
     disk.append("a", b"6").expect("room");
+
     let unsynced = disk.unsynced();
     let sizes: Vec<u64> = unsynced.appends.iter().map(|append| append.bytes).collect();
     assert_eq!(sizes, [1, 2, 3, 3, 1]);
     assert_eq!(unsynced.appends[3].file, "b");
+
     let first = Survivors::first(&unsynced, 7, 1);
     assert_eq!(first.appends, [1, 2, 3, 1, 0]);
     let report = disk.clone().crash(&first);
     assert_eq!((report.lost.bytes, report.kept), (3, 7));
+
     let only = Survivors::only(&unsynced, &[2, 5], &[]);
     assert_eq!(only.appends, [0, 2, 0, 0, 1]);
     let report = disk.crash(&only);
@@ -151,6 +154,7 @@ fn each_change_of_a_name_survives_on_its_own() {
     disk.sync("b.tmp").expect("there");
     disk.rename("b.tmp", "b").expect("there");
     disk.remove("a").expect("there");
+
     let listed = |names: &[bool]| {
         let files = after(&disk, &[], names).list();
         let names: Vec<String> = files.into_iter().map(|info| info.name).collect();
@@ -162,9 +166,11 @@ fn each_change_of_a_name_survives_on_its_own() {
     assert_eq!(listed(&[false, true]), "a b");
     assert_eq!(listed(&[false, false, true]), "");
     assert_eq!(listed(&[true, false, true]), "b.tmp");
+
     let from = "b.tmp".into();
     let to = "b".into();
     assert_eq!(disk.unsynced().names[1], NameChange::Renamed { from, to });
+
     disk.sync_dir().expect("works");
     assert_eq!(listed_names(&after(&disk, &[], &[])), ["b"]);
 }
@@ -177,9 +183,11 @@ fn listed_names(disk: &SimDisk) -> Vec<String> {
 #[test]
 fn later_syncs_do_not_store_what_a_failed_sync_gave_up() {
     let mut disk = unsynced();
+
     disk.fail_syncs(1);
     assert!(disk.sync("a").is_err());
     assert_eq!(text(&disk, "a"), "onetwo-12345", "it still reads back");
+
     disk.sync("a").expect("works again");
     disk.append("a", b"!").expect("room");
     disk.sync("a").expect("works again");
@@ -191,6 +199,7 @@ fn later_syncs_do_not_store_what_a_failed_sync_gave_up() {
     ];
     assert_eq!((state.stretches, state.synced), (stretches.into(), 7));
     assert_eq!(text(&after(&disk, &[9, 9, 9], &[]), "a"), "onetwo______!");
+
     disk.fail_syncs(1);
     assert!(disk.sync_dir().is_err(), "names as well");
     disk.sync_dir().expect("works again");
@@ -202,14 +211,17 @@ fn damage_is_durable_at_once() {
     disk.flip_bit("a", 1, 0).expect("there");
     disk.flip_bit("a", 7, 1).expect("there");
     assert_eq!(text(&disk, "a"), "ooetwo-32345");
+
     disk.tear("a", 7).expect("there are twelve");
     assert_eq!(text(&after(&disk, &[], &[]), "a"), "ooetw");
+
     assert_eq!(disk.tear("a", 6), Err(DamageError::BeyondEnd { len: 5 }));
     assert_eq!(
         disk.flip_bit("a", 5, 0),
         Err(DamageError::BeyondEnd { len: 5 })
     );
     assert_eq!(disk.flip_bit("b", 0, 0), Err(DamageError::NoSuchFile));
+
     disk.rename("a", "b").expect("there");
     disk.remove_durably("b").expect("there");
     assert!(after(&disk, &[], &[true]).list().is_empty());
@@ -233,6 +245,7 @@ fn restoring_a_copy_replaces_all_files() {
 fn a_disk_remembers_its_log_until_it_is_replaced() {
     let mut disk = disk();
     assert!(!disk.had_log(), "another file says nothing");
+
     let mut record = Vec::new();
     Record::Commit(Index(1)).encode(&mut record);
     for (bytes, log_was_durable) in [
@@ -245,8 +258,10 @@ fn a_disk_remembers_its_log_until_it_is_replaced() {
         disk.sync_dir().expect("works");
         assert_eq!(disk.had_log(), log_was_durable, "{bytes:?}");
     }
+
     disk.wipe();
     assert!(disk.had_log() && disk.used() == 0);
+
     disk.replace_with_new();
     assert!(!disk.had_log());
 }

@@ -270,11 +270,16 @@ fn undo<'a>(logs: &[&'a [Term]], term: Term, leader: NodeId) -> (Leadership, Vec
         }
     }
 
+    let added = if own == at_election {
+        None
+    } else {
+        Some((last(at_election).index.next(), last(own).index))
+    };
     let leadership = Leadership {
         term,
         leader,
         voters: voters(&earlier, leader),
-        added: (own != at_election).then(|| (last(at_election).index.next(), last(own).index)),
+        added,
         copies,
     };
     (leadership, earlier)

@@ -42,6 +42,7 @@ fn an_impossible_table_has_its_reason() {
         term: Term(term),
         possible_from: from.map(Term),
     };
+
     for (text, reason) in [
         (
             "1 3 2",

@@ -16,7 +16,7 @@ pub(super) struct Drawn {
     /// Whether clients may use lease reads. They may not if clocks jump.
     pub(super) lease_reads: bool,
     /// Whether one server is down at the end, and the others must do without it.
-    pub(super) lacks_one: bool,
+    pub(super) ends_with_one_down: bool,
 }
 
 pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Drawn {
@@ -43,7 +43,8 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
     scenario.end = super::FAULTS_BEGIN + super::FAULTS_LAST + super::IDLE_WITHIN;
 
     if mode.is_shipped() {
-        (scenario.expect.leader, scenario.expect.equal) = (true, true);
+        scenario.expect.leader = true;
+        scenario.expect.equal = true;
         shipped::settings(mode, level, &kinds, &mut scenario, rng);
         scenario.actions = shipped::applications(mode, &kinds, &scenario, rng);
         return Drawn {
@@ -51,23 +52,23 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
             scenario,
             kinds,
             lease_reads: false,
-            lacks_one: false,
+            ends_with_one_down: false,
         };
     }
 
     // No server stays down in runs with failed syncs, which may cost another one its vote for a
     // while, or with changing members. The rest might be no majority.
     let may_lack_one = voters > 2 && !changes_members && !has(FaultKind::FailSyncs);
-    let lacks_one =
+    let ends_with_one_down =
         may_lack_one && mode.is_survivable() && !kinds.is_empty() && rng.chance(700_000);
     scenario.expect = Expect {
         leader: mode.is_survivable(),
-        equal: mode.is_survivable() && !lacks_one,
+        equal: mode.is_survivable() && !ends_with_one_down,
         ..Expect::default()
     };
 
     settings(mode, &kinds, &mut scenario, rng);
-    if changes_members || lacks_one || (mode != RunMode::Calm && rng.chance(300_000)) {
+    if changes_members || ends_with_one_down || (mode != RunMode::Calm && rng.chance(300_000)) {
         // A client that asks a removed server, or one that stays down, waits until its deadline, so
         // keep that short.
         let deadline = rng.between(100, 200) << rng.below(5);
@@ -103,11 +104,12 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
         kinds,
         victims,
         lease_reads,
-        lacks_one,
+        ends_with_one_down,
     }
 }
 
-/// Draws the level, and the ways in which real servers differ from those that the page starts with.
+/// Draws the level, and the ways in which real servers differ from those that the playground starts
+/// with.
 fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
     if mode == RunMode::Upgrade {
         let levels = if level > Level::TWO {
@@ -147,8 +149,9 @@ fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
         scenario.disk.sync_latency = Latency::Uniform(Duration::millis(1), Duration::millis(400));
         scenario.server.cache.session_timeout = Duration::secs(120);
         let clients = &mut scenario.clients;
-        (clients.timeout, clients.deadline, clients.keep_alive) =
-            (Duration::secs(30), Duration::secs(60), Duration::secs(30));
+        clients.timeout = Duration::secs(30);
+        clients.deadline = Duration::secs(60);
+        clients.keep_alive = Duration::secs(30);
     } else if mode != RunMode::Calm && rng.chance(150_000) {
         server.cache.maxmemory = rng.between(3_000, 12_000);
     }
@@ -173,17 +176,14 @@ fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
 /// excludes combinations that the protocol can't survive.
 fn kinds(mode: RunMode, rng: &mut Rng) -> Vec<FaultKind> {
     let known = mode.fault_kinds();
-    let mut kinds: Vec<FaultKind> = known
-        .iter()
-        .copied()
-        .filter(|_| rng.chance(500_000))
-        .collect();
+    let mut kinds = super::random_subset(known.iter().copied(), 500_000, rng);
     if kinds.is_empty() {
         kinds.extend(pick(rng, known));
     }
     if kinds.contains(&FaultKind::IsolateDuringChange) {
         kinds.push(FaultKind::Membership);
     }
+
     let exclude = |one, other, kinds: &mut Vec<FaultKind>| {
         if kinds.contains(&one) {
             kinds.retain(|kind| *kind != other);
@@ -298,7 +298,6 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
     network.latency = Latency::Uniform(min, max);
     let uneven = fast && rng.chance(300_000);
     if uneven {
-        let min = min;
         let median = max;
         let p99 = Duration::millis(rng.between(20, 60));
         network.latency = Latency::LongTail { min, median, p99 };
@@ -335,6 +334,7 @@ fn sessions(kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     let cache = &mut scenario.server.cache;
     let clients = &mut scenario.clients;
     let count = u64::from(clients.count);
+
     // More keep-alives would leave no moment in which the cluster is idle.
     let least = (4 * count * slowest).max(250);
     let mut timeout = rng.between(least, 2 * least) << rng.below(5);
@@ -350,6 +350,7 @@ fn sessions(kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     } else {
         timeout * 2
     });
+
     if rng.chance(100_000) {
         // A repeated request may open a second session, so allow at least two for each client.
         cache.sessions = rng.between(2 * count, 4 * count);
@@ -358,6 +359,7 @@ fn sessions(kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
         cache.answers = rng.between(u64::from(clients.window), 8);
         cache.answer_bytes = rng.between(1, 200);
     }
+
     if rng.chance(300_000) {
         cache.value_bytes = rng.between(20, 300);
     }

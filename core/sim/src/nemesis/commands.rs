@@ -63,7 +63,7 @@ pub(super) fn draw(world: &World, level: Level, rng: &mut Rng) -> Option<Action>
 }
 
 fn is_type(family: Family) -> bool {
-    TYPES.iter().any(|(one, _)| *one == family)
+    TYPES.iter().any(|(name, _)| *name == family)
 }
 
 /// Draws a command. Most commands on collections read or remove, so a third of the draws are made

@@ -21,11 +21,11 @@ use crate::world::World;
 use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
 
 /// The start of the first episode. By then the cluster has a leader, and its cache is filled.
-const FIRST: Instant = Instant(2_000_000);
+const FIRST_EPISODE: Instant = Instant(2_000_000);
 /// The end of all faults. It leaves the first episode more time than any check allows for progress.
 pub(super) const FAULTS_END: Instant = Instant(16_000_000);
 /// An episode that needs a leader looks for one again after this time.
-const RETRY: Duration = Duration::millis(200);
+const RETRY_AFTER: Duration = Duration::millis(200);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Theme {
@@ -114,13 +114,13 @@ impl Episodes {
         // used.
         let theme = *themes.get(seed.checked_rem(themes.len() as u64)? as usize)?;
         let slow = links::Link::slow(rng);
-        let mut scenario = cluster::draw(theme, (seed, level), slow, rng);
+        let mut scenario = cluster::draw(theme, seed, level, slow, rng);
         scenario.name = format!("{} {seed}", mode.name());
         scenario.about = format!("{}. Drawn from the seed.", mode.description());
         let episodes = Episodes {
             theme,
             slow,
-            next: Some(FIRST),
+            next: Some(FIRST_EPISODE),
             wiped: None,
         };
         Some((episodes, scenario))
@@ -136,7 +136,7 @@ impl Episodes {
             return Vec::new();
         }
         let Some(leader) = world.leader() else {
-            self.next = Some(now + RETRY).filter(|next| *next < FAULTS_END);
+            self.next = Some(now + RETRY_AFTER).filter(|next| *next < FAULTS_END);
             return Vec::new();
         };
 
@@ -157,13 +157,13 @@ impl Episodes {
             Theme::Election => throttling::crash_leader(&mut episode),
             Theme::Leases => throttling::threaten_lease(&mut episode),
             Theme::Orders => orders::order(&mut episode),
-            Theme::Safeguards => safeguards::need_each(&mut episode),
+            Theme::Safeguards => safeguards::exercise_all(&mut episode),
             Theme::Overload => overload::overload(&mut episode),
-            Theme::HalfBroken => half_broken::break_some(&mut episode),
+            Theme::HalfBroken => half_broken::inject_faults(&mut episode),
         }
 
         let repeats = matches!(self.theme, Theme::Wipes | Theme::Leases | Theme::Orders);
-        self.next = Some(episode.at + RETRY).filter(|next| repeats && *next < FAULTS_END);
+        self.next = Some(episode.at + RETRY_AFTER).filter(|next| repeats && *next < FAULTS_END);
         episode.actions.retain(|timed| timed.at < FAULTS_END);
         episode.actions
     }

@@ -2,7 +2,7 @@
 
 use super::mode::FaultKind;
 use super::operators;
-use super::{in_flight, opportunity, pick, requests, restarts};
+use super::{in_flight, opportunity, pick, random_subset, requests, restarts, sometimes};
 use crate::client::Client;
 use crate::node::Node;
 use crate::scenario::{Action, Keep};
@@ -13,18 +13,22 @@ use flotilla_storage::is_snapshot_file;
 use flotilla_types::{Duration, NodeId, Rng};
 
 /// The actions of a fault, and the actions that undo it later.
-pub(super) type Fault = (Vec<Action>, Vec<Action>);
+pub(super) struct Fault {
+    pub actions: Vec<Action>,
+    pub undo: Vec<Action>,
+}
 
 /// Draws a fault of this kind, or returns `None` if the world's state doesn't allow one now.
 pub(super) fn draw(
     kind: FaultKind,
-    (world, victims): (&World, &[NodeId]),
+    world: &World,
+    victims: &[NodeId],
     rng: &mut Rng,
 ) -> Option<Fault> {
     let all: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
     let running: Vec<NodeId> = ids(world, |node| node.replica().is_some());
     let stopped: Vec<NodeId> = ids(world, |node| node.replica().is_none());
-    let alone = |action| Some((vec![action], Vec::new()));
+
     match kind {
         FaultKind::Crash => {
             let unsynced = |node: &Node| node.device().disk().unsynced();
@@ -58,35 +62,51 @@ pub(super) fn draw(
             with_undo(Action::ShutDown { node }, Action::Restart { node })
         }
         FaultKind::Partition => partition(all, rng),
-        FaultKind::PartitionChange => {
-            opportunity::is_changing(world).then(|| partition(all, rng))?
-        }
+        FaultKind::PartitionChange if opportunity::is_changing(world) => partition(all, rng),
+        FaultKind::PartitionChange => None,
         FaultKind::OneWay => {
             // Half of the cuts begin at the leader, because a follower that can't hear it starts an
             // election.
-            let leader = world.leader().filter(|_| rng.chance(500_000));
+            let leader = sometimes(world.leader(), 500_000, rng);
             let from = leader.or(pick(rng, &all))?;
             let to = pick(rng, &all)?;
-            let cut = with_undo(Action::Cut { from, to }, Action::Mend { from, to });
-            cut.filter(|_| from != to)
+            if from == to {
+                return None;
+            }
+            with_undo(Action::Cut { from, to }, Action::Mend { from, to })
+        }
+        // A single server has no links to cut.
+        FaultKind::IsolateLeader
+        | FaultKind::IsolateOldLeader
+        | FaultKind::IsolateSlowLeader
+        | FaultKind::IsolateDuringChange
+            if all.len() <= 1 =>
+        {
+            None
         }
         FaultKind::IsolateLeader => {
-            let node = world.leader().filter(|_| all.len() > 1)?;
+            let node = world.leader()?;
             with_undo(Action::Isolate { node }, Action::Heal {})
         }
         FaultKind::MuteLeader => {
             let node = world.leader()?;
             let others: Vec<NodeId> = all.into_iter().filter(|other| *other != node).collect();
-            let ear = pick(rng, &others)?;
-            let cuts = mute(node, ear, others).collect();
-            Some((cuts, vec![Action::Heal {}]))
+            let audible = pick(rng, &others)?;
+            let cuts = mute(node, audible, others).collect();
+            Some(Fault {
+                actions: cuts,
+                undo: vec![Action::Heal {}],
+            })
         }
         FaultKind::IsolateOldLeader => {
-            let node = opportunity::outgoing_leader(world).filter(|_| all.len() > 1)?;
+            let node = opportunity::outgoing_leader(world)?;
             // Its messages arrive, but it receives nothing.
             let others = all.into_iter().filter(|other| *other != node);
             let cuts = others.map(|from| Action::Cut { from, to: node });
-            Some((cuts.collect(), vec![Action::Heal {}]))
+            Some(Fault {
+                actions: cuts.collect(),
+                undo: vec![Action::Heal {}],
+            })
         }
         FaultKind::AlternateLeaders => {
             isolate_instead(opportunity::unreplicated_leader(world), &all)
@@ -99,7 +119,10 @@ pub(super) fn draw(
             let kill = Action::Kill { node };
             let restart = Action::Restart { node };
             let isolate = Action::Isolate { node: leader };
-            Some((vec![kill, restart, isolate], vec![Action::Heal {}]))
+            Some(Fault {
+                actions: vec![kill, restart, isolate],
+                undo: vec![Action::Heal {}],
+            })
         }
         FaultKind::RestartReader => {
             let (node, leader, message) = opportunity::answer_to_reader(world)?;
@@ -112,20 +135,26 @@ pub(super) fn draw(
             let from = node;
             let to = leader;
             let actions = vec![delay, kill, restart, Action::Cut { from, to }];
-            Some((actions, vec![Action::Mend { from, to }]))
+            Some(Fault {
+                actions,
+                undo: vec![Action::Mend { from, to }],
+            })
         }
         FaultKind::LateAnswer | FaultKind::LateAnswerToOldLeader => {
-            let (ear, leader, message) = match kind {
+            let (audible, leader, message) = match kind {
                 FaultKind::LateAnswer => opportunity::append_response(world)?,
                 _ => opportunity::answer_to_old_leader(world)?,
             };
             let by = Duration::millis(rng.between(10, 300));
             let mut actions = vec![Action::Delay { message, by }];
-            actions.extend(mute(leader, ear, all));
-            Some((actions, vec![Action::Heal {}]))
+            actions.extend(mute(leader, audible, all));
+            Some(Fault {
+                actions,
+                undo: vec![Action::Heal {}],
+            })
         }
         FaultKind::IsolateSlowLeader => {
-            let leader = world.leader().filter(|_| all.len() > 1)?;
+            let leader = world.leader()?;
             let bound = world
                 .current_scenario()
                 .server
@@ -142,21 +171,28 @@ pub(super) fn draw(
             };
             let mut actions: Vec<Action> = drifts(bound).collect();
             actions.push(Action::Isolate { node: leader });
-            Some((actions, drifts(0).chain([Action::Heal {}]).collect()))
+            Some(Fault {
+                actions,
+                undo: drifts(0).chain([Action::Heal {}]).collect(),
+            })
         }
-        FaultKind::Drop => alone(Action::Drop {
+        FaultKind::Drop => without_undo(Action::Drop {
             message: in_flight(rng, world)?.id,
         }),
-        FaultKind::DropSnapshotResponse => alone(Action::Drop {
+        FaultKind::DropSnapshotResponse => without_undo(Action::Drop {
             message: opportunity::snapshot_response(world)?,
         }),
-        FaultKind::Delay => alone(Action::Delay {
+        FaultKind::Delay => without_undo(Action::Delay {
             message: in_flight(rng, world)?.id,
             by: Duration::millis(rng.between(1, 1_500)),
         }),
-        FaultKind::Duplicate => alone(Action::Duplicate {
-            message: Some(in_flight(rng, world)?.id).filter(|it| !world.is_in_connection(*it))?,
-        }),
+        FaultKind::Duplicate => {
+            let message = in_flight(rng, world)?.id;
+            if world.is_in_connection(message) {
+                return None;
+            }
+            without_undo(Action::Duplicate { message })
+        }
         FaultKind::SlowDisk => {
             let node = pick(rng, &all)?;
             let factor = rng.between(2, 40) as u32;
@@ -175,7 +211,7 @@ pub(super) fn draw(
             let resize = |bytes| Action::ResizeDisk { node, bytes };
             with_undo(resize(bytes), resize(None))
         }
-        FaultKind::DamageDisk => alone(damage_disk(world, pick(rng, victims)?, rng)?),
+        FaultKind::DamageDisk => without_undo(damage_disk(world, pick(rng, victims)?, rng)?),
         FaultKind::Wipe => {
             let lost: Vec<NodeId> = victims
                 .iter()
@@ -183,7 +219,7 @@ pub(super) fn draw(
                 .filter(|id| stopped.contains(id))
                 .collect();
             match pick(rng, &lost) {
-                Some(node) => alone(Action::WipeDisk { node }),
+                Some(node) => without_undo(Action::WipeDisk { node }),
                 // Only a stopped server can be wiped. So crash one now, and let the wipe follow in
                 // the place of the undo.
                 None => {
@@ -195,40 +231,40 @@ pub(super) fn draw(
         FaultKind::Drift => drift(world, rng, 1),
         FaultKind::DriftBeyond => drift(world, rng, 40),
         FaultKind::Jump => {
-            let leader = world.leader().filter(|_| rng.chance(500_000));
+            let leader = sometimes(world.leader(), 500_000, rng);
             let node = leader.or(pick(rng, &all))?;
-            alone(noticed_jump(world, node, rng))
+            without_undo(noticed_jump(world, node, rng))
         }
         FaultKind::JumpDuringRead => {
             let node = opportunity::lease_reader(world)?;
-            alone(noticed_jump(world, node, rng))
+            without_undo(noticed_jump(world, node, rng))
         }
         FaultKind::SmallJump => {
             let node = pick(rng, &all)?;
             let by = Duration::millis(rng.between(1, 600));
-            alone(jump(world, node, by, rng))
+            without_undo(jump(world, node, by, rng))
         }
-        FaultKind::Snapshot => alone(Action::TakeSnapshot {
+        FaultKind::Snapshot => without_undo(Action::TakeSnapshot {
             node: pick(rng, &running)?,
         }),
-        FaultKind::NewerSnapshot => alone(Action::TakeSnapshot {
+        FaultKind::NewerSnapshot => without_undo(Action::TakeSnapshot {
             node: opportunity::snapshot_sender(world)?,
         }),
-        FaultKind::SnapshotDuringChange => alone(Action::TakeSnapshot {
+        FaultKind::SnapshotDuringChange => without_undo(Action::TakeSnapshot {
             node: opportunity::changing_member(world, rng)?,
         }),
-        FaultKind::Transfer => alone(Action::TransferLeadership {
-            to: pick(rng, &all).filter(|_| rng.chance(700_000)),
+        FaultKind::Transfer => without_undo(Action::TransferLeadership {
+            to: sometimes(pick(rng, &all), 700_000, rng),
         }),
-        FaultKind::Membership => alone(change_members(all, rng)),
+        FaultKind::Membership => without_undo(change_members(all, rng)),
         FaultKind::IsolateDuringChange => {
-            let node = opportunity::changing_leader(world).filter(|_| all.len() > 1)?;
+            let node = opportunity::changing_leader(world)?;
             with_undo(Action::Isolate { node }, Action::Heal {})
         }
         FaultKind::Configure => {
             let policy = pick(rng, PolicyKind::ALL);
             let capacity_bytes = Some(rng.between(1_024, 6_000));
-            alone(Action::ConfigureCache {
+            without_undo(Action::ConfigureCache {
                 policy,
                 capacity_bytes,
             })
@@ -241,22 +277,27 @@ pub(super) fn draw(
             with_undo(Action::ModelService { mode }, repair)
         }
         FaultKind::Pause => {
-            let leader = world.leader().filter(|_| rng.chance(500_000));
+            let leader = sometimes(world.leader(), 500_000, rng);
             let node = leader.or(pick(rng, &running))?;
             with_undo(Action::Pause { node }, Action::Resume { node })
         }
         FaultKind::TimeOut => {
             let has_timer = |node: &Node| {
-                let timer = node.replica().and_then(|it| it.raft().election_timer());
+                let timer = node
+                    .replica()
+                    .and_then(|replica| replica.raft().election_timer());
                 timer.is_some() && !node.input_queue().is_paused()
             };
             let node = pick(rng, &ids(world, has_timer))?;
             let time_out = Action::TimeOut { node };
-            let Some(from) = world.leader().filter(|_| rng.chance(500_000)) else {
-                return alone(time_out);
+            let Some(from) = sometimes(world.leader(), 500_000, rng) else {
+                return without_undo(time_out);
             };
             let cut = Action::Cut { from, to: node };
-            Some((vec![cut, time_out], vec![Action::Mend { from, to: node }]))
+            Some(Fault {
+                actions: vec![cut, time_out],
+                undo: vec![Action::Mend { from, to: node }],
+            })
         }
         FaultKind::SlowServer => {
             let node = pick(rng, &all)?;
@@ -277,19 +318,25 @@ pub(super) fn draw(
             let (_, message) = opportunity::last_piece(world)?;
             let by = Duration::millis(rng.between(100, 1_500));
             let actions = vec![Action::Duplicate { message }, Action::Delay { message, by }];
-            Some((actions, Vec::new()))
+            Some(Fault {
+                actions,
+                undo: Vec::new(),
+            })
         }
         FaultKind::SnapshotDuringTransfer => {
             let (node, message) = opportunity::last_piece(world)?;
             let actions = vec![Action::TakeSnapshot { node }, Action::Deliver { message }];
-            Some((actions, Vec::new()))
+            Some(Fault {
+                actions,
+                undo: Vec::new(),
+            })
         }
-        FaultKind::WriteToExpired => alone(requests::write_to_expired(world, rng)?),
+        FaultKind::WriteToExpired => without_undo(requests::write_to_expired(world, rng)?),
         FaultKind::PauseClient => {
             let clients = world.clients().iter();
             let active = clients.filter(|client| world.has_open_session(client));
             let active = active.map(Client::id);
-            alone(Action::PauseClient {
+            without_undo(Action::PauseClient {
                 client: pick(rng, &active.collect::<Vec<_>>())?,
             })
         }
@@ -321,7 +368,17 @@ pub(super) fn last_crash(
 }
 
 fn with_undo(action: Action, undo: Action) -> Option<Fault> {
-    Some((vec![action], vec![undo]))
+    Some(Fault {
+        actions: vec![action],
+        undo: vec![undo],
+    })
+}
+
+pub(super) fn without_undo(action: Action) -> Option<Fault> {
+    Some(Fault {
+        actions: vec![action],
+        undo: Vec::new(),
+    })
 }
 
 /// Draws a clock jump that is longer than any timer, so that the server notices it.
@@ -352,35 +409,37 @@ fn jump(world: &World, node: NodeId, by: Duration, rng: &mut Rng) -> Action {
 }
 
 fn change_members(all: Vec<NodeId>, rng: &mut Rng) -> Action {
-    let mut voters: Vec<NodeId> = all
-        .iter()
-        .copied()
-        .filter(|_| rng.chance(650_000))
-        .collect();
+    let mut voters = random_subset(all.iter().copied(), 650_000, rng);
     if voters.is_empty() {
         voters.extend(pick(rng, &all));
     }
     let rest: Vec<NodeId> = all.into_iter().filter(|id| !voters.contains(id)).collect();
-    let learner = pick(rng, &rest).filter(|_| rng.chance(500_000));
+    let learner = sometimes(pick(rng, &rest), 500_000, rng);
     let learners = learner.into_iter().collect();
     Action::ChangeMembership { voters, learners }
 }
 
-/// Cuts every link of the leader except the inbound one from `ear`.
-fn mute(leader: NodeId, ear: NodeId, all: Vec<NodeId>) -> impl Iterator<Item = Action> {
+/// Cuts every link of the leader except the inbound one from `audible`.
+fn mute(leader: NodeId, audible: NodeId, all: Vec<NodeId>) -> impl Iterator<Item = Action> {
     let others = all.into_iter().filter(move |other| *other != leader);
     others.flat_map(move |other| {
         let cut = |from, to| Action::Cut { from, to };
-        let deaf = (other != ear).then_some(cut(other, leader));
+        let deaf = (other != audible).then_some(cut(other, leader));
         core::iter::once(cut(leader, other)).chain(deaf)
     })
 }
 
 /// Heals the network and isolates this leader, so the one before it returns.
 fn isolate_instead(leader: Option<NodeId>, all: &[NodeId]) -> Option<Fault> {
-    let node = leader.filter(|_| all.len() > 1)?;
+    let node = leader?;
+    if all.len() <= 1 {
+        return None;
+    }
     let cut_off = vec![Action::Heal {}, Action::Isolate { node }];
-    Some((cut_off, vec![Action::Heal {}]))
+    Some(Fault {
+        actions: cut_off,
+        undo: vec![Action::Heal {}],
+    })
 }
 
 /// Splits the servers into two random groups. Returns `None` if one is empty.
@@ -394,9 +453,12 @@ fn partition(all: Vec<NodeId>, rng: &mut Rng) -> Option<Fault> {
             other.push(node)
         }
     }
-    let parted = !one.is_empty() && !other.is_empty();
+
+    if one.is_empty() || other.is_empty() {
+        return None;
+    }
     let groups = vec![one, other];
-    with_undo(Action::Partition { groups }, Action::Heal {}).filter(|_| parted)
+    with_undo(Action::Partition { groups }, Action::Heal {})
 }
 
 fn ids(world: &World, wanted: impl Fn(&Node) -> bool) -> Vec<NodeId> {
@@ -460,6 +522,7 @@ fn damage_disk(world: &World, node: NodeId, rng: &mut Rng) -> Option<Action> {
         })
         .filter(|(_, until)| *until > 0)
         .collect();
+
     let place = rng.below(files.len() as u64) as usize;
     let (file, until) = files.into_iter().nth(place)?;
     Some(Action::Corrupt {
@@ -471,14 +534,14 @@ fn damage_disk(world: &World, node: NodeId, rng: &mut Rng) -> Option<Action> {
 }
 
 /// Returns what is left to do of an action that undoes a fault.
-pub(super) fn undoing(undo: Action, world: &World) -> Vec<Action> {
+pub(super) fn remaining_undo(undo: Action, world: &World) -> Vec<Action> {
     match undo {
         // A crash is the undo of a mistyped cluster id: the server must start again to read the
         // right one.
         Action::Crash { node, .. } if is_mistyped(world, node) => {
             vec![undo, Action::Restart { node }]
         }
-        Action::Crash { node, .. } => undoing(Action::Restart { node }, world),
+        Action::Crash { node, .. } => remaining_undo(Action::Restart { node }, world),
         undo => Vec::from_iter(is_needed(&undo, world).then_some(undo)),
     }
 }

@@ -3,7 +3,7 @@
 //!
 //! Every fault is an action of the scenario at its time, as if a person had done it. So a run
 //! leaves a scenario that gives the same history without the nemesis, and that people can read,
-//! shrink and open in the page.
+//! shrink and open in the playground.
 //!
 //! Each seed draws a cluster, a workload and some of the faults of its mode. A run with few kinds
 //! of faults explores each more deeply than a run with all of them (Groce et al., "Swarm testing",
@@ -75,7 +75,7 @@ pub struct Nemesis {
     /// The actions that undo faults, by time.
     undo: SmallMap<(Instant, u64), Action>,
     /// Counts the entries ever added to `undo`, to keep those of the same time apart.
-    undone: u64,
+    undo_sequence: u64,
     lease_reads: bool,
     /// Whether to send reads to servers that may not know the latest writes, and the reads in
     /// progress.
@@ -83,8 +83,8 @@ pub struct Nemesis {
     probe: Option<Probe>,
     ends: Instant,
     /// Whether one server is down at the end, and the others must do without it.
-    lacks_one: bool,
-    lacking: Option<NodeId>,
+    ends_with_one_down: bool,
+    left_down: Option<NodeId>,
     /// How many of the two final rounds are done: undoing all faults, then restarts and last
     /// writes.
     cleanups: u32,
@@ -166,7 +166,7 @@ impl FaultyRun {
             lease_reads: drawn.lease_reads,
             probes: !mode.is_shipped(),
             kinds: drawn.kinds,
-            lacks_one: drawn.lacks_one,
+            ends_with_one_down: drawn.ends_with_one_down,
             ..Nemesis::idle_until(ends, rng)
         };
         FaultyRun {
@@ -218,11 +218,13 @@ impl FaultyRun {
                 }
             }
         };
+
         let at = self.world.now();
         if self.discards_at.is_some_and(|due| due <= at) {
             self.world.discard_past();
             self.discards_at = Some(Instant(at.0 + DISCARD_EVERY.0));
         }
+
         for action in self.nemesis.inject_waiting(&self.world) {
             self.world.add_action(TimedAction { at, action });
         }
@@ -297,13 +299,13 @@ impl Nemesis {
             next_request: ends,
             waiting: SmallSet::new(),
             undo: SmallMap::new(),
-            undone: 0,
+            undo_sequence: 0,
             lease_reads: false,
             probes: false,
             probe: None,
             ends,
-            lacks_one: false,
-            lacking: None,
+            ends_with_one_down: false,
+            left_down: None,
             cleanups: 0,
             episodes: None,
         }
@@ -335,7 +337,8 @@ impl Nemesis {
             return match self.cleanups {
                 1 => self.undo_everything(world),
                 _ => {
-                    let restarts = restarts(world).filter(|action| !self.restarts_lacking(action));
+                    let restarts =
+                        restarts(world).filter(|action| !self.restarts_left_down(action));
                     // Applications have last reads of their own.
                     let writes =
                         requests::last_writes(world).filter(|write| !is_connected(world, write));
@@ -349,7 +352,7 @@ impl Nemesis {
             && *at <= now
             && let Some((_, action)) = self.undo.pop_first()
         {
-            actions.extend(faults::undoing(action, world));
+            actions.extend(faults::remaining_undo(action, world));
         }
 
         actions.extend(self.next_probe_read(now, world));
@@ -371,10 +374,9 @@ impl Nemesis {
             self.next_fault = now + Duration::micros(gap);
             let drawn = self.rng.below(self.kinds.len() as u64);
             let kind = self.kinds.get(drawn as usize).copied();
-            actions.extend(
-                kind.map(|kind| self.inject(kind, now, world))
-                    .unwrap_or_default(),
-            );
+            if let Some(kind) = kind {
+                actions.extend(self.inject(kind, now, world));
+            }
         }
         actions
     }
@@ -384,10 +386,10 @@ impl Nemesis {
     fn undo_everything(&mut self, world: &World) -> Vec<Action> {
         let mut actions = faults::undo_everything(world);
         self.waiting = SmallSet::new();
-        if self.lacks_one {
+        if self.ends_with_one_down {
             let (last, changes) = faults::last_crash(world, &self.victims, &mut self.rng);
-            self.lacking = Some(last);
-            actions.retain(|action| !self.restarts_lacking(action));
+            self.left_down = Some(last);
+            actions.retain(|action| !self.restarts_left_down(action));
             actions.extend(changes);
             // A returning server may need a snapshot, and a message may still be lost.
             self.waiting.insert(FaultKind::DropSnapshotResponse);
@@ -395,8 +397,8 @@ impl Nemesis {
         actions
     }
 
-    fn restarts_lacking(&self, action: &Action) -> bool {
-        matches!(action, Action::Restart { node } if self.lacking == Some(*node))
+    fn restarts_left_down(&self, action: &Action) -> bool {
+        matches!(action, Action::Restart { node } if self.left_down == Some(*node))
     }
 
     /// Injects a waiting fault if the last step made it possible.
@@ -441,16 +443,16 @@ impl Nemesis {
         if probe.left == 0 {
             self.probe = None;
         }
-        requests::probe(world, (node, path, key), &mut self.rng)
+        requests::probe(world, node, path, key, &mut self.rng)
     }
 
     /// Draws a fault of this kind. If nothing fits it now, it may wait for its moment.
     fn inject(&mut self, kind: FaultKind, now: Instant, world: &World) -> Vec<Action> {
         let fault = match kind {
             FaultKind::RaiseLevel => operators::raise(world, self.level, &mut self.rng),
-            kind => faults::draw(kind, (world, &self.victims), &mut self.rng),
+            kind => faults::draw(kind, world, &self.victims, &mut self.rng),
         };
-        let Some((actions, undo)) = fault else {
+        let Some(faults::Fault { actions, undo }) = fault else {
             if kind.waits_for_moment() {
                 self.waiting.insert(kind);
             }
@@ -458,16 +460,19 @@ impl Nemesis {
         };
 
         let next = pick(&mut self.rng, kind.follow_ups());
-        self.waiting
-            .extend(next.filter(|_| self.rng.chance(750_000)));
+        self.waiting.extend(sometimes(next, 750_000, &mut self.rng));
 
         // Send reads to a server that may be outdated: a leader that may soon be replaced, or a
         // server that has just started.
         let outdated = match kind {
             FaultKind::RestartReader => restarted(&actions),
-            kind => world.leader().filter(|_| kind.leaves_old_leader()),
+            kind if kind.leaves_old_leader() => world.leader(),
+            _ => None,
         };
-        if let Some(node) = outdated.filter(|_| self.probes && self.probe.is_none()) {
+        if let Some(node) = outdated
+            && self.probes
+            && self.probe.is_none()
+        {
             self.probe(now, node);
         }
 
@@ -480,8 +485,8 @@ impl Nemesis {
                 self.rng.between(20_000, 60_000 << octave)
             };
             let later = Duration::micros(later.max(kind.lasts_for()));
-            self.undone += 1;
-            self.undo.insert((now + later, self.undone), undo);
+            self.undo_sequence += 1;
+            self.undo.insert((now + later, self.undo_sequence), undo);
         }
         actions
     }
@@ -504,6 +509,7 @@ pub fn all_faults_undone(world: &World) -> bool {
             _ => None,
         })
         .collect();
+
     let may_stay_down = !world.current_scenario().expect.equal;
     let mut left = faults::undo_everything(world);
     left.retain(|action| match action {
@@ -513,6 +519,7 @@ pub fn all_faults_undone(world: &World) -> bool {
         }
         _ => true,
     });
+
     let spared = world.nodes().len() - touched.len();
     left.is_empty() && 2 * spared > world.nodes().len()
 }
@@ -535,6 +542,17 @@ fn restarts(world: &World) -> impl Iterator<Item = Action> + '_ {
 
 fn pick<T: Copy>(rng: &mut Rng, from: &[T]) -> Option<T> {
     from.get(rng.below(from.len() as u64) as usize).copied()
+}
+
+/// Keeps `value` with a probability of `ppm` millionths. Draws nothing if it is `None`.
+fn sometimes<T>(value: Option<T>, ppm: u32, rng: &mut Rng) -> Option<T> {
+    let value = value?;
+    rng.chance(ppm).then_some(value)
+}
+
+/// Keeps each item with a probability of `ppm` millionths.
+fn random_subset<T>(items: impl Iterator<Item = T>, ppm: u32, rng: &mut Rng) -> Vec<T> {
+    items.filter(|_| rng.chance(ppm)).collect()
 }
 
 /// Draws two messages and prefers the rarer kind.

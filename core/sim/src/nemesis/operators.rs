@@ -1,8 +1,8 @@
 //! Draws operators' actions for random runs: changes of level and settings, and mistakes such as a
 //! wrong calendar, a mistyped cluster id or a restored old disk.
 
-use super::faults::Fault;
-use super::{FaultKind, pick, requests};
+use super::faults::{Fault, without_undo};
+use super::{FaultKind, pick, random_subset, requests};
 use crate::internal::Action;
 use crate::{Node, Operation, World};
 use flotilla_cache::PolicyKind;
@@ -23,20 +23,22 @@ pub(super) fn raise(world: &World, highest: Level, rng: &mut Rng) -> Option<Faul
     } else {
         Operation::RaiseLevel {}
     };
-    (leader.level() < highest).then(|| (vec![raise.asked_by(client)], Vec::new()))
+    if leader.level() >= highest {
+        return None;
+    }
+    without_undo(raise.asked_by(client))
 }
 
 /// Returns the setting that switches the learned eviction policy to its other way of working
 /// (`model_scores`), if the cluster has that policy and level 3.
-fn other_way_to_learn(world: &World) -> Option<(String, String)> {
+fn toggle_model_scores(world: &World) -> Option<(String, String)> {
     let cache = world.node(world.leader()?).replica()?.cache();
     let can_switch = cache.policy() == PolicyKind::Learned && cache.level() >= Level::THREE;
-    can_switch.then(|| {
-        (
-            "model_scores".into(),
-            cache.parameters().is_some().to_string(),
-        )
-    })
+    if !can_switch {
+        return None;
+    }
+    let value = cache.parameters().is_some().to_string();
+    Some(("model_scores".into(), value))
 }
 
 /// Asks for `volatile-lru` in a run that began with a policy of that kind. Below level 4, that is
@@ -49,7 +51,10 @@ fn volatile_lru(world: &World) -> Option<(String, String)> {
         .replica()?
         .cache()
         .eviction_policy();
-    (began == wanted.nearest() && used != wanted).then(|| ("policy".into(), wanted.name().into()))
+    if began != wanted.nearest() || used == wanted {
+        return None;
+    }
+    Some(("policy".into(), wanted.name().into()))
 }
 
 /// Draws a fault of this kind, or returns `None` if the world's state doesn't allow one now.
@@ -57,6 +62,7 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
     let all: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
     // At level 1, nothing protects a cluster from some of these mistakes.
     let is_level_two = world.current_scenario().server.level >= Level::TWO;
+
     match kind {
         FaultKind::WrongCalendar => {
             // It is always the same server, so that wrong calendars stay a minority.
@@ -67,14 +73,14 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
             } else {
                 (None, by)
             };
-            Some((
-                vec![Action::SetCalendar {
+            Some(Fault {
+                actions: vec![Action::SetCalendar {
                     node,
                     ahead,
                     behind,
                 }],
-                vec![right_calendar(node)],
-            ))
+                undo: vec![right_calendar(node)],
+            })
         }
         FaultKind::AllCalendarsAhead if rng.chance(200_000) => {
             let ahead = Some(Duration::secs(rng.between(2, 20)));
@@ -84,17 +90,17 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
                 ahead,
                 behind,
             });
-            Some((set.collect(), all.into_iter().map(right_calendar).collect()))
+            Some(Fault {
+                actions: set.collect(),
+                undo: all.into_iter().map(right_calendar).collect(),
+            })
         }
         FaultKind::SetSetting => {
-            let (name, value) = other_way_to_learn(world)
+            let (name, value) = toggle_model_scores(world)
                 .or_else(|| volatile_lru(world))
                 .unwrap_or(setting(rng));
             let set = Operation::SetSetting { name, value };
-            Some((
-                vec![set.asked_by(requests::client_without_queue(world, rng)?)],
-                Vec::new(),
-            ))
+            without_undo(set.asked_by(requests::client_without_queue(world, rng)?))
         }
         FaultKind::EditSetting if is_level_two => {
             let (name, value) = setting(rng);
@@ -110,18 +116,27 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
             };
             let edits = edited.iter().copied().map(edit);
             let actions = edits.chain(crashes(world, &edited)).collect();
-            Some((actions, restarts(&edited).collect()))
+            Some(Fault {
+                actions,
+                undo: restarts(&edited).collect(),
+            })
         }
         FaultKind::MistypeCluster if rng.chance(400_000) => mistype(world, rng),
         FaultKind::InitAgain if is_level_two && rng.chance(100_000) => {
-            let kept = pick(rng, &all).filter(|_| all.len() > 2)?;
+            let kept = pick(rng, &all)?;
+            if all.len() <= 2 {
+                return None;
+            }
             // The server that keeps its data must know its cluster's founding, to tell it from the
             // new one.
             world.node(kept).replica()?.founding()?;
             let others: Vec<NodeId> = all.iter().copied().filter(|node| *node != kept).collect();
             let inits = others.iter().map(|node| Action::Init { node: *node });
             let actions = crashes(world, &all).chain(inits).chain(restarts(&others));
-            Some((actions.collect(), restarts(&[kept]).collect()))
+            Some(Fault {
+                actions: actions.collect(),
+                undo: restarts(&[kept]).collect(),
+            })
         }
         FaultKind::OldCopy if is_level_two && all.len() == 3 => old_copy(world, &all),
         _ => None,
@@ -169,10 +184,14 @@ fn mistype(world: &World, rng: &mut Rng) -> Option<Fault> {
     let has_data = |node: &NodeId| {
         world
             .member(*node)
-            .is_some_and(|it| it.raft().durable_last().0 > 0)
+            .is_some_and(|replica| replica.raft().durable_last().0 > 0)
     };
     let servers = world.nodes().iter().map(Node::id).filter(has_data);
-    let servers: Vec<NodeId> = servers.filter(|_| rng.chance(600_000)).collect();
+    let servers = random_subset(servers, 600_000, rng);
+    if servers.is_empty() {
+        return None;
+    }
+
     let mistypes = servers
         .iter()
         .map(|node| Action::MistypeCluster { node: *node });
@@ -185,8 +204,9 @@ fn mistype(world: &World, rng: &mut Rng) -> Option<Fault> {
         .iter()
         .map(|node| Action::CorrectCluster { node: *node });
     let actions: Vec<Action> = actions.chain(corrections).collect();
+
     let undo = servers.iter().map(|node| Action::crash(*node)).collect();
-    (!actions.is_empty()).then_some((actions, undo))
+    Some(Fault { actions, undo })
 }
 
 /// Restores an outdated disk, in two calls. The first copies one follower's disk and isolates the
@@ -202,10 +222,18 @@ fn old_copy(world: &World, all: &[NodeId]) -> Option<Fault> {
             Action::KeepImage { node, image },
             Action::Isolate { node: lagging },
         ];
-        return Some((actions, Vec::new()));
+        return Some(Fault {
+            actions,
+            undo: Vec::new(),
+        });
     };
+
     let node = copy.of;
     let is_old = world.now().since(copy.saved_at) > Duration::millis(700);
+    if !is_old || node == leader {
+        return None;
+    }
+
     let stopped = [leader, node];
     let restore = [
         Action::RestoreImage { node, image },
@@ -213,5 +241,8 @@ fn old_copy(world: &World, all: &[NodeId]) -> Option<Fault> {
         Action::Heal {},
     ];
     let actions = crashes(world, &stopped).chain(restore).collect();
-    (is_old && node != leader).then(|| (actions, restarts(&[leader]).collect()))
+    Some(Fault {
+        actions,
+        undo: restarts(&[leader]).collect(),
+    })
 }

@@ -62,7 +62,11 @@ pub(super) fn figure_8_leader(world: &World) -> Option<NodeId> {
 /// Tells whether the leader's last entry is uncommitted, and no follower has acknowledged it.
 fn last_is_own(raft: &Raft, leader: &Leader) -> bool {
     let last = raft.log().last().index;
-    last > raft.commit() && leader.progress.iter().all(|one| one.matched < last)
+    last > raft.commit()
+        && leader
+            .progress
+            .iter()
+            .all(|follower| follower.matched < last)
 }
 
 /// Finds a leader that is about to be replaced: another server asks for votes, or takes over.
@@ -70,7 +74,10 @@ pub(super) fn outgoing_leader(world: &World) -> Option<NodeId> {
     let leader = world.leader()?;
     let raft = world.node(leader).replica()?.raft();
     let hands_over = match raft.role() {
-        Role::Leader(leader) => leader.hand_over.as_ref().is_some_and(|one| one.asked),
+        Role::Leader(leader) => leader
+            .hand_over
+            .as_ref()
+            .is_some_and(|transfer| transfer.asked),
         Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => false,
     };
     let mut others = running(world);
@@ -95,7 +102,10 @@ pub(super) fn append_response(world: &World) -> Option<(NodeId, NodeId, MessageI
 pub(super) fn answer_to_old_leader(world: &World) -> Option<(NodeId, NodeId, MessageId)> {
     let leader = outgoing_leader(world)?;
     let candidates = running(world).any(|(_, raft)| matches!(raft.role(), Role::Candidate(_)));
-    answer_to(world, leader).filter(|_| candidates && is_reading(world, ReadPath::Quorum))
+    if !candidates || !is_reading(world, ReadPath::Quorum) {
+        return None;
+    }
+    answer_to(world, leader)
 }
 
 /// Finds a follower's response in flight to `leader`, from the latest round of messages.
@@ -112,8 +122,10 @@ fn answer_to(world: &World, leader: NodeId) -> Option<(NodeId, NodeId, MessageId
             return None;
         };
         let from = envelope.from;
-        let id = message.id;
-        (envelope.to == leader && follows(from)).then_some((response.round, (from, leader, id)))
+        if envelope.to != leader || !follows(from) {
+            return None;
+        }
+        Some((response.round, (from, leader, message.id)))
     });
     let latest = answers.max_by_key(|(round, _)| *round);
     latest.map(|(_, answer)| answer)
@@ -141,7 +153,11 @@ pub(super) fn is_changing(world: &World) -> bool {
 pub(super) fn changing_leader(world: &World) -> Option<NodeId> {
     find_leader(world, |raft, leader| {
         let change = raft.membership_index();
-        change > raft.commit() && leader.progress.iter().all(|one| one.matched < change)
+        change > raft.commit()
+            && leader
+                .progress
+                .iter()
+                .all(|follower| follower.matched < change)
     })
 }
 
@@ -161,9 +177,8 @@ pub(super) fn snapshot_response(world: &World) -> Option<MessageId> {
 
 /// Returns the leader if a client waits for a lease read.
 pub(super) fn lease_reader(world: &World) -> Option<NodeId> {
-    world
-        .leader()
-        .filter(|_| is_reading(world, ReadPath::Lease))
+    let leader = world.leader()?;
+    is_reading(world, ReadPath::Lease).then_some(leader)
 }
 
 fn is_reading(world: &World, by: ReadPath) -> bool {
@@ -180,13 +195,16 @@ pub(super) fn snapshot_sender(world: &World) -> Option<NodeId> {
         .filter_map(|(_, raft)| partial(raft))
         .collect();
     find_leader(world, |raft, leader| {
-        leader.progress.iter().any(|one| match &one.state {
-            ProgressState::Snapshot(transfer) => {
-                let covered = transfer.covers.index;
-                partial.contains(&covered) && covered < raft.commit()
-            }
-            ProgressState::Probe { .. } | ProgressState::Replicate { .. } => false,
-        })
+        leader
+            .progress
+            .iter()
+            .any(|follower| match &follower.state {
+                ProgressState::Snapshot(transfer) => {
+                    let covered = transfer.covers.index;
+                    partial.contains(&covered) && covered < raft.commit()
+                }
+                ProgressState::Probe { .. } | ProgressState::Replicate { .. } => false,
+            })
     })
 }
 

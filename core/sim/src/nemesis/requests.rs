@@ -58,7 +58,9 @@ pub(super) fn long_read(world: &World, rng: &mut Rng) -> Option<Action> {
 /// that has nothing queued.
 pub(super) fn probe(
     world: &World,
-    (node, path, key): (NodeId, ReadPath, String),
+    node: NodeId,
+    path: ReadPath,
+    key: String,
     rng: &mut Rng,
 ) -> Option<Action> {
     let operation = if rng.chance(250_000) {
@@ -183,10 +185,12 @@ pub(super) fn write_to_expired(world: &World, rng: &mut Rng) -> Option<Action> {
     if cache.next_expiry()? > cache.time() {
         return None;
     }
+
     let all = cache.iter();
-    let expired = all.filter(|(_, one)| one.is_expired(cache.time()));
-    let (_, cached) = expired.max_by_key(|(entry, one)| (one.expires, *entry))?;
+    let expired = all.filter(|(_, cached)| cached.is_expired(cache.time()));
+    let (_, cached) = expired.max_by_key(|(entry, cached)| (cached.expires, *entry))?;
     let key = String::from_utf8(cached.key().to_vec()).ok()?;
+
     let ttl = Some(Duration::secs(1));
     let value = String::from("2");
     let operation = match rng.below(6) {

@@ -66,7 +66,8 @@ impl RuleRun {
         raft.check_quorum = rng.chance(500_000);
         if rng.chance(600_000) {
             // A new leader's first entry then travels apart from older ones.
-            (raft.append_entries, raft.inflight_appends) = (1, 1);
+            raft.append_entries = 1;
+            raft.inflight_appends = 1;
         }
 
         RuleRun {
@@ -127,11 +128,16 @@ impl RuleRun {
 
     fn react(&mut self, step: &Step) {
         for event in &step.events {
-            let (Place::Node(node), SimEventKind::Replica(Event::Raft(event)), Some(_)) =
-                (event.place, &event.kind, self.ends)
-            else {
+            let Place::Node(node) = event.place else {
                 continue;
             };
+            let SimEventKind::Replica(Event::Raft(event)) = &event.kind else {
+                continue;
+            };
+            if self.ends.is_none() {
+                continue;
+            }
+
             let actions = match event {
                 RaftEvent::BecameLeader { .. } => self.after_election(node, step.time),
                 RaftEvent::CommitWithheld { .. } => self.stale_appends(node),
@@ -168,10 +174,12 @@ impl RuleRun {
     /// of older terms, so their logs don't show that `leader` is newer.
     fn stale_appends(&self, leader: NodeId) -> Vec<Action> {
         let flying = self.world.network().in_flight();
-        let stale = flying.filter(|it| {
-            it.from != Address::Node(leader) && it.payload.kind() == MessageKind::Append
+        let stale = flying.filter(|message| {
+            message.from != Address::Node(leader) && message.payload.kind() == MessageKind::Append
         });
-        stale.map(|it| Action::Deliver { message: it.id }).collect()
+        stale
+            .map(|append| Action::Deliver { message: append.id })
+            .collect()
     }
 
     /// Reacts to a decision that differs from Raft's. After a commit, it often isolates the leader.
@@ -210,13 +218,13 @@ impl RuleRun {
         let other = self.any_server();
         let leader = self.world.leader().unwrap_or(any);
         let down: Vec<Action> = restarts(&self.world).collect();
-        let drawn = self.rng.below(9);
-        // Case 4 isolates the leader.
-        match if std::mem::take(&mut self.targets_leader) {
-            4
-        } else {
-            drawn
-        } {
+
+        let mut case = self.rng.below(9);
+        if std::mem::take(&mut self.targets_leader) {
+            // This case isolates the leader.
+            case = 4;
+        }
+        match case {
             0..4 if !down.is_empty() => down,
             0 => vec![Action::crash(any)],
             1 => vec![Action::Heal {}],
@@ -248,6 +256,7 @@ impl RuleRun {
     /// down, but none of `spared`.
     fn last_actions(&mut self, spared: &[NodeId]) -> Vec<Action> {
         self.ends = None;
+
         let nodes = self.world.nodes().len();
         let minority = if self.rng.chance(700_000) {
             (nodes - 1) / 2
@@ -261,6 +270,7 @@ impl RuleRun {
                 down.push(node);
             }
         }
+
         let mut actions = vec![Action::Heal {}];
         for node in self.world.nodes() {
             match (node.replica(), down.contains(&node.id())) {

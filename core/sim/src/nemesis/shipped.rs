@@ -116,35 +116,16 @@ pub(super) fn applications(
     ];
     let path = pick(rng, &paths).unwrap_or_default();
 
-    let suits = |application: &Application| match application {
-        // Their commands, or what scripts do in a full cache, need level 3.
-        Application::Dialogues | Application::Groups | Application::Load
-            if scenario.server.level < Level::THREE =>
-        {
-            false
-        }
-        Application::Messages | Application::Load | Application::Commands => true,
-        // This one is not drawn, but added below to each run with the learned policy.
-        Application::CacheAside => false,
-        // This one is added below too, because it suits every policy and fault.
-        Application::Notifications => false,
-        // These run in the mode `overload`.
-        Application::Bulk | Application::LargeReplies | Application::CostlyScripts => false,
-        // Only a run without faults promises each worker its share.
-        Application::Workers if mode != RunMode::ShippedCalm => false,
-        // A wrong calendar may decide the time while another server is down.
-        Application::Locks if kinds.contains(&FaultKind::WrongCalendar) => false,
-        // Under WATCH, a stale read may be older than what WATCH has seen.
-        Application::Transfers | Application::Locks if path == ReadPath::Stale => false,
-        // The checks of the other applications would take an evicted key for a lost write.
-        _ => scenario.server.cache.policy == PolicyKind::NoEviction,
-    };
-
+    let suits = |application: &Application| suits_run(*application, mode, kinds, scenario, path);
     let all = Vec::from_iter(Application::ALL.iter().copied().filter(suits));
     let mut drawn = Vec::from_iter((0..4).filter_map(|_| pick(rng, &all)));
-    drawn.extend((scenario.server.cache.maxmemory > 0).then_some(Application::Load));
+    if scenario.server.cache.maxmemory > 0 {
+        drawn.push(Application::Load);
+    }
     // `wakeups` always runs, because it costs little and needs a fault at the right moment.
-    drawn.extend((mode == RunMode::Shipped).then_some(Application::Wakeups));
+    if mode == RunMode::Shipped {
+        drawn.push(Application::Wakeups);
+    }
     let learns = scenario.server.cache.policy == PolicyKind::Learned;
     let notifies = scenario.server.level >= Level::SEVEN && scenario.seed % 4 >= 2;
     let drawn = all
@@ -212,6 +193,39 @@ pub(super) fn applications(
     actions
 }
 
+/// Tells whether the application may be drawn for a run with these faults and settings.
+fn suits_run(
+    application: Application,
+    mode: RunMode,
+    kinds: &[FaultKind],
+    scenario: &Scenario,
+    path: ReadPath,
+) -> bool {
+    match application {
+        // Their commands, or what scripts do in a full cache, need level 3.
+        Application::Dialogues | Application::Groups | Application::Load
+            if scenario.server.level < Level::THREE =>
+        {
+            false
+        }
+        Application::Messages | Application::Load | Application::Commands => true,
+        // This one is not drawn, but added below to each run with the learned policy.
+        Application::CacheAside => false,
+        // This one is added below too, because it suits every policy and fault.
+        Application::Notifications => false,
+        // These run in the mode `overload`.
+        Application::Bulk | Application::LargeReplies | Application::CostlyScripts => false,
+        // Only a run without faults promises each worker its share.
+        Application::Workers if mode != RunMode::ShippedCalm => false,
+        // A wrong calendar may decide the time while another server is down.
+        Application::Locks if kinds.contains(&FaultKind::WrongCalendar) => false,
+        // Under WATCH, a stale read may be older than what WATCH has seen.
+        Application::Transfers | Application::Locks if path == ReadPath::Stale => false,
+        // The checks of the other applications would take an evicted key for a lost write.
+        _ => scenario.server.cache.policy == PolicyKind::NoEviction,
+    }
+}
+
 /// Pauses or isolates a server for so long that it may need a snapshot or lose its session. It
 /// keeps its clients. Most random faults are shorter.
 fn absence(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
@@ -226,6 +240,7 @@ fn absence(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
     } else {
         [(from, Action::Isolate { node }), (until, Action::Heal {})]
     };
+
     let needs_snapshot = rng.chance(600_000);
     let others = (1..=scenario.nodes)
         .map(NodeId)

@@ -38,7 +38,7 @@ fn all_faults_are_undone_at_the_end() {
         let world = run.world();
         assert_eq!(world.network().cuts().count(), 0, "seed {seed}");
         for node in world.nodes() {
-            let runs = node.replica().is_some() || run.nemesis.lacking == Some(node.id());
+            let runs = node.replica().is_some() || run.nemesis.left_down == Some(node.id());
             assert!(runs, "seed {seed}: {:?}", node.status());
             assert_eq!(node.device().slowness(), 1, "seed {seed}");
             assert_eq!(node.input_queue().slowness(), 1, "seed {seed}");
@@ -99,28 +99,31 @@ fn figure_8_leaders_are_common() {
 /// Keys that expire together are removed one after the other. Only these requests use them alone.
 #[test]
 fn clients_write_to_keys_that_have_expired() {
-    let is_write = |action: &Action| {
-        let Action::Ask { operation, .. } = action else {
-            return false;
-        };
-        match operation {
-            Operation::Touch { key, .. }
-            | Operation::Increment { key, .. }
-            | Operation::Append { key, .. }
-            | Operation::Delete { key }
-            | Operation::CompareAndSwap { key, .. } => key.starts_with('e'),
-            _ => false,
-        }
-    };
     let writes = |seed| {
         let mut run = FaultyRun::in_mode(RunMode::FlakyNetwork, seed, Mutants::default());
         run.nemesis.kinds = vec![FaultKind::WriteToExpired];
         while run.world().now() < run.ends() && run.take_step().is_some() {}
         let actions = run.world().current_scenario().actions.iter();
-        actions.filter(|timed| is_write(&timed.action)).count()
+        actions
+            .filter(|timed| writes_expiring_key(&timed.action))
+            .count()
     };
     let all: usize = (0..20).map(writes).sum();
     assert!(all >= 20, "{all} writes in 20 runs");
+}
+
+fn writes_expiring_key(action: &Action) -> bool {
+    let Action::Ask { operation, .. } = action else {
+        return false;
+    };
+    match operation {
+        Operation::Touch { key, .. }
+        | Operation::Increment { key, .. }
+        | Operation::Append { key, .. }
+        | Operation::Delete { key }
+        | Operation::CompareAndSwap { key, .. } => key.starts_with('e'),
+        _ => false,
+    }
 }
 
 /// Each kind of a mode occurs for some seeds, and is absent for others.

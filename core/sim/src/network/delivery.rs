@@ -14,7 +14,7 @@ use std::sync::Arc;
 impl World {
     pub(crate) fn send(&mut self, from: Address, to: Address, payload: Payload) {
         payload.hash(&mut self.fingerprint);
-        if self.sticks(from, to, &payload) {
+        if self.gets_stuck(from, to, &payload) {
             return;
         }
 
@@ -36,7 +36,7 @@ impl World {
 
         let (sent, wait) = self
             .network
-            .send_between((from, to), servers, payload, (now, step));
+            .send_between(from, to, servers, payload, now, step);
         let message = sent.id;
         let at = sent.arrives_at;
         let bytes = (wait > Duration::ZERO).then(|| sent.payload.size());
@@ -63,25 +63,25 @@ impl World {
     pub(crate) fn repeat_heartbeat(&mut self, from: NodeId, to: NodeId) {
         let now = self.now();
         let step = self.steps();
-        if self
+        let unsent = self
             .network
-            .unsent(Some((from, to)), Traffic::Messages, now)
-            == 0
-            && !self.network.is_stalled(from, to, now)
-        {
+            .unsent(Some((from, to)), Traffic::Messages, now);
+        if unsent == 0 && !self.network.is_stalled(from, to, now) {
             return;
         }
+
         let replica = self.node(from).replica();
         let replica = replica.filter(|replica| replica.raft().is_heartbeat_delayed(to));
         let Some(heartbeat) = replica.and_then(|replica| replica.repeatable_heartbeat(to)) else {
             return;
         };
+
         let payload = Payload::Peer(heartbeat);
         let to = Address::Node(to);
         let kind = payload.kind();
-        if let Some(sent) = self
-            .network
-            .send_apart((Address::Node(from), to), payload, (now, step))
+        if let Some(sent) =
+            self.network
+                .send_out_of_band(Address::Node(from), to, payload, now, step)
         {
             let message = sent.id;
             let at = sent.arrives_at;
@@ -117,16 +117,18 @@ impl World {
         if let Route::Connection(from, to) = &route
             && let Some(site) = [from, to]
                 .into_iter()
-                .find(|it| !self.network.sites().contains_key(*it))
+                .find(|site| !self.network.sites().contains_key(*site))
         {
             return self.refuse(ActionRefusal::NoSuchSite { site: site.clone() });
         }
+
         self.change_limits(|all| {
             all.set(route.clone(), limits.clone());
             if !is_one_way {
                 all.set(route.reversed(), limits.clone());
             }
         });
+
         let limits = Box::new(limits);
         self.record(
             Place::World,
@@ -158,7 +160,8 @@ impl World {
         let Some(copy) = self.network.duplicate(message, (self.now(), self.steps())) else {
             return false;
         };
-        let (copy, at) = (copy.id, copy.arrives_at);
+        let at = copy.arrives_at;
+        let copy = copy.id;
         self.schedule(at, Due::Arrival(copy));
         self.record(
             Place::World,

@@ -100,11 +100,10 @@ impl Limits {
             bandwidth: own.bandwidth.or(shared.bandwidth),
             loss_ppm: own.loss_ppm.or(shared.loss_ppm),
         };
-        (
-            limits,
-            connection
-                .filter(|_| own.bandwidth.is_none())
-                .unwrap_or(link),
-        )
+        let route = match connection {
+            Some(connection) if own.bandwidth.is_none() => connection,
+            _ => link,
+        };
+        (limits, route)
     }
 }

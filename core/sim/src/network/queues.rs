@@ -71,7 +71,8 @@ impl Queues {
     /// Queues a message. Returns when its first byte leaves, and when its last one does.
     pub(super) fn push(
         &mut self,
-        (route, bandwidth): (Route, Bandwidth),
+        route: Route,
+        bandwidth: Bandwidth,
         message: Unsent,
         now: Instant,
     ) -> (Instant, Instant) {
@@ -105,10 +106,13 @@ impl Queues {
     }
 
     pub(super) fn usage(&self, route: &Route, now: Instant) -> Option<LinkUsage> {
-        let queues = self.0.iter().filter(|((its, _), _)| its == route);
+        let queues = self
+            .0
+            .iter()
+            .filter(|((queue_route, _), _)| queue_route == route);
         let all =
             queues.map(|((_, traffic), queue)| queue.meter.read(queue.bandwidth, *traffic, now));
-        all.max_by_key(|it| (it.busy_percent, it.bytes))
+        all.max_by_key(|usage| (usage.busy_percent, usage.bytes))
     }
 
     /// Removes all messages, oldest first, each with the bytes that have not left.

@@ -34,9 +34,8 @@ fn carries(payload: &Payload) -> Carries {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Stalls {
-    /// The largest message sizes, in bytes. Each holds both ways: for the link between two servers,
-    /// or with `None` for all links of one.
-    limits: SmallMap<(NodeId, Option<NodeId>), u64>,
+    /// The largest message sizes, in bytes. Each holds both ways.
+    limits: SmallMap<Scope, u64>,
     stalled: SmallMap<Connection, Stall>,
 }
 
@@ -53,8 +52,14 @@ impl Network {
     #[doc(hidden)]
     #[must_use]
     pub fn message_limit(&self, one: NodeId, other: NodeId) -> Option<u64> {
-        let keys = [(one, None), (other, None), key(one, Some(other))];
-        let limits = keys.iter().filter_map(|it| self.stalls.limits.get(it));
+        let scopes = [
+            Scope::Server(one),
+            Scope::Server(other),
+            Scope::link(one, other),
+        ];
+        let limits = scopes
+            .iter()
+            .filter_map(|scope| self.stalls.limits.get(scope));
         limits.copied().min()
     }
 
@@ -62,7 +67,11 @@ impl Network {
     #[doc(hidden)]
     #[must_use]
     pub fn message_limit_at(&self, node: NodeId) -> Option<u64> {
-        let own = self.stalls.limits.iter().filter(|(it, _)| names(it, node));
+        let own = self
+            .stalls
+            .limits
+            .iter()
+            .filter(|(scope, _)| scope.involves(node));
         own.map(|(_, bytes)| *bytes).min()
     }
 
@@ -71,26 +80,41 @@ impl Network {
     #[must_use]
     pub fn is_stalled(&self, from: NodeId, to: NodeId, now: Instant) -> bool {
         let stall = self.stalls.stalled.get(&(from, to, Carries::Messages));
-        stall.is_some_and(|it| now < it.until)
+        stall.is_some_and(|stall| now < stall.until)
     }
 }
 
-fn key(node: NodeId, to: Option<NodeId>) -> (NodeId, Option<NodeId>) {
-    to.map_or((node, None), |to| (node.min(to), Some(node.max(to))))
+/// What a limit on the message size applies to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Scope {
+    /// All links of a server.
+    Server(NodeId),
+    /// The link between two servers, the lower id first.
+    Link(NodeId, NodeId),
 }
 
-fn names((one, other): &(NodeId, Option<NodeId>), node: NodeId) -> bool {
-    *one == node || *other == Some(node)
+impl Scope {
+    fn link(one: NodeId, other: NodeId) -> Scope {
+        Scope::Link(one.min(other), one.max(other))
+    }
+
+    fn involves(self, node: NodeId) -> bool {
+        match self {
+            Scope::Server(server) => server == node,
+            Scope::Link(one, other) => one == node || other == node,
+        }
+    }
 }
 
 impl World {
     pub(crate) fn limit_messages(&mut self, node: NodeId, to: Option<NodeId>, bytes: Option<u64>) {
+        let changed = to.map_or(Scope::Server(node), |to| Scope::link(node, to));
         let limits = &mut self.network.stalls.limits;
-        limits.retain(|it, _| match to {
-            Some(_) => *it != key(node, to),
-            None => !names(it, node),
+        limits.retain(|scope, _| match to {
+            Some(_) => *scope != changed,
+            None => !scope.involves(node),
         });
-        limits.extend(bytes.map(|bytes| (key(node, to), bytes)));
+        limits.extend(bytes.map(|bytes| (changed, bytes)));
         self.record(
             Place::Node(node),
             SimEventKind::MessagesLimited { to, bytes },
@@ -98,7 +122,7 @@ impl World {
     }
 
     /// Returns true if the message gets stuck, and so is never in flight.
-    pub(super) fn sticks(&mut self, from: Address, to: Address, payload: &Payload) -> bool {
+    pub(super) fn gets_stuck(&mut self, from: Address, to: Address, payload: &Payload) -> bool {
         if self.network.stalls.limits.is_empty() {
             return false;
         }
@@ -149,10 +173,12 @@ impl World {
                 || self.network.message_limit(*from, *to).is_none()
                 || [from, to]
                     .iter()
-                    .any(|it| self.node(**it).replica().is_none())
+                    .any(|node| self.node(**node).replica().is_none())
         };
         let over = self.network.stalls.stalled.iter().filter(is_over);
-        for (connection, stall) in Vec::from_iter(over.map(|(it, stall)| (*it, stall.clone()))) {
+        for (connection, stall) in
+            Vec::from_iter(over.map(|(connection, stall)| (*connection, stall.clone())))
+        {
             self.network.stalls.stalled.remove(&connection);
             for (client, server) in stall.waiting.iter() {
                 self.end_connection(*client, *server);

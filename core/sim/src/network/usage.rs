@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 const SECOND: Duration = Duration::secs(1);
 /// The window for `busy_percent`. It is longer than the gaps that flow control leaves, and short
 /// enough to follow a transfer.
-const MOMENT: Duration = Duration::millis(250);
+const BUSY_WINDOW: Duration = Duration::millis(250);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkUsage {
@@ -27,7 +27,7 @@ pub struct LinkUsage {
 
 /// The record of one message on the link.
 #[derive(Clone, Debug)]
-struct Passage {
+struct Transmission {
     receiver: NodeId,
     waited: Duration,
     /// When the message leaves, from its first byte to its last.
@@ -36,9 +36,9 @@ struct Passage {
 
 /// The messages of one queue, oldest first.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Meter(VecDeque<Passage>);
+pub(super) struct Meter(VecDeque<Transmission>);
 
-impl Passage {
+impl Transmission {
     /// Returns how many microseconds of the last `span` were spent sending this message.
     fn time_within(&self, span: Duration, now: Instant) -> u64 {
         let from = self.leaves.start.0.max(now.0.saturating_sub(span.0));
@@ -52,9 +52,13 @@ impl Passage {
 
 impl Meter {
     pub(super) fn add(&mut self, receiver: NodeId, now: Instant, leaves: Range<Instant>) {
-        self.0.drain(..self.0.partition_point(|it| it.is_past(now)));
+        self.0.drain(
+            ..self
+                .0
+                .partition_point(|transmission| transmission.is_past(now)),
+        );
         let waited = leaves.start.since(now);
-        self.0.push_back(Passage {
+        self.0.push_back(Transmission {
             receiver,
             waited,
             leaves,
@@ -62,20 +66,29 @@ impl Meter {
     }
 
     pub(super) fn read(&self, bandwidth: Bandwidth, traffic: Traffic, now: Instant) -> LinkUsage {
-        let recent = || self.0.iter().filter(|it| !it.is_past(now));
+        let recent = || {
+            self.0
+                .iter()
+                .filter(|transmission| !transmission.is_past(now))
+        };
         let mut shares: SmallMap<NodeId, u64> = SmallMap::new();
         for passage in recent() {
-            *shares.get_or_default(passage.receiver) += passage.time_within(MOMENT, now);
+            *shares.get_or_default(passage.receiver) += passage.time_within(BUSY_WINDOW, now);
         }
         let busy: u64 = shares.values().sum();
         shares.retain(|_, share| *share * 5 >= busy.max(1));
-        let second = recent().map(|it| it.time_within(SECOND, now)).sum();
+        let second = recent()
+            .map(|transmission| transmission.time_within(SECOND, now))
+            .sum();
         LinkUsage {
-            busy_percent: busy * 100 / MOMENT.0,
+            busy_percent: busy * 100 / BUSY_WINDOW.0,
             receivers: shares.keys().copied().collect(),
             is_of_requests: traffic == Traffic::Requests,
             bytes: bandwidth.bytes_in(Duration::micros(second)),
-            longest_wait: recent().map(|it| it.waited).max().unwrap_or_default(),
+            longest_wait: recent()
+                .map(|transmission| transmission.waited)
+                .max()
+                .unwrap_or_default(),
         }
     }
 }

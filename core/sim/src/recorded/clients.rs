@@ -12,17 +12,23 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 
 /// A request without an answer is shown as given up after this time. By default a server waits for
 /// 4 s.
-const PATIENCE: Duration = Duration::secs(5);
+const REQUEST_TIMEOUT: Duration = Duration::secs(5);
 
-/// The unanswered requests, by client and number. Each has its start time and a call for each
-/// operation, or `None` for one that the server made itself.
-pub(super) type OpenRequests = SmallMap<(ClientId, u64), (Instant, Vec<Option<CallId>>)>;
+/// The unanswered requests, by client and number.
+pub(super) type OpenRequests = SmallMap<(ClientId, u64), OpenRequest>;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct OpenRequest {
+    since: Instant,
+    /// A call for each operation, or `None` for one that the server made itself.
+    calls: Vec<Option<CallId>>,
+}
 
 impl World {
     pub(super) fn show_request(&mut self, request: &Request) {
         let key = (request.client, request.id);
         let now = self.now();
-        self.end_requests(&|_, since| now.since(since) > PATIENCE);
+        self.end_requests(&|_, since| now.since(since) > REQUEST_TIMEOUT);
         if !self.playback().requests.contains_key(&key) {
             let mut calls = Vec::new();
             for (place, operation) in operations(&request.body).into_iter().enumerate() {
@@ -34,7 +40,9 @@ impl World {
                 }
                 calls.push(call);
             }
-            self.playback().requests.insert(key, (now, calls));
+            self.playback()
+                .requests
+                .insert(key, OpenRequest { since: now, calls });
         }
     }
 
@@ -52,21 +60,23 @@ impl World {
         if read.first().is_none_or(|name| name != "EXISTS") {
             return false;
         }
-        let mut notes = self
-            .playback()
-            .notes_since(NodeId(request.client.0), Instant::ZERO);
-        notes
-            .find_map(|note| match note {
-                Note::Sent { words, .. } if *words == *read => Some(false),
-                Note::Sent { words, .. } if !words.is_empty() => blocking(&words)?
-                    .ok()?
-                    .keys
-                    .iter()
-                    .eq(&read[1..])
-                    .then_some(true),
-                _ => None,
-            })
-            .unwrap_or(false)
+
+        let server = NodeId(request.client.0);
+        for note in self.playback().notes_since(server, Instant::ZERO) {
+            let Note::Sent { words, .. } = note else {
+                continue;
+            };
+            if *words == *read {
+                return false;
+            }
+            if !words.is_empty()
+                && let Some(Ok(command)) = blocking(&words)
+                && command.keys.iter().eq(&read[1..])
+            {
+                return true;
+            }
+        }
+        false
     }
 
     /// Tells whether a recorded server has made this open request only to look at the keys of
@@ -76,8 +86,8 @@ impl World {
         let open = self
             .playback
             .as_ref()
-            .and_then(|it| it.requests.get(&(request.client, request.id)));
-        open.is_some_and(|(_, calls)| !calls.is_empty() && calls.iter().all(Option::is_none))
+            .and_then(|playback| playback.requests.get(&(request.client, request.id)));
+        open.is_some_and(|open| !open.calls.is_empty() && open.calls.iter().all(Option::is_none))
     }
 
     pub(super) fn show_response(&mut self, response: Response) {
@@ -96,7 +106,7 @@ impl World {
             .playback()
             .requests
             .iter()
-            .filter(|((client, _), (since, _))| has_ended(*client, *since));
+            .filter(|((client, _), open)| has_ended(*client, open.since));
         for key in Vec::from_iter(ended.map(|(key, _)| *key)) {
             self.end_request(key, Vec::new(), true);
         }
@@ -108,7 +118,7 @@ impl World {
         results: Vec<CallResult>,
         may_have_been_applied: bool,
     ) {
-        let (_, calls) = self.playback().requests.remove(&key).unwrap_or_default();
+        let OpenRequest { calls, .. } = self.playback().requests.remove(&key).unwrap_or_default();
         let results = results
             .into_iter()
             .zip(&calls)

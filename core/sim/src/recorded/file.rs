@@ -1,5 +1,5 @@
-//! A recording that the page can replay. Records stay encoded: decoded, they would take several
-//! times the memory.
+//! A recording that the playground can replay. Records stay encoded: decoded, they would take
+//! several times the memory.
 
 use crate::latency::Latency;
 use crate::scenario::{Scenario, bounds};
@@ -99,6 +99,7 @@ impl Recording {
         if !(1..=MAX_PAGE_SERVERS).contains(&header.servers) {
             return Err(OpenError::BeyondBounds);
         }
+
         let mut recording = Recording {
             header,
             records: List::new(),
@@ -111,6 +112,7 @@ impl Recording {
             releases: SmallMap::new(),
         };
         recording.extend(&file.slice(offset..))?;
+
         match recording.scenario {
             Some(_) => Ok(recording),
             None => Err(RecordingError::CutShort {
@@ -129,6 +131,7 @@ impl Recording {
         let before = self.bytes;
         self.bytes += frames.len() as u64;
         self.count(frames.len() as u64)?;
+
         while offset < frames.len() {
             let damaged = RecordingError::Damaged {
                 offset: before + offset as u64,
@@ -143,6 +146,7 @@ impl Recording {
                     && !self.is_complete
             };
             let timed = decode(frame).filter(is_possible).ok_or(damaged)?;
+
             if let Record::Notes { encoded, .. } = &timed.record {
                 let place = self.records.len();
                 let time = timed.time.min(Instant::ZERO + bounds::END);
@@ -153,7 +157,7 @@ impl Recording {
                     encoded: encoded.clone(),
                 });
             } else {
-                self.note(timed)?;
+                self.update_from(timed)?;
                 self.records.push_back(frames.slice_ref(frame));
             }
             offset = next;
@@ -161,7 +165,7 @@ impl Recording {
         Ok(())
     }
 
-    /// Adds to the unpacked size, and fails if that exceeds the page's limit.
+    /// Adds to the unpacked size, and fails if that exceeds the playground's limit.
     fn count(&mut self, bytes: u64) -> Result<(), OpenError> {
         self.unpacked_bytes = self.unpacked_bytes.saturating_add(bytes);
         if self.unpacked_bytes > MAX_PAGE_BYTES {
@@ -172,17 +176,20 @@ impl Recording {
     }
 
     /// Updates the end time from a record. The first server's start also supplies the settings.
-    fn note(&mut self, timed: Timed) -> Result<(), OpenError> {
+    fn update_from(&mut self, timed: Timed) -> Result<(), OpenError> {
         if timed.time >= Instant::ZERO + bounds::END {
             return Err(OpenError::BeyondBounds);
         }
-        (self.end, self.is_complete) = (timed.time, matches!(timed.record, Record::End));
+        self.end = timed.time;
+        self.is_complete = matches!(timed.record, Record::End);
+
         let Record::Begin(begin) = timed.record else {
             return Ok(());
         };
         for file in &begin.files {
             self.count(file.len.saturating_sub(file.bytes.len() as u64))?;
         }
+
         if self.scenario.is_none() {
             let servers = self.header.servers;
             let mut scenario = Scenario::new("Recording", 0, servers);
@@ -245,8 +252,11 @@ impl Recording {
 fn like_real_machines(scenario: &mut Scenario) {
     let between = |low, high| Latency::Uniform(Duration::micros(low), Duration::micros(high));
     let network = &mut scenario.network;
-    (network.latency, network.client_latency, network.gather) =
-        (between(100, 500), between(50, 200), Duration::micros(20));
-    (scenario.disk.sync_latency, scenario.disk.snapshots_in_files) = (between(300, 2_000), true);
-    (scenario.clients.count, scenario.clients.connections) = (scenario.nodes, 16);
+    network.latency = between(100, 500);
+    network.client_latency = between(50, 200);
+    network.gather = Duration::micros(20);
+    scenario.disk.sync_latency = between(300, 2_000);
+    scenario.disk.snapshots_in_files = true;
+    scenario.clients.count = scenario.nodes;
+    scenario.clients.connections = 16;
 }

@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// The time from the first election to the first command.
-const SETTLING: Duration = Duration::millis(200);
+const WARM_UP: Duration = Duration::millis(200);
 /// The step limit of a rerun, because bad settings can keep a cluster from ever answering.
 const MAX_STEPS: u64 = 1_200_000;
 const MAX_CLIENTS: u32 = 64;
@@ -108,7 +108,8 @@ impl Rerun {
     /// takes the rest of `memory`.
     #[doc(hidden)]
     pub fn fill(&mut self, lines: Vec<String>, memory: u64) {
-        (self.content, self.memory) = (lines, memory);
+        self.content = lines;
+        self.memory = memory;
     }
 
     /// Plays the commands and faults. Returns `None` if the cluster elects no leader, or does not
@@ -143,7 +144,7 @@ impl Rerun {
     fn sockets(&self, nodes: u32) -> SmallMap<u32, Socket> {
         let mut sockets = SmallMap::new();
         let mut counts = SmallMap::<NodeId, u32>::new();
-        let is_known = |it: &&Command| (1..=nodes).contains(&it.server.0);
+        let is_known = |command: &&Command| (1..=nodes).contains(&command.server.0);
         for command in self.commands.iter().filter(is_known) {
             sockets.get_or_insert_with(command.connection, || {
                 let count = counts.get_or_default(command.server);
@@ -176,7 +177,7 @@ impl Rerun {
         };
 
         self.fill_cache(world, (ClientId(leader.0), 1), elected)?;
-        let zero = world.now() + SETTLING;
+        let zero = world.now() + WARM_UP;
         let elections = world.elections();
         let zero = zero.since(Instant::ZERO);
         self.add_faults(world, zero, &placed);
@@ -184,7 +185,7 @@ impl Rerun {
         let mut connections = SmallMap::<Socket, Connection<'_>>::new();
         let mut waits = Vec::new();
         let mut rest = &self.commands[..];
-        let is_awaited = |it: &Connection<'_>| it.open.iter().any(Option::is_some);
+        let is_awaited = |connection: &Connection<'_>| connection.open.iter().any(Option::is_some);
         while !rest.is_empty() || connections.values().any(is_awaited) {
             if let [next, later @ ..] = rest
                 && world.next_time().is_none_or(|step| step > next.at + zero)
@@ -199,7 +200,7 @@ impl Rerun {
             }
             let step = next_step(world)?;
             observe_step(world, &step);
-            for (socket, replies) in ends(&step) {
+            for (socket, replies) in ended_commands(&step) {
                 let connection = connections.get_or_default(socket);
                 let ended = connection.open.drain(..replies.min(connection.open.len()));
                 waits.extend(ended.flatten().map(|sent| step.time.since(sent)));
@@ -227,18 +228,10 @@ impl Rerun {
     }
 
     fn fill_cache(&self, world: &mut World, socket: Socket, leader: NodeId) -> Option<()> {
-        let write = |world: &mut World, lines: &[String]| {
-            world.add_action(sending(world.now(), socket, leader, lines));
-            let mut open = lines.len();
-            while open > 0 {
-                let step = next_step(world)?;
-                open = ends(&step).fold(open, |open, (_, replies)| open.saturating_sub(replies));
-            }
-            Some(())
-        };
         for lines in self.content.chunks(bounds::AT_ONCE) {
-            write(world, lines)?;
+            send_and_wait(world, socket, leader, lines)?;
         }
+
         // Grow the filler in a few rounds. A value takes an eighth more memory than it has bytes,
         // so each round adds 8/9 of what is missing. The first leaves room for the key.
         let mut length = 0;
@@ -249,10 +242,31 @@ impl Rerun {
                 break;
             }
             length += more;
-            write(world, &[format!("SETRANGE {FILLER} {} x", length - 1)])?;
+            send_and_wait(
+                world,
+                socket,
+                leader,
+                &[format!("SETRANGE {FILLER} {} x", length - 1)],
+            )?;
         }
         Some(())
     }
+}
+
+/// Sends the lines to the leader, and runs until each has its reply.
+fn send_and_wait(
+    world: &mut World,
+    socket: Socket,
+    leader: NodeId,
+    lines: &[String],
+) -> Option<()> {
+    world.add_action(send_action(world.now(), socket, leader, lines));
+    let mut open = lines.len();
+    while open > 0 {
+        let step = next_step(world)?;
+        open = ended_commands(&step).fold(open, |open, (_, replies)| open.saturating_sub(replies));
+    }
+    Some(())
 }
 
 fn next_step(world: &mut World) -> Option<Step> {
@@ -261,8 +275,8 @@ fn next_step(world: &mut World) -> Option<Step> {
 
 /// Returns the connections on which commands have ended, each with how many. `usize::MAX` stands
 /// for all open ones.
-fn ends(step: &Step) -> impl Iterator<Item = (Socket, usize)> {
-    let is_refusal = |it: &SimEvent| matches!(it.kind, SimEventKind::ActionRefused { .. });
+fn ended_commands(step: &Step) -> impl Iterator<Item = (Socket, usize)> {
+    let is_refusal = |event: &SimEvent| matches!(event.kind, SimEventKind::ActionRefused { .. });
     let refused = match &step.cause {
         Cause::Action(action) if step.events.iter().any(is_refusal) => match **action {
             Action::Send {
@@ -283,7 +297,7 @@ fn ends(step: &Step) -> impl Iterator<Item = (Socket, usize)> {
     replied.chain(refused)
 }
 
-fn sending(
+fn send_action(
     at: Instant,
     (client, connection): Socket,
     server: NodeId,
@@ -323,7 +337,7 @@ impl Connection<'_> {
                 (1..=next.lines.len())
                     .map(|line| (is_timed && line == next.lines.len()).then_some(at)),
             );
-            world.add_action(sending(at, socket, server, &next.lines));
+            world.add_action(send_action(at, socket, server, &next.lines));
         }
     }
 }

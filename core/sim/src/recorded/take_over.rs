@@ -32,10 +32,8 @@ impl World {
                 let replica = Arc::make_mut(replica);
                 let former = replica.config().raft.election_timeout_min;
                 let shortest = config.raft.election_timeout_min;
-                if let Some(timer) = replica
-                    .raft()
-                    .election_timer()
-                    .filter(|_| former != shortest)
+                if let Some(timer) = replica.raft().election_timer()
+                    && former != shortest
                 {
                     replica.set_election_timer(timer.fires_at + shortest - former);
                 }

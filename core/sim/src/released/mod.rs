@@ -61,7 +61,9 @@ pub(crate) fn add_to_fingerprint(step: &open::Step, fingerprint: &mut Fingerprin
         return step.hash(fingerprint);
     }
     step_of(step.clone()).hash(fingerprint);
-    let known = step.traffic().filter(|it| it.traffic.since().is_none());
+    let known = step
+        .traffic()
+        .filter(|event| event.traffic.since().is_none());
     known.for_each(|event| event.hash(fingerprint));
 }
 

@@ -21,7 +21,7 @@ released! {
     #[non_exhaustive]
     pub struct WhatIf from open::WhatIf;
 
-    /// The steps in which the page tells a scenario.
+    /// The steps in which the playground tells a scenario.
     #[derive(Clone, Debug, PartialEq, Eq)]
     #[non_exhaustive]
     pub struct Story from open::Story;
@@ -47,8 +47,8 @@ impl Scenario {
 
     /// Converts a scenario, and fails if it has anything that this type can't represent.
     fn of_all(open: &open::Scenario) -> Result<Scenario, ConfigError> {
-        let mut actions = open.actions.iter().map(|it| &it.action);
-        let later = actions.find(|it| Convert::<Action>::convert((*it).clone()).is_none());
+        let mut actions = open.actions.iter().map(|timed| &timed.action);
+        let later = actions.find(|action| Convert::<Action>::convert((*action).clone()).is_none());
         let lacking = (later.map(open::Action::verb))
             .or((!open.sites.is_empty()).then_some("[sites]"))
             .or(open
@@ -155,7 +155,7 @@ impl Story {
         for run in story
             .what_if
             .iter()
-            .map(|it| &it.scenario)
+            .map(|what_if| &what_if.scenario)
             .chain([&story.told])
         {
             Scenario::of_all(run).map_err(ScenarioError::Impossible)?;

@@ -23,6 +23,7 @@ fn released_callers_get_the_same_run_without_later_events() {
     let end = Instant(4_000_000);
     let mut open = World::of(open::Scenario::parse(FILE).expect("a scenario").into());
     let mut timeline = Timeline::new(Scenario::parse(FILE).expect("a scenario"), ());
+
     let mut later = 0;
     let mut traffic = 0;
     timeline.run_until(end, u64::MAX, &mut |world, step| {
@@ -32,11 +33,12 @@ fn released_callers_get_the_same_run_without_later_events() {
             !step
                 .events
                 .iter()
-                .any(|it| matches!(it.kind, SimEventKind::AlertRaised { .. }))
+                .any(|event| matches!(event.kind, SimEventKind::AlertRaised { .. }))
         );
         later += whole.events.len() - step.events.len();
         traffic += whole.traffic().count();
     });
+
     // The connection is opened, and has a command and its reply. The leader raises the alert.
     assert_eq!((traffic, later), (3, 4));
     assert_eq!(timeline.world().fingerprint(), open.fingerprint());

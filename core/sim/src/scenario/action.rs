@@ -2,7 +2,7 @@
 
 use super::application::Application;
 use super::described::{
-    self, Field, FieldError, FieldKind, FieldValue, Row, Unread, Verb, Written, described, table,
+    self, Field, FieldError, FieldKind, FieldValue, ReadError, Row, Verb, Written, described, table,
 };
 use super::operation::Operation;
 use super::spelling::plain_fields;
@@ -444,7 +444,10 @@ impl Action {
         let Some(verb) = VERBS.iter().find(|verb| verb.name == row.verb) else {
             return Err(row.unknown_verb(&Vec::from_iter(VERBS.iter().map(|verb| verb.name))));
         };
-        let fields = &plain_fields(row, &Vec::from_iter(verb.fields.iter().map(|it| it.name)))?;
+        let fields = &plain_fields(
+            row,
+            &Vec::from_iter(verb.fields.iter().map(|field| field.name)),
+        )?;
         Action::read_fields(Row { fields, ..row })
     }
 
@@ -536,13 +539,13 @@ pub enum Keep {
 impl FieldValue for Keep {
     const KIND: FieldKind = FieldKind::Keep;
 
-    fn read(value: &Value) -> Result<Keep, Unread> {
+    fn read(value: &Value) -> Result<Keep, ReadError> {
         match value {
             Value::String(word) => match word.as_str() {
                 "drawn" => Ok(Keep::Drawn),
                 "nothing" => Ok(Keep::Nothing),
                 "everything" => Ok(Keep::Everything),
-                _ => Err(Unread::OtherKind),
+                _ => Err(ReadError::OtherKind),
             },
             Value::Table(table) if table.len() == 1 => {
                 let parts = |name| table.get(name).and_then(Value::as_table).map(Row::table);
@@ -552,13 +555,13 @@ impl FieldValue for Keep {
                     let names = first.field("names", Some(0))?;
                     return Ok(Keep::First { bytes, names });
                 }
-                let only = parts("only").ok_or(Unread::OtherKind)?;
+                let only = parts("only").ok_or(ReadError::OtherKind)?;
                 only.check_names(["appends", "names"])?;
                 let appends = only.field("appends", Some(Vec::new()))?;
                 let names = only.field("names", Some(Vec::new()))?;
                 Ok(Keep::Only { appends, names })
             }
-            _ => Err(Unread::OtherKind),
+            _ => Err(ReadError::OtherKind),
         }
     }
 

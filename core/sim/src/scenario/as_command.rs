@@ -19,27 +19,27 @@ impl Display for AsCommand<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         match self.0 {
             Operation::Put { key, value, ttl } => {
-                set(f, (key, value), Condition::Always, after(*ttl))
+                set(f, key, value, Condition::Always, after(*ttl))
             }
             Operation::PutWhen {
                 key,
                 value,
                 when,
                 expiry,
-            } => set(f, (key, value), *when, *expiry),
+            } => set(f, key, value, *when, *expiry),
             Operation::CompareAndSwap {
                 key,
                 expected: None,
                 value,
                 ttl,
-            } => set(f, (key, value), Condition::IfAbsent, after(*ttl)),
+            } => set(f, key, value, Condition::IfAbsent, after(*ttl)),
             Operation::CompareAndSwap {
                 key,
                 expected: Some(version),
                 value,
                 ttl,
             } => {
-                set(f, (key, value), Condition::Always, after(*ttl))?;
+                set(f, key, value, Condition::Always, after(*ttl))?;
                 write!(f, " if its version is {version}")
             }
             Operation::Delete { key } => command(f, "DEL", [key]),
@@ -108,7 +108,8 @@ fn command<'a>(
 
 fn set(
     f: &mut Formatter<'_>,
-    (key, value): (&Bytes, &Bytes),
+    key: &Bytes,
+    value: &Bytes,
     when: Condition,
     expiry: Expiry,
 ) -> Result {

@@ -28,15 +28,22 @@ pub(crate) fn set_cache_setting(
         units::set(&mut added, name, text)?;
         added.check_ranges()?;
         let mut all = added.settings().into_iter();
-        all.find(|it| it.given != it.default).map(|it| it.given)
+        all.find(|setting| setting.given != setting.default)
+            .map(|setting| setting.given)
     } else {
         return units::set(config, name, text);
     };
+
     let list = &mut overrides.from_level_three;
     list.retain(|(known, _)| known != name);
     list.extend(later.map(|value| (name.into(), value)));
     let order = added.settings();
-    list.sort_by_key(|(name, _)| order.iter().take_while(|it| it.name != name).count());
+    list.sort_by_key(|(name, _)| {
+        order
+            .iter()
+            .take_while(|setting| setting.name != name)
+            .count()
+    });
     Ok(())
 }
 

@@ -1,6 +1,6 @@
 //! The macro `described!`, which declares each action and request once, with its fields' names,
-//! types, defaults and comments. The parser, the writer, error messages, the page's forms and the
-//! manual all derive from that.
+//! types, defaults and comments. The parser, the writer, error messages, the playground's forms and
+//! the manual all derive from that.
 
 use super::action::ReadPath;
 use super::application::Application;
@@ -115,16 +115,16 @@ impl FieldError {
 }
 
 /// Why a value can't be read.
-pub(super) enum Unread {
+pub(super) enum ReadError {
     /// It does not look like [`FieldValue::KIND`].
     OtherKind,
     /// Something inside of it is wrong.
     Inside(String),
 }
 
-impl From<FieldError> for Unread {
-    fn from(error: FieldError) -> Unread {
-        Unread::Inside(error.message)
+impl From<FieldError> for ReadError {
+    fn from(error: FieldError) -> ReadError {
+        ReadError::Inside(error.message)
     }
 }
 
@@ -134,7 +134,7 @@ pub(super) trait FieldValue: Sized {
     /// The kind of a list of this type.
     const LIST: FieldKind = FieldKind::Texts;
 
-    fn read(value: &Value) -> Result<Self, Unread>;
+    fn read(value: &Value) -> Result<Self, ReadError>;
 
     /// Converts the field to a TOML value. Returns `None` if there is nothing to write.
     fn write(&self) -> Option<Value>;
@@ -148,9 +148,9 @@ macro_rules! field_values {
             const KIND: FieldKind = FieldKind::$kind;
             const LIST: FieldKind = FieldKind::$list;
 
-            fn read(value: &Value) -> Result<$type, Unread> {
+            fn read(value: &Value) -> Result<$type, ReadError> {
                 let read: fn(&Value) -> Option<$type> = $read;
-                read(value).ok_or(Unread::OtherKind)
+                read(value).ok_or(ReadError::OtherKind)
             }
 
             fn write(&self) -> Option<Value> {
@@ -170,7 +170,7 @@ fn count<T: TryFrom<i64>>(value: &Value) -> Option<T> {
     value.as_integer()?.try_into().ok()
 }
 
-/// Reads a server or a client, by its number or as the page names it: `2` or `"n2"`.
+/// Reads a server or a client, by its number or as the playground names it: `2` or `"n2"`.
 fn numbered(value: &Value, letter: char) -> Option<u32> {
     count(value).or_else(|| value.as_str()?.strip_prefix(letter)?.parse().ok())
 }
@@ -196,10 +196,10 @@ macro_rules! choices {
         impl FieldValue for $type {
             const KIND: FieldKind = FieldKind::Choice(<$type as VariantNames>::VARIANTS);
 
-            fn read(value: &Value) -> Result<$type, Unread> {
+            fn read(value: &Value) -> Result<$type, ReadError> {
                 let mut all = <$type as VariantArray>::VARIANTS.iter();
                 let named = all.find(|choice| value.text().eq_ignore_ascii_case((**choice).into()));
-                named.copied().ok_or(Unread::OtherKind)
+                named.copied().ok_or(ReadError::OtherKind)
             }
 
             fn write(&self) -> Option<Value> {
@@ -223,7 +223,7 @@ choices!(
 impl<T: FieldValue> FieldValue for Option<T> {
     const KIND: FieldKind = T::KIND;
 
-    fn read(value: &Value) -> Result<Option<T>, Unread> {
+    fn read(value: &Value) -> Result<Option<T>, ReadError> {
         T::read(value).map(Some)
     }
 
@@ -236,8 +236,8 @@ impl<T: FieldValue> FieldValue for Vec<T> {
     const KIND: FieldKind = T::LIST;
     const LIST: FieldKind = FieldKind::Groups;
 
-    fn read(value: &Value) -> Result<Vec<T>, Unread> {
-        let items = value.as_array().ok_or(Unread::OtherKind)?;
+    fn read(value: &Value) -> Result<Vec<T>, ReadError> {
+        let items = value.as_array().ok_or(ReadError::OtherKind)?;
         items.iter().map(T::read).collect()
     }
 
@@ -249,8 +249,8 @@ impl<T: FieldValue> FieldValue for Vec<T> {
 impl FieldValue for SmallMap<String, String> {
     const KIND: FieldKind = FieldKind::Values;
 
-    fn read(value: &Value) -> Result<SmallMap<String, String>, Unread> {
-        let table = value.as_table().ok_or(Unread::OtherKind)?;
+    fn read(value: &Value) -> Result<SmallMap<String, String>, ReadError> {
+        let table = value.as_table().ok_or(ReadError::OtherKind)?;
         let texts = table
             .iter()
             .map(|(key, value)| Ok((key.clone(), String::read(value)?)));
@@ -304,13 +304,13 @@ impl<'a> Row<'a> {
         };
         let plain = value.as_str().and_then(|text| plain_value(name, text));
         T::read(plain.as_ref().unwrap_or(value))
-            .map_err(|why| self.unread((name, value), why, T::KIND))
+            .map_err(|why| self.unread(name, value, why, T::KIND))
     }
 
-    fn unread(self, (name, value): (&str, &Value), why: Unread, kind: FieldKind) -> FieldError {
+    fn unread(self, name: &str, value: &Value, why: ReadError, kind: FieldKind) -> FieldError {
         let message = match why {
-            Unread::Inside(message) => message,
-            Unread::OtherKind => {
+            ReadError::Inside(message) => message,
+            ReadError::OtherKind => {
                 let given = shorten(&value.to_string());
                 let example = match (kind, unit_of(name)) {
                     (FieldKind::Count | FieldKind::Number, Some((_, example))) => example.into(),
@@ -370,9 +370,11 @@ impl<'a> Row<'a> {
 /// Suggests a similar name, or else lists the first names, which are the most common.
 fn advice(given: &str, known: &[&str]) -> String {
     let advice = did_you_mean(given, known.iter().copied());
-    match known.get(..11).filter(|_| advice.is_empty()) {
-        Some(first) => format!(". There are `{}` and more", first.join("`, `")),
-        None => advice,
+    match known.get(..11) {
+        Some(first) if advice.is_empty() => {
+            format!(". There are `{}` and more", first.join("`, `"))
+        }
+        _ => advice,
     }
 }
 
@@ -468,7 +470,7 @@ macro_rules! described {
                 let names = <$name as ::strum::VariantNames>::VARIANTS;
                 let given = names.iter().position(|name| *name == row.verb);
                 if let Some(given) = given {
-                    row.check_names(Self::DECLARED[given].1.iter().map(|field| field.0))?;
+                    row.check_names(Self::DECLARED[given].1.iter().map(|(name, ..)| *name))?;
                 }
                 // A macro can't number its repetitions, so count the variants at run time.
                 let mut places = 0..;
@@ -530,7 +532,7 @@ macro_rules! described {
                 row: $crate::scenario::described::Row<'_>,
             ) -> Result<$name, $crate::scenario::described::FieldError> {
                 use $crate::scenario::described::described_as;
-                row.check_names(Self::FIELDS.iter().map(|field| field.0))?;
+                row.check_names(Self::FIELDS.iter().map(|(name, ..)| *name))?;
                 described_as!(@read row $name { $($field $($named)?: $type $(= $default)?,)* })
             }
 

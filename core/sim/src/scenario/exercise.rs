@@ -274,7 +274,9 @@ impl Task {
     pub fn bug_to_find(&self, scenario: &Scenario) -> Option<&'static str> {
         let mut on = scenario.mutants.bugs();
         let bug = on.next()?.name();
-        (on.next().is_none() && self.bugs.iter().any(|one| one == bug)).then_some(bug)
+        let is_only_bug = on.next().is_none();
+        let is_offered = self.bugs.iter().any(|offered| offered == bug);
+        (is_only_bug && is_offered).then_some(bug)
     }
 
     /// Tells whether a student may add the action. The page's prompt makes the actions `send` and
@@ -325,19 +327,26 @@ impl Task {
         let mut given = teachers.actions.iter().peekable();
         let mut actions = Vec::new();
         let servers = handed_in.iter().fold(teachers.nodes, servers_after);
+
         for (timed, number) in handed_in.iter().zip(1..) {
             if own.binary_search(&number).is_ok() {
                 self.check_allowed(timed.at, &timed.action)?;
                 timed.validate(servers, teachers.clients.count)?;
-                while let Some(earlier) = given.next_if(|one| one.at < timed.at) {
+                while let Some(earlier) = given.next_if(|planned| planned.at < timed.at) {
                     actions.push(earlier.clone());
                 }
             } else {
-                actions.extend(given.by_ref().take_while(|one| *one != timed).cloned());
+                actions.extend(
+                    given
+                        .by_ref()
+                        .take_while(|planned| *planned != timed)
+                        .cloned(),
+                );
             }
             actions.push(timed.clone());
         }
         actions.extend(given.cloned());
+
         check_totals(&actions)?;
         Ok(Scenario {
             actions,
@@ -352,9 +361,9 @@ impl Task {
 pub fn own_actions(mut given: &[TimedAction], all: &[TimedAction]) -> Vec<u64> {
     let mut own = Vec::new();
     for (timed, number) in all.iter().zip(1..) {
-        given = &given[given.partition_point(|one| one.at < timed.at)..];
-        let mut same_time = given.iter().take_while(|one| one.at == timed.at);
-        match same_time.position(|one| one == timed) {
+        given = &given[given.partition_point(|planned| planned.at < timed.at)..];
+        let mut same_time = given.iter().take_while(|planned| planned.at == timed.at);
+        match same_time.position(|planned| planned == timed) {
             Some(place) => given = &given[place + 1..],
             None => own.push(number),
         }
@@ -365,6 +374,7 @@ pub fn own_actions(mut given: &[TimedAction], all: &[TimedAction]) -> Vec<u64> {
 impl Question {
     fn validate(&self) -> Result<(), ConfigError> {
         check_text("ask", self.ask.trim(), 1, bounds::ABOUT)?;
+
         if self.choices.len() == 1 || self.choices.len() > MAX_QUESTIONS {
             let accepted = format!("a list of 2 to {MAX_QUESTIONS}, or left out");
             let given = format!("a list of {}", self.choices.len());
@@ -373,6 +383,7 @@ impl Question {
         for choice in &self.choices {
             check_text("choices", choice.trim(), 1, bounds::NAME)?;
         }
+
         if ![0, self.choices.len()].contains(&self.reasons.len()) {
             let given = format!("a list of {}", self.reasons.len());
             return Err(ConfigError::new(
@@ -384,6 +395,7 @@ impl Question {
         for reason in &self.reasons {
             check_text("reasons", reason, 0, bounds::ABOUT)?;
         }
+
         match &self.right {
             Some(right) if !self.choices.contains(right) => Err(ConfigError::unread(
                 "right",
@@ -416,7 +428,7 @@ fn check_name(field: &str, name: &str, what: &str, known: &[&str]) -> Result<(),
     let similar = similar(name, known.iter().copied());
     let accepted = match similar {
         _ if name.contains(',') => format!("{what}: give each name its own quotes"),
-        Some(it) => format!("{what}, perhaps {it}"),
+        Some(suggestion) => format!("{what}, perhaps {suggestion}"),
         None => what.into(),
     };
     Err(ConfigError::new(field, shorten(name), accepted))

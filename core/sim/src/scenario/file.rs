@@ -132,7 +132,10 @@ impl ScenarioFile {
 
     fn with_warnings(mut self, text: &str) -> Result<ScenarioFile, ScenarioError> {
         let fields = value::parse(text).expect("it was read before");
-        let rows = fields.get("actions").into_iter().flat_map(|it| it.rows());
+        let rows = fields
+            .get("actions")
+            .into_iter()
+            .flat_map(|actions| actions.rows());
         self.rows = rows
             .filter_map(|row| self.scenario.read_action(row.clone()).ok())
             .collect();
@@ -144,7 +147,7 @@ impl ScenarioFile {
             }
             self.warnings.push(warning);
         }
-        self.warnings.sort_by_key(|it| it.span.start);
+        self.warnings.sort_by_key(|warning| warning.span.start);
         Ok(self)
     }
 
@@ -152,7 +155,7 @@ impl ScenarioFile {
     #[doc(hidden)]
     #[must_use]
     pub fn warning(&self, path: &str, message: String) -> Warning {
-        let mut paths = core::iter::successors(Some(path), |it| Some(it.rsplit_once('.')?.0));
+        let mut paths = core::iter::successors(Some(path), |path| Some(path.rsplit_once('.')?.0));
         let span = paths.find_map(|path| self.spans.get(path).cloned());
         self.warning_at(path, span.unwrap_or_default(), message)
     }
@@ -224,7 +227,7 @@ impl ScenarioFile {
         let due = world
             .current_scenario()
             .actions
-            .partition_point(|it| it.at <= self.end());
+            .partition_point(|timed| timed.at <= self.end());
         let about =
             |place| self.about_action(world, place, "never happens, because the run ends first");
         (world.actions_done()..due).filter_map(about).collect()
@@ -238,12 +241,12 @@ impl ScenarioFile {
             .actions
             .get(..=place)?
             .split_last()?;
-        let copies = before.iter().filter(|it| *it == timed).count();
+        let copies = before.iter().filter(|earlier| *earlier == timed).count();
         let (row, _) = self
             .rows
             .iter()
             .enumerate()
-            .filter(|(_, it)| *it == timed)
+            .filter(|(_, row)| *row == timed)
             .nth(copies)?;
         Some(self.warning(
             &format!("actions.{row}"),

@@ -1,7 +1,7 @@
 //! The table `[sites]`, and the fields of the actions that change links.
 
 use super::action::Action;
-use super::described::{FieldError, FieldKind, FieldValue, Row, Unread, shorten};
+use super::described::{FieldError, FieldKind, FieldValue, ReadError, Row, shorten};
 use super::model::{Scenario, bounds};
 use super::validate::check_text;
 use super::value::Value;
@@ -116,6 +116,7 @@ impl Action {
         else {
             return None;
         };
+
         let limits = LinkLimits {
             latency: latency.clone(),
             bandwidth: *bandwidth,
@@ -154,8 +155,8 @@ impl LinkChange {
     }
 }
 
-fn unread(field: &str, value: &Value, accepted: &str) -> Unread {
-    Unread::Inside(format!(
+fn unread(field: &str, value: &Value, accepted: &str) -> ReadError {
+    ReadError::Inside(format!(
         "`{field}` is {}, but must be {accepted}",
         shorten(&value.to_string())
     ))
@@ -164,7 +165,7 @@ fn unread(field: &str, value: &Value, accepted: &str) -> Unread {
 impl FieldValue for Latency {
     const KIND: FieldKind = FieldKind::Text;
 
-    fn read(value: &Value) -> Result<Latency, Unread> {
+    fn read(value: &Value) -> Result<Latency, ReadError> {
         let read = <Latency as SettingValue>::read(value.as_str().unwrap_or_default());
         read.map_err(|accepted| unread("latency", value, &accepted))
     }
@@ -177,7 +178,7 @@ impl FieldValue for Latency {
 impl FieldValue for Bandwidth {
     const KIND: FieldKind = FieldKind::Text;
 
-    fn read(value: &Value) -> Result<Bandwidth, Unread> {
+    fn read(value: &Value) -> Result<Bandwidth, ReadError> {
         let accepted = "a number with kbit/s, Mbit/s or Gbit/s, such as \"8 Mbit/s\"";
         let read = value.as_str().and_then(units::rate).map(Bandwidth);
         read.ok_or_else(|| unread("bandwidth", value, accepted))

@@ -224,7 +224,7 @@ impl Scenario {
         if let Some(table) = &self.logs {
             let rows = table.rows.len();
             for (field, given) in [("nodes", Some(self.nodes)), ("voters", self.voters)] {
-                if let Some(given) = given.filter(|it| *it as usize != rows) {
+                if let Some(given) = given.filter(|count| *count as usize != rows) {
                     let accepted = format!("{rows}, the number of servers in `logs`");
                     return Err(ConfigError::new(field, given, accepted));
                 }

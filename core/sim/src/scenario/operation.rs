@@ -1,7 +1,7 @@
 //! The requests of clients, as a scenario writes them.
 
 use super::action::{Action, ReadPath};
-use super::described::{self, FieldKind, FieldValue, Row, Unread, Written, described, table};
+use super::described::{self, FieldKind, FieldValue, ReadError, Row, Written, described, table};
 use super::model::bounds;
 use super::validate::check_text;
 use super::value::Value;
@@ -168,8 +168,8 @@ impl FieldValue for Operation {
     const KIND: FieldKind = FieldKind::Operations;
     const LIST: FieldKind = FieldKind::Operations;
 
-    fn read(value: &Value) -> Result<Operation, Unread> {
-        let fields = value.as_table().ok_or(Unread::OtherKind)?;
+    fn read(value: &Value) -> Result<Operation, ReadError> {
+        let fields = value.as_table().ok_or(ReadError::OtherKind)?;
         Ok(Operation::read_fields(Row::acting(fields)?)?)
     }
 

@@ -44,7 +44,7 @@ pub enum ScenarioError {
 
 /// The top-level fields of a file: name, description and kind.
 #[rustfmt::skip]
-pub(super) const OUTSIDE: [(&str, &str, FieldKind); 12] = [
+pub(super) const TOP_LEVEL: [(&str, &str, FieldKind); 12] = [
     ("flotilla", "The version of the file, and the level at which its cluster starts.", FieldKind::Count),
     ("release", "The release whose behavior the run has.", FieldKind::Text),
     ("name", "The title of the run.", FieldKind::Text),
@@ -91,9 +91,10 @@ impl Scenario {
         // A field in the wrong table causes an error about a missing or unknown field. Replace that
         // error with one that says where the field belongs.
         let cause = |error| misplaced_field(text, &file).map_or(error, ScenarioError::Syntax);
-        let scenario = Scenario::read_outside(Row::table(&file));
+        let scenario = Scenario::read_top_level(Row::table(&file));
         let mut scenario = scenario.map_err(wrong_in("")).map_err(cause)?;
-        (scenario.server.level, scenario.release) = (level, release);
+        scenario.server.level = level;
+        scenario.release = release;
         for (name, value) in &file {
             let Value::Table(table) = value else {
                 continue;
@@ -120,9 +121,13 @@ impl Scenario {
     }
 
     /// Reads the top-level fields.
-    fn read_outside(file: Row<'_>) -> Result<Scenario, FieldError> {
+    fn read_top_level(file: Row<'_>) -> Result<Scenario, FieldError> {
         let tables = Scenario::new("", 0, 1).tables().map(|(name, _)| name);
-        let known = OUTSIDE.iter().map(|it| it.0).chain(TABLES).chain(tables);
+        let known = TOP_LEVEL
+            .iter()
+            .map(|(name, ..)| *name)
+            .chain(TABLES)
+            .chain(tables);
         file.check_names(known.chain(exercise::TABLES).chain(story::TABLES))?;
         let is_table = |name: &&str| {
             file.fields
@@ -143,7 +148,7 @@ impl Scenario {
         let mutants = Mutants::named(&mutants);
         let logs: Option<String> = file.field("logs", Some(None))?;
         let logs = logs.as_deref().map(read_logs).transpose()?;
-        let rows = logs.as_ref().map(|it| it.rows.len() as u32);
+        let rows = logs.as_ref().map(|table| table.rows.len() as u32);
 
         let mut scenario = Scenario {
             logs: logs.map(Arc::new),
@@ -209,6 +214,7 @@ impl Scenario {
             let error = ConfigError::new("the number of actions", rows.len(), accepted);
             return Err(ScenarioError::Impossible(error));
         }
+
         for (row, number) in rows.into_iter().zip(1..) {
             let action = self.read_action(row).map_err(|error| {
                 let error = SyntaxError::in_action(text, number, &error);
@@ -216,6 +222,7 @@ impl Scenario {
             })?;
             self.actions.push(action);
         }
+
         check_totals(&self.actions).map_err(ScenarioError::Impossible)?;
         // The sort is stable, so actions of the same time keep the order of the file.
         self.actions.sort_by_key(|timed| timed.at);
@@ -230,12 +237,14 @@ impl Scenario {
                 message: message.into(),
             });
         };
+
         let at: Duration = Row::table(&fields).field("at", None)?;
         fields.remove("at");
         let timed = TimedAction {
             at: Instant::ZERO + at,
             action: Action::read(&fields)?,
         };
+
         let valid = self.check_action(&timed);
         valid.map_err(|error| {
             let field = error.field;

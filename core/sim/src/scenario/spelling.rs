@@ -2,7 +2,7 @@
 
 use super::described::{FieldError, Row};
 use super::model::{Expect, Scenario};
-use super::parse::OUTSIDE;
+use super::parse::TOP_LEVEL;
 use super::syntax::SyntaxError;
 use super::value::{Table, Value};
 use crate::latency::Latency;
@@ -54,18 +54,18 @@ pub(super) fn known_settings(name: &str, table: &dyn Settings) -> Vec<Setting> {
 pub(super) fn misplaced_field(text: &str, file: &Table) -> Option<SyntaxError> {
     let mut tables = vec![(
         "expect",
-        Vec::from_iter(Expect::FIELDS.iter().map(|it| it.0)),
+        Vec::from_iter(Expect::FIELDS.iter().map(|(name, ..)| *name)),
     )];
     for (name, table) in Scenario::new("", 0, 1).tables() {
         tables.push((
             name,
             known_settings(name, table)
                 .iter()
-                .map(|it| it.name)
+                .map(|setting| setting.name)
                 .collect(),
         ));
     }
-    let mut known = Vec::from(OUTSIDE.map(|it| it.0.to_owned()));
+    let mut known = Vec::from(TOP_LEVEL.map(|(name, ..)| name.to_owned()));
     for (table, fields) in &tables {
         known.extend(fields.iter().map(|field| format!("{table}.{field}")));
     }
@@ -92,7 +92,7 @@ pub(super) fn plain_settings(
     name: &str,
     text: &str,
 ) -> Result<Vec<(&'static str, String)>, ConfigError> {
-    let names = Vec::from_iter(known.iter().map(|it| it.name));
+    let names = Vec::from_iter(known.iter().map(|setting| setting.name));
     let unread = |accepted: &str| ConfigError::unread(name, text, accepted);
 
     // Two shorthands stand for two settings each.
@@ -104,23 +104,23 @@ pub(super) fn plain_settings(
         };
         return Ok(TIMEOUT_ENDS
             .into_iter()
-            .zip(ends.map(|it| it.to_string()))
+            .zip(ends.map(|end| end.to_string()))
             .collect());
     }
     if name == "as_in_paper" && names.contains(&BEYOND_PAPER[0]) {
         let is_on = bool::read(text).map_err(|_| unread("true or false"))?;
-        return Ok(BEYOND_PAPER.map(|it| (it, (!is_on).to_string())).into());
+        return Ok(BEYOND_PAPER.map(|name| (name, (!is_on).to_string())).into());
     }
 
     let setting = known
         .iter()
-        .find(|it| it.name == name || is_alias(name, it.name));
+        .find(|setting| setting.name == name || is_alias(name, setting.name));
     let setting = setting.ok_or_else(|| ConfigError::unknown(name, &names))?;
     check_unit(name, setting.name, text)?;
     let plain = match setting.kind {
         SettingKind::Choice if setting.choices.is_empty() => text.into(),
         SettingKind::Choice => EvictionPolicy::from_typed(text)
-            .map_err(|it| unread(&it))?
+            .map_err(|accepted| unread(&accepted))?
             .to_string(),
         _ if setting.unit == "percent" => text.trim().trim_end_matches('%').into(),
         kind => units::plain(name, kind, text)?,
@@ -162,7 +162,7 @@ pub(super) fn plain_fields(row: Row<'_>, known: &[&str]) -> Result<Table, FieldE
     for (given, value) in row.fields {
         if let Some(field) = known.iter().find(|field| is_alias(given, field)) {
             check_unit(given, field, &value.text())
-                .map_err(|it| FieldError::new(given, it.to_string()))?;
+                .map_err(|error| FieldError::new(given, error.to_string()))?;
             fields.remove(given);
             if fields.insert((*field).into(), value.clone()).is_some() {
                 return Err(given_twice(given, field));
@@ -197,8 +197,7 @@ pub(super) fn unit_of(field: &str) -> Option<(SettingKind, &'static str)> {
     match field.rsplit('_').next()? {
         "ppm" => Some((SettingKind::Ppm, units::SHARE)),
         "bytes" | "offset" => Some((SettingKind::Bytes, units::SIZE)),
-        _ => field
-            .starts_with("value_")
-            .then_some((SettingKind::Bytes, units::SIZE)),
+        _ if field.starts_with("value_") => Some((SettingKind::Bytes, units::SIZE)),
+        _ => None,
     }
 }

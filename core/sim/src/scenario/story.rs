@@ -1,4 +1,4 @@
-//! A story: the steps in which the page tells a run, in the same file as its scenario.
+//! A story: the steps in which the playground tells a run, in the same file as its scenario.
 //!
 //! Nothing here changes that run, so [`Scenario`] skips these tables.
 
@@ -138,12 +138,12 @@ impl Story {
     /// What is wrong, where, and what is accepted.
     pub fn parse(text: &str, scenario: &Scenario) -> Result<Option<Story>, ScenarioError> {
         let file = value::parse(text).map_err(|error| SyntaxError::new(text, &error));
-        let story = file.and_then(|file| {
-            let has_story = TABLES.iter().any(|name| file.get(*name).is_some());
-            has_story
-                .then(|| Story::read(text, &file, scenario))
-                .transpose()
-        });
+        let file = file.map_err(ScenarioError::Syntax)?;
+        if !TABLES.iter().any(|name| file.get(*name).is_some()) {
+            return Ok(None);
+        }
+
+        let story = Story::read(text, &file, scenario).map(Some);
         story.map_err(ScenarioError::Syntax)
     }
 
@@ -154,12 +154,14 @@ impl Story {
         let told = stage.told(scenario).map_err(wrong_in("story"))?;
         let scenario = &told;
         stage.check_lag(scenario).map_err(wrong_in("story"))?;
+
         let rows = file.get("steps").and_then(Value::as_array);
         let Some(rows) = rows.filter(|rows| (1..=MAX_STEPS).contains(&rows.len())) else {
             let message =
                 format!("a story needs 1 to {MAX_STEPS} tables that begin with `[[steps]]`");
             return Err(wrong_in("")(FieldError::new("steps", message)));
         };
+
         let mut steps = Vec::new();
         for (place, row) in rows.iter().enumerate() {
             let step = fields(row, "[steps]").and_then(|row| StoryStep::read(row, scenario));
@@ -168,7 +170,10 @@ impl Story {
                 SyntaxError::in_list(text, "steps", place, &error)
             })?);
         }
-        let what_if = file.get("what_if").map(|it| WhatIf::read(it, scenario));
+
+        let what_if = file
+            .get("what_if")
+            .map(|table| WhatIf::read(table, scenario));
         let what_if = what_if.transpose().map_err(wrong_in("what_if"))?;
         Ok(Story {
             told,
@@ -267,6 +272,7 @@ impl StoryStep {
         let end = Duration::micros(scenario.end.0);
         check_range("at", self.at.unwrap_or(end), Duration::ZERO, end)?;
         check_range("wait", self.wait, Duration::ZERO, end)?;
+
         let is_known = match &self.event {
             Some(event) => EVENTS.contains(&event.as_str()),
             None => self.at.is_some() && self.on.is_none(),
@@ -282,6 +288,7 @@ impl StoryStep {
                 accepted,
             ));
         }
+
         match &self.on {
             Some(on) if !is_actor(on, scenario) => {
                 Err(ConfigError::new("on", shorten(on), actors(scenario)))
@@ -293,12 +300,15 @@ impl StoryStep {
     fn check_contents(&self, scenario: &Scenario) -> Result<(), ConfigError> {
         check_text("title", self.title.trim(), 1, bounds::NAME)?;
         check_text("text", self.text.trim(), 1, bounds::ABOUT)?;
+
         check_texts("mark", &self.mark, 0, MAX_MARKS)?;
-        let is_drawn = |it: &str| is_actor(it, scenario) || is_numbered(it, "entry ", u32::MAX);
-        if let Some(mark) = self.mark.iter().find(|it| !is_drawn(it)) {
+        let is_drawn =
+            |mark: &str| is_actor(mark, scenario) || is_numbered(mark, "entry ", u32::MAX);
+        if let Some(mark) = self.mark.iter().find(|mark| !is_drawn(mark)) {
             let accepted = format!("{}, or an entry, such as \"entry 4\"", actors(scenario));
             return Err(ConfigError::new("mark", shorten(mark), accepted));
         }
+
         if self.ask.is_none() && self.choices.is_empty() && self.right.is_none() {
             return Ok(());
         }
@@ -329,7 +339,8 @@ impl WhatIf {
 
         let mut scenario = with_settings(told, &row.field("settings", Some(SmallMap::new()))?)?;
         if let Some(names) = row.field::<Option<Vec<String>>>("mutants", Some(None))? {
-            let bugs = Mutants::named(&names).and_then(|it| it.with_rules(*told.mutants.rules()));
+            let bugs =
+                Mutants::named(&names).and_then(|bugs| bugs.with_rules(*told.mutants.rules()));
             scenario.mutants =
                 bugs.map_err(|error| FieldError::new("mutants", error.to_string()))?;
         }
@@ -438,8 +449,8 @@ fn check_texts(field: &str, texts: &[String], min: usize, max: usize) -> Result<
 fn is_numbered(name: &str, prefix: &str, max: u32) -> bool {
     let digits = name
         .strip_prefix(prefix)
-        .filter(|it| !it.starts_with(['0', '+']));
-    digits.is_some_and(|it| it.parse().is_ok_and(|number: u32| number <= max))
+        .filter(|digits| !digits.starts_with(['0', '+']));
+    digits.is_some_and(|digits| digits.parse().is_ok_and(|number: u32| number <= max))
 }
 
 fn is_actor(name: &str, scenario: &Scenario) -> bool {

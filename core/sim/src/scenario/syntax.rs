@@ -50,33 +50,14 @@ impl SyntaxError {
 
     /// Locates an error in one of the tables `[[list]]`, which are counted from 0.
     pub(super) fn in_list(text: &str, list: &str, place: usize, error: &FieldError) -> SyntaxError {
-        let file = DeTable::parse(text).ok();
-        let start = || {
-            let row = file.as_ref()?.get_ref().get(list)?.get_ref().get(place)?;
-            let field = error
-                .word
-                .as_deref()
-                .and_then(|word| row.get_ref().get(word));
-            Some(field.unwrap_or(row).span().start)
-        };
-        SyntaxError::at(text, start().unwrap_or(0), &error.message)
+        let offset = offset_in_list(text, list, place, error.word.as_deref());
+        SyntaxError::at(text, offset.unwrap_or(0), &error.message)
     }
 
     /// Locates an error in an action. Actions are numbered from 1.
     pub(super) fn in_action(text: &str, number: usize, error: &FieldError) -> SyntaxError {
-        let file = DeTable::parse(text).ok();
-        let word = error.word.as_deref();
-        let start = || {
-            let actions = file.as_ref()?.get_ref().get("actions")?;
-            let row = actions.get_ref().get(number - 1)?;
-            let field = || row.get_ref().as_table()?.get_key_value(word?);
-            let inside = || text.get(row.span())?.find(word?);
-            Some(match field() {
-                Some((name, _)) => name.span().start,
-                None => row.span().start + inside().unwrap_or(0),
-            })
-        };
-        SyntaxError::at(text, start().unwrap_or(0), &error.message)
+        let offset = offset_in_action(text, number, error.word.as_deref());
+        SyntaxError::at(text, offset.unwrap_or(0), &error.message)
     }
 
     pub(super) fn at(text: &str, start: usize, message: &str) -> SyntaxError {
@@ -100,6 +81,27 @@ impl SyntaxError {
             caret: shown.len(),
         }
     }
+}
+
+/// Returns the offset of `word` in the action with this number, or else of the action.
+fn offset_in_action(text: &str, number: usize, word: Option<&str>) -> Option<usize> {
+    let file = DeTable::parse(text).ok()?;
+    let actions = file.get_ref().get("actions")?;
+    let row = actions.get_ref().get(number - 1)?;
+    let field = || row.get_ref().as_table()?.get_key_value(word?);
+    let inside = || text.get(row.span())?.find(word?);
+    Some(match field() {
+        Some((name, _)) => name.span().start,
+        None => row.span().start + inside().unwrap_or(0),
+    })
+}
+
+/// Returns the offset of the value of `word` in one row of a list, or else of the row.
+fn offset_in_list(text: &str, list: &str, place: usize, word: Option<&str>) -> Option<usize> {
+    let file = DeTable::parse(text).ok()?;
+    let row = file.get_ref().get(list)?.get_ref().get(place)?;
+    let field = word.and_then(|word| row.get_ref().get(word));
+    Some(field.unwrap_or(row).span().start)
 }
 
 /// Replaces a control character with a space, so that it can't move the caret or the cursor.

@@ -53,9 +53,11 @@ fn s3_fifo_replaces_removed_policies() {
         let rows = acting(&rows.map(row).join(", "));
         format!("{rows}[cache]\npolicy = \"{cache}\"\n")
     };
+
     let today = text("s3-fifo", ["s3-fifo", "lru"]);
     let today = Scenario::parse(&today).expect("is a scenario");
     assert_eq!(today.notice, "");
+
     let of_sieve = "Flotilla no longer has the eviction policy sieve: this scenario uses s3-fifo.";
     let of_both = format!("{of_sieve} {}", of_sieve.replace("sieve", "w-tiny-lfu"));
     for (cache, first, notice) in [
@@ -308,6 +310,7 @@ fn impossible_settings_are_refused() {
         "[expect]\nsnapshot_installed = [4]",
     ]
     .map(|table| (table, format!("{MINIMAL}{table}")));
+
     check(
         &[&changed[..], &added[..]].concat(),
         &expect![[r#"
@@ -455,6 +458,7 @@ fn impossible_actions_are_refused_at_their_place() {
         "{ at = \"2s\", do = \"put\", client = 1, key = \"a\" }",
         "{ at = \"2s\", do = \"write\", client = 1, keys = 100001, prefix = \"a\" }",
     ];
+
     check(
         &rows.map(|row| (row, acting(row))),
         &expect![[r#"
@@ -610,6 +614,7 @@ fn action() -> impl Strategy<Value = Action> {
     let message = || (1u64..1 << 53).prop_map(MessageId);
     let first = || 0u64..1 << 53;
     let keys = || 1..=200u64;
+
     prop_oneof![
         node().prop_map(Action::crash),
         node().prop_map(|node| Action::Restart { node }),
@@ -729,6 +734,7 @@ fn expectations() -> impl Strategy<Value = Expect> {
     let voters = proptest::collection::vec(node(), 0..4);
     let counts = (count(), count());
     let values = proptest::collection::btree_map(names(), names(), 0..3);
+
     (
         any::<[bool; 3]>(),
         count(),
@@ -768,6 +774,7 @@ fn scenario() -> impl Strategy<Value = Scenario> {
     let actions = proptest::collection::vec((0u64..100_000_000, action()), 0..20);
     let links = (latency(), latency(), latency(), 0u32..=1_000_000);
     let texts = (names(), names());
+
     (texts, 0u64..1 << 53, actions, links, expectations()).prop_map(
         |((name, about), seed, mut actions, links, expect)| {
             actions.sort_by_key(|(at, _)| *at);
@@ -781,6 +788,7 @@ fn scenario() -> impl Strategy<Value = Scenario> {
                 expect,
                 ..minimal()
             };
+
             let (latency, client_latency, sync_latency, loss_ppm) = links;
             scenario.network.latency = latency;
             scenario.network.client_latency = client_latency;
@@ -791,6 +799,7 @@ fn scenario() -> impl Strategy<Value = Scenario> {
                 0 => Capacity::Unlimited,
                 _ => Capacity::Bytes((64 << 10) + seed % (1 << 30)),
             };
+
             scenario.clients.count = 4;
             let timed = |(at, action)| TimedAction {
                 at: Instant(at),
@@ -979,9 +988,11 @@ fn an_error_has_its_line_and_column() {
 fn an_added_action_follows_those_of_the_same_time() {
     let text = acting("{ at = \"1s\", do = \"heal\" }, { at = \"2s\", do = \"crash\", node = 1 }");
     let scenario = Scenario::parse(&text).expect("is a scenario");
+
     let at = Instant(1_000_000);
     let more = scenario.with_action(at, Action::crash(NodeId(2)));
     let more = more.expect("there is such a server");
+
     let actions: Vec<_> = more
         .actions
         .iter()
@@ -996,6 +1007,7 @@ fn an_added_action_follows_those_of_the_same_time() {
         ]
     );
     assert_eq!(Scenario::parse(&more.to_toml()).as_ref(), Ok(&more));
+
     let refused = scenario.with_action(at, Action::crash(NodeId(99)));
     assert_eq!(refused.expect_err("there is none").field, "node");
 }
@@ -1006,6 +1018,7 @@ fn a_file_keeps_its_release_when_it_is_written_again() {
     let file = |line: &str| {
         format!("flotilla = 2\n{line}name = \"x\"\nseed = 0\nend = \"1s\"\nnodes = 3\n")
     };
+
     for (line, release) in [
         ("", Release::V0_3),
         ("release = \"0.4.0\"\n", Release::V0_4),
@@ -1016,6 +1029,7 @@ fn a_file_keeps_its_release_when_it_is_written_again() {
             (release, file(line))
         );
     }
+
     let error = Scenario::parse(&file("release = \"0.9.0\"\n"))
         .expect_err("it is unknown")
         .to_string();
@@ -1047,6 +1061,6 @@ fn a_setting_of_level_3_in_the_table_of_the_cache_reaches_the_cluster() {
 fn a_redis_command_that_looks_like_an_action_stays_a_command() {
     let text = with_header!("name = 'x'\nend = '1s'\nnodes = 1
         actions = [{ at = '0s', do = 'redis', client = 1, command = '{ do = \"close\", client = 1 }' }]");
-    let verb = Scenario::parse(text).map(|it| it.actions[0].action.verb());
+    let verb = Scenario::parse(text).map(|scenario| scenario.actions[0].action.verb());
     assert_ne!(verb, Ok("close"));
 }

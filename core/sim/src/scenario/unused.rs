@@ -1,8 +1,8 @@
 //! Finds the values of a file that are accepted, but do nothing.
 //!
 //! A finding that is marked as a *mistake* is an error from release 0.5.0 on. Others stay warnings:
-//! values that a later action or the user may put to use, and values that the page's forms can
-//! write, because every file that the page writes must open.
+//! values that a later action or the user may put to use, and values that the playground's forms
+//! can write, because every file that the playground writes must open.
 
 use super::described::shorten;
 use super::value::{Table, Value};
@@ -40,7 +40,7 @@ impl<'a> Part<'a> {
     }
 
     fn get(&self, name: &str) -> Part<'a> {
-        self.child(name, self.value.and_then(|it| it.get(name)))
+        self.child(name, self.value.and_then(|value| value.get(name)))
     }
 
     fn name(&self) -> &str {
@@ -121,7 +121,7 @@ impl Findings {
         for table in root
             .fields()
             .iter()
-            .filter(|it| !matches!(it.name(), "actions" | "sites"))
+            .filter(|table| !matches!(table.name(), "actions" | "sites"))
         {
             match table.value.and_then(Value::as_array) {
                 Some(_) => table
@@ -147,7 +147,7 @@ impl Findings {
             if moment
                 .value
                 .and_then(Value::as_str)
-                .is_some_and(|it| it.trim_start().starts_with('+'))
+                .is_some_and(|text| text.trim_start().starts_with('+'))
             {
                 self.mistake(
                     &moment,
@@ -160,7 +160,7 @@ impl Findings {
     fn repetitions(&mut self, table: &Part<'_>, lists: &[&str]) {
         for list in lists.iter().map(|name| table.get(name)) {
             let mut seen = SmallSet::new();
-            if let Some(again) = list.rows().iter().find(|it| !seen.insert(it.text())) {
+            if let Some(again) = list.rows().iter().find(|row| !seen.insert(row.text())) {
                 self.mistake(&list, &format!("has {} twice", shorten(&again.text())));
             }
         }
@@ -184,6 +184,7 @@ impl Findings {
                 true,
             );
         }
+
         let kinds = || AlertKind::ALL.iter().map(|kind| kind.name());
         for alert in expect.get("alerts").rows() {
             let given = alert.text();
@@ -230,7 +231,11 @@ impl Findings {
         self.substitution(&cache.get("policy"));
 
         // The remaining warnings hold only if level and policy never change.
-        if scenario.actions.iter().any(|it| may_configure(&it.action)) {
+        if scenario
+            .actions
+            .iter()
+            .any(|timed| may_configure(&timed.action))
+        {
             return;
         }
         let level = scenario.server.level;
@@ -248,7 +253,7 @@ impl Findings {
             }
         }
         if scenario.server.cache.policy != PolicyKind::Learned {
-            let scores = Some(cache.get("model_scores")).filter(|it| it.text() == "true");
+            let scores = Some(cache.get("model_scores")).filter(|setting| setting.text() == "true");
             for part in [root.get("model"), root.get("model_service")]
                 .into_iter()
                 .chain(scores)
@@ -271,7 +276,7 @@ impl Findings {
 
     fn in_actions(&mut self, table: &Part<'_>, scenario: &Scenario) {
         for row in table.get("actions").rows() {
-            let Some(Ok(timed)) = row.value.map(|it| scenario.read_action(it.clone())) else {
+            let Some(Ok(timed)) = row.value.map(|value| scenario.read_action(value.clone())) else {
                 continue;
             };
             if timed.at > scenario.end {
@@ -291,7 +296,7 @@ impl Findings {
             row.get("keep")
                 .fields()
                 .iter()
-                .for_each(|it| self.outside_of_actions(it));
+                .for_each(|field| self.outside_of_actions(field));
             match &timed.action {
                 Action::Workload(workload) => self.in_workload(&row, workload),
                 Action::Ask { operation, .. } => self.in_request(&row, operation, scenario),
@@ -299,10 +304,10 @@ impl Findings {
                     .get("lines")
                     .rows()
                     .iter()
-                    .for_each(|it| self.joined_lines(it)),
+                    .for_each(|line| self.joined_lines(line)),
                 Action::EditSetting { .. } => self.substitution(&row.get("value")),
                 Action::Partition { groups }
-                    if groups.iter().filter(|it| !it.is_empty()).count() < 2 =>
+                    if groups.iter().filter(|group| !group.is_empty()).count() < 2 =>
                 {
                     self.warn(
                         &row.get("groups"),
@@ -441,7 +446,7 @@ impl Findings {
             .answer
             .own_actions
             .iter()
-            .find(|it| !numbers.contains(it))
+            .find(|number| !numbers.contains(number))
         {
             self.warn(
                 &answer.get("own_actions"),
@@ -469,7 +474,7 @@ impl Findings {
 /// Tells whether an action may raise the level or change the policy.
 fn may_configure(action: &Action) -> bool {
     match action {
-        Action::Send { lines, .. } => lines.iter().any(|it| is_config_set(it)),
+        Action::Send { lines, .. } => lines.iter().any(|line| is_config_set(line)),
         _ => matches!(
             action.verb(),
             "raise_level" | "set_setting" | "edit_setting" | "configure_cache"

@@ -18,23 +18,8 @@ impl Action {
     /// # Errors
     /// The first field that is wrong.
     pub fn validate(&self, nodes: u32, clients: u32) -> Result<(), ConfigError> {
-        let server = |field: &str, node: NodeId| {
-            if node.0 == 0 || node.0 > nodes {
-                return Err(ConfigError::new(
-                    field,
-                    node.0,
-                    format!("a server, 1 to {nodes}"),
-                ));
-            }
-            Ok(())
-        };
-        let client = |client: ClientId| {
-            if client.0 == 0 || client.0 > clients {
-                let accepted = format!("a client, 1 to {clients}");
-                return Err(ConfigError::new("client", client.0, accepted));
-            }
-            Ok(())
-        };
+        let server = |field: &str, node| check_server(field, node, nodes);
+        let client = |client| check_client(client, clients);
         let link = |from: NodeId, to: NodeId| {
             server("from", from)?;
             server("to", to)?;
@@ -169,9 +154,9 @@ impl Action {
             }
             Action::Partition { groups } => check_groups(groups, server),
             Action::Cut { from, to } | Action::Mend { from, to } => link(*from, *to),
-            Action::SetLink { .. } | Action::SetConnection { .. } => {
-                self.link_change().map_or(Ok(()), |it| it.validate(link))
-            }
+            Action::SetLink { .. } | Action::SetConnection { .. } => self
+                .link_change()
+                .map_or(Ok(()), |change| change.validate(link)),
             Action::AddServer { site, replaces } => {
                 replaces.map_or(Ok(()), |node| server("replaces", node))?;
                 site.iter()
@@ -311,6 +296,25 @@ impl Action {
             }
         }
     }
+}
+
+fn check_server(field: &str, node: NodeId, nodes: u32) -> Result<(), ConfigError> {
+    if node.0 == 0 || node.0 > nodes {
+        return Err(ConfigError::new(
+            field,
+            node.0,
+            format!("a server, 1 to {nodes}"),
+        ));
+    }
+    Ok(())
+}
+
+fn check_client(client: ClientId, clients: u32) -> Result<(), ConfigError> {
+    if client.0 == 0 || client.0 > clients {
+        let accepted = format!("a client, 1 to {clients}");
+        return Err(ConfigError::new("client", client.0, accepted));
+    }
+    Ok(())
 }
 
 impl TimedAction {

@@ -1,4 +1,4 @@
-//! The values of a scenario, from a file or from the page.
+//! The values of a scenario, from a file or from the playground.
 //!
 //! The crate `toml` parses a file. Unlike its own `Value`, this one keeps a fraction, a date or a
 //! number that is too large as it was written, so that the error can name the field and quote it.

@@ -40,7 +40,7 @@ impl Scenario {
         if let Some(table) = &self.logs {
             let _ = writeln!(text, "logs = {}", quoted(&table.to_string()));
         }
-        let mutants: Vec<String> = self.mutants.bugs().map(|m| quoted(m.name())).collect();
+        let mutants: Vec<String> = self.mutants.bugs().map(|bug| quoted(bug.name())).collect();
         if !mutants.is_empty() {
             let _ = writeln!(text, "mutants = [{}]", mutants.join(", "));
         }
@@ -57,17 +57,20 @@ impl Scenario {
             let changed = settings.settings().into_iter();
             // `logs` changes the defaults of these settings, so they are always written then.
             let is_set_by_logs = |name| self.logs.is_some() && BEYOND_PAPER.contains(&name);
-            let changed = changed.filter(|it| it.given != it.default || is_set_by_logs(it.name));
+            let changed = changed
+                .filter(|setting| setting.given != setting.default || is_set_by_logs(setting.name));
             // A policy among the overrides is written with those, and must not appear twice.
             let has_later_policy = later_policy(&self.overrides.from_level_three).is_some();
             let changed = changed.filter(|setting| !(has_later_policy && setting.name == "policy"));
             let line = |setting: Setting| format!("{} = {}", setting.name, written(&setting.given));
-            let added = self
-                .overrides
-                .from_level_three
+            let added = if name == "cache" {
+                &self.overrides.from_level_three[..]
+            } else {
+                &[]
+            };
+            let added = added
                 .iter()
-                .filter(|_| name == "cache");
-            let added = added.map(|(name, value)| format!("{name} = {}", written(value)));
+                .map(|(name, value)| format!("{name} = {}", written(value)));
             add_table(&mut text, name, changed.map(line).chain(added));
         }
 

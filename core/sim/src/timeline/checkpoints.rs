@@ -8,12 +8,18 @@ use flotilla_types::SmallMap;
 
 #[derive(Clone, Debug)]
 pub struct Checkpoints<T> {
-    /// The checkpoints by step, each with the cost of a replay from the start to there. The
-    /// beginning is always kept.
-    kept: SmallMap<u64, (u64, T)>,
+    /// The checkpoints by step. The beginning is always kept.
+    kept: SmallMap<u64, Checkpoint<T>>,
     /// The greatest distance between checkpoints. It grows by a quarter whenever memory must be
     /// saved.
     farthest: u64,
+}
+
+#[derive(Clone, Debug)]
+struct Checkpoint<T> {
+    /// The cost of a replay from the start to here.
+    cost: u64,
+    moment: T,
 }
 
 /// The smallest distance between checkpoints, in ordinary steps. Replaying it takes about 30 ms in
@@ -22,15 +28,19 @@ pub(super) const SPACING: u64 = 2_400;
 /// Checkpoints at distance `d` from the shown or latest moment may be `d / NEAR` apart.
 const NEAR: u64 = 4;
 /// The distance from which a replay counts as slow. It takes about half a second in a browser.
-const LONG: u64 = 32_000;
+const SLOW_REPLAY: u64 = 32_000;
 
 impl<T> Checkpoints<T> {
     /// Starts with one checkpoint. `farthest` is the greatest distance between two, in ordinary
     /// steps.
     #[must_use]
     pub fn new(beginning: T, farthest: u64) -> Checkpoints<T> {
+        let first = Checkpoint {
+            cost: 0,
+            moment: beginning,
+        };
         Checkpoints {
-            kept: SmallMap::from_iter([(0, (0, beginning))]),
+            kept: SmallMap::from_iter([(0, first)]),
             farthest,
         }
     }
@@ -39,16 +49,17 @@ impl<T> Checkpoints<T> {
     #[must_use]
     pub fn before(&self, number: u64) -> (u64, &T) {
         let before = self.kept.range(..=number).next_back();
-        let (step, (_, moment)) = before.expect("the beginning is a checkpoint");
-        (*step, moment)
+        let (step, checkpoint) = before.expect("the beginning is a checkpoint");
+        (*step, &checkpoint.moment)
     }
 
     /// Keeps a moment, if the checkpoint before it is far enough away. `cost` is that of a replay
     /// from the start to it.
     pub fn add(&mut self, step: u64, cost: u64, moment: impl FnOnce() -> T) {
         let before = self.kept.range(..=step).next_back();
-        if before.is_none_or(|(_, (before, _))| cost - before >= SPACING) {
-            self.kept.insert(step, (cost, moment()));
+        if before.is_none_or(|(_, before)| cost - before.cost >= SPACING) {
+            let moment = moment();
+            self.kept.insert(step, Checkpoint { cost, moment });
             self.thin_out(cost);
         }
     }
@@ -56,19 +67,20 @@ impl<T> Checkpoints<T> {
     /// Removes checkpoints that are closer together than they need to be. `shown` is the replay
     /// cost of the moment shown.
     fn thin_out(&mut self, shown: u64) {
-        let costs: Vec<u64> = self.kept.values().map(|(cost, _)| *cost).collect();
+        let costs: Vec<u64> = self.kept.values().map(|kept| kept.cost).collect();
         let head = costs.last().copied().unwrap_or(0);
         let mut next = costs.into_iter().skip(1);
         let mut kept = None;
-        self.kept.retain(|_, (here, _)| {
-            let away = shown.abs_diff(*here).min(head - *here);
+        self.kept.retain(|_, checkpoint| {
+            let here = checkpoint.cost;
+            let away = shown.abs_diff(here).min(head - here);
             let distance = (away / NEAR).min(self.farthest);
             let needed = match (kept, next.next()) {
                 (Some(kept), Some(next)) => next - kept > distance.max(SPACING),
                 _ => true,
             };
             if needed {
-                kept = Some(*here);
+                kept = Some(here);
             }
             needed
         });
@@ -76,8 +88,8 @@ impl<T> Checkpoints<T> {
 
     /// Makes the distances greater. Returns false if they were the greatest already.
     pub fn spread(&mut self, shown: u64) -> bool {
-        let (_, (head, _)) = self.kept.last().expect("the beginning is a checkpoint");
-        let grows = self.farthest < head / NEAR;
+        let (_, head) = self.kept.last().expect("the beginning is a checkpoint");
+        let grows = self.farthest < head.cost / NEAR;
         if grows {
             self.farthest += self.farthest / 4;
             self.thin_out(shown);
@@ -88,9 +100,9 @@ impl<T> Checkpoints<T> {
     /// Returns the step before which replays take long.
     pub fn thinned_before(&self) -> Option<u64> {
         let mut newer: Option<(u64, u64)> = None;
-        for (step, (cost, _)) in self.kept.iter().rev() {
+        for (step, Checkpoint { cost, .. }) in self.kept.iter().rev() {
             if let Some((step, newer)) = newer
-                && newer - *cost > LONG
+                && newer - *cost > SLOW_REPLAY
             {
                 return Some(step);
             }

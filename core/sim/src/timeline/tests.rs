@@ -38,12 +38,14 @@ fn any_step_is_the_same_however_it_is_reached() {
         "{} steps",
         timeline.head_step()
     );
+
     let mut straight = World::of(Arc::new(scenario()));
     let mut fingerprints = vec![straight.fingerprint()];
     while straight.steps() < timeline.head_step() {
         straight.take_step().expect("as before");
         fingerprints.push(straight.fingerprint());
     }
+
     for number in [
         0,
         1,
@@ -93,18 +95,21 @@ fn long(steps: u64) -> Timeline<()> {
 fn checkpoints_are_bounded_in_number_and_distance() {
     let steps = 600 * SPACING;
     let mut timeline = long(steps);
+
     let kept = timeline.checkpoints.steps().len();
     assert!(kept <= 602, "{kept} checkpoints");
     for number in (0..steps).step_by(9_973) {
         assert!(replay_cost(&timeline, number) < SPACING, "{number}");
     }
     assert_eq!(timeline.thinned_before(), None, "no replay is long");
+
     let mut before = timeline.checkpoints.steps().len();
     while timeline.save_memory() {
         let now = timeline.checkpoints.steps().len();
         assert!(now <= before);
         before = now;
     }
+
     assert!(before <= 36, "{before} are left");
     let thinned = timeline.thinned_before().expect("replays are long now");
     assert!(thinned > Instant::ZERO && thinned <= timeline.head());
@@ -174,6 +179,7 @@ fn an_expensive_step_has_a_checkpoint() {
     let mut scenario = parse("");
     scenario.server.snapshot.piece_bytes = 3_000_000;
     let mut timeline = Timeline::new(scenario, ());
+
     let client = ClientId(1);
     let value = "v".repeat(60_000);
     for n in 0..45 {
@@ -188,10 +194,12 @@ fn an_expensive_step_has_a_checkpoint() {
         timeline.act(put).expect("there is a client");
     }
     timeline.seek(Instant(3_000_000), u64::MAX, &mut |_, _| {});
+
     let before = timeline.present.replay_cost;
     let take = Action::TakeSnapshot { node: NodeId(1) };
     let step = timeline.act(take).expect("there are three servers");
     let replay_cost = timeline.present.replay_cost - before;
+
     assert!(replay_cost > SPACING, "2.7 MB cost {replay_cost} steps");
     assert!(timeline.checkpoints.steps().contains(&step.number));
 }
@@ -239,21 +247,24 @@ fn a_session_replays_from_its_file() {
     }
     let end = timeline.cursor() + Duration::secs(1);
     timeline.run_until(end, u64::MAX, &mut |_, _| {});
+
     let text = timeline.world().current_scenario().to_toml();
     let again = Scenario::parse(&text).expect("it was written just now");
     assert_eq!(&again, timeline.world().current_scenario().as_ref());
     let mut replayed = Timeline::new(again, ());
     replayed.run_until(end, u64::MAX, &mut |_, _| {});
+
     assert_eq!(
         replayed.world().fingerprint(),
         timeline.world().fingerprint()
     );
+
     let crashes: Vec<_> = timeline
         .world()
         .current_scenario()
         .actions
         .iter()
-        .map(|a| a.at)
+        .map(|timed| timed.at)
         .collect();
     assert!(crashes.is_sorted(), "{crashes:?}");
 }
@@ -352,6 +363,7 @@ fn switching_branches_changes_neither() {
         timeline.world().fingerprint()
     };
     let first = (timeline.branch(), again(&mut timeline));
+
     timeline.go_to_step(1500);
     assert!(timeline.has_future());
     let parted = timeline.cursor();
@@ -359,12 +371,14 @@ fn switching_branches_changes_neither() {
     assert!(!timeline.has_future());
     let second = (timeline.branch(), again(&mut timeline));
     assert_ne!(first.1, second.1);
+
     for (branch, fingerprint) in [&first, &second, &first] {
         timeline.switch_to(branch);
         assert!(timeline.cursor() <= parted, "only what is common is left");
         assert!(timeline.head_step() >= 1499, "and all of that");
         assert_eq!(again(&mut timeline), *fingerprint);
     }
+
     timeline.go_to_step(800);
     timeline.switch_to(&second.0);
     assert_eq!(timeline.world().steps(), 800, "the present is common");
@@ -407,6 +421,7 @@ fn actions_after_the_maximum_time_are_refused() {
     let mut timeline = Timeline::new(parse(""), ());
     timeline.seek(Instant(u64::MAX), 100, &mut |_, _| {});
     assert!(timeline.cursor() < Instant(u64::MAX), "a hundred steps");
+
     for node in 1..=3 {
         let node = NodeId(node);
         timeline.act(Action::crash(node)).expect("runs");
@@ -415,6 +430,7 @@ fn actions_after_the_maximum_time_are_refused() {
     assert_eq!(timeline.world().next_time(), None, "all servers are down");
     let end = crate::bounds::END;
     assert_eq!(timeline.cursor(), Instant::ZERO + end);
+
     timeline.act(Action::Heal {}).expect("the last moment");
     timeline
         .act(Action::Heal {})

@@ -25,20 +25,24 @@ struct Block {
 impl Block {
     fn times(&self) -> impl Iterator<Item = Instant> + '_ {
         let mut gaps = self.gaps.iter();
-        let mut next = move || {
-            let mut gap = 0;
-            for place in 0.. {
-                let byte = *gaps.next()?;
-                gap |= u64::from(byte & 0x7f) << (7 * place);
-                if byte < 0x80 {
-                    break;
-                }
-            }
-            Some(gap)
-        };
         let first = Some(self.begins);
-        core::iter::successors(first, move |time| Some(Instant(time.0 + next()?)))
+        core::iter::successors(first, move |time| {
+            Some(Instant(time.0 + next_gap(&mut gaps)?))
+        })
     }
+}
+
+/// Decodes the next gap, a varint.
+fn next_gap(gaps: &mut core::slice::Iter<'_, u8>) -> Option<u64> {
+    let mut gap = 0;
+    for place in 0.. {
+        let byte = *gaps.next()?;
+        gap |= u64::from(byte & 0x7f) << (7 * place);
+        if byte < 0x80 {
+            break;
+        }
+    }
+    Some(gap)
 }
 
 impl StepTimes {
@@ -67,7 +71,8 @@ impl StepTimes {
                 });
             }
         }
-        (self.len, self.last) = (self.len + 1, time);
+        self.len += 1;
+        self.last = time;
     }
 
     /// Returns the time of a step, from 1. `None` if it is not explored.
@@ -136,6 +141,7 @@ mod tests {
         let mut rng = Rng::new(1);
         let mut now = 0;
         check(&times, &plain);
+
         for _ in 0..3 * BLOCK + 5 {
             let widest = 1 << rng.between(1, 40);
             now += rng.between(1, widest);
@@ -143,6 +149,7 @@ mod tests {
             plain.push(Instant(now));
         }
         check(&times, &plain);
+
         for len in [3 * BLOCK + 5, 3 * BLOCK + 1, 3 * BLOCK, 2 * BLOCK - 1, 1, 0] {
             times.truncate(len);
             plain.truncate(len as usize);

@@ -68,6 +68,7 @@ fn any_action(rng: &mut Rng, world: &World) -> Action {
     let some = rng.below(flying.len() as u64) as usize;
     let message = flying.get(some).copied().unwrap_or(MessageId(1));
     let key = format!("k{}", rng.below(10));
+
     match rng.below(28) {
         24..=27 => any_pace(rng, node, message),
         18..=23 => any_fault(rng, world, node),
@@ -175,6 +176,7 @@ fn any_request(rng: &mut Rng, client: ClientId, key: String) -> Action {
         key: key.clone(),
         add: 1,
     }];
+
     match rng.below(8) {
         0 => Operation::Touch { key, ttl }.asked_by(client),
         1 => Operation::Increment { key, add: 1 }.asked_by(client),
@@ -217,6 +219,7 @@ fn any_fault(rng: &mut Rng, world: &World, node: NodeId) -> Action {
     // A copy returns only to the server that it comes from: a server rightly refuses another
     // server's disk.
     let image = node.to_string();
+
     match rng.below(20) {
         0 | 1 => Action::Kill { node },
         2 => Action::Corrupt {
@@ -328,14 +331,17 @@ fn random_actions_never_panic_and_replay_from_their_file() {
         let steps: Vec<Step> = (0..session.world().steps())
             .map(|_| world.take_step().expect("as in the session"))
             .collect();
+
         let replayed = world.fingerprint();
         let shown = session.world().fingerprint();
         assert_eq!(replayed, shown, "seed {seed}\n{text}");
+
         let mut before = Instant::ZERO;
         for step in &steps {
             assert!(step.time > before, "seed {seed}, step {}", step.number);
             before = step.time;
         }
+
         for event in steps.iter().flat_map(|step| &step.events) {
             let kind = match &event.kind {
                 SimEventKind::Crashed { .. } => 0,
@@ -375,6 +381,7 @@ fn random_actions_never_panic_and_replay_from_their_file() {
         seen[10] += nodes.map(|node| node.snapshots_installed()).sum::<u64>();
         let _ = expectations(&world);
     }
+
     assert!(seen.iter().all(|count| *count > 0), "{seen:?}");
 }
 
@@ -382,23 +389,8 @@ fn random_actions_never_panic_and_replay_from_their_file() {
 /// another draws.
 #[test]
 fn a_request_to_a_crashed_server_does_not_change_the_others() {
-    let between_servers = |change: fn(&mut Scenario)| {
-        let mut world = world(|scenario| {
-            scenario.actions.insert(0, at(1, Action::crash(NodeId(3))));
-            scenario.clients.count = 2;
-            change(scenario);
-        });
-        let steps = run(&mut world, Duration::secs(3)).into_iter();
-        let of_servers = steps.filter(|step| {
-            let places = step.events.iter().map(|event| event.place);
-            places
-                .into_iter()
-                .all(|place| matches!(place, Place::Node(_)))
-        });
-        of_servers.map(|step| step.time).collect::<Vec<_>>()
-    };
-    let quiet = between_servers(|_| ());
-    let busy = between_servers(|scenario| {
+    let quiet = server_step_times(|_| ());
+    let busy = server_step_times(|scenario| {
         let client = ClientId(2);
         let key = "k".into();
         let node = Some(NodeId(3));
@@ -412,8 +404,26 @@ fn a_request_to_a_crashed_server_does_not_change_the_others() {
             .asked_by(client),
         ));
     });
+
     assert!(quiet.len() > 200, "{}", quiet.len());
     assert_eq!(quiet, busy);
+}
+
+/// Returns the times of the steps that concern only servers, while n3 is down.
+fn server_step_times(change: fn(&mut Scenario)) -> Vec<Instant> {
+    let mut world = world(|scenario| {
+        scenario.actions.insert(0, at(1, Action::crash(NodeId(3))));
+        scenario.clients.count = 2;
+        change(scenario);
+    });
+    let steps = run(&mut world, Duration::secs(3)).into_iter();
+    let of_servers = steps.filter(|step| {
+        let places = step.events.iter().map(|event| event.place);
+        places
+            .into_iter()
+            .all(|place| matches!(place, Place::Node(_)))
+    });
+    of_servers.map(|step| step.time).collect::<Vec<_>>()
 }
 
 #[test]
@@ -425,6 +435,7 @@ fn an_action_follows_the_events_of_the_same_time() {
         .rev()
         .find(|step| matches!(step.cause, Cause::Arrival(_)));
     let moment = some.expect("messages arrive").time;
+
     let mut world = world(|scenario| {
         let action = Action::Heal {};
         scenario
@@ -432,6 +443,7 @@ fn an_action_follows_the_events_of_the_same_time() {
             .insert(0, TimedAction { at: moment, action });
     });
     let steps = run(&mut world, Duration::millis(901));
+
     let healed = steps
         .iter()
         .position(|step| step.cause == Cause::Action(Box::new(Action::Heal {})));
@@ -448,11 +460,13 @@ fn a_crash_loses_unsynced_writes() {
         scenario.actions.push(at(1_200, Action::crash(NodeId(2))));
         scenario.actions.push(at(1_200, Action::crash(NodeId(3))));
     });
+
     let steps = run(&mut world, Duration::secs(2));
+
     let lost = steps
         .iter()
         .flat_map(|step| &step.events)
-        .map(|h| match h.kind {
+        .map(|event| match event.kind {
             SimEventKind::Crashed { lost } => lost.bytes,
             _ => 0,
         });

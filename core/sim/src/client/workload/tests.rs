@@ -53,6 +53,7 @@ fn zipf_keys_have_their_frequencies() {
             "key {place}: {count}"
         );
     }
+
     let flat = Workload {
         skew: 0,
         ..workload(Distribution::Zipf)
@@ -113,6 +114,7 @@ fn each_key_has_its_size_and_a_long_tail_has_few_large_ones() {
         ..workload(Distribution::Scan)
     };
     let mut load = RunningWorkload::new(&tail, Instant::ZERO, 5);
+
     let mut sizes = Vec::new();
     for _ in 0..200 {
         let (Operation::Put { value, .. }, None) = load.draw() else {
@@ -120,6 +122,7 @@ fn each_key_has_its_size_and_a_long_tail_has_few_large_ones() {
         };
         sizes.push(value.len());
     }
+
     assert_eq!(sizes[..100], sizes[100..]);
     assert!(sizes.iter().all(|size| (10..=10_250).contains(size)));
     let large = sizes[..100].iter().filter(|size| **size > 5_130).count();

@@ -27,7 +27,7 @@ pub(super) fn fixed(draw: &mut Draw) -> String {
     let all = Vec::from_iter(
         DIALOGUES
             .lines()
-            .filter(|it| !it.is_empty() && !it.starts_with('#')),
+            .filter(|line| !line.is_empty() && !line.starts_with('#')),
     );
     all[draw.rng.below(all.len() as u64) as usize].into()
 }
@@ -46,7 +46,7 @@ fn commands(drawn: &str, draw: &mut Draw) -> Vec<String> {
     let whole = format!("{drawn} | RESET > RESET").replace('@', &prefix);
     let (commands, replies): (Vec<_>, Vec<_>) = whole
         .split(" | ")
-        .filter_map(|it| it.rsplit_once(" > "))
+        .filter_map(|exchange| exchange.rsplit_once(" > "))
         .unzip();
     let mut lines = vec![format!("ECHO 'expect:{}'", replies.join("|"))];
     lines.extend(commands.into_iter().map(String::from));

@@ -66,7 +66,7 @@ fn take(draw: &mut Draw) -> Turn {
             let options = format!("{count} BLOCK {}", draw.one_of([0, 0, 0, 50, 500]));
             Turn {
                 blocks: true,
-                patience: draw.percent(4).then(|| draw.millis(0, 200)),
+                reply_timeout: draw.percent(4).then(|| draw.millis(0, 200)),
                 ..Turn::of([read(draw, &options, ">")])
             }
         }

@@ -62,7 +62,7 @@ fn take(draw: &mut Draw) -> Turn {
     };
     let mut turn = Turn::of([pop]);
     turn.lines.extend(draw.percent(20).then(|| "PING".into()));
-    turn.patience = draw.percent(2).then(|| draw.millis(0, 200));
+    turn.reply_timeout = draw.percent(2).then(|| draw.millis(0, 200));
     Turn {
         blocks: true,
         ..turn

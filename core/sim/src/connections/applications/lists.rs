@@ -33,9 +33,9 @@ pub(super) fn turn(draw: &mut Draw) -> Turn {
         turn.lines.extend(step(draw));
         // The client closes its sending side, as `redis-cli --pipe` does, or leaves at any moment.
         turn.ends_input = draw.percent(10);
-        turn.patience = (!turn.ends_input).then(|| draw.millis(0, 200));
+        turn.reply_timeout = (!turn.ends_input).then(|| draw.millis(0, 200));
     } else if draw.percent(3) {
-        turn.patience = Some(draw.millis(0, 10));
+        turn.reply_timeout = Some(draw.millis(0, 10));
     }
     turn
 }
@@ -48,6 +48,7 @@ fn step(draw: &mut Draw) -> Vec<String> {
         .each_ref()
         .map(|list| format!("RPUSH {list} {}", draw.value()));
     let [list, _] = &lists;
+
     match draw.rng.below(20) {
         0..5 => vec![one],
         5..8 => vec![read(list)],

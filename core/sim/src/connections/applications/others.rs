@@ -18,6 +18,7 @@ pub(super) fn messages(draw: &mut Draw, memory: &Memory) -> Turn {
             _ => vec![one, other],
         });
     }
+
     let (lines, memory) = match (memory, draw.rng.below(6)) {
         (Memory::Nothing, 0..2) => (vec!["PSUBSCRIBE n*s"], Memory::Subscribed),
         (Memory::Nothing, _) => (
@@ -69,17 +70,9 @@ pub(super) fn locks(draw: &mut Draw, memory: Memory, replies: &[Value]) -> Turn 
 /// Scans keys and collections while changing them. Keys and members that begin with `scan:kept:`
 /// are never removed.
 pub(super) fn scans(draw: &mut Draw, memory: &Memory, replies: &[Value]) -> Turn {
-    let scan = |draw: &mut Draw, words: &'static str, cursor: &str| {
-        let count = draw.one_of([5, 20, 60]);
-        Turn {
-            rest: Some(draw.millis(0, 20)),
-            ..Turn::of([format!("{words} {cursor} MATCH scan:* COUNT {count}")])
-                .remembering(Memory::Scanning(words))
-        }
-    };
-
     if let (Memory::Scanning(words), [Value::Array(page)]) = (memory, replies)
-        && let Some(Value::Bulk(cursor)) = page.first().filter(|it| **it != Value::text("0"))
+        && let Some(Value::Bulk(cursor)) =
+            page.first().filter(|cursor| **cursor != Value::text("0"))
     {
         return scan(draw, words, &quoted(cursor));
     }
@@ -114,6 +107,16 @@ pub(super) fn scans(draw: &mut Draw, memory: &Memory, replies: &[Value]) -> Turn
             .replace("{}", &format!("scan:{}", draw.rng.below(30))),
     };
     Turn::of(Vec::from_iter((0..4).map(change)))
+}
+
+/// Asks for the page at `cursor`, with the scan command that `words` begin.
+fn scan(draw: &mut Draw, words: &'static str, cursor: &str) -> Turn {
+    let count = draw.one_of([5, 20, 60]);
+    Turn {
+        rest: Some(draw.millis(0, 20)),
+        ..Turn::of([format!("{words} {cursor} MATCH scan:* COUNT {count}")])
+            .remembering(Memory::Scanning(words))
+    }
 }
 
 /// Generates write load. The first connection fills the cache now and then. The others write as

@@ -35,8 +35,8 @@ fn combinations(choices: impl Iterator<Item = Vec<Log>>) -> BTreeSet<Logs> {
 /// any prefix of its log.
 fn after_term(logs: &Logs, term: u64, max_length: usize) -> BTreeSet<Logs> {
     let mut all = BTreeSet::from([logs.clone()]);
-    for leader in
-        (0..logs.len()).filter(|&it| wins(logs, &logs[it]) && !logs[..it].contains(&logs[it]))
+    for leader in (0..logs.len())
+        .filter(|&server| wins(logs, &logs[server]) && !logs[..server].contains(&logs[server]))
     {
         for length in logs[leader].len()..=max_length {
             let mut own = logs[leader].clone();
@@ -91,7 +91,11 @@ fn kept_forever(servers: usize, max_length: usize) -> BTreeMap<Logs, usize> {
         kept.insert(logs.clone(), common.expect("the newest log wins"));
 
         let next: BTreeSet<Logs> = next.iter().map(renumbered).collect();
-        open.extend(next.iter().filter(|it| !kept.contains_key(*it)).cloned());
+        open.extend(
+            next.iter()
+                .filter(|logs| !kept.contains_key(*logs))
+                .cloned(),
+        );
         successors.insert(logs, next);
     }
 

@@ -2,7 +2,7 @@
 //! timeouts of real ones, and its links have real speeds. Only the amounts of data are smaller.
 
 use super::links::Link;
-use super::{FAULTS_END, FIRST, Theme, half_broken};
+use super::{FAULTS_END, FIRST_EPISODE, Theme, half_broken};
 use crate::latency::Latency;
 use crate::nemesis::{IDLE_WITHIN, pick, shipped};
 use crate::network::{Bandwidth, LinkLimits, Route};
@@ -15,12 +15,7 @@ const CLIENTS_BEGIN: Instant = Instant(300_000);
 /// The size of the values that fill the cache, in bytes.
 const FILLING: u64 = 16 << 10;
 
-pub(super) fn draw(
-    theme: Theme,
-    (seed, level): (u64, Level),
-    slow: Link,
-    rng: &mut Rng,
-) -> Scenario {
+pub(super) fn draw(theme: Theme, seed: u64, level: Level, slow: Link, rng: &mut Rng) -> Scenario {
     let nodes = match theme {
         Theme::Orders => 6,
         Theme::Safeguards | Theme::Wipes => 3,
@@ -30,7 +25,8 @@ pub(super) fn draw(
     let mut scenario = Scenario::new("", seed, nodes);
     scenario.voters = (theme == Theme::Orders).then_some(3);
     scenario.end = FAULTS_END + IDLE_WITHIN;
-    (scenario.expect.leader, scenario.expect.equal) = (true, true);
+    scenario.expect.leader = true;
+    scenario.expect.equal = true;
 
     shipped::as_real_servers(level, &mut scenario);
     sizes(theme, &mut scenario, rng);
@@ -85,11 +81,13 @@ fn sizes(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
     server.raft.memory_bytes = 16 << 10 << rng.below(6);
     server.storage.segment_bytes = 32 << 10;
     server.snapshot.piece_bytes = 16 << 10 << rng.below(3);
+
     // With a small log limit, servers take snapshots by themselves. In the other runs, a follower
     // catches up by entries.
     if theme != Theme::Interruption && rng.chance(700_000) {
         server.snapshot.log_bytes = 32 << 10 << rng.below(3);
     }
+
     match theme {
         // A leader whose disk hangs reaches this limit within seconds, as a real one does under
         // load.
@@ -99,7 +97,8 @@ fn sizes(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
         // A leader that stores no snapshot holds its writers within seconds, and a follower soon
         // needs entries from the disk.
         Theme::HalfBroken => {
-            (server.snapshot.log_bytes, server.raft.memory_bytes) = (96 << 10, 32 << 10)
+            server.snapshot.log_bytes = 96 << 10;
+            server.raft.memory_bytes = 32 << 10;
         }
         // Expired keys stay for many entries.
         Theme::Safeguards => server.cache.expired_per_entry = 1,
@@ -134,6 +133,7 @@ fn bandwidths(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) -> Vec<Actio
         bandwidth: Some(Bandwidth(megabits * 1_000_000)),
         ..LinkLimits::default()
     };
+
     let servers = Vec::from_iter((1..=scenario.nodes).map(NodeId));
     let routes = if matches!(theme, Theme::Minority | Theme::CatchUp) && rng.chance(400_000) {
         let names = ["east", "west", "south"].map(String::from);
@@ -145,6 +145,7 @@ fn bandwidths(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) -> Vec<Actio
     } else {
         pairs(&servers, Route::Link)
     };
+
     routes
         .into_iter()
         .map(|route| Action::limit(route, limits.clone()))
@@ -175,8 +176,10 @@ fn clients(theme: Theme, scenario: &mut Scenario) {
         theme,
         Theme::Leases | Theme::Safeguards | Theme::Overload | Theme::HalfBroken
     ));
-    (clients.timeout, clients.deadline) = (Duration::secs(1), Duration::secs(20));
-    (clients.backoff_min, clients.backoff_max) = (Duration::millis(5), Duration::millis(100));
+    clients.timeout = Duration::secs(1);
+    clients.deadline = Duration::secs(20);
+    clients.backoff_min = Duration::millis(5);
+    clients.backoff_max = Duration::millis(100);
 }
 
 /// Returns a workload of a few small requests, which show whether the cluster serves.
@@ -209,7 +212,7 @@ fn writing(client: u32, rate: u64, rng: &mut Rng) -> Workload {
 fn filling(client: u32, bytes: u64) -> Workload {
     let keys = bytes.div_ceil(FILLING);
     Workload {
-        duration: Some(Duration(FIRST.0 / 4)),
+        duration: Some(Duration(FIRST_EPISODE.0 / 4)),
         gaps: Gaps::Constant,
         ..writes_of(client, "fill", FILLING, Workload::new(2 * keys, keys))
     }

@@ -63,7 +63,9 @@ fn servers_of(scenario: &Scenario) -> Vec<NodeId> {
 
 fn all_links(scenario: &Scenario, limits: &LinkLimits) -> Vec<Action> {
     let routes = pairs(&servers_of(scenario), Route::Link).into_iter();
-    routes.map(|it| Action::limit(it, limits.clone())).collect()
+    routes
+        .map(|route| Action::limit(route, limits.clone()))
+        .collect()
 }
 
 fn delayed(millis: u64) -> LinkLimits {
@@ -110,7 +112,7 @@ fn bulk(node: NodeId, connections: u32, duration: Duration, pause: Duration) -> 
 }
 
 /// Causes the seed's fault, and in a cluster of five sometimes a second one.
-pub(super) fn break_some(episode: &mut Episode) {
+pub(super) fn inject_faults(episode: &mut Episode) {
     let fault = fault_of(episode.world.current_scenario());
     if fault != Fault::Distance && episode.percent(20) {
         add_load(episode);
@@ -121,13 +123,13 @@ pub(super) fn break_some(episode: &mut Episode) {
         episode.follower()
     };
     episode.wait(0, 300);
-    cause(episode, fault, node);
+    inject(episode, fault, node);
     let others = episode.others(node);
     if others.len() >= 4 && fault != Fault::Distance && episode.percent(50) {
         // The first five faults affect only one server.
         let second = pick(episode.rng, &FAULTS[..5]).zip(pick(episode.rng, &others));
         if let Some((fault, node)) = second {
-            cause(episode, fault, node);
+            inject(episode, fault, node);
         }
     }
 }
@@ -153,7 +155,7 @@ fn add_load(episode: &mut Episode) {
     episode.act(bulk(node, 12, lasts, Duration::millis(200)));
 }
 
-fn cause(episode: &mut Episode, fault: Fault, node: NodeId) {
+fn inject(episode: &mut Episode, fault: Fault, node: NodeId) {
     let leader = episode.leader;
     let followers = episode.others(episode.leader);
     // Choose `other` so that its link to `node` has the leader at one end.
@@ -162,6 +164,7 @@ fn cause(episode: &mut Episode, fault: Fault, node: NodeId) {
     } else {
         leader
     };
+
     match fault {
         Fault::SmallMessages | Fault::SmallMessagesOnOneLink => {
             let to = (fault == Fault::SmallMessagesOnOneLink).then_some(other);

@@ -33,7 +33,7 @@ impl Link {
     }
 
     /// Puts the link between this server and all others, or between their sites.
-    pub(super) fn put_before(self, episode: &mut Episode, node: NodeId) {
+    pub(super) fn apply_to(self, episode: &mut Episode, node: NodeId) {
         let sites = &episode.world.current_scenario().sites;
         let limits = LinkLimits {
             latency: Some(Latency::Constant(self.delay)),
@@ -61,7 +61,7 @@ impl Link {
 /// Makes a follower catch up over a slow link, after a wipe or an isolation.
 pub(super) fn catch_up(episode: &mut Episode, slow: Link) {
     let node = episode.follower();
-    slow.put_before(episode, node);
+    slow.apply_to(episode, node);
     if episode.percent(75) {
         return episode.wipe(node);
     }
@@ -75,15 +75,18 @@ pub(super) fn catch_up(episode: &mut Episode, slow: Link) {
 pub(super) fn interrupt(episode: &mut Episode, slow: Link) {
     let leader = episode.leader;
     let node = episode.follower();
+
     // The log keeps the entries since the snapshot before the newest, so it takes two snapshots to
     // drop any.
     for _ in 0..2 {
         episode.act(Action::TakeSnapshot { node: leader });
         episode.wait(400, 500);
     }
-    slow.put_before(episode, node);
+
+    slow.apply_to(episode, node);
     episode.wipe(node);
     episode.wait(400, 1_500);
+
     let successor = episode
         .others(leader)
         .into_iter()
@@ -102,7 +105,11 @@ pub(super) fn interrupt(episode: &mut Episode, slow: Link) {
 /// leads.
 pub(super) fn wipe_next(episode: &mut Episode, slow: Link, wiped: &mut Option<NodeId>) {
     if let Some(node) = wiped.filter(|node| *node != episode.leader) {
-        let raft = episode.world.node(node).replica().map(|it| it.raft());
+        let raft = episode
+            .world
+            .node(node)
+            .replica()
+            .map(|replica| replica.raft());
         if raft.is_some_and(|raft| raft.commit().0 > 0 && !raft.is_vote_on_hold()) {
             episode.act(Action::TransferLeadership { to: Some(node) });
             episode.wait(300, 600);
@@ -113,7 +120,7 @@ pub(super) fn wipe_next(episode: &mut Episode, slow: Link, wiped: &mut Option<No
     // Behind a slow link, the wiped server knows only the founding members for longer. It could not
     // take over in time, so this is the last wipe.
     if wiped.is_some() && episode.percent(50) {
-        slow.put_before(episode, node);
+        slow.apply_to(episode, node);
         episode.wipe(node);
         return episode.at = super::FAULTS_END;
     }
@@ -133,10 +140,12 @@ pub(super) fn write_large_values(episode: &mut Episode) {
         .bandwidth;
     let time = Duration::millis(episode.rng.between(25, 40));
     let bytes = usual.map_or(0, |bandwidth| bandwidth.bytes_in(time));
+
     if episode.percent(30) {
         let node = episode.follower();
-        Link::slow(episode.rng).put_before(episode, node);
+        Link::slow(episode.rng).apply_to(episode, node);
     }
+
     episode.wait(1_500, 2_000);
     for writer in 1..=LARGE_WRITERS {
         let workload = Workload {

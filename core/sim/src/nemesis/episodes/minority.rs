@@ -15,12 +15,14 @@ pub(super) fn weaken(episode: &mut Episode) {
         episode.follower()
     };
     let mut others = episode.others(first);
-    let has_two = others.len() >= 4;
+    let tolerates_two = others.len() >= 4;
     // A slow connection affects a whole site, so the second server must be in the same one.
     for site in episode.world.current_scenario().sites.values() {
         others.retain(|other| site.contains(other) || !site.contains(&first));
     }
-    let second = pick(episode.rng, &others).filter(|_| has_two);
+    let drawn = pick(episode.rng, &others);
+    let second = if tolerates_two { drawn } else { None };
+
     // Some faults find the cluster at rest after its first election, and others don't.
     episode.wait(0, 1_500);
     for node in [first].into_iter().chain(second) {
@@ -33,7 +35,7 @@ pub(super) fn weaken(episode: &mut Episode) {
 pub(super) fn fail(episode: &mut Episode, node: NodeId) {
     match episode.rng.below(9) {
         0..3 => episode.act(Action::HangDisk { node }),
-        3 => Link::slow(episode.rng).put_before(episode, node),
+        3 => Link::slow(episode.rng).apply_to(episode, node),
         4 => throttle(episode, node),
         5 => episode.act(Action::Isolate { node }),
         6 => episode.act(Action::crash(node)),

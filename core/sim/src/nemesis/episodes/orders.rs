@@ -16,7 +16,7 @@ pub(super) fn order(episode: &mut Episode) {
     spare.retain(|node| !members.members().contains(node) && !members.retired.contains(node));
     let spare = pick(episode.rng, &spare);
     match members.learners.first() {
-        Some(new) => meet_unfinished(episode, members, (*new, spare)),
+        Some(new) => act_during_order(episode, members, *new, spare),
         None => begin(episode, members, spare),
     }
     if episode.percent(15) {
@@ -29,7 +29,7 @@ pub(super) fn order(episode: &mut Episode) {
     episode.wait(300, 1_500);
 }
 
-fn give(episode: &mut Episode, add: Option<NodeId>, remove: Option<NodeId>) {
+fn order_members(episode: &mut Episode, add: Option<NodeId>, remove: Option<NodeId>) {
     let add = Vec::from_iter(add);
     let remove = Vec::from_iter(remove);
     episode.act(Action::OrderMembers { add, remove });
@@ -37,14 +37,18 @@ fn give(episode: &mut Episode, add: Option<NodeId>, remove: Option<NodeId>) {
 
 fn begin(episode: &mut Episode, members: &Membership, spare: Option<NodeId>) {
     let voter = pick(episode.rng, &members.voters);
-    let Some(node) = spare.filter(|_| members.voters.len() <= 3 || episode.percent(50)) else {
-        if members.voters.len() > 3 {
-            give(episode, None, voter);
-        }
-        return;
+    let node = match spare {
+        Some(node) if members.voters.len() <= 3 || episode.percent(50) => node,
+        _ if members.voters.len() > 3 => return order_members(episode, None, voter),
+        _ => return,
     };
-    let replaced = voter.filter(|_| episode.percent(70));
-    give(episode, spare, replaced);
+
+    let replaced = if voter.is_some() && episode.percent(70) {
+        voter
+    } else {
+        None
+    };
+    order_members(episode, spare, replaced);
     if episode.percent(70) {
         // The new server dies before it catches up, so the order stays unfinished.
         episode.act(Action::Kill { node });
@@ -52,16 +56,17 @@ fn begin(episode: &mut Episode, members: &Membership, spare: Option<NodeId>) {
 }
 
 /// Acts while the order to add `new` is unfinished: gives another order, or restarts `new`.
-fn meet_unfinished(
+fn act_during_order(
     episode: &mut Episode,
     members: &Membership,
-    (new, spare): (NodeId, Option<NodeId>),
+    new: NodeId,
+    spare: Option<NodeId>,
 ) {
     let voter = pick(episode.rng, &members.voters);
     match episode.rng.below(6) {
-        0..3 => give(episode, None, Some(new)),
-        3 => give(episode, None, voter),
-        4 if spare.is_some() => give(episode, spare, None),
+        0..3 => order_members(episode, None, Some(new)),
+        3 => order_members(episode, None, voter),
+        4 if spare.is_some() => order_members(episode, spare, None),
         _ => episode.act(Action::Restart { node: new }),
     }
 }

@@ -10,7 +10,7 @@ use flotilla_replica::ClientId;
 use flotilla_types::{Duration, NodeId};
 
 /// The number of connections that keeps a link, a disk or a processor busy.
-const FEW: u32 = 4;
+const SATURATING_CONNECTIONS: u32 = 4;
 const LOW_LOAD: Duration = Duration::secs(3);
 const HIGH_LOAD: Duration = Duration::secs(10);
 
@@ -34,9 +34,21 @@ pub(super) fn overload(episode: &mut Episode) {
         1 => vec![episode.follower()],
         _ => vec![episode.leader, episode.follower()],
     };
-    write(episode, application, &loaded, FEW, LOW_LOAD);
+    write(
+        episode,
+        application,
+        &loaded,
+        SATURATING_CONNECTIONS,
+        LOW_LOAD,
+    );
     episode.at = episode.at + LOW_LOAD;
-    write(episode, application, &loaded, 10 * FEW, HIGH_LOAD);
+    write(
+        episode,
+        application,
+        &loaded,
+        10 * SATURATING_CONNECTIONS,
+        HIGH_LOAD,
+    );
 
     episode.wait(1_000, 4_000);
     let node = episode.leader;

@@ -13,14 +13,15 @@ const EXPIRING: u64 = 6;
 const DATABASE: u32 = 3;
 const TTL_MS: u64 = 60;
 
-pub(super) fn need_each(episode: &mut Episode) {
+pub(super) fn exercise_all(episode: &mut Episode) {
     for _ in 0..10 {
         read_expired_keys(episode);
     }
     episode.wait(1_000, 1_500);
     give_up_at_paused_server(episode);
     episode.wait(1_000, 1_500);
-    // Servers with an injected bug ignore being told that their cache differs, so alter none of theirs.
+    // Servers with an injected bug ignore being told that their cache differs, so alter none of
+    // theirs.
     if !episode.world.current_scenario().mutants.any() {
         alter(episode);
     }
@@ -36,20 +37,8 @@ fn idle_client(episode: &Episode, place: u32) -> ClientId {
 fn read_expired_keys(episode: &mut Episode) {
     let typed = idle_client(episode, 0);
     let other = idle_client(episode, 1);
-    let ttl = Some(Duration::millis(TTL_MS));
-    let both = |number| {
-        let key = format!("gone{number}");
-        let set = redis(format!("SET {key} 1 PX {TTL_MS}"), (None, ReadPath::Quorum));
-        [
-            set,
-            Operation::Put {
-                key,
-                value: "1".into(),
-                ttl,
-            },
-        ]
-    };
-    let operations = (1..=EXPIRING).flat_map(both).collect();
+
+    let operations = (1..=EXPIRING).flat_map(expiring_writes).collect();
     episode.act(Operation::Batch { operations }.asked_by(other));
 
     episode.wait(TTL_MS - 10, TTL_MS - 10);
@@ -72,13 +61,28 @@ fn read_expired_keys(episode: &mut Episode) {
     episode.wait(200, 250);
 }
 
+/// Writes a key that expires soon, in each of the two databases.
+fn expiring_writes(number: u64) -> [Operation; 2] {
+    let key = format!("gone{number}");
+    let ttl = Some(Duration::millis(TTL_MS));
+    let set = redis(format!("SET {key} 1 PX {TTL_MS}"), None, ReadPath::Quorum);
+    [
+        set,
+        Operation::Put {
+            key,
+            value: "1".into(),
+            ttl,
+        },
+    ]
+}
+
 fn set_disks(episode: &mut Episode, factor: u32) {
     for node in episode.servers() {
         episode.act(Action::SlowDisk { node, factor });
     }
 }
 
-fn redis(command: String, (node, path): (Option<NodeId>, ReadPath)) -> Operation {
+fn redis(command: String, node: Option<NodeId>, path: ReadPath) -> Operation {
     Operation::Redis {
         command,
         database: DATABASE,
@@ -88,9 +92,10 @@ fn redis(command: String, (node, path): (Option<NodeId>, ReadPath)) -> Operation
 }
 
 fn server_and_path(episode: &mut Episode) -> (Option<NodeId>, ReadPath) {
-    let follower = Some(episode.follower()).filter(|_| episode.percent(30));
+    let follower = episode.follower();
+    let server = episode.percent(30).then_some(follower);
     let paths = [ReadPath::Quorum, ReadPath::Lease, ReadPath::Stale];
-    (follower, pick(episode.rng, &paths).unwrap_or_default())
+    (server, pick(episode.rng, &paths).unwrap_or_default())
 }
 
 fn typed_read(episode: &mut Episode, key: String) -> Operation {
@@ -129,9 +134,12 @@ fn redis_read(episode: &mut Episode, key: String) -> Operation {
         "DBSIZE",
         "RANDOMKEY",
     ];
-    match pick(episode.rng, &commands).filter(|_| episode.percent(85)) {
-        Some(command) => redis(command.replace("{}", &key), server_and_path(episode)),
-        None => Operation::Watch {
+    match pick(episode.rng, &commands) {
+        Some(command) if episode.percent(85) => {
+            let (node, path) = server_and_path(episode);
+            redis(command.replace("{}", &key), node, path)
+        }
+        _ => Operation::Watch {
             of: vec![key],
             database: DATABASE,
         },
@@ -153,8 +161,10 @@ fn give_up_at_paused_server(episode: &mut Episode) {
         connection,
         node: Some(node),
     };
+
     episode.act(send(1, "SET order new"));
     episode.wait(300, 500);
+
     episode.act(Action::Pause { node });
     // Connection 1 was open before the pause, and connection 2 opens during it.
     for connection in [1, 2] {
@@ -176,6 +186,7 @@ fn alter(episode: &mut Episode) {
     let node = pick(episode.rng, &servers).unwrap_or(episode.leader);
     let client = idle_client(episode, 0);
     let key = String::from("altered");
+
     let write = Operation::Put {
         key: key.clone(),
         value: "right".into(),
@@ -183,11 +194,13 @@ fn alter(episode: &mut Episode) {
     };
     episode.act(write.asked_by(client));
     episode.wait(500, 600);
+
     episode.act(Action::AlterState {
         node,
         key: key.clone(),
     });
     episode.wait(0, 500);
+
     let read = Operation::Get {
         key,
         node: None,

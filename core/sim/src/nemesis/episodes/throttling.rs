@@ -37,6 +37,7 @@ pub(super) fn threaten_lease(episode: &mut Episode) {
         throttle(episode, *node);
     }
     episode.wait(100, 600);
+
     episode.act(Action::Isolate { node: leader });
     episode.wait(0, 30);
     for node in episode.servers() {
@@ -44,6 +45,7 @@ pub(super) fn threaten_lease(episode: &mut Episode) {
             jump(episode, node);
         }
     }
+
     let reader = ClientId(episode.world.current_scenario().clients.count);
     for _ in 0..8 {
         let read = Operation::Get {
@@ -54,6 +56,7 @@ pub(super) fn threaten_lease(episode: &mut Episode) {
         episode.act(read.asked_by(reader));
         episode.wait(5, 40);
     }
+
     episode.wait(300, 1_000);
     episode.act(Action::Heal {});
     for node in throttled {

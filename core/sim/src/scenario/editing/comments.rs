@@ -21,7 +21,8 @@ impl Comments {
     pub fn of(source: &str) -> Comments {
         let tokens = Source::new(source).lex();
         let comments = tokens.filter(|token| token.kind() == TokenKind::Comment);
-        let spans = Vec::from_iter(comments.map(|it| it.span().start()..it.span().end()));
+        let spans =
+            Vec::from_iter(comments.map(|comment| comment.span().start()..comment.span().end()));
         if spans.is_empty() {
             return Comments::default();
         }
@@ -109,7 +110,8 @@ fn named_items(text: &str) -> Vec<Item> {
 /// Returns the indentation before `at`, or `None` if other text precedes it on its line.
 fn indent_before(text: &str, at: usize) -> Option<&str> {
     let before = text[..at].trim_end_matches(' ');
-    (before.is_empty() || before.ends_with('\n')).then(|| &text[before.len()..at])
+    let begins_line = before.is_empty() || before.ends_with('\n');
+    begins_line.then(|| &text[before.len()..at])
 }
 
 /// Tells whether a comment stands in the first or the last line of an item.

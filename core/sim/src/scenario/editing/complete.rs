@@ -2,7 +2,7 @@
 
 use super::cursor::{Cursor, Expected, Scope, cursor};
 use crate::scenario::described::Declared;
-use crate::scenario::parse::{OUTSIDE, TABLES};
+use crate::scenario::parse::{TABLES, TOP_LEVEL};
 use crate::scenario::write::written;
 use crate::scenario::{
     Action, Expect, FieldKind, Operation, Scenario, StoryStage, StoryStep, Verb, bounds, story,
@@ -34,19 +34,20 @@ pub fn complete(text: &str, at: usize) -> (Range<usize>, Vec<Completion>) {
         Expected::Header { is_list } => tables(is_list),
         Expected::Name(scope) => {
             let mut fields = cursor.fields(scope);
-            fields.retain(|it| cursor.scopes[scope].get(it.name).is_none());
-            Vec::from_iter(fields.into_iter().map(|it| {
+            fields.retain(|field| cursor.scopes[scope].get(field.name).is_none());
+            Vec::from_iter(fields.into_iter().map(|field| {
                 let text = if has_value {
-                    it.name.into()
+                    field.name.into()
                 } else {
-                    it.with_example()
+                    field.with_example()
                 };
-                completion(it.name, text, it.about)
+                completion(field.name, text, field.about)
             }))
         }
         Expected::Value(scope, "do") => {
             let row = &cursor.scopes[scope];
-            let verb = |it: &Verb| completion(it.name, cursor.action(it, row), it.about.clone());
+            let verb =
+                |verb: &Verb| completion(verb.name, cursor.action(verb, row), verb.about.clone());
             verbs(row.name).iter().map(verb).collect()
         }
         Expected::Row(_, list @ ("actions" | "operations")) => {
@@ -55,19 +56,23 @@ pub fn complete(text: &str, at: usize) -> (Range<usize>, Vec<Completion>) {
             } else {
                 String::new()
             };
-            let row = |it: &Verb| {
-                let text = format!("{{ {at}do = {} }},", cursor.action(it, &Scope::default()));
-                completion(it.name, text, it.about.clone())
+            let row = |verb: &Verb| {
+                let text = format!("{{ {at}do = {} }},", cursor.action(verb, &Scope::default()));
+                completion(verb.name, text, verb.about.clone())
             };
             verbs(list).iter().map(row).collect()
         }
         Expected::Value(scope, name) | Expected::Row(scope, name) => {
-            let field = cursor.fields(scope).into_iter().find(|it| it.name == name);
+            let field = cursor
+                .fields(scope)
+                .into_iter()
+                .find(|field| field.name == name);
             let is_row = matches!(cursor.expected, Expected::Row(..));
-            let field = field.filter(|it| it.example.starts_with('[') == is_row);
-            let values = field.into_iter().flat_map(|it| it.values);
+            let field = field.filter(|field| field.example.starts_with('[') == is_row);
+            let values = field.into_iter().flat_map(|field| field.values);
             Vec::from_iter(
-                values.map(|it| completion(it.trim_matches('"'), it.clone(), String::new())),
+                values
+                    .map(|value| completion(value.trim_matches('"'), value.clone(), String::new())),
             )
         }
     };
@@ -85,7 +90,9 @@ fn tables(is_list: bool) -> Vec<Completion> {
         return vec![table("steps", String::new())];
     }
     let scenario = Scenario::new("", 0, 1);
-    let settings = scenario.tables().map(|(name, it)| table(name, it.about()));
+    let settings = scenario
+        .tables()
+        .map(|(name, settings)| table(name, settings.about()));
     let others = TABLES
         .into_iter()
         .chain(story::TABLES)
@@ -106,7 +113,7 @@ fn verbs(list: &str) -> Vec<Verb> {
 }
 
 /// A field or a setting. Its values are written as in a file.
-struct Known {
+struct FieldInfo {
     name: &'static str,
     about: String,
     example: String,
@@ -114,17 +121,17 @@ struct Known {
     values: Vec<String>,
 }
 
-impl Known {
+impl FieldInfo {
     fn with_example(&self) -> String {
         format!("{} = {}", self.name, self.example)
     }
 
-    fn of_setting(setting: Setting) -> Known {
+    fn of_setting(setting: Setting) -> FieldInfo {
         let values = match setting.kind {
             SettingKind::Switch => vec!["true", "false"],
             _ => setting.choices,
         };
-        Known {
+        FieldInfo {
             name: setting.name,
             about: setting.about,
             example: written(&setting.default),
@@ -134,16 +141,18 @@ impl Known {
 }
 
 impl Cursor<'_> {
-    fn fields(&self, scope: usize) -> Vec<Known> {
+    fn fields(&self, scope: usize) -> Vec<FieldInfo> {
         let declared = |all: &[Declared]| {
             Vec::from_iter(
                 all.iter()
-                    .map(|(name, about, kind, _)| self.known(name, &prose(about), *kind)),
+                    .map(|(name, about, kind, _)| self.field_info(name, &prose(about), *kind)),
             )
         };
         let scope = &self.scopes[scope];
         match scope.name {
-            "" => Vec::from_iter(OUTSIDE.map(|(name, about, kind)| self.known(name, about, kind))),
+            "" => Vec::from_iter(
+                TOP_LEVEL.map(|(name, about, kind)| self.field_info(name, about, kind)),
+            ),
             "actions" | "operations" => self.fields_of_row(scope),
             "expect" => declared(Expect::FIELDS),
             "story" => declared(StoryStage::FIELDS),
@@ -151,30 +160,34 @@ impl Cursor<'_> {
             "rules" => Vec::from_iter(
                 RuleKind::ALL
                     .iter()
-                    .map(|it| self.known(it.name(), "", FieldKind::Text)),
+                    .map(|rule| self.field_info(rule.name(), "", FieldKind::Text)),
             ),
             name => {
                 let scenario = Scenario::new("", 0, 1);
-                let tables = scenario.tables().into_iter().filter(|it| it.0 == name);
-                let mut settings = Vec::from_iter(tables.flat_map(|it| it.1.settings()));
+                let tables = scenario
+                    .tables()
+                    .into_iter()
+                    .filter(|(table, _)| *table == name);
+                let mut settings = Vec::from_iter(tables.flat_map(|(_, table)| table.settings()));
                 if name == "cache" {
                     settings.extend(AddedConfig::default().settings());
                 }
-                settings.into_iter().map(Known::of_setting).collect()
+                settings.into_iter().map(FieldInfo::of_setting).collect()
             }
         }
     }
 
-    fn fields_of_row(&self, row: &Scope<'_>) -> Vec<Known> {
-        let at = (row.name == "actions")
-            .then(|| self.known("at", "When it happens.", FieldKind::Duration));
-        let mut fields = Vec::from_iter(at);
-        fields.push(self.known("do", "What happens.", FieldKind::Text));
+    fn fields_of_row(&self, row: &Scope<'_>) -> Vec<FieldInfo> {
+        let mut fields = Vec::new();
+        if row.name == "actions" {
+            fields.push(self.field_info("at", "When it happens.", FieldKind::Duration));
+        }
+        fields.push(self.field_info("do", "What happens.", FieldKind::Text));
         let verb = verbs(row.name)
             .into_iter()
-            .find(|it| row.get("do") == Some(it.name));
-        let own = verb.into_iter().flat_map(|it| it.fields);
-        fields.extend(own.map(|it| self.known(it.name, &it.about, it.kind)));
+            .find(|verb| row.get("do") == Some(verb.name));
+        let own = verb.into_iter().flat_map(|verb| verb.fields);
+        fields.extend(own.map(|field| self.field_info(field.name, &field.about, field.kind)));
         fields
     }
 
@@ -184,8 +197,9 @@ impl Cursor<'_> {
         let lacking = verb
             .fields
             .iter()
-            .filter(|it| !it.optional && row.get(it.name).is_none());
-        let lacking = lacking.map(|it| self.known(it.name, "", it.kind).with_example());
+            .filter(|field| !field.optional && row.get(field.name).is_none());
+        let lacking =
+            lacking.map(|field| self.field_info(field.name, "", field.kind).with_example());
         let all = Vec::from_iter([written(verb.name)].into_iter().chain(lacking));
         all.join(if row.is_row || row.name.is_empty() {
             ", "
@@ -197,29 +211,19 @@ impl Cursor<'_> {
     /// Returns the time of the action before the cursor.
     fn last_time(&self) -> &str {
         let mut rows = self.scopes[..self.before].iter().rev();
-        rows.find_map(|it| it.get("at")).unwrap_or("1s")
+        rows.find_map(|row| row.get("at")).unwrap_or("1s")
     }
 
     /// Describes a field, with an example and the values that fit this file's servers and clients.
-    fn known(&self, name: &'static str, about: &str, kind: FieldKind) -> Known {
-        let numbered = |letter: char, table: &str, count: &str| {
-            let table = self.scopes.iter().find(|it| it.name == table);
-            let count = table
-                .and_then(|it| it.get(count)?.parse().ok())
-                .unwrap_or(1);
-            Vec::from_iter(
-                (1..=bounds::NODES.min(count)).map(|number| format!("\"{letter}{number}\"")),
-            )
-        };
-
+    fn field_info(&self, name: &'static str, about: &str, kind: FieldKind) -> FieldInfo {
         let values = match (name, kind) {
             (_, FieldKind::Server | FieldKind::Servers | FieldKind::Groups) => {
-                numbered('n', "", "nodes")
+                self.numbered_names('n', "", "nodes")
             }
-            (_, FieldKind::Client) => numbered('c', "clients", "count"),
+            (_, FieldKind::Client) => self.numbered_names('c', "clients", "count"),
             ("on", FieldKind::Text) => [
-                numbered('n', "", "nodes"),
-                numbered('c', "clients", "count"),
+                self.numbered_names('n', "", "nodes"),
+                self.numbered_names('c', "clients", "count"),
             ]
             .concat(),
             ("event", _) => story::EVENTS.map(written).into(),
@@ -238,11 +242,20 @@ impl Cursor<'_> {
             FieldKind::Keep => "\"nothing\"",
             _ => values.first().map_or("\"\"", String::as_str),
         };
-        Known {
+        FieldInfo {
             name,
             about: about.into(),
             example: example.into(),
             values,
         }
+    }
+
+    /// Returns names such as `"n1"`, as many as the field `count` of `table` says.
+    fn numbered_names(&self, letter: char, table: &str, count: &str) -> Vec<String> {
+        let table = self.scopes.iter().find(|scope| scope.name == table);
+        let count = table
+            .and_then(|scope| scope.get(count)?.parse().ok())
+            .unwrap_or(1);
+        Vec::from_iter((1..=bounds::NODES.min(count)).map(|number| format!("\"{letter}{number}\"")))
     }
 }

@@ -32,7 +32,8 @@ pub(super) struct Scope<'a> {
 
 impl<'a> Scope<'a> {
     pub fn get(&self, name: &str) -> Option<&'a str> {
-        self.fields.iter().find(|it| it.0 == name).map(|it| it.1)
+        let (_, value) = self.fields.iter().find(|(field, _)| *field == name)?;
+        Some(value)
     }
 }
 
@@ -71,7 +72,8 @@ pub(super) fn cursor(text: &str, at: usize) -> Cursor<'_> {
                     Some((expected, span.start..at))
                 }
                 _ if is_word(kind) && is_inside => Some((expected, span)),
-                _ => (span.end > at || kind == TokenKind::Eof).then_some((expected, at..at)),
+                _ if span.end > at || kind == TokenKind::Eof => Some((expected, at..at)),
+                _ => None,
             };
         }
         expected = reader.after(expected, kind, raw.trim_matches(['"', '\'']));

@@ -38,8 +38,8 @@ pub fn locate(text: &str, error: &ScenarioError) -> (Range<usize>, String) {
 }
 
 fn span_of(items: &[Item], path: &str) -> Range<usize> {
-    let item = items.iter().find(|it| it.path == path);
-    item.map_or(0..0, |it| it.span.clone())
+    let item = items.iter().find(|item| item.path == path);
+    item.map_or(0..0, |item| item.span.clone())
 }
 
 /// Returns the field or the word that begins at the error's column.
@@ -49,7 +49,8 @@ fn pointed_at(text: &str, error: &SyntaxError) -> Range<usize> {
     let before = text[line..].chars().take(error.column as usize - 1);
     let start = line + before.map(char::len_utf8).sum::<usize>();
     let is_value = text[start..].starts_with(['"', '\'', '[']);
-    let is_meant = |it: &Item| it.span.start == start || (is_value && it.span.contains(&start));
+    let is_meant =
+        |item: &Item| item.span.start == start || (is_value && item.span.contains(&start));
     if let Some(item) = items(text).into_iter().rfind(is_meant) {
         return item.span;
     }
@@ -61,21 +62,24 @@ fn pointed_at(text: &str, error: &SyntaxError) -> Range<usize> {
 /// for the one that conflicts with it.
 fn named_by(text: &str, error: &ConfigError) -> Range<usize> {
     let items = items(text);
-    let is_named = |it: &&Item| {
-        let name = it.path.split_once('.');
+    let is_named = |item: &&Item| {
+        let name = item.path.split_once('.');
         name.is_some_and(|(_, name)| name.contains('_') && error.accepted.contains(name))
     };
-    let found = (items.iter().find(|it| it.path == error.field))
+    let found = (items.iter().find(|item| item.path == error.field))
         .or_else(|| items.iter().find(is_named))
-        .or_else(|| items.iter().find(|it| error.field.contains(&it.path)));
-    found.map_or(0..0, |it| it.span.clone())
+        .or_else(|| items.iter().find(|item| error.field.contains(&item.path)));
+    found.map_or(0..0, |item| item.span.clone())
 }
 
 /// Returns the place of each field, table and row, by its path.
 pub(super) fn spans(text: &str) -> SmallMap<String, Range<usize>> {
     let mut items = items(text);
     items.sort_by(|one, other| one.path.cmp(&other.path));
-    items.into_iter().map(|it| (it.path, it.span)).collect()
+    items
+        .into_iter()
+        .map(|item| (item.path, item.span))
+        .collect()
 }
 
 /// Returns the time and the place of each action, in the order in which they happen.
@@ -104,7 +108,7 @@ pub fn with_step(
     }
 
     let items = items(&text);
-    let start_of = |path: &str| Some(items.iter().find(|it| it.path == path)?.span.start);
+    let start_of = |path: &str| Some(items.iter().find(|item| item.path == path)?.span.start);
     let next = start_of(&format!("steps.{before}"));
     let fields = lines(|to| step.write_fields(to));
     if start_of("steps.0").is_some_and(|first| text[first..].starts_with('{')) {

@@ -1,7 +1,7 @@
 //! The fields of a file, for the manual.
 
 use crate::scenario::described::Declared;
-use crate::scenario::parse::OUTSIDE;
+use crate::scenario::parse::TOP_LEVEL;
 use crate::scenario::{Answer, Expect, FieldKind, Question, StoryStage, StoryStep, Task};
 use flotilla_types::prose;
 
@@ -9,7 +9,7 @@ use flotilla_types::prose;
 /// of a file is the table `""`.
 #[must_use]
 pub fn fields_of(table: &str) -> Vec<(&'static str, FieldKind, String)> {
-    let outside = OUTSIDE.map(|(name, about, kind)| (name, about, kind, true));
+    let outside = TOP_LEVEL.map(|(name, about, kind)| (name, about, kind, true));
     let fields: &[Declared] = match table {
         "" => &outside,
         "expect" => Expect::FIELDS,

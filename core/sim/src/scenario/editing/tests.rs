@@ -10,7 +10,7 @@ const HEAD: &str = with_header!("name = \"Größe\"\nend = \"3s\"\nnodes = 3\n")
 /// What an error marks.
 fn marked(rest: &str) -> String {
     let text = format!("{HEAD}{rest}");
-    let read = Scenario::parse(&text).and_then(|it| Story::parse(&text, &it));
+    let read = Scenario::parse(&text).and_then(|scenario| Story::parse(&text, &scenario));
     text[locate(&text, &read.expect_err("it is wrong")).0].into()
 }
 
@@ -61,7 +61,8 @@ fn servers_and_clients_are_named_by_number_or_as_in_the_page() {
              [[steps]]\ntitle = \"a\"\ntext = \"b\"\nevent = \"crashed\"\non = {server}"
         )
     };
-    let read = |text: String| Scenario::parse(&text).and_then(|it| Story::parse(&text, &it));
+    let read =
+        |text: String| Scenario::parse(&text).and_then(|scenario| Story::parse(&text, &scenario));
     let by_number = read(text("2", "1")).expect("it is right");
     assert_eq!(read(text("\"n2\"", "\"c1\"")), Ok(by_number));
     assert!(read(text("\"c2\"", "1")).is_err());
@@ -72,8 +73,8 @@ fn completed(rest: &str, name: &str) -> String {
     let mut text = format!("{HEAD}{}", rest.replace('|', ""));
     let at = rest.find('|');
     let (word, all) = complete(&text, HEAD.len() + at.expect("it has a cursor"));
-    let Some(chosen) = all.iter().find(|it| it.name == name) else {
-        return Vec::from_iter(all.into_iter().map(|it| it.name)).join(" ");
+    let Some(chosen) = all.iter().find(|completion| completion.name == name) else {
+        return Vec::from_iter(all.into_iter().map(|completion| completion.name)).join(" ");
     };
     text.replace_range(word, &chosen.text);
     text.split_off(HEAD.len())
@@ -146,7 +147,7 @@ fn completions_fit_their_place() {
 fn a_completed_action_has_all_that_it_needs() {
     for verb in Action::all_verbs() {
         let text = format!("{HEAD}{}", completed("actions = [|]", verb.name));
-        let error = Scenario::parse(&text).err().map(|it| it.to_string());
+        let error = Scenario::parse(&text).err().map(|error| error.to_string());
         let error = error.unwrap_or_default();
         assert!(
             !error.contains("` needs `") && !error.contains("can't read"),
@@ -235,7 +236,7 @@ proptest! {
         text.replace_range(at..COMMENTED.len().min(at + removed), &typed);
         prop_assert!(text.get(complete(&text, at + typed.len()).0).is_some());
         match Scenario::parse(&text) {
-            Ok(it) => prop_assert_eq!(Scenario::parse(&Comments::of(&text).added_to(&it.to_toml())), Ok(it)),
+            Ok(scenario) => prop_assert_eq!(Scenario::parse(&Comments::of(&text).added_to(&scenario.to_toml())), Ok(scenario)),
             Err(error) => prop_assert!(text.get(locate(&text, &error).0).is_some()),
         }
     }

@@ -79,6 +79,7 @@ fn workload() -> impl Strategy<Value = Workload> {
     );
     let amounts = (0u64..=400, 1u64..100, 0u64..1_000, 0u64..1_000, 0u64..=100);
     let ends = (of(client()), of(1u64..1_000_000), names(), ttl());
+
     (ways, amounts, ends).prop_map(|(ways, amounts, ends)| {
         let (gaps, distribution, path, [long_tail, read_through]) = ways;
         let (skew, shift_every, value_least, more, reads_percent) = amounts;
@@ -141,6 +142,7 @@ fn impossible_requests_are_refused_at_their_place() {
         "{ at = \"2s\", do = \"workload\", rate = 10000, keys = 5, for = \"200s\" }",
         "{ at = \"2s\", do = \"stop_workload\", client = 0 }",
     ];
+
     check(
         &rows.map(|row| (row, acting(row))),
         &expect![[r#"

@@ -113,6 +113,7 @@ fn a_link_has_its_own_loss() {
 #[test]
 fn a_sender_drops_messages_while_too_much_waits_for_one_link() {
     let mut world = world(&[SITES]);
+
     for (link, bytes) in [
         ((1, 3), 20 << 20),
         ((1, 3), 12 << 20),
@@ -121,6 +122,7 @@ fn a_sender_drops_messages_while_too_much_waits_for_one_link() {
     ] {
         send(&mut world, link, bytes);
     }
+
     assert_eq!(arrivals(&world).len(), 3);
     let last = &world.events.last().unwrap().kind;
     assert!(
@@ -153,6 +155,7 @@ fn wrong_links_and_sites_say_what_would_be_right() {
         let error = action(&format!("do = \"set_link\", from = 1, {fields}")).unwrap_err();
         assert!(error.contains(expected), "{error}");
     }
+
     for (sites, expected) in [
         ("a = [1], b = [1]", "in no other site"),
         ("a = [5]", "1 to 4"),
@@ -162,6 +165,7 @@ fn wrong_links_and_sites_say_what_would_be_right() {
         let error = Scenario::parse(&format!("{HEAD}sites = {{ {sites} }}")).unwrap_err();
         assert!(error.to_string().contains(expected), "{error}");
     }
+
     let why = ActionRefusal::NoSuchSite {
         site: "north".into(),
     };

@@ -51,6 +51,7 @@ fn measure(scenario: Scenario, is_done: impl Fn(&World) -> bool) -> Outcome {
     let mut world = World::of(Arc::new(scenario));
     let mut outcome = Outcome::default();
     super::run(&mut world, begin.since(Instant::ZERO));
+
     while !outcome.has_ended && world.now() < end {
         for event in world.take_step().unwrap().events {
             match event.kind {
@@ -79,6 +80,7 @@ fn measure(scenario: Scenario, is_done: impl Fn(&World) -> bool) -> Outcome {
         }
         outcome.has_ended = is_done(&world);
     }
+
     outcome.took = world.now().since(begin);
     outcome
 }
@@ -100,12 +102,14 @@ fn catch_up((kilobytes, mbits, round_trip): (u64, u64, u64), by_snapshot: bool) 
         {{ at = "2950ms", do = "restart", node = 3 }},
         {{ at = "3s", {values}, client = 2, rate = {rate} }}"#
     ));
+
     // The first entries come from the disk, and most from memory.
     scenario.server.raft.memory_bytes = kilobytes * 800;
     if by_snapshot {
         // The leader takes the next one while this one is in flight.
         scenario.server.snapshot.log_bytes = kilobytes * 100;
     }
+
     let outcome = measure(scenario, |world| {
         let leader = world.member(NodeId(1)).unwrap();
         let follower = world.member(N3).unwrap();
@@ -150,12 +154,12 @@ fn heartbeats_overtake_large_entries_whose_writers_wait_in_turn() {
     };
     let writes = r#"{ at = "3s", do = "workload", for = "1s", rate = 6, gaps = "constant", keys = 9, reads_percent = 0, value_least = 60000, value_most = 60000 }"#;
     let mut scenario = scenario(&[link(2), link(3), writes.into()].join(", "));
-    (
-        scenario.server.raft.append_bytes,
-        scenario.server.raft.uncommitted_bytes,
-    ) = (10_000, 100_000);
+    scenario.server.raft.append_bytes = 10_000;
+    scenario.server.raft.uncommitted_bytes = 100_000;
     scenario.end = Instant(11_000_000);
+
     let outcome = measure(scenario, |_| false);
+
     assert_eq!((outcome.pre_votes, outcome.retries), (0, 0));
     assert!(
         (12 * 60_000..13 * 60_000).contains(&outcome.bytes),
@@ -176,9 +180,11 @@ fn a_leader_that_is_far_from_all_others_steps_down() {
             .replace("DELAY", &ms.to_string())
             .replace("3s", &format!("{}ms", 3_000 + 10 * ms))
     });
+
     let outcome = measure(scenario(&steps.join(", ")), |world| {
         world.leader().is_some_and(|leader| leader != NodeId(1))
     });
+
     assert!(
         (Duration::secs(2)..Duration::secs(10)).contains(&outcome.took),
         "{outcome:?}"

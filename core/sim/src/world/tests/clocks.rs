@@ -83,7 +83,13 @@ fn timers_fire_at_the_first_moment_after_their_deadline() {
         ];
         scenario.actions = actions.map(|action| at(700, action)).to_vec();
     });
-    let deadline = |world: &World, id| world.node(id).replica().and_then(|r| r.deadline());
+    let deadline = |world: &World, id| {
+        world
+            .node(id)
+            .replica()
+            .and_then(|replica| replica.deadline())
+    };
+
     let mut woken = 0;
     let end = Instant(3_000_000);
     while world.next_time().is_some_and(|time| time <= end) {
@@ -99,6 +105,7 @@ fn timers_fire_at_the_first_moment_after_their_deadline() {
         assert_eq!(step.time, needed, "{id}");
         woken += 1;
     }
+
     assert!(woken > 50, "{woken}");
 }
 
@@ -143,6 +150,7 @@ fn jumping(action: Action) -> (World, Vec<Step>) {
 #[test]
 fn a_clock_jump_forward_fires_timers_at_once() {
     let (world, steps) = jumping(forward(N1, 400));
+
     let jumped = steps
         .iter()
         .position(|step| matches!(step.cause, Cause::Action(_)));
@@ -155,6 +163,7 @@ fn a_clock_jump_forward_fires_timers_at_once() {
     assert_eq!(jump.events[0].kind, set);
     assert_eq!(steps[next].cause, Cause::Deadline(N1));
     assert_eq!(steps[next].time, Instant(jump.time.0 + 1));
+
     let found = found(&steps);
     assert!(
         matches!(found[..], [(_, ClockJump::Forward { late })] if late > Duration::millis(300)),
@@ -177,11 +186,13 @@ fn a_clock_jump_back_is_detected_at_the_next_input() {
         [],
         "it only sees that its next heartbeat is later"
     );
+
     let mut three = super::world(|scenario| {
         let jumps = [1, 2, 3].map(|id| at(1_000, back(NodeId(id), 400)));
         scenario.actions.splice(0..0, jumps);
     });
     let steps = run(&mut three, Duration::secs(4));
+
     let found = found(&steps);
     let backwards = found
         .iter()
@@ -204,7 +215,9 @@ fn a_clock_runs_on_while_its_server_is_down() {
             at(2_000, Action::Restart { node: N2 }),
         ]);
     });
+
     run(&mut world, Duration::secs(3));
+
     assert_eq!(world.node(N2).runs(), 2);
     let mut expected = Clock::default();
     expected.set_drift(Instant(1_200_001), 100_000);
@@ -215,6 +228,7 @@ fn a_clock_runs_on_while_its_server_is_down() {
         apart < 10,
         "actions of one moment are microseconds apart: {shown}"
     );
+
     let deadline = world
         .node(N2)
         .replica()

@@ -12,24 +12,25 @@ const CAPACITY: u64 = 64 << 10;
 
 /// Forty writes of four kilobytes to one key, on disks that have room for sixteen of them.
 fn small(change: impl FnOnce(&mut Scenario)) -> World {
-    let put = |n: u64| -> TimedAction {
-        let client = ClientId(1);
-        let key = "k".into();
-        let value = n.to_string().repeat(4_096 / n.to_string().len());
-        let put = Operation::Put {
-            key,
-            value,
-            ttl: None,
-        }
-        .asked_by(client);
-        at(1_000 + n, put)
-    };
     world(|scenario| {
         scenario.disk.capacity_bytes = Capacity::Bytes(CAPACITY);
         scenario.server.storage.segment_bytes = 8 << 10;
-        scenario.actions = (0..40).map(put).collect();
+        scenario.actions = (0..40).map(large_put).collect();
         change(scenario);
     })
+}
+
+fn large_put(n: u64) -> TimedAction {
+    let client = ClientId(1);
+    let key = "k".into();
+    let value = n.to_string().repeat(4_096 / n.to_string().len());
+    let put = Operation::Put {
+        key,
+        value,
+        ttl: None,
+    }
+    .asked_by(client);
+    at(1_000 + n, put)
 }
 
 fn used(world: &World) -> Vec<u64> {
@@ -41,6 +42,7 @@ fn used(world: &World) -> Vec<u64> {
 fn a_full_disk_stops_its_server() {
     let mut world = small(|_| ());
     let steps = run(&mut world, Duration::secs(4));
+
     let events = steps.iter().flat_map(|step| &step.events);
     let full = |error: &DiskError| matches!(error, DiskError::Full { .. });
     let is_full = |error: &StopError| matches!(error, StopError::Disk(error) if full(error));
@@ -50,12 +52,14 @@ fn a_full_disk_stops_its_server() {
     };
     let warnings = events.clone().filter(|event| is_warning(&event.kind));
     assert_eq!(warnings.count(), 3, "every server warns in time");
+
     let stops = events
         .filter(|event| matches!(&event.kind, SimEventKind::Stopped { error } if is_full(error)));
     assert!(stops.count() >= 2, "no quorum is left");
     let failed = |status: &Status| matches!(status, Status::Failed(Failure::Disk(e)) if full(e));
     let failed = world.nodes().iter().filter(|node| failed(node.status()));
     assert!(failed.count() >= 2, "a server stops without a disk");
+
     let used = used(&world);
     assert!(used.iter().all(|bytes| *bytes <= CAPACITY), "{used:?}");
     assert!(world.clients()[0].queued() > 0, "no server can answer");
@@ -100,6 +104,7 @@ fn a_follower_gets_a_snapshot_if_the_leaders_log_is_damaged() {
     let oldest = oldest.expect("a log has a segment");
     let file = oldest.file();
     let offset = oldest.len / 2;
+
     world.add_action(at(
         2_950,
         Action::Corrupt {
@@ -110,6 +115,7 @@ fn a_follower_gets_a_snapshot_if_the_leaders_log_is_damaged() {
         },
     ));
     run(&mut world, Duration::secs(6));
+
     let applied = |id| replica(&world, id).applied();
     assert_eq!(applied(follower), applied(node));
     assert_eq!(world.node(follower).snapshots_installed(), 1);
@@ -125,9 +131,11 @@ fn a_follower_gets_old_entries_from_the_leaders_disk() {
         let replica = world.node(id).replica().expect("it runs");
         replica.raft().log().clone()
     };
+
     let held = log(&world, leader);
     let in_memory = held.last().index.since(held.disk_only());
     assert!(held.len() > 40 && in_memory <= 3, "{in_memory} entries");
+
     run(&mut world, Duration::secs(4));
     let own = log(&world, node);
     let theirs = log(&world, leader);
@@ -166,6 +174,7 @@ fn a_follower_catches_up_whenever_it_crashed() {
 fn a_server_starts_without_an_old_snapshot() {
     let mut world = small(|scenario| scenario.server.snapshot.entries = 4);
     run(&mut world, Duration::secs(3));
+
     let node = NodeId(1);
     let files = world.node(node).device().disk().list().into_iter();
     let names = files.map(|info| info.name);
@@ -173,6 +182,7 @@ fn a_server_starts_without_an_old_snapshot() {
     let [file, _] = &snapshots[..] else {
         panic!("two are kept, not {snapshots:?}")
     };
+
     let file = file.clone();
     world.add_action(at(3_100, Action::crash(node)));
     world.add_action(at(3_200, Action::RemoveFile { node, file }));
@@ -187,6 +197,7 @@ fn a_server_starts_without_an_old_snapshot() {
     };
     world.add_action(at(4_000, write));
     run(&mut world, Duration::secs(6));
+
     let server = world.node(node);
     let replica = server.replica();
     let replica = replica.unwrap_or_else(|| panic!("it runs: {:?}", server.status()));
@@ -228,7 +239,7 @@ fn a_server_stops_if_a_majority_lost_committed_entries() {
         } => Some(conflict.clone()),
         _ => None,
     };
-    let conflict = kinds.find_map(|one| conflict(&one.kind));
+    let conflict = kinds.find_map(|event| conflict(&event.kind));
     let conflict = conflict.expect("the leader contradicts it");
     assert!(conflict.sent.index <= conflict.commit);
     let mut files = disk(&world).into_iter().zip(before);
@@ -242,7 +253,7 @@ fn a_server_stops_if_a_majority_lost_committed_entries() {
         world
             .node(id)
             .replica()
-            .map(|r| (r.applied_digest(), r.raft().standing()))
+            .map(|replica| (replica.applied_digest(), replica.raft().standing()))
     };
     assert_eq!(standing(last), standing(NodeId(1)));
     assert!(standing(last).is_some());

@@ -66,6 +66,7 @@ fn a_kill_keeps_the_page_cache_and_a_crash_loses_it() {
     let mut world = slow(&[(ms, Action::Kill { node: N1 }), (ms + 100, crash)]);
     run(&mut world, Duration::millis(ms - 1));
     let before = disk_bytes(&world, N1);
+
     let steps = run(&mut world, Duration::millis(ms + 50));
     let killed = kinds(&steps).find_map(|kind| match kind {
         SimEventKind::Killed { unsynced } => Some(*unsynced),
@@ -74,6 +75,7 @@ fn a_kill_keeps_the_page_cache_and_a_crash_loses_it() {
     let unsynced = killed.expect("it ran");
     assert!(unsynced > 0 && disk_bytes(&world, N1) >= before);
     assert!(world.node(N1).is_powered() && world.node(N1).replica().is_none());
+
     let before_crash = disk_bytes(&world, N1);
     let steps = run(&mut world, Duration::millis(ms + 150));
     assert!(refusals(&steps).is_empty(), "its machine has power to lose");
@@ -93,6 +95,7 @@ fn a_crash_keeps_what_its_action_says() {
         let report = &world.node(N1).last_crash().expect("it crashed").report;
         (report.lost.bytes, report.kept, survived)
     };
+
     let (all, none, survived) = left(Keep::Nothing);
     assert!(all > 10 && none == 0 && !survived);
     assert_eq!(left(Keep::Drawn), (all, 0, false), "as the settings say");
@@ -110,6 +113,7 @@ fn survivors_are_drawn_from_the_settings() {
     let mut whole = 0;
     let mut torn = 0;
     let mut gone = 0;
+
     for seed in 0..600 {
         let ms = 1_050 + seed % 50;
         let mut world = world(|scenario| {
@@ -127,6 +131,7 @@ fn survivors_are_drawn_from_the_settings() {
             (_, _) => torn += 1,
         }
     }
+
     assert!(
         whole > 15 && torn > 15 && gone > 15,
         "{whole} {torn} {gone}"
@@ -145,7 +150,9 @@ fn a_failed_sync_stops_a_server_but_a_slow_disk_does_not() {
             },
         ),
     ]);
+
     run(&mut world, Duration::secs(4));
+
     let failed = |status: &Status| {
         matches!(
             status,
@@ -207,7 +214,9 @@ fn impossible_faults_are_refused_with_a_reason() {
             },
         ),
     ]);
+
     let steps = run(&mut world, Duration::secs(4));
+
     let len = world.node(N1).device().disk().list()[0].len;
     let must_not = ActionRefusal::MustNotRun { node: N1 }.to_string();
     let expected = [
@@ -242,9 +251,11 @@ fn a_saved_disk_is_restored() {
             },
         ),
     ]);
+
     run(&mut world, Duration::millis(2_900));
     let grown = disk_bytes(&world, N1);
     run(&mut world, Duration::secs(4));
+
     let kept = &world.saved_disks()["old"];
     assert_eq!((kept.of, kept.saved_at), (N1, Instant(1_100_000)));
     assert_eq!(disk_bytes(&world, N1), kept.disk.bytes());

@@ -20,8 +20,8 @@ fn ended(text: &str) -> (World, Vec<String>) {
     let mut world = World::of(scenario.into());
     let events = run(&mut world, Duration::secs(6))
         .into_iter()
-        .flat_map(|it| it.events);
-    let refusals = events.filter_map(|it| match it.kind {
+        .flat_map(|step| step.events);
+    let refusals = events.filter_map(|event| match event.kind {
         SimEventKind::ActionRefused { why } => Some(why.to_string()),
         _ => None,
     });
@@ -42,7 +42,11 @@ fn clients_find_a_cluster_whose_servers_were_all_replaced() {
             "clients.connections = {connections}\n[expect]\nvoters = [4, 5, 6]\nkeys = 2\nanswered = true"
         );
         let (world, refusals) = ended(&text(level, actions, &tables));
-        let unmet = Vec::from_iter(crate::expectations(&world).into_iter().filter(|it| !it.met));
+        let unmet = Vec::from_iter(
+            crate::expectations(&world)
+                .into_iter()
+                .filter(|expectation| !expectation.met),
+        );
         assert!(
             unmet.is_empty() && refusals.is_empty(),
             "{level}, {connections}: {unmet:?} {refusals:?}"
@@ -60,6 +64,7 @@ fn a_server_that_is_refused_does_not_exist() {
         { at = '2s', do = 'add_server', replaces = 3 }"
         .to_owned();
     actions += &", { at = '3s', do = 'add_server' }".repeat(6);
+
     let (world, refusals) = ended(&text(NEWEST, &actions, ""));
     assert_eq!(
         refusals,
@@ -72,6 +77,7 @@ fn a_server_that_is_refused_does_not_exist() {
         ]
     );
     assert_eq!(world.nodes().len(), 9);
+
     let early = Scenario::parse(&text(NEWEST, "{ at = '1s', do = 'crash', node = 4 }", ""));
     assert!(
         early
@@ -94,8 +100,10 @@ fn links_follow_their_servers_from_site_to_site() {
             .latency
             .is_some()
     };
+
     let (world, _) = ended(&text(NEWEST, actions, "sites.a = [1, 2, 3]"));
     assert_eq!([2, 3, 4].map(|to| is_slow(&world, to)), [false, true, true]);
+
     let anew = "{ at = '2s', do = 'set_site', name = 'b', nodes = [] }, { at = '2s', do = 'set_site', name = 'b', nodes = [2] }";
     let (world, _) = ended(&text(
         4,

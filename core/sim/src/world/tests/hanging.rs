@@ -46,8 +46,8 @@ fn commit(world: &World) -> Index {
 fn alert(world: &World, node: NodeId, kind: AlertKind) -> Option<Alert> {
     let raised = world.node(node).raised_alerts().iter();
     raised
-        .map(|it| it.alert.clone())
-        .find(|it| it.kind() == kind)
+        .map(|raised| raised.alert.clone())
+        .find(|alert| alert.kind() == kind)
 }
 
 fn has_alert(world: &World, node: NodeId) -> bool {
@@ -107,7 +107,7 @@ fn removes(world: &World, node: NodeId) -> bool {
     world.add_action(TimedAction { at, action });
     let steps = run(&mut world, Duration(at.0 + 10_000));
     let mut events = steps.iter().flat_map(|step| &step.events);
-    events.any(|it| matches!(it.kind, SimEventKind::OrderAccepted { .. }))
+    events.any(|event| matches!(event.kind, SimEventKind::OrderAccepted { .. }))
 }
 
 /// The servers that have the alert, and those that are not ready.
@@ -163,8 +163,9 @@ fn it_also_hands_over_if_writes_wait_for_its_snapshot_and_its_log_is_idle() {
         world
             .node(node)
             .replica()
-            .is_some_and(|it| it.is_writing_snapshot())
+            .is_some_and(|replica| replica.is_writing_snapshot())
     };
+
     // The snapshot's sync outlasts the writes that the log may take meanwhile.
     world.add_action(at(
         1_000,
@@ -186,12 +187,14 @@ fn it_also_hands_over_if_writes_wait_for_its_snapshot_and_its_log_is_idle() {
         };
         world.add_action(at(ms, Action::Ask { client, operation }));
     }
+
     run(&mut world, Duration::millis(1_500));
     let replica = world.node(node).replica().expect("it runs");
     assert!(is_writing(&world) && replica.log_write().is_none());
+
     let steps = run(&mut world, Duration::secs(5));
     let mut events = steps.iter().flat_map(|step| &step.events);
-    let work = events.find_map(|it| match it.kind {
+    let work = events.find_map(|event| match event.kind {
         SimEventKind::Replica(Event::MakesWay { work, .. }) => Some(work),
         _ => None,
     });
@@ -223,7 +226,7 @@ fn a_follower_whose_disk_hangs_is_not_ready_and_never_leads() {
     run(&mut world, Duration::millis(4_500));
     assert!(alert(&world, leader, AlertKind::QuorumAtRisk).is_some());
     assert_eq!(
-        followers(leader).map(|it| removes(&world, it)),
+        followers(leader).map(|follower| removes(&world, follower)),
         [true, false]
     );
 }
@@ -245,6 +248,7 @@ fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
             },
         ));
     }
+
     write(&mut world, [1_100, 1_300, 4_000]);
     let mut alerts = 0;
     for tenths in 20..300 {
@@ -258,6 +262,7 @@ fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
         );
         alerts += with_alert.len();
     }
+
     assert!(alerts > 0);
 }
 
@@ -270,12 +275,14 @@ fn if_all_disks_hang_each_server_says_so_and_the_leader_hands_over_once_the_othe
             world.add_action(at(10_000, Action::ResumeDisk { node }));
         }
     }
+
     write(&mut world, [1_001]);
     run(&mut world, Duration::secs(9));
     assert_eq!(
         (world.leader(), troubled(&world)),
         (Some(leader), [ALL.to_vec(), ALL.to_vec()])
     );
+
     run(&mut world, Duration::secs(19));
     assert!(world.leader().is_some_and(|next| next != leader));
 }
@@ -306,6 +313,7 @@ fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() 
             },
         ));
     }
+
     write(&mut world, (1_050..1_250).step_by(10));
     let mut lag = 0;
     for tenths in 20..450 {
@@ -314,6 +322,7 @@ fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() 
         let applied = |node| world.node(node).replica().expect("it runs").applied().index;
         lag += u64::from(ALL.into_iter().any(|node| applied(node) < commit(&world)));
     }
+
     assert!(lag > 30, "some follower lags in {lag} tenths of a second");
 }
 
@@ -324,8 +333,10 @@ fn if_the_disks_of_both_followers_hang_the_leader_stays_and_names_them() {
         &mut world,
         "{ at = '1s', do = 'hang_disk', node = F }, { at = '1s', do = 'hang_disk', node = G }",
     );
+
     write(&mut world, [1_001]);
     run(&mut world, Duration::secs(8));
+
     assert_eq!(
         (world.leader(), &troubled(&world)[1]),
         (Some(leader), &ALL.to_vec())
@@ -361,6 +372,7 @@ fn a_throttled_leader_makes_way_and_if_all_are_throttled_the_next_change_waits()
     let throttle = |node| {
         format!("{{ at = '1s', do = 'throttle', node = {node}, runs = '30ms', stands = '90ms' }},")
     };
+
     for level in 2..=NEWEST {
         let (mut world, leader) = like_real(level, "20ms");
         let write = "{ at = '2s', do = 'send', client = 1, node = F, lines = ['SET k v'] }";
@@ -372,12 +384,13 @@ fn a_throttled_leader_makes_way_and_if_all_are_throttled_the_next_change_waits()
         );
         assert_ne!(world.leader(), Some(leader));
     }
+
     let (mut world, _) = like_real(NEWEST, "20ms");
     plan(&mut world, &["L", "F", "G"].map(throttle).concat());
     let steps = run(&mut world, Duration::secs(50));
     let events = steps.iter().flat_map(|step| &step.events);
     let changes =
-        events.filter(|it| matches!(it.kind, SimEventKind::Replica(Event::MakesWay { .. })));
+        events.filter(|event| matches!(event.kind, SimEventKind::Replica(Event::MakesWay { .. })));
     assert_eq!(changes.count(), 1);
 }
 
@@ -390,6 +403,7 @@ fn the_bytes_of_an_entry_on_slow_links_are_progress() {
     let value = "v".repeat(60_000);
     let write = format!("{{ at = '2s', do = 'put', client = 1, key = 'k', value = '{value}' }}");
     plan(&mut world, &(slow("F") + &slow("G") + &write));
+
     for second in 3..11 {
         run(&mut world, Duration::secs(second));
         assert_eq!(
@@ -398,6 +412,7 @@ fn the_bytes_of_an_entry_on_slow_links_are_progress() {
             "{second} s"
         );
     }
+
     let raft = world.node(leader).replica().expect("it runs").raft();
     assert!(
         raft.commit() < raft.log().last().index,
@@ -417,6 +432,7 @@ fn writes_without_success_raise_an_alert_although_their_bytes_move() {
             {{ at = '2s', do = 'send', client = 1, node = L, lines = ['SET k {value}'] }}"
         ),
     );
+
     for (ms, is_raised) in [(11_900, false), (13_500, true), (30_000, false)] {
         run(&mut world, Duration::millis(ms));
         let alert = alert(&world, leader, AlertKind::WritesStalled);
@@ -444,7 +460,9 @@ fn reads_that_wait_behind_a_slow_entry_cause_no_election() {
             {{ at = '3s', do = 'workload', client = 2, for = '150ms', rate = 10, gaps = 'constant', {large} }}"
         ),
     );
+
     run(&mut world, Duration::secs(12));
+
     let keys = world.node(leader).replica().expect("it runs").cache().len();
     assert_eq!((world.elections(), keys), (1, 1));
 }
@@ -454,7 +472,7 @@ fn a_follower_that_cannot_reach_its_leader_is_not_ready() {
     let (mut world, leader) = like_real(NEWEST, "1ms");
     plan(&mut world, "{ at = '1s', do = 'cut', from = F, to = L }");
     run(&mut world, Duration::secs(2));
-    let not_ready = followers(leader).map(|it| world.not_ready(it));
+    let not_ready = followers(leader).map(|follower| world.not_ready(follower));
     assert_eq!(not_ready, [Some(NotReady::LeaderUnreachable), None]);
 }
 
@@ -468,7 +486,7 @@ fn followers_that_cannot_reach_each_other_put_the_majority_at_risk() {
     assert!(alert(&world, leader, AlertKind::QuorumAtRisk).is_some());
     assert!(!removes(&world, leader));
     assert_eq!(
-        followers(leader).map(|it| removes(&world, it)),
+        followers(leader).map(|follower| removes(&world, follower)),
         [true, true]
     );
 }
@@ -485,8 +503,10 @@ fn a_distant_follower_is_named_answers_stale_reads_and_lets_the_level_rise() {
         { at = '5s', do = 'get', client = 1, key = 'k', node = F, path = 'stale' },
         { at = '6s', do = 'send', client = 2, node = L, lines = ['CONFIG SET level 5'] }",
     );
+
     run(&mut world, Duration::millis(5_100));
     assert_eq!(world.clients()[0].in_flight(), 0);
+
     assert_eq!(replies(&run(&mut world, Duration::secs(8))), "+OK ");
     let expected = Alert::TooFar {
         server: followers(leader)[0],

@@ -77,6 +77,7 @@ fn originals(duplication_ppm: u32) -> (Vec<(Address, Address, Instant)>, usize) 
         };
         scenario.actions.extend(cuts.map(|pair| at(0, cut(pair))));
     });
+
     let mut originals = Vec::new();
     let mut copies = 0;
     while world
@@ -146,21 +147,26 @@ fn each_direction_is_cut_and_mended_alone() {
     });
     let cuts = |world: &World| world.network().cuts().collect::<Vec<_>>();
     let addresses = |(from, to)| (Address::Node(from), Address::Node(to));
+
     let before = run(&mut world, Duration::millis(1_499));
     assert_eq!(lost(&before), []);
+
     let one_way = run(&mut world, Duration::millis(2_499));
     assert_eq!(
         (cuts(&world), lost(&one_way)),
         (vec![forth], vec![addresses(forth)])
     );
+
     let both = run(&mut world, Duration::millis(3_499));
     assert_eq!(lost(&both), [addresses(forth), addresses(back)]);
+
     run(&mut world, Duration::millis(3_501));
     let mended = run(&mut world, Duration::millis(4_499));
     assert_eq!(
         (cuts(&world), lost(&mended)),
         (vec![back], vec![addresses(back)])
     );
+
     run(&mut world, Duration::millis(4_501));
     let whole = run(&mut world, Duration::millis(5_500));
     assert_eq!((cuts(&world), lost(&whole)), (vec![], vec![]));

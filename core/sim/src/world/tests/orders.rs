@@ -23,8 +23,10 @@ fn after(order: &str) -> (String, Option<String>) {
             {{ at = "2s", do = "order_members", {order} }},
         ]"#
     );
+
     let mut world = World::of(Arc::new(Scenario::parse(&text).unwrap()));
     let steps = run(&mut world, Duration::secs(4));
+
     let refusal = steps
         .iter()
         .flat_map(|step| &step.events)

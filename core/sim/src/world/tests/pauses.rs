@@ -64,6 +64,7 @@ fn refusals(steps: &[Step]) -> Vec<ActionRefusal> {
 fn a_resumed_server_handles_waiting_inputs_in_order() {
     let mut world = doing([(1_000, pause(N1)), (1_200, resume(N1))]);
     let steps = run(&mut world, Duration::secs(2));
+
     let from = Instant(1_000_000);
     let until = Instant(1_200_000);
     let asleep = |time: Instant| from < time && time < until;
@@ -74,6 +75,7 @@ fn a_resumed_server_handles_waiting_inputs_in_order() {
         let waits = matches!(kind, SimEventKind::InputQueued { .. });
         assert!(of_disk || waits, "{time}: {kind:?}");
     }
+
     let after = taken(&steps, N1);
     let after = after.into_iter().filter(|(_, time)| *time >= until);
     let after: Vec<_> = after.collect();
@@ -84,6 +86,7 @@ fn a_resumed_server_handles_waiting_inputs_in_order() {
         after[waits.len() - 1].1 < until + Duration::millis(1),
         "{after:?}"
     );
+
     let turns = steps.iter().filter(|step| {
         let Cause::QueuedInput { node, since } = step.cause else {
             return false;
@@ -101,20 +104,14 @@ fn a_resumed_follower_handles_messages_before_its_timers() {
     run(&mut quiet, Duration::secs(1));
     let leader = quiet.leader().expect("it was elected");
     let follower = NodeId(leader.0 % 3 + 1);
+
     let mut world = doing([(1_000, pause(follower)), (1_900, resume(follower))]);
     let steps = run(&mut world, Duration::secs(4));
+
     assert_eq!(world.elections(), 1);
-    let of_raft = |kind: &SimEventKind, wanted: fn(&flotilla_raft::internal::Event) -> bool| matches!(kind, SimEventKind::Replica(flotilla_replica::internal::Event::Raft(event)) if wanted(event));
-    let stood = at_node(&steps, follower).filter(|(time, kind)| {
-        let asks = of_raft(kind, |event| {
-            matches!(
-                event,
-                flotilla_raft::internal::Event::BecamePreCandidate { .. }
-            )
-        });
-        *time > Instant(1_000_000) && asks
-    });
-    assert_eq!(stood.count(), 0);
+    let pre_votes = at_node(&steps, follower)
+        .filter(|(time, kind)| *time > Instant(1_000_000) && starts_pre_vote(kind));
+    assert_eq!(pre_votes.count(), 0);
 }
 
 #[test]
@@ -150,6 +147,7 @@ fn a_paused_server_shuts_down_after_it_resumes() {
         (1_500, resume(node)),
     ];
     let mut world = doing(actions);
+
     run(&mut world, Duration::millis(1_499));
     assert!(
         world
@@ -157,23 +155,26 @@ fn a_paused_server_shuts_down_after_it_resumes() {
             .replica()
             .is_some_and(|server| !server.is_shutting_down())
     );
+
     run(&mut world, Duration::secs(3));
     assert!(world.node(node).replica().is_none());
 }
 
 #[test]
 fn only_running_servers_pause_and_only_paused_servers_resume() {
-    let (node, restart) = (N1, Action::Restart { node: N1 });
+    let node = N1;
     let mut world = doing([
         (500, resume(node)),
         (600, pause(node)),
         (700, pause(node)),
-        (750, restart),
+        (750, Action::Restart { node }),
         (800, Action::crash(node)),
         (900, pause(node)),
         (950, resume(node)),
     ]);
+
     let steps = run(&mut world, Duration::secs(1));
+
     let expected = [
         ActionRefusal::NotPaused { node },
         ActionRefusal::IsPaused { node },
@@ -188,6 +189,7 @@ fn only_running_servers_pause_and_only_paused_servers_resume() {
 fn a_slow_server_handles_one_input_at_a_time() {
     let mut world = doing([(1_000, slow(N1, 7)), (2_000, slow(N1, 1))]);
     let steps = run(&mut world, Duration::secs(3));
+
     let slowed = Instant(1_000_000)..Instant(2_000_000);
     let turns = steps.iter().filter_map(|step| match step.cause {
         Cause::QueuedInput { node: N1, since } => Some((step, &steps[since as usize - 1])),
@@ -197,6 +199,7 @@ fn a_slow_server_handles_one_input_at_a_time() {
         .filter(|(step, _)| slowed.contains(&step.time))
         .collect();
     assert!(turns.len() > 20, "{}", turns.len());
+
     let work = Duration::millis(7);
     let mut free = Instant::ZERO;
     for (step, came) in turns {
@@ -204,6 +207,7 @@ fn a_slow_server_handles_one_input_at_a_time() {
         assert_eq!(step.time, free.max(came.time) + work);
         free = step.time;
     }
+
     let input_queue = world.node(N1).input_queue();
     assert!(input_queue.is_idle(world.now()), "{input_queue:?}");
 }
@@ -222,6 +226,7 @@ fn a_full_input_queue_drops_messages() {
     let mut world = doing([(1_000, pause(N1))]);
     run(&mut world, Duration::secs(1));
     let follower = NodeId(2);
+
     let mut lost = 0;
     for _ in 0..400_000 {
         let Some(step) = world.take_step() else { break };
@@ -242,6 +247,7 @@ fn a_full_input_queue_drops_messages() {
             break;
         }
     }
+
     assert!(lost > 0, "{}", world.node(N1).input_queue().waiting());
     assert_eq!(world.node(N1).input_queue().waiting(), 4_096);
     assert!(world.node(follower).input_queue().is_idle(world.now()));
@@ -259,8 +265,10 @@ fn flying(change: impl Fn(&mut Scenario)) -> (World, MessageId, Instant) {
         world.take_step();
         let between = |to: Address| matches!(to, Address::Node(_));
         let flying = world.network().in_flight();
-        let mut flying = flying.filter(|it| between(it.from) && between(it.to));
-        sent = flying.next().map(|it| (it.id, it.arrives_at));
+        let mut flying = flying.filter(|message| between(message.from) && between(message.to));
+        sent = flying
+            .next()
+            .map(|message| (message.id, message.arrives_at));
     }
     let (id, arrives_at) = sent.expect("just found");
     (world, id, arrives_at)
@@ -271,6 +279,7 @@ fn a_message_delivered_now_arrives_in_the_next_step() {
     // Some of these messages would have been lost.
     let (mut world, message, would) = flying(|scenario| scenario.network.loss_ppm = 1_000_000 / 4);
     let now = world.now();
+
     let action = Action::Deliver { message };
     world.add_action(at(0, action.clone()));
     let step = world.take_step().expect("the action");
@@ -281,6 +290,7 @@ fn a_message_delivered_now_arrives_in_the_next_step() {
         instead_of,
     };
     assert_eq!(step.events[0].kind, delivered_now);
+
     let step = world.take_step().expect("the arrival");
     assert_eq!(step.cause, Cause::Arrival(message));
     assert_eq!(step.time, now + Duration::micros(2));
@@ -288,6 +298,7 @@ fn a_message_delivered_now_arrives_in_the_next_step() {
         step.events[0].kind,
         SimEventKind::Delivered { .. }
     ));
+
     world.add_action(at(0, Action::Deliver { message }));
     let step = world.take_step().expect("the action");
     assert_eq!(refusals(&[step]), [ActionRefusal::NotInFlight { message }]);
@@ -304,43 +315,18 @@ fn timers(world: &World) -> Vec<Instant> {
 
 #[test]
 fn timers_are_aligned_or_spread_evenly() {
-    let five = |action: Option<Action>| {
-        let mut world = world(|scenario| {
-            scenario.nodes = 5;
-            scenario.actions = vec![
-                // The drift makes the clocks differ.
-                at(
-                    300,
-                    Action::DriftClock {
-                        node: NodeId(2),
-                        ppm: 90_000,
-                    },
-                ),
-                at(
-                    320,
-                    Action::DriftClock {
-                        node: NodeId(4),
-                        ppm: -90_000,
-                    },
-                ),
-            ];
-            scenario
-                .actions
-                .extend(action.map(|action| at(500, action)));
-        });
-        run(&mut world, Duration::millis(500));
-        world
-    };
-    let mut before = timers(&five(None));
+    let mut before = timers(&five_servers(None));
     let within = |times: &[Instant], gap: u64| {
         let gaps = times.windows(2).map(|pair| pair[1].0.abs_diff(pair[0].0));
         gaps.into_iter().all(|found| found.abs_diff(gap) <= 2)
     };
     assert!(!within(&before, 0) && before.len() == 4, "{before:?}");
-    let aligned = timers(&five(Some(Action::AlignTimers {})));
+
+    let aligned = timers(&five_servers(Some(Action::AlignTimers {})));
     assert!(within(&aligned, 0), "{aligned:?}");
     assert!(aligned[0] + Duration(1) >= *before.iter().max().expect("four of them"));
-    let world = five(Some(Action::SpreadTimers {}));
+
+    let world = five_servers(Some(Action::SpreadTimers {}));
     let raft = &world.current_scenario().server.raft;
     let range = raft.election_timeout_max.0 - raft.election_timeout_min.0;
     let mut spread: Vec<(Instant, Instant)> = before.drain(..).zip(timers(&world)).collect();
@@ -349,41 +335,74 @@ fn timers_are_aligned_or_spread_evenly() {
     assert!(within(&spread, range / 3), "{spread:?}");
 }
 
+/// Returns five servers at 500 ms, just after the action.
+fn five_servers(action: Option<Action>) -> World {
+    let mut world = world(|scenario| {
+        scenario.nodes = 5;
+        scenario.actions = vec![
+            // The drift makes the clocks differ.
+            at(
+                300,
+                Action::DriftClock {
+                    node: NodeId(2),
+                    ppm: 90_000,
+                },
+            ),
+            at(
+                320,
+                Action::DriftClock {
+                    node: NodeId(4),
+                    ppm: -90_000,
+                },
+            ),
+        ];
+        scenario
+            .actions
+            .extend(action.map(|action| at(500, action)));
+    });
+    run(&mut world, Duration::millis(500));
+    world
+}
+
 /// With aligned timers, several servers start an election at once.
 #[test]
 fn aligned_timers_start_elections_at_once() {
-    let after_crash = |action: Action| {
-        let mut quiet = doing([]);
-        run(&mut quiet, Duration::secs(1));
-        let leader = quiet.leader().expect("it was elected");
-        let mut world = doing([(1_000, Action::crash(leader)), (1_020, action)]);
-        let steps = run(&mut world, Duration::secs(3));
-        assert!(world.leader().is_some());
-        let asks = |kind: &SimEventKind| {
-            matches!(
-                kind,
-                SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
-                    flotilla_raft::internal::Event::BecamePreCandidate { .. }
-                ))
-            )
-        };
-        let all = world
-            .nodes()
-            .iter()
-            .flat_map(|node| at_node(&steps, node.id()));
-        let elections: Vec<Instant> = all
-            .filter(|(time, kind)| *time > Instant(1_000_000) && asks(kind))
-            .map(|(time, _)| time)
-            .collect();
-        elections
-    };
-    let mut aligned = after_crash(Action::AlignTimers {});
+    let mut aligned = elections_after_crash(Action::AlignTimers {});
     aligned.sort_unstable();
     assert!(
         aligned[1].since(aligned[0]) < Duration::micros(10),
         "{aligned:?}"
     );
-    assert_eq!(after_crash(Action::SpreadTimers {}).len(), 1);
+
+    assert_eq!(elections_after_crash(Action::SpreadTimers {}).len(), 1);
+}
+
+/// Returns when elections begin if the action follows the leader's crash.
+fn elections_after_crash(action: Action) -> Vec<Instant> {
+    let mut quiet = doing([]);
+    run(&mut quiet, Duration::secs(1));
+    let leader = quiet.leader().expect("it was elected");
+    let mut world = doing([(1_000, Action::crash(leader)), (1_020, action)]);
+    let steps = run(&mut world, Duration::secs(3));
+    assert!(world.leader().is_some());
+    let all = world
+        .nodes()
+        .iter()
+        .flat_map(|node| at_node(&steps, node.id()));
+    let elections: Vec<Instant> = all
+        .filter(|(time, kind)| *time > Instant(1_000_000) && starts_pre_vote(kind))
+        .map(|(time, _)| time)
+        .collect();
+    elections
+}
+
+fn starts_pre_vote(kind: &SimEventKind) -> bool {
+    matches!(
+        kind,
+        SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
+            flotilla_raft::internal::Event::BecamePreCandidate { .. }
+        ))
+    )
 }
 
 #[test]
@@ -417,6 +436,7 @@ fn a_paused_client_continues_when_its_session_has_expired() {
     let pause = || Action::PauseClient {
         client: ClientId(1),
     };
+
     let mut world = world(|scenario| {
         scenario.server.cache.session_timeout = Duration::secs(1);
         scenario.actions = vec![
@@ -427,12 +447,14 @@ fn a_paused_client_continues_when_its_session_has_expired() {
             at(7_000, pause()),
         ];
     });
+
     let steps = run(&mut world, Duration::secs(8));
     // At first it has none, and at the end its session has expired while it was idle.
     let refused = ActionRefusal::NoSession {
         client: ClientId(1),
     };
     assert_eq!(refusals(&steps), [refused.clone(), refused]);
+
     let events = steps.iter().flat_map(|step| &step.events);
     let events_of_client: Vec<&str> = events
         .filter_map(|event| match &event.kind {

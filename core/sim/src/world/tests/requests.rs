@@ -133,6 +133,7 @@ fn keys_expire_after_their_ttl() {
         path: ReadPath::Log,
     }
     .asked_by(C1);
+
     let results = results(&[
         put("a", "1", ttl(350)),
         put("b", "2", ttl(350)),
@@ -141,6 +142,7 @@ fn keys_expire_after_their_ttl() {
         touch("d", None),
         get_all,
     ]);
+
     assert_eq!(
         applied(&results[3]),
         Some(&Answer::Touched { existed: true })
@@ -173,7 +175,9 @@ fn keys_are_listed_a_page_at_a_time() {
         prefix: "k".into(),
         first: 1,
     };
+
     let results = results(&[write, put("l", "1", None), list(None), list(Some("k2"))]);
+
     let pages: Vec<_> = results[4..]
         .iter()
         .map(|result| match result {
@@ -205,6 +209,7 @@ fn a_batch_is_applied_as_a_whole_or_not_at_all() {
         }
         .asked_by(C1)
     };
+
     let results = results(&[batch(Some(9)), batch(None), increment("n", 0)]);
     let results: Vec<_> = results.iter().map(applied).collect();
     assert!(
@@ -226,6 +231,7 @@ fn cache_settings_change_on_all_servers() {
         policy,
         capacity_bytes,
     };
+
     let mut world = acting(&[configure(Some(PolicyKind::Lru), Some(5_000))], |_| {});
     assert_eq!(
         refusals(&run(&mut world, Duration::secs(2))),
@@ -235,6 +241,7 @@ fn cache_settings_change_on_all_servers() {
         let cache = node.replica().expect("all run").cache();
         assert_eq!((cache.policy(), cache.capacity()), (PolicyKind::Lru, 5_000));
     }
+
     let mut world = acting(&[configure(None, Some(1))], |_| {});
     let steps = run(&mut world, Duration::secs(2));
     let [SimEventKind::Replica(flotilla_replica::internal::Event::OperatorRefused { why })] =
@@ -242,6 +249,7 @@ fn cache_settings_change_on_all_servers() {
     else {
         panic!("one refusal");
     };
+
     let least = 1 << 10;
     let most = 1 << 40;
     let given = 1;

@@ -22,7 +22,7 @@ fn steps(actions: &str, ms: u64) -> Vec<Step> {
 fn times(steps: &[Step], is: impl Fn(&SimEventKind) -> bool) -> Vec<u64> {
     let has = |step: &&Step| {
         let mut events = step.events.iter();
-        events.any(|it| it.place == Place::Node(N1) && is(&it.kind))
+        events.any(|event| event.place == Place::Node(N1) && is(&event.kind))
     };
     let times = steps.iter().filter(has).map(|step| step.time.0 / 1_000);
     times.collect()
@@ -31,8 +31,8 @@ fn times(steps: &[Step], is: impl Fn(&SimEventKind) -> bool) -> Vec<u64> {
 fn pauses_and_resumptions(actions: &str) -> [Vec<u64>; 2] {
     let steps = steps(actions, 2_000);
     [
-        times(&steps, |it| *it == SimEventKind::Paused),
-        times(&steps, |it| matches!(it, SimEventKind::Resumed { .. })),
+        times(&steps, |kind| *kind == SimEventKind::Paused),
+        times(&steps, |kind| matches!(kind, SimEventKind::Resumed { .. })),
     ]
 }
 
@@ -49,10 +49,12 @@ fn a_disk_stores_nothing_until_it_is_resumed_even_after_a_restart() {
             {{ at = '4s', do = 'resume_disk', node = 1 }}"
         );
         let steps = steps(&actions, 5_000);
-        let stored = times(&steps, |it| matches!(it, SimEventKind::WriteDurable { .. }));
+        let stored = times(&steps, |kind| {
+            matches!(kind, SimEventKind::WriteDurable { .. })
+        });
         let next = stored.iter().find(|at| **at >= 1_000);
         assert!(matches!(next, Some(4_000..4_100)), "{stored:?}");
-        let resumed = |it: &SimEventKind| *it == SimEventKind::DiskResumed { syncs: 1 };
+        let resumed = |kind: &SimEventKind| *kind == SimEventKind::DiskResumed { syncs: 1 };
         assert_eq!(times(&steps, resumed), [4_000]);
     }
 }
@@ -94,18 +96,21 @@ fn a_throttle_outlasts_a_restart_and_ends_no_pause_by_hand() {
 fn what_has_no_effect_or_no_sense_is_refused() {
     let actions = ["resume_disk", "stop_throttling", "hang_disk", "hang_disk"]
         .map(|verb| format!("{{ at = '1s', do = '{verb}', node = 1 }}"));
+
     let steps = steps(&actions.join(","), 1_100);
     let events = steps.into_iter().flat_map(|step| step.events);
     let refusals = events.filter_map(|event| match event.kind {
         SimEventKind::ActionRefused { why } => Some(why),
         _ => None,
     });
+
     let expected = [
         ActionRefusal::DiskDoesNotHang { node: N1 },
         ActionRefusal::NotThrottled { node: N1 },
         ActionRefusal::DiskHangs { node: N1 },
     ];
     assert_eq!(refusals.collect::<Vec<_>>(), expected);
+
     let error = parse(&THROTTLE.replace("75ms", "0ms")).expect_err("it would never run");
     assert!(error.to_string().contains("runs"), "{error}");
 }
@@ -132,12 +137,12 @@ fn a_large_message_stalls_its_connection_until_that_is_replaced_or_the_limit_end
             {{ at = '2s', do = 'put', client = 1, key = 'a', value = '{large}' }}, {end}"
         );
         let steps = led_by_n1(&actions, "", 12_200);
-        let stalled = times(&steps, |it| {
-            matches!(it, SimEventKind::ConnectionStalled { .. })
+        let stalled = times(&steps, |kind| {
+            matches!(kind, SimEventKind::ConnectionStalled { .. })
         });
         assert!(matches!(stalled[0], 2_000..2_100), "{stalled:?}");
-        let ends = times(&steps, |it| {
-            *it == SimEventKind::StalledConnectionClosed { to: n2 }
+        let ends = times(&steps, |kind| {
+            *kind == SimEventKind::StalledConnectionClosed { to: n2 }
         });
         assert!(matches!(ends[..], [at] if closed.contains(&at)), "{ends:?}");
 
@@ -147,13 +152,13 @@ fn a_large_message_stalls_its_connection_until_that_is_replaced_or_the_limit_end
                 .count()
         };
         let sent = meanwhile(
-            &|it| matches!(it, SimEventKind::Sent { to, .. } if *to == crate::Address::Node(n2)),
+            &|kind| matches!(kind, SimEventKind::Sent { to, .. } if *to == crate::Address::Node(n2)),
         );
-        let overtaking = meanwhile(&|it| matches!(it, SimEventKind::HeartbeatOvertakes { .. }));
+        let overtaking = meanwhile(&|kind| matches!(kind, SimEventKind::HeartbeatOvertakes { .. }));
         assert!(sent == overtaking && sent > 10, "{sent}, {overtaking}");
         assert!(meanwhile(&|it| matches!(it, SimEventKind::MessageStuck { .. })) > 10);
         let to_n3 =
-            |it: &SimEventKind| matches!(it, SimEventKind::MessageStuck { to: NodeId(3), .. });
+            |kind: &SimEventKind| matches!(kind, SimEventKind::MessageStuck { to: NodeId(3), .. });
         assert_eq!(meanwhile(&to_n3), 0);
     }
 }
@@ -175,14 +180,18 @@ fn one_part_of_a_disk_hangs_while_the_others_work() {
             {{ at = '3s', do = 'write', client = 1, keys = 5, prefix = 'k' }},
             {{ at = '4s', do = 'resume_disk', node = 1 }}"
         );
+
         let steps = led_by_n1(&actions, "raft = { memory_bytes = 0 }", 6_000);
+
         let stored = |queue| {
             times(
                 &steps,
-                |it| matches!(it, SimEventKind::WriteDurable { write } if write.queue == queue),
+                |kind| matches!(kind, SimEventKind::WriteDurable { write } if write.queue == queue),
             )
         };
-        let hung = times(&steps, |it| matches!(it, SimEventKind::ReadHangs { .. }));
+        let hung = times(&steps, |kind| {
+            matches!(kind, SimEventKind::ReadHangs { .. })
+        });
         let works = |queue| stored(queue).iter().any(|at| (3_000..4_000).contains(at));
         let seen = [
             works(DiskQueue::Log),

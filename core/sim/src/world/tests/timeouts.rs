@@ -9,10 +9,10 @@ use flotilla_types::{Duration, Instant, NodeId};
 
 /// Returns a cluster with held timers at 1 s, its leader, and a follower.
 fn held(as_in_paper: &str) -> (World, NodeId, NodeId) {
-    let mut world = world(|it| {
+    let mut world = world(|scenario| {
         let setting = [("raft.as_in_paper", as_in_paper)];
-        *it = it.with_settings(setting).expect("a switch");
-        it.actions.insert(0, at(900, Action::HoldTimers {}));
+        *scenario = scenario.with_settings(setting).expect("a switch");
+        scenario.actions.insert(0, at(900, Action::HoldTimers {}));
     });
     run(&mut world, Duration::secs(1));
     let leader = world.leader().expect("elected");
@@ -22,10 +22,10 @@ fn held(as_in_paper: &str) -> (World, NodeId, NodeId) {
 fn when(steps: &[Step], is_meant: impl Fn(&SimEventKind) -> bool) -> Vec<(Instant, Place)> {
     let events = steps
         .iter()
-        .flat_map(|step| step.events.iter().map(|it| (step.time, it)));
+        .flat_map(|step| step.events.iter().map(|event| (step.time, event)));
     events
-        .filter(|it| is_meant(&it.1.kind))
-        .map(|it| (it.0, it.1.place))
+        .filter(|(_, event)| is_meant(&event.kind))
+        .map(|(time, event)| (time, event.place))
         .collect()
 }
 
@@ -52,9 +52,11 @@ fn held_timers_start_no_election_and_raise_no_alert_until_they_are_released() {
     world.add_action(at(30_000, Action::ReleaseTimers {}));
 
     let steps = run(&mut world, Duration::secs(30));
-    let alerts = |it: &SimEventKind| matches!(it, SimEventKind::AlertRaised { .. });
+    let alerts = |kind: &SimEventKind| matches!(kind, SimEventKind::AlertRaised { .. });
     assert_eq!(
-        when(&steps, |it| campaigns(it) || alerts(it) || notices_jump(it)),
+        when(&steps, |kind| campaigns(kind)
+            || alerts(kind)
+            || notices_jump(kind)),
         []
     );
 
@@ -115,6 +117,10 @@ fn only_a_running_server_with_a_timer_can_time_out() {
         ActionRefusal::Leads { node: leader },
     ] {
         let refusal = SimEventKind::ActionRefused { why };
-        assert_eq!(when(&steps, |it| *it == refusal).len(), 1, "{refusal:?}");
+        assert_eq!(
+            when(&steps, |kind| *kind == refusal).len(),
+            1,
+            "{refusal:?}"
+        );
     }
 }
