@@ -127,12 +127,14 @@ pub fn commands(bytes: &[u8]) {
     if let Ok(stamped) = StampedCommand::decode(bytes) {
         assert_eq!(StampedCommand::decode(&stamped.encode()), Ok(stamped));
     }
+
     let mut rest = bytes;
     let mut log = Vec::new();
     while let Ok((stamped, more)) = postcard::take_from_bytes::<StampedCommand>(rest) {
         log.push(stamped);
         rest = more;
     }
+
     let config = small_cache();
     let mut one = Cache::new(config.clone());
     let mut other = Cache::new(config.clone());

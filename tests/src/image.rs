@@ -24,8 +24,8 @@ mod tag {
     pub const SNAPSHOT: u8 = 1;
     /// An unfinished snapshot; the index and the term follow.
     pub const UNFINISHED: u8 = 2;
-    /// A segment that was set aside; its number follows.
-    pub const ASIDE: u8 = 3;
+    /// A quarantined segment; its number follows.
+    pub const QUARANTINED: u8 = 3;
     /// A piece: bytes as they are.
     pub const BYTES: u8 = 4;
     /// A piece: the body of a record, which gets its length and checksum.
@@ -50,7 +50,9 @@ impl Image {
                 tag::SEGMENT => file = segment_file(number(&mut bytes)),
                 tag::SNAPSHOT => file = snapshot_file(position(&mut bytes)),
                 tag::UNFINISHED => file = format!("{}.tmp", snapshot_file(position(&mut bytes))),
-                tag::ASIDE => file = format!("{}.quarantine", segment_file(number(&mut bytes))),
+                tag::QUARANTINED => {
+                    file = format!("{}.quarantine", segment_file(number(&mut bytes)))
+                }
                 tag::BYTES => {
                     let piece = piece(&mut bytes);
                     image.push(&file, piece);
@@ -157,7 +159,10 @@ pub const IDENTITY: Identity = Identity {
 
 fn numbers_in(name: &str) -> Vec<u8> {
     let is_ours = name.ends_with(".log") || name.ends_with(".snap");
-    let words = name.split(['-', '.']).filter(|_| is_ours);
+    if !is_ours {
+        return Vec::new();
+    }
+    let words = name.split(['-', '.']);
     words.filter_map(|word| word.parse().ok()).collect()
 }
 

@@ -155,8 +155,10 @@ impl Run {
         }
 
         let unmet = check::expectations(world, checker).into_iter();
-        let unmet = unmet.filter(|one| !one.met);
-        let unmet = unmet.map(|one| format!("expected {}, found {}", one.what, one.found));
+        let unmet = unmet.filter(|expectation| !expectation.met);
+        let unmet = unmet.map(|expectation| {
+            format!("expected {}, found {}", expectation.what, expectation.found)
+        });
         let broken = check::internal::unexpected(world, checker).into_iter();
         let broken = broken.map(|rule| format!("broken: {}", rule.name()));
         Run {

@@ -134,7 +134,8 @@ fn run(source: &[u8]) -> (Result<Value, ScriptError>, Context) {
     let words: [Bytes; 2] = ["one".into(), "2".into()];
     let mut script = Script::new(source, "fuzz");
     let mut context = Context::default();
-    (script.keys, script.arguments) = (&words, &words);
+    script.keys = &words;
+    script.arguments = &words;
     script.level = Level::NEWEST;
     (Lua.run(&script, &mut context), context)
 }

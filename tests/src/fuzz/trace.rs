@@ -10,6 +10,7 @@ pub fn trace(bytes: &[u8]) {
     let Ok(trace) = Trace::read(&String::from_utf8_lossy(bytes)) else {
         return;
     };
+
     let lines = trace.lines().len();
     for line in 0..lines {
         assert!(!trace.caption(line).is_empty());
@@ -18,6 +19,7 @@ pub fn trace(bytes: &[u8]) {
         assert!(failure.story.iter().all(|step| step.line <= failure.line));
         assert!(!trace.state_in_words(0, failure.line).is_empty());
     }
+
     let again = Trace::read(&trace.to_string()).expect("it reads what it writes");
     assert_eq!(again.header(), trace.header());
     let events = |trace: &Trace| {
@@ -27,6 +29,7 @@ pub fn trace(bytes: &[u8]) {
         (again.lines().len(), events(&again)),
         (lines, events(&trace))
     );
+
     look_at_each_step(&trace.to_string());
 }
 
@@ -39,6 +42,7 @@ fn look_at_each_step(text: &str) {
         ..Look::default()
     };
     drop((session.view(), session.story()));
+
     while session.step_forward() {
         let frame = session.update(&look).frame;
         for event in session.step_events(frame.step) {
@@ -47,6 +51,7 @@ fn look_at_each_step(text: &str) {
         drop((session.stage(), session.printed_by(1)));
         session.changed_logs();
     }
+
     let to = session.update(&look).frame.end_time;
     drop(session.window(&WindowQuery {
         from: 0,

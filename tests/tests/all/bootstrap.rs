@@ -233,6 +233,7 @@ impl Cluster<'_> {
             mutants: Mutants::default(),
             snapshots_in_files: false,
         };
+
         let mut effects = Effects::default();
         let replica = Replica::start_from(
             Setup::new(config, member, seed),
@@ -241,6 +242,7 @@ impl Cluster<'_> {
             &mut effects,
         );
         server.process = Process::Serves(Box::new(replica.expect("its disk is its own")));
+
         self.carry_out(id, effects);
         self.step(id, Input::Calendar(CalendarTime(now.0)));
     }
@@ -357,12 +359,14 @@ impl Cluster<'_> {
         };
         replica.take_step(now, [input], &mut effects);
         assert_eq!(replica.failure(), None, "seed {seed}: {id} stops");
+
         let founding = replica.founding();
         let superseded = replica.superseded();
         if let Some(own) = founding {
             let first = *self.founding.get_or_insert(own);
             assert_eq!(own, first, "seed {seed}: a second founding is committed");
         }
+
         self.carry_out(id, effects);
         if let Some(by) = superseded {
             self.stop(id);
@@ -423,6 +427,7 @@ fn one_cluster_is_founded_and_loses_nothing_whatever_happens_to_a_minority_of_di
     const SEEDS: u64 = 300;
     let mut seen = Seen::default();
     let mut working = 0;
+
     for seed in 0..SEEDS {
         let mut cluster = Cluster::new(seed, &mut seen);
         cluster.run();
@@ -433,6 +438,7 @@ fn one_cluster_is_founded_and_loses_nothing_whatever_happens_to_a_minority_of_di
         );
         working += u64::from(works);
     }
+
     println!("{working} of {SEEDS} clusters work: {seen:?}");
     assert!(working > SEEDS / 2);
     let Seen {

@@ -61,6 +61,7 @@ fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
     let mut scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
     scenario.server = Config::for_servers();
     change(&mut scenario);
+
     let end = scenario.end;
     let mut world = World::of(Arc::new(scenario));
     let mut traffic = Vec::new();
@@ -68,11 +69,11 @@ fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
     let mut snapshots = 0;
     while let Some(step) = world.take_step().filter(|step| step.time < end) {
         let events = step.traffic();
-        traffic.extend(events.map(|it| (step.time, it.client.0, it.traffic.clone())));
+        traffic.extend(events.map(|event| (step.time, event.client.0, event.traffic.clone())));
         for event in step
             .events
             .iter()
-            .filter(|it| it.place == Place::Node(NodeId(1)))
+            .filter(|event| event.place == Place::Node(NodeId(1)))
         {
             snapshots += usize::from(matches!(
                 event.kind,
@@ -87,6 +88,7 @@ fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
             }
         }
     }
+
     let answers = world.clients()[0].answers();
     Run {
         leader: world.leader(),
@@ -187,7 +189,7 @@ fn idle_workers_at_all_servers_share_the_jobs() {
         let shares = [1, 2, 3].map(|client| {
             run.replies(client)
                 .iter()
-                .filter(|it| it.contains("shared"))
+                .filter(|reply| reply.contains("shared"))
                 .count()
         });
         assert!(shares.iter().all(|share| *share >= 35), "{shares:?}");
@@ -197,6 +199,7 @@ fn idle_workers_at_all_servers_share_the_jobs() {
 #[test]
 fn a_worker_that_is_alone_seldom_waits_for_other_servers() {
     let run = run(&[application("workers", 1, 2, "7s")]);
+
     let replies = run.timed_replies(1);
     // The reply to a push, and then its job.
     let (pairs, _) = replies.as_chunks();
@@ -221,7 +224,8 @@ fn at_level_3_a_delivered_reply_leaves_a_full_cache_within_a_second() {
         send(2_000, (3, 1), &["SETRANGE later 899999 x"]),
     ];
     let full = |config: &mut Config| {
-        (config.cache.maxmemory, config.cache.policy) = (1 << 20, PolicyKind::NoEviction);
+        config.cache.maxmemory = 1 << 20;
+        config.cache.policy = PolicyKind::NoEviction;
         config.level = flotilla_core::types::Level::THREE;
     };
     let replies = run_with(&actions, full).replies(3);
@@ -308,6 +312,7 @@ fn a_kept_script_that_only_reads_needs_no_entry() {
         send(2_000, (3, 1), &[get, flagged, ping]),
         send(4_005, (3, 1), &[get]),
     ]);
+
     assert_eq!(run.replies(2)[2..], ["*1 $4 blue", "*1 :4"]);
     assert_eq!(
         run.replies(3),

@@ -118,6 +118,7 @@ fn input(name: &str) -> Vec<u8> {
 fn a_backup_whose_consumer_has_an_entry_that_is_not_pending_is_refused() {
     let mut file = input("backup/level-3");
     readers::backup(&file).expect("it is sound");
+
     // The id 3-0 stands last in the list of its consumer.
     let id = (3_u128 << 64).to_be_bytes();
     let at = file
@@ -127,6 +128,7 @@ fn a_backup_whose_consumer_has_an_entry_that_is_not_pending_is_refused() {
     file[at + 15] = 1;
     file.truncate(file.len() - 4);
     file.extend(crc32c::crc32c(&file).to_le_bytes());
+
     let error = readers::backup(&file)
         .err()
         .expect("it is refused")
@@ -138,6 +140,7 @@ fn a_backup_whose_consumer_has_an_entry_that_is_not_pending_is_refused() {
 fn a_recorded_step_that_raft_rules_out_is_a_difference() {
     let file = input("recording/three-servers");
     readers::replay(&file).expect("it is sound");
+
     let (_, mut offset) = header(&file).expect("it was replayed");
     let mut changed = file[..offset].to_vec();
     while let Ok((bytes, next)) = frame_at(&file, offset) {
@@ -148,6 +151,7 @@ fn a_recorded_step_that_raft_rules_out_is_a_difference() {
         frame(&mut changed, |out| encode(&timed, out));
         offset = next;
     }
+
     let error = readers::replay(&changed)
         .expect_err("it differs")
         .to_string();
@@ -159,7 +163,8 @@ fn append_lower_term(input: &mut Input) {
         && let Message::AppendRequest(append) = &mut envelope.message
         && let Some(mut entry) = append.entries.last().cloned()
     {
-        (entry.position.term, entry.position.index) = (Term(0), entry.position.index.next());
+        entry.position.term = Term(0);
+        entry.position.index = entry.position.index.next();
         append.entries.push(entry);
     }
 }

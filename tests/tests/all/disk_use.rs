@@ -18,7 +18,7 @@ const WRITES: u64 = 1_000_000;
 const KEYS: u64 = 500;
 const VALUE: usize = 64;
 /// The disk does one snapshot operation for this many of the log, so snapshots are slow.
-const LAZINESS: u64 = 50;
+const SNAPSHOT_SLOWDOWN: u64 = 50;
 /// Operations of a snapshot: two appends, a sync, a rename, a sync of the directory.
 const SNAPSHOT_OPERATIONS: u64 = 5;
 /// An upper bound for the bytes that a record adds to its command, including the commit record and
@@ -52,7 +52,7 @@ fn bound(config: &Config) -> u64 {
         + 8;
     let key = "key-00000".len() as u64;
     let snapshot = HEAD + KEYS * (key + VALUE as u64 + ENTRY);
-    let meanwhile = LAZINESS * (SNAPSHOT_OPERATIONS + 1);
+    let meanwhile = SNAPSHOT_SLOWDOWN * (SNAPSHOT_OPERATIONS + 1);
     let entries = 2 * config.snapshot.entries + config.raft.trailing_entries + 2 * meanwhile;
     3 * snapshot + entries * (largest + RECORD) + 2 * config.storage.segment_bytes
 }
@@ -66,7 +66,7 @@ struct Server {
     /// How many operations of the first write in `snapshots` are done.
     done: usize,
     turns: u64,
-    most: u64,
+    peak: u64,
 }
 
 impl Server {
@@ -83,6 +83,7 @@ impl Server {
         let mut effects = Effects::default();
         let start = (Instant::ZERO, &mut effects);
         let replica = Replica::start(Arc::clone(config), member, 1, &disk, start);
+
         let mut server = Server {
             replica: replica.expect("the disk is empty"),
             disk,
@@ -90,8 +91,9 @@ impl Server {
             snapshots: VecDeque::new(),
             done: 0,
             turns: 0,
-            most: 0,
+            peak: 0,
         };
+
         server.take(effects);
         let election = server.replica.deadline().expect("a voter waits");
         server.feed(election, Input::Deadline);
@@ -111,9 +113,9 @@ impl Server {
             for op in &write.ops {
                 op.execute(&mut self.disk).expect("there is no end to it");
             }
-            self.note();
+            self.update_peak();
             self.turns += 1;
-            if self.turns.is_multiple_of(LAZINESS) {
+            if self.turns.is_multiple_of(SNAPSHOT_SLOWDOWN) {
                 self.write_snapshot(now);
             }
             self.step(now, Input::Durable(write.id));
@@ -130,7 +132,7 @@ impl Server {
             .execute(&mut self.disk)
             .expect("there is no end to it");
         self.done += 1;
-        self.note();
+        self.update_peak();
         if self.done == ops {
             self.done = 0;
             self.snapshots.pop_front();
@@ -153,8 +155,8 @@ impl Server {
         }
     }
 
-    fn note(&mut self) {
-        self.most = self.most.max(self.disk.used());
+    fn update_peak(&mut self) {
+        self.peak = self.peak.max(self.disk.used());
     }
 }
 
@@ -170,6 +172,7 @@ fn a_million_writes_need_no_more_disk_than_the_configuration_says() {
     server.ask(now, 0, Command::OpenSession);
     let session = server.replica.cache().sessions().map(|(id, _)| id).last();
     let session = session.expect("opened just now");
+
     let mut written = 0;
     for number in 1..=WRITES {
         let command = command(session, number);
@@ -178,18 +181,19 @@ fn a_million_writes_need_no_more_disk_than_the_configuration_says() {
             .len() as u64;
         server.ask(now, number, command);
         assert!(
-            server.most <= bound,
+            server.peak <= bound,
             "{} bytes of {bound} after {number} writes: {:?}",
-            server.most,
+            server.peak,
             server.disk.files().collect::<Vec<_>>()
         );
     }
-    let most = server.most;
+
+    let peak = server.peak;
     let applied = server.replica.applied().index.0;
     println!(
-        "{WRITES} writes of {written} bytes to {KEYS} keys: at most {most} bytes of disk, bound {bound}"
+        "{WRITES} writes of {written} bytes to {KEYS} keys: at most {peak} bytes of disk, bound {bound}"
     );
     assert!(applied > WRITES && server.replica.cache().len() as u64 == KEYS);
     // A bound that is far from what happens would show nothing.
-    assert!(most * 3 > bound, "{most} of {bound}");
+    assert!(peak * 3 > bound, "{peak} of {bound}");
 }

@@ -25,7 +25,11 @@ fn table(head: &str, rows: impl IntoIterator<Item = String>) -> String {
 
 /// The sources outside this manual, in brackets.
 fn cited(sources: &str) -> String {
-    let others = Vec::from_iter(sources.split("; ").filter(|it| !it.starts_with("docs/")));
+    let others = Vec::from_iter(
+        sources
+            .split("; ")
+            .filter(|source| !source.starts_with("docs/")),
+    );
     if others.is_empty() {
         String::new()
     } else {
@@ -35,9 +39,12 @@ fn cited(sources: &str) -> String {
 
 #[test]
 fn every_case_of_recovery_is_documented() {
-    let row = |it: &Row| {
-        let why = format!("{}{}", it.explanation, cited(it.source));
-        format!("`{}` | {} | {} | {why}", it.id, it.situation, it.outcome)
+    let row = |case: &Row| {
+        let why = format!("{}{}", case.explanation, cited(case.source));
+        format!(
+            "`{}` | {} | {} | {why}",
+            case.id, case.situation, case.outcome
+        )
     };
     let head = "case | what is found | outcome | why, and what you can do";
     let text = table(head, cases::all().iter().map(row));
@@ -97,41 +104,43 @@ fn for_new_cluster(about: &str) -> String {
 
 #[test]
 fn every_setting_of_a_scenario_is_documented() {
-    let row = |setting: &Setting| {
-        let typed = |plain: &str| match setting.kind {
-            SettingKind::Bytes => units::typed(setting.kind, plain),
-            _ if plain.is_empty() => r#""""#.into(),
-            _ => plain.into(),
-        };
-        let accepted = match setting.kind {
-            SettingKind::Switch => "`true`, `false`".into(),
-            SettingKind::Choice if setting.choices.is_empty() => setting.unit.into(),
-            SettingKind::Choice => format!("`{}`", setting.choices.join("`, `")),
-            SettingKind::Bytes => format!("{} to {}", typed(&setting.low), typed(&setting.high)),
-            _ => format!("{} to {} {}", setting.low, setting.high, setting.unit),
-        };
-        format!(
-            "| `{}` | `{}` | {} | {} |\n",
-            setting.name,
-            typed(&setting.given),
-            accepted.trim_end(),
-            for_new_cluster(&setting.about)
-        )
-    };
     let scenario = Scenario::new("Defaults", 1, 3);
     let tables = scenario.tables().map(|(name, table)| {
         let mut settings = table.settings();
         if name == "cache" {
             settings.extend(AddedConfig::default().settings());
         }
-        let rows: String = settings.iter().map(row).collect();
+        let rows: String = settings.iter().map(setting_row).collect();
         format!(
             "## `[{name}]`\n\n| setting | default | range | meaning |\n|---|---|---|---|\n{rows}"
         )
     });
+
     let text = tables.join("\n");
     assert!(!text.contains("level"), "`for_new_cluster` lacks a phrase");
     check("reference/scenario-settings.md", "the settings", &text);
+}
+
+fn setting_row(setting: &Setting) -> String {
+    let typed = |plain: &str| match setting.kind {
+        SettingKind::Bytes => units::typed(setting.kind, plain),
+        _ if plain.is_empty() => r#""""#.into(),
+        _ => plain.into(),
+    };
+    let accepted = match setting.kind {
+        SettingKind::Switch => "`true`, `false`".into(),
+        SettingKind::Choice if setting.choices.is_empty() => setting.unit.into(),
+        SettingKind::Choice => format!("`{}`", setting.choices.join("`, `")),
+        SettingKind::Bytes => format!("{} to {}", typed(&setting.low), typed(&setting.high)),
+        _ => format!("{} to {} {}", setting.low, setting.high, setting.unit),
+    };
+    format!(
+        "| `{}` | `{}` | {} | {} |\n",
+        setting.name,
+        typed(&setting.given),
+        accepted.trim_end(),
+        for_new_cluster(&setting.about)
+    )
 }
 
 #[test]
@@ -173,7 +182,7 @@ fn levels(row: &Command) -> String {
     let mut known = options(row, row.level);
     for level in (row.level.number() + 1..).map_while(Level::new) {
         let all = options(row, level);
-        let added = Vec::from_iter(all.iter().copied().filter(|it| !known.contains(it)));
+        let added = Vec::from_iter(all.iter().copied().filter(|option| !known.contains(option)));
         if !added.is_empty() {
             text += &format!("; {level} for `{}`", added.join("`, `"));
         }
@@ -183,7 +192,7 @@ fn levels(row: &Command) -> String {
 }
 
 fn options(row: &Command, level: Level) -> Vec<&'static str> {
-    let row = commands_at(level).find(|it| it.name == row.name);
+    let row = commands_at(level).find(|command| command.name == row.name);
     let syntax = row.expect("no level removes a command").syntax;
     // The translation for level 1 lacks the conditions of EXPIRE.
     let syntax = if level == Level::ONE {
@@ -191,7 +200,7 @@ fn options(row: &Command, level: Level) -> Vec<&'static str> {
     } else {
         syntax
     };
-    let words = syntax.split(|it: char| !it.is_ascii_uppercase());
+    let words = syntax.split(|letter: char| !letter.is_ascii_uppercase());
     words.filter(|word| !word.is_empty()).collect()
 }
 
@@ -243,10 +252,12 @@ fn every_field_of_a_scenario_is_documented() {
         let part = if table.is_empty() { "the top" } else { table };
         check(page, part, &String::from_iter(items));
     }
+
     let typed = "[[steps]]\nevent = ";
     let (_, events) = editing::complete(typed, typed.len());
-    let events = Vec::from_iter(events.iter().map(|it| format!("`{}`", it.name)));
+    let events = Vec::from_iter(events.iter().map(|event| format!("`{}`", event.name)));
     check(page, "the events", &events.join(", "));
+
     let variables = RuleKind::ALL.iter().map(|rule| {
         let rows = rule
             .values()
@@ -260,15 +271,22 @@ fn every_field_of_a_scenario_is_documented() {
 #[test]
 fn every_check_known_bug_and_mode_is_documented() {
     let page = "reference/checks.md";
-    let checks =
-        Check::ALL.map(|it| format!("{} | {}{}", it.name(), it.says(), cited(it.source())));
+    let checks = Check::ALL.map(|invariant| {
+        format!(
+            "{} | {}{}",
+            invariant.name(),
+            invariant.says(),
+            cited(invariant.source())
+        )
+    });
     check(page, "the checks", &table("check | what must hold", checks));
-    let bug = |it: &KnownBug| {
+
+    let bug = |bug: &KnownBug| {
         format!(
             "`{}` | {}{}",
-            it.name(),
-            it.description(),
-            cited(it.source())
+            bug.name(),
+            bug.description(),
+            cited(bug.source())
         )
     };
     let bugs = table(
@@ -276,16 +294,22 @@ fn every_check_known_bug_and_mode_is_documented() {
         KnownBug::ALL.iter().map(bug),
     );
     check(page, "the bugs", &bugs);
-    let mode = |it: &RunMode| format!("`{}` | {}", it.name(), it.description());
+
+    let mode = |mode: &RunMode| format!("`{}` | {}", mode.name(), mode.description());
     let modes = table("mode | what happens", RunMode::ALL.iter().map(mode));
     check(page, "the modes", &modes);
 }
 
 #[test]
 fn every_check_of_a_trace_is_documented() {
-    let rows = trace::internal::Check::ALL.map(|it| {
-        let needs = Vec::from_iter(it.needs().iter().map(|field| field.name()));
-        format!("`{}` | `{}` | {}", it.id(), needs.join("`, `"), it.says())
+    let rows = trace::internal::Check::ALL.map(|invariant| {
+        let needs = Vec::from_iter(invariant.needs().iter().map(|field| field.name()));
+        format!(
+            "`{}` | `{}` | {}",
+            invariant.id(),
+            needs.join("`, `"),
+            invariant.says()
+        )
     });
     let text = table("check | needs | what must hold", rows);
     check("reference/test-raft.md", "the checks", &text);
@@ -318,6 +342,7 @@ fn the_manual_and_the_help_name_the_newest_level() {
     let scenarios = include_str!("../../../docs/experiment/scenarios.md");
     let setting = flotilla::settings::OWN.iter().find(|row| row.0 == "level");
     let (_, help) = setting.expect("it is a setting");
+
     for (text, before, expected) in [
         (upgrade, "config set level ", format!("{level}\n")),
         (levels, "the newest level, ", format!("{level},")),

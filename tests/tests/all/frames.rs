@@ -75,6 +75,7 @@ fn frames() -> Vec<Frame> {
         to: NodeId(3),
         traffic: Traffic::Requests,
     });
+
     let messages = messages().into_iter().map(enveloped);
     let client = ClientId(2);
     let id = 6;
@@ -89,6 +90,7 @@ fn frames() -> Vec<Frame> {
         })
     });
     let refused = Frame::Refused("why".into());
+
     let frames = [hello].into_iter().chain(messages).chain(requests);
     let frames = frames.chain(responses).chain([refused]);
     frames.chain(of_version_3()).collect()
@@ -119,6 +121,7 @@ fn of_version_3() -> Vec<Frame> {
         acknowledged: Sequence(19),
         operation: Operation::Series(operations),
     });
+
     let restarted = Restarted::new(vec![(NodeId(2), settings.clone())], settings);
     let commands = [
         apply,
@@ -132,6 +135,7 @@ fn of_version_3() -> Vec<Frame> {
             body: RequestBody::Command(command),
         })
     });
+
     let status = || Status::new(Term(7), "x".into());
     let messages = [
         Message::StatusRequest(status()),
@@ -143,6 +147,7 @@ fn of_version_3() -> Vec<Frame> {
             outcome: AppendOutcome::Storing,
         }),
     ];
+
     let frames = [Frame::Echo].into_iter().chain(requests);
     frames
         .chain(messages.map(enveloped))
@@ -170,11 +175,16 @@ fn of_subscriptions() -> Frame {
         remove,
         SubscriptionChange::End(SessionId(9)),
     ];
+
     let body = RequestBody::Command(Command::Apply(Apply {
         session: SessionId(18),
         sequence: Sequence(21),
         acknowledged: Sequence(20),
-        operation: Operation::Series(changes.map(|it| Operation::Subscriptions(it.into())).into()),
+        operation: Operation::Series(
+            changes
+                .map(|change| Operation::Subscriptions(change.into()))
+                .into(),
+        ),
     }));
     let client = ClientId(2);
     let id = 7;
@@ -184,7 +194,8 @@ fn of_subscriptions() -> Frame {
 fn of_redis_commands() -> [Frame; 2] {
     let mut command = RedisCommand::new(vec!["GET".into(), "k".into()]);
     let key = || "k".into();
-    (command.database, command.resp3) = (3, true);
+    command.database = 3;
+    command.resp3 = true;
     let seen = vec![Seen::Version(17), Seen::Absent(EntryId(22))];
     let operation = Operation::Batch(vec![
         Operation::Unchanged {
@@ -200,6 +211,7 @@ fn of_redis_commands() -> [Frame; 2] {
         }),
         Operation::Read(Query::Copies(Index(8))),
     ]);
+
     let client = ClientId(2);
     let id = 6;
     let sequence = Sequence(20);
@@ -209,6 +221,7 @@ fn of_redis_commands() -> [Frame; 2] {
         acknowledged: sequence,
         operation,
     }));
+
     let found = [
         Found::Replies(vec![vec![key()]]),
         Found::Watched(seen),
@@ -220,6 +233,7 @@ fn of_redis_commands() -> [Frame; 2] {
         index: Index(8),
         answer,
     };
+
     [
         Frame::Request(Request { client, id, body }),
         Frame::Response(Response {
@@ -266,6 +280,7 @@ fn messages() -> Vec<Message> {
         position: position(),
         payload,
     });
+
     let append_response = |outcome| {
         Message::AppendResponse(AppendResponse {
             term,
@@ -286,6 +301,7 @@ fn messages() -> Vec<Message> {
         run: 11,
         number: 12,
     };
+
     vec![
         Message::PreVoteRequest(PreVoteRequest { term, last }),
         Message::PreVoteResponse(PreVoteResponse {
@@ -402,6 +418,7 @@ fn bodies() -> Vec<RequestBody> {
             capacity: Some(25),
         }),
     ];
+
     let queries = [
         Query::GetMany {
             keys: vec!["k".into()],
@@ -420,6 +437,7 @@ fn bodies() -> Vec<RequestBody> {
             limit: 21,
         },
     ];
+
     let consistency = Consistency::Lease;
     let reads = queries.map(|query| RequestBody::Read { query, consistency });
     let commands = commands.map(RequestBody::Command);
@@ -452,6 +470,7 @@ fn outcomes() -> Vec<Outcome> {
             answer: Box::new(Answer::Refused(Refusal::KeyEmpty)),
         },
     ];
+
     let index = Index(8);
     vec![
         Outcome::Applied {

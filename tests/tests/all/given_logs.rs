@@ -26,12 +26,19 @@ fn run(scenario: Scenario, ms: u64) -> (World, Vec<Check>) {
     let mut checker = Checker::default();
     while world
         .next_time()
-        .is_some_and(|it| it <= Instant(ms * 1_000))
+        .is_some_and(|time| time <= Instant(ms * 1_000))
     {
         let step = world.take_step().expect("it is due");
         checker.observe(&world, &step);
     }
-    (world, checker.failed().iter().map(|it| it.check).collect())
+    (
+        world,
+        checker
+            .failed()
+            .iter()
+            .map(|failure| failure.check)
+            .collect(),
+    )
 }
 
 fn passing_run(table: &LogTable, more: &str, ms: u64) -> World {
@@ -45,13 +52,13 @@ fn passing_run(table: &LogTable, more: &str, ms: u64) -> World {
 fn logs(world: &World) -> Vec<Vec<Term>> {
     let terms = |node: &Node| {
         let stored = node.device().stored().expect("a log");
-        stored.entries.iter().map(|it| it.term).collect()
+        stored.entries.iter().map(|entry| entry.term).collect()
     };
     world.nodes().iter().map(terms).collect()
 }
 
 fn rows(table: &LogTable) -> Vec<Vec<Term>> {
-    table.rows.iter().map(|it| it.terms.clone()).collect()
+    table.rows.iter().map(|row| row.terms.clone()).collect()
 }
 
 /// Draws a possible table. Some have empty logs, or first entries of different terms.
@@ -116,7 +123,7 @@ fn elections_end_as_computed() {
             }
         }
     }
-    assert!(outcomes.iter().all(|it| *it > 50), "{outcomes:?}");
+    assert!(outcomes.iter().all(|count| *count > 50), "{outcomes:?}");
 }
 
 #[test]
@@ -125,8 +132,8 @@ fn the_named_winner_removes_the_entry_that_can_be_lost() {
     for seed in 0..60 {
         let table = any_table(&mut Rng::new(seed));
         let Some(loss) = table.loss() else { continue };
-        let down = table.rows.iter().zip(1..).filter(|it| it.0.is_down);
-        let restarts = String::from_iter(down.map(|it| action(1, "restart", it.1)));
+        let down = table.rows.iter().zip(1..).filter(|(row, _)| row.is_down);
+        let restarts = String::from_iter(down.map(|(_, node)| action(1, "restart", node)));
         let actions = restarts + &action(1, "time_out", loss.winner.0.into());
 
         for log in logs(&passing_run(&table, &actions, 500)) {
@@ -160,7 +167,7 @@ fn no_random_run_loses_a_safe_entry() {
         let world = passing_run(&table, &more, 4_000);
         let safe = table.safe_entries();
         assert!(
-            logs(&world).iter().all(|it| it.starts_with(&safe)),
+            logs(&world).iter().all(|log| log.starts_with(&safe)),
             "{table}{more}"
         );
         elections += if safe.is_empty() {
@@ -193,7 +200,7 @@ fn the_cluster_has_its_level_and_serves_clients() {
     for replica in world
         .nodes()
         .iter()
-        .map(|it| it.replica().expect("it runs"))
+        .map(|node| node.replica().expect("it runs"))
     {
         assert_eq!(replica.level(), world.current_scenario().server.level);
         assert_eq!(replica.cache().len(), 1);
@@ -243,6 +250,7 @@ fn the_figures_have_the_logs_of_the_paper_with_any_seed() {
     let seven = story(include_str!("../../scenarios/story-figure-7.toml"));
     let eight = story(include_str!("../../scenarios/story-figure-8.toml"));
     let ending_e = eight.what_if.expect("a second ending").scenario;
+
     let cases = [
         (
             &seven.told,
@@ -253,6 +261,7 @@ fn the_figures_have_the_logs_of_the_paper_with_any_seed() {
         (&eight.told, 850, &["1 3 5"; 5].join(" / ")),
         (&ending_e, 2_000, FIGURE_8_E),
     ];
+
     for (scenario, ms, expected) in cases {
         for seed in 0..10 {
             let (world, failed) = run(

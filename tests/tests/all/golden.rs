@@ -39,6 +39,7 @@ fn every_scenario_runs_as_recorded_and_does_what_it_expects() {
             None => explanation.caption.clone(),
         });
     };
+
     for file in FILES {
         let id = file.id;
         let scenario = file.scenario();
@@ -48,24 +49,29 @@ fn every_scenario_runs_as_recorded_and_does_what_it_expects() {
         expect_file![format!("{folder}/golden/{id}.txt")].assert_eq(&run.record);
         fingerprints += &format!("{id} {}\n", run.fingerprint);
     }
+
     for event in &rare() {
         example(&explain(event));
     }
     of_connections().iter().for_each(&mut example);
+
     for (what, world) in links() {
         fingerprints += &format!("link {what} {:016x}\n", world.fingerprint());
     }
     expect_file![format!("{folder}/fingerprints.txt")].assert_eq(&fingerprints);
+
     let missing: Vec<String> = kinds()
         .into_iter()
         .filter(|kind| !examples.contains_key(kind.as_str()))
         .collect();
     assert!(missing.is_empty(), "no example of {missing:?}");
+
     let union = String::from_iter(kinds().iter().map(|kind| format!("\n  | \"{kind}\"")));
     let union = format!(
         "/** What `EventView.kind` can be. `cargo xtask bless` writes this. */\nexport type EventKind ={union};\n"
     );
     expect_file![format!("{folder}/../web/src/event_kinds.d.ts")].assert_eq(&union);
+
     let lines = examples
         .iter()
         .map(|(kind, example)| format!("{kind}: {example}\n"));
@@ -81,6 +87,7 @@ fn of_connections() -> [Explanation; 2] {
     );
     let mut session = Session::parse(text).expect("a scenario");
     session.run_until(Instant(3_000), u64::MAX);
+
     let events = session.frame().events;
     ["connection", "application"].map(|kind| {
         let event = events
@@ -103,21 +110,23 @@ fn links() -> Vec<(String, World)> {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/released/0.1.0/links.json");
     let text = std::fs::read_to_string(file).expect("it is part of the repository");
     let links: Vec<serde_json::Value> = serde_json::from_str(&text).expect("a list");
-    let open = |link: &serde_json::Value| {
-        let (packed, _) = link["link"]
-            .as_str()?
-            .strip_prefix("#s1=")?
-            .split_once('&')?;
-        let packed = URL_SAFE_NO_PAD.decode(packed).ok()?;
-        let toml = std::io::read_to_string(DeflateDecoder::new(&*packed)).ok()?;
-        let mut world = World::of(Arc::new(Scenario::parse(&toml).ok()?));
-        while world.steps() < link["step"].as_u64()? {
-            world.take_step()?;
-        }
-        Some((link["what"].as_str()?.into(), world))
-    };
-    let open = |link| open(link).unwrap_or_else(|| panic!("cannot be opened: {link}"));
+    let open = |link| open_link(link).unwrap_or_else(|| panic!("cannot be opened: {link}"));
     links.iter().map(open).collect()
+}
+
+/// Runs a link up to its step. Returns its description and the world.
+fn open_link(link: &serde_json::Value) -> Option<(String, World)> {
+    let (packed, _) = link["link"]
+        .as_str()?
+        .strip_prefix("#s1=")?
+        .split_once('&')?;
+    let packed = URL_SAFE_NO_PAD.decode(packed).ok()?;
+    let toml = std::io::read_to_string(DeflateDecoder::new(&*packed)).ok()?;
+    let mut world = World::of(Arc::new(Scenario::parse(&toml).ok()?));
+    while world.steps() < link["step"].as_u64()? {
+        world.take_step()?;
+    }
+    Some((link["what"].as_str()?.into(), world))
 }
 
 /// Events that occur in no scenario.
@@ -132,6 +141,7 @@ fn rare() -> Vec<SimEvent> {
     let full = || DiskError::Full {
         file: "wal-00000002.log".into(),
     };
+
     let of_first = [
         raft(Raft::CommitWithheld {
             entry: covers,
@@ -378,6 +388,7 @@ fn rare() -> Vec<SimEvent> {
             zeros: 0,
         },
     ];
+
     let of_all = [
         SimEventKind::MessageDelayed {
             message,
@@ -398,7 +409,8 @@ fn rare() -> Vec<SimEvent> {
             timers: vec![(first, Instant(1_500_000))],
         },
     ];
-    let at = |place| move |what| SimEvent { place, kind: what };
+
+    let at = |place| move |kind| SimEvent { place, kind };
     let of_first = of_first.map(at(Place::Node(first)));
     of_first
         .into_iter()

@@ -15,6 +15,7 @@ fn every_scenario_of_a_lesson_passes_all_checks() {
         "/../www/src/state/lessons/stages"
     );
     let files = std::fs::read_dir(folder).expect("the folder is part of the repository");
+
     let mut stages = 0;
     for file in files {
         let path = file.expect("readable").path();
@@ -23,10 +24,12 @@ fn every_scenario_of_a_lesson_passes_all_checks() {
         let mut scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{name}: {error}"));
         scenario.end = scenario.end.min(MAX_TIME);
         scenario.actions.retain(|timed| timed.at < MAX_TIME);
+
         let mut elected = false;
         let run = Run::of(scenario, |explanation| {
             elected |= explanation.kind == "leader"
         });
+
         assert!(elected, "{name}: {}", run.record);
         assert!(run.failures.is_empty(), "{name}: {:?}", run.failures);
         stages += 1;

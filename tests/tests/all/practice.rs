@@ -21,7 +21,10 @@ fn run(scenario: Scenario) -> (u64, Vec<String>) {
         && let Some(step) = world.take_step()
     {
         let told = step.events.iter().map(explain);
-        answers.extend(told.filter(|it| it.kind == "answered").map(|it| it.caption));
+        answers.extend(
+            told.filter(|explanation| explanation.kind == "answered")
+                .map(|explanation| explanation.caption),
+        );
     }
     (world.elections(), answers)
 }
@@ -48,7 +51,10 @@ fn with_the_default_settings_one_broken_link_causes_no_election() {
 fn only_one_client_gets_the_lock_if_answers_wait_for_the_commit() {
     let holders = |scenario| {
         let (_, answers) = run(scenario);
-        answers.iter().filter(|it| it.contains("OK")).count()
+        answers
+            .iter()
+            .filter(|answer| answer.contains("OK"))
+            .count()
     };
     let scenario = scenario("lost-lock");
     let mutants = Mutants::default();
@@ -76,14 +82,16 @@ fn with_a_long_timeout_slow_disks_elect_a_leader() {
 fn without_the_retries_an_overloaded_cluster_fills_its_links_with_useful_work() {
     let successes = |scenario| {
         let mut world = World::of(Arc::new(scenario));
-        let steps = std::iter::from_fn(|| world.take_step().filter(|it| it.time.0 < 9_000_000));
+        let steps = std::iter::from_fn(|| world.take_step().filter(|step| step.time.0 < 9_000_000));
         let traffic = steps.flat_map(|step| Vec::from_iter(step.traffic().cloned()));
-        traffic.filter(|it| matches!(&it.traffic, Traffic::Reply(reply) if reply.starts_with(b"*2\r\n+OK"))).count()
+        traffic.filter(|event| matches!(&event.traffic, Traffic::Reply(reply) if reply.starts_with(b"*2\r\n+OK"))).count()
     };
+
     let mut scenario = scenario("retry-storm");
     let with_retries = successes(scenario.clone());
     scenario.mutants = Mutants::default();
     let without = successes(scenario);
+
     // The links have room for 50 writes.
     assert!(
         with_retries < 25 && without > 40,

@@ -96,12 +96,15 @@ fn the_first_difference_stops_the_replay_and_names_server_input_and_release() {
         let Record::Step(step) = &mut timed.record else {
             unreachable!()
         };
-        (step.digest, time) = (step.digest ^ 1, timed.time);
+        step.digest ^= 1;
+        time = timed.time;
     });
+
     let last = to_the_end(&mut open(&file).expect("the example has it"))
         .events
         .pop()
         .expect("the example has it");
+
     assert!(
         last.caption
             .starts_with(&format!("The replay stops: {} does", last.place))
@@ -169,6 +172,7 @@ fn a_file_that_is_damaged_or_beyond_the_limits_is_refused_with_the_cause() {
         ),
         (b"FLOTREC\0\x05".into(), "only one server"),
     ];
+
     for (file, cause) in files {
         let error = open(&file).expect_err("it is refused");
         assert!(
@@ -176,11 +180,13 @@ fn a_file_that_is_damaged_or_beyond_the_limits_is_refused_with_the_cause() {
             "{error}"
         );
     }
+
     assert!(
         open(b"FLOTCLU\0\x02")
             .expect_err("it is refused")
             .contains("newer release")
     );
+
     for place in (0..FILE.len()).step_by(FILE.len() / 50).skip(1) {
         let mut file = FILE.to_vec();
         file[place] ^= 4;

@@ -111,13 +111,14 @@ fn every_checkpoint_is_decoded_and_encoded_to_the_same_bytes() {
 fn released_modules_are_deprecated_for_working_code() {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let mut folders =
-        Vec::from(["core", "server/src", "tools/src", "web/src"].map(|it| root.join(it)));
+        Vec::from(["core", "server/src", "tools/src", "web/src"].map(|path| root.join(path)));
     let mut exceptions = Vec::new();
+
     while let Some(path) = folders.pop() {
         let name = path.file_stem().expect("it has a name");
         if ["released", "examples", "target"]
             .iter()
-            .any(|it| name == *it)
+            .any(|skipped| name == *skipped)
         {
             continue;
         }
@@ -125,10 +126,11 @@ fn released_modules_are_deprecated_for_working_code() {
             folders.extend(
                 fs::read_dir(&path)
                     .expect("a folder")
-                    .map(|it| it.expect("a file").path()),
+                    .map(|entry| entry.expect("a file").path()),
             );
             continue;
         }
+
         let text = fs::read_to_string(&path).unwrap_or_default();
         let words = String::from_iter(text.split_whitespace());
         let marked = format!("{DEPRECATED}#[allow(deprecated)]modreleased;");
@@ -138,6 +140,7 @@ fn released_modules_are_deprecated_for_working_code() {
             "{}",
             path.display()
         );
+
         let rest = words
             .replace(&marked, "")
             .replace("#[allow(deprecated)]pubuse", "");
@@ -148,6 +151,7 @@ fn released_modules_are_deprecated_for_working_code() {
             exceptions.push(name.to_string_lossy().into_owned());
         }
     }
+
     exceptions.sort();
     // The digests of `--record`, and the fingerprints of old runs, are those of the released
     // events. `tls` allows a name of another library.

@@ -60,10 +60,12 @@ impl Operator {
                 world.now()
             );
         });
+
         if until < self.next_report {
             return;
         }
         self.next_report = until + PeerReport::PAUSE;
+
         let world = self.timeline.world();
         let running = || world.nodes().iter().filter_map(Node::replica);
         for from in running() {
@@ -115,15 +117,15 @@ impl Operator {
 
 /// The servers that run, may vote, and have all that was committed when they started.
 fn working(world: &World) -> usize {
-    let works = |node: &&Node| {
-        let (Some(replica), Some(start)) = (node.replica(), node.last_start()) else {
-            return false;
-        };
-        let raft = replica.raft();
-        raft.log().last().index >= start.cluster_commit
-            && !raft.votes_on_hold().contains(&node.id())
+    world.nodes().iter().filter(|node| is_working(node)).count()
+}
+
+fn is_working(node: &Node) -> bool {
+    let (Some(replica), Some(start)) = (node.replica(), node.last_start()) else {
+        return false;
     };
-    world.nodes().iter().filter(works).count()
+    let raft = replica.raft();
+    raft.log().last().index >= start.cluster_commit && !raft.votes_on_hold().contains(&node.id())
 }
 
 #[test]

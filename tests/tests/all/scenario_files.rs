@@ -27,7 +27,7 @@ fn open(text: &str) -> ScenarioFile {
 
 /// Lists the one warning of each case at level 4. At the newest level, it is the same or an error.
 fn warnings(cases: &[&str], becomes_error: bool) -> String {
-    let one = |case: &&str| {
+    let warning_of = |case: &&str| {
         let old = open(&text(4, case));
         let [warning] = old.warnings() else {
             panic!("{case}: {:?}", old.warnings())
@@ -41,7 +41,7 @@ fn warnings(cases: &[&str], becomes_error: bool) -> String {
         );
         format!("{warning}\n")
     };
-    cases.iter().map(one).collect()
+    cases.iter().map(warning_of).collect()
 }
 
 #[test]
@@ -63,6 +63,7 @@ fn a_value_that_does_nothing_is_an_error_unless_a_release_accepted_it() {
         "exercise.task = 'a'\nanswer.bug = 'b'",
         "exercise.task = 'a'\nquestions = [{ ask = 'b', choices = ['Yes', 'No'] }]\nanswer.predictions = ['yes']",
     ];
+
     expect![[r#"
         line 6: `leader = false` checks nothing: only `true` can be expected
         line 6: `alerts = []` checks nothing: only what it lists is expected
@@ -157,7 +158,7 @@ fn a_step_is_added_to_steps_that_are_written_inline() {
             .text;
     }
     let steps = open(&text).story.expect("it has steps").steps;
-    let times = Vec::from_iter(steps.iter().filter_map(|it| Some(it.at?.as_micros())));
+    let times = Vec::from_iter(steps.iter().filter_map(|step| Some(step.at?.as_micros())));
     assert_eq!(times, [1_000, 2_000, 3_000]);
 }
 
@@ -211,11 +212,13 @@ fn units_and_other_names_mean_the_same_as_plain_values() {
             open(&text(NEWEST, plain)).scenario
         );
     }
+
     let link =
         "{ do = 'set_link', loss = '5%', bandwidth = '8Mbps', delay = '1ms', to = 2, from = 1 }";
     let written = open(&text(NEWEST, link)).scenario.to_toml();
     let row = r#"from = 1, to = 2, latency = "1ms", bandwidth = "8 Mbit/s", loss_ppm = 50000"#;
     assert!(written.contains(row), "{written}");
+
     for (doubtful, says) in [
         ("alerts.disk_percent = 0.9", "number between 1 and 100"),
         ("cache.page_keys = -1", "number between 1 and 65536"),
@@ -276,16 +279,22 @@ fn samples() -> Vec<String> {
         "../www/src/state/exercises/files",
         "../www/src/state/lessons/stages",
     ];
-    let files =
-        folders.map(|it| fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(it)).expect(it));
+
+    let files = folders.map(|folder| {
+        fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(folder)).expect(folder)
+    });
     let mut paths = Vec::from_iter(
         files
             .into_iter()
             .flatten()
-            .map(|it| it.expect("readable").path()),
+            .map(|entry| entry.expect("readable").path()),
     );
-    paths.retain(|path| path.extension().is_some_and(|it| it == "toml"));
+    paths.retain(|path| {
+        path.extension()
+            .is_some_and(|extension| extension == "toml")
+    });
     paths.sort();
+
     paths
         .iter()
         .map(|path| fs::read_to_string(path).expect("readable"))
@@ -298,7 +307,7 @@ fn no_shipped_file_has_a_warning() {
     let all = files.iter().flat_map(|file| {
         file.warnings()
             .iter()
-            .map(|it| format!("{}: {it}", file.name()))
+            .map(|warning| format!("{}: {warning}", file.name()))
     });
     assert_eq!(Vec::from_iter(all), [""; 0]);
 }
@@ -318,8 +327,11 @@ fn add_fields(fields: &mut Vec<Field>, table: &str, value: &DeValue<'_>) {
     if matches!(table, "sites" | "values") {
         return;
     }
-    let verb = value.get("do").and_then(|it| it.get_ref().as_str());
-    let verb = Action::all_verbs().iter().find(|it| Some(it.name) == verb);
+
+    let verb = value.get("do").and_then(|name| name.get_ref().as_str());
+    let verb = Action::all_verbs()
+        .iter()
+        .find(|known| Some(known.name) == verb);
     for (name, value) in value.as_table().into_iter().flatten() {
         let word = &**name.get_ref();
         let is_required = matches!(
@@ -329,8 +341,11 @@ fn add_fields(fields: &mut Vec<Field>, table: &str, value: &DeValue<'_>) {
                 | ("exercise", "task")
                 | ("questions", "ask")
                 | ("steps", "title" | "text")
-        ) || verb
-            .is_some_and(|it| it.fields.iter().any(|it| it.name == word && !it.optional));
+        ) || verb.is_some_and(|verb| {
+            verb.fields
+                .iter()
+                .any(|field| field.name == word && !field.optional)
+        });
         fields.push(Field {
             name: name.span(),
             end: value.span().end.max(name.span().end),
@@ -349,6 +364,7 @@ fn a_misspelled_doubled_or_dropped_field_gets_a_message_or_changes_nothing() {
         let mut fields = Vec::new();
         let file = DeValue::Table(DeTable::parse(&text).expect("it is TOML").into_inner());
         add_fields(&mut fields, "", &file);
+
         for _ in 0..12 {
             let Field {
                 name,
@@ -358,27 +374,31 @@ fn a_misspelled_doubled_or_dropped_field_gets_a_message_or_changes_nothing() {
             let before = &text[..name.start];
             let field = &text[name.start..*end];
             let after = &text[*end..];
+
             let at = name.start + rng.below(name.len() as u64) as usize;
             let letter = &text[at..=at];
             let typed = ["", &letter.repeat(2), &letter.to_uppercase(), "-"][rng.below(4) as usize]
                 .to_owned();
             let between = if before.ends_with(' ') { ", " } else { "\n" };
-            let mut slips = vec![
+            let mut typos = vec![
                 format!("{}{typed}{}", &text[..at], &text[at + 1..]),
                 format!("{before}{field}{between}{field}{after}"),
             ];
-            slips.extend(is_required.then(|| format!("{before}{}", after.trim_start_matches(','))));
-            dropped += usize::from(*is_required);
-            for slip in slips {
-                let silent = ScenarioFile::parse(&slip)
+            if *is_required {
+                typos.push(format!("{before}{}", after.trim_start_matches(',')));
+                dropped += 1;
+            }
+
+            for typo in typos {
+                let silent = ScenarioFile::parse(&typo)
                     .ok()
-                    .filter(|it| it.warnings().is_empty());
-                let is_same = |it: ScenarioFile| {
-                    it.scenario == right.scenario
-                        && it.exercise == right.exercise
-                        && it.story == right.story
+                    .filter(|file| file.warnings().is_empty());
+                let is_same = |file: ScenarioFile| {
+                    file.scenario == right.scenario
+                        && file.exercise == right.exercise
+                        && file.story == right.story
                 };
-                assert!(silent.is_none_or(is_same), "{slip}");
+                assert!(silent.is_none_or(is_same), "{typo}");
             }
         }
     }

@@ -12,7 +12,7 @@ fn on_all(at_ms: u64, action: &str) -> String {
 fn a_write_is_applied_although_a_step_of_the_clocks_has_ended_its_session() {
     let writes = |at| {
         [1, 2, 3]
-            .map(|it| send(at, (it, 1), &[&format!("INCR {it}")]))
+            .map(|client| send(at, (client, 1), &[&format!("INCR {client}")]))
             .concat()
     };
     let run = run(&[
@@ -20,7 +20,10 @@ fn a_write_is_applied_although_a_step_of_the_clocks_has_ended_its_session() {
         on_all(2_000, "'set_calendar', ahead = '2min'"),
         writes(5_000),
     ]);
-    assert_eq!([1, 2, 3].map(|it| run.replies(it)), [[":1", ":2"]; 3]);
+    assert_eq!(
+        [1, 2, 3].map(|client| run.replies(client)),
+        [[":1", ":2"]; 3]
+    );
 }
 
 #[test]

@@ -120,7 +120,7 @@ fn a_transfer_waits_for_the_writes_before_it() {
     let mut actions = slow_links();
     actions.push(application("bulk", 1, 20, "6s"));
     actions.push("{ at = '4s', do = 'transfer_leadership', to = 2 },".into());
-    let leaders = before_and_now(&actions, |_| {}).map(|run| run.leader.map(|it| it.0));
+    let leaders = before_and_now(&actions, |_| {}).map(|run| run.leader.map(|leader| leader.0));
     assert_eq!(leaders, [Some(1), Some(2)]);
 }
 

@@ -23,6 +23,7 @@ fn a_new_leader_is_published_outside_the_log_and_closes_no_connection() {
         send(3_000, (2, 1), &["UNSUBSCRIBE"]),
         send(3_000, (3, 1), &["RESET"]),
     ]);
+
     assert_eq!(run.replies(1), ["*2 $2 n1 $4 6379", "*2 $2 n2 $4 6379"]);
     assert!(run.replies(2)[1].ends_with("+switch-master $24 flotilla n1 6379 n2 6379"));
     assert!(run.replies(3)[1].ends_with("+sdown $23 master flotilla n1 6379"));
@@ -39,7 +40,7 @@ fn other_subscriptions_work_beside_those_of_sentinel_and_get_none_of_its_message
         send(5_000, (3, 1), &["PUBLISH news late"]),
     ]);
     let replies = run.replies(2);
-    let ends = Vec::from_iter(replies.iter().filter_map(|it| it.rsplit(' ').next()));
+    let ends = Vec::from_iter(replies.iter().filter_map(|reply| reply.rsplit(' ').next()));
     assert_eq!(ends, [":1", ":2", "6379", "hello", ":1", ":0"]);
     assert_eq!(run.replies(3), [":1", ":0"]);
 }

@@ -47,7 +47,7 @@ fn a_write_that_was_given_up_does_not_undo_a_newer_one() {
         assert_eq!(replies(&run, 3), "+OK, +OK, $7 shipped");
         assert_eq!(replies(&run, paused), "$-1, -CLUSTERDOWN, -CLUSTERDOWN");
         let stood = Duration::secs(6);
-        let is_refusal = |it: &&(_, _, Traffic)| it.2 == Traffic::LateWriteRefused { stood };
+        let is_refusal = |event: &&(_, _, Traffic)| event.2 == Traffic::LateWriteRefused { stood };
         assert_eq!(run.traffic.iter().filter(is_refusal).count(), 1);
     }
 }

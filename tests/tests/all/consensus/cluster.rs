@@ -96,7 +96,10 @@ impl Cluster {
         machine.durable.log = terms.iter().zip(1..).map(entry).collect();
         machine.durable.vote = vote;
         self.machines.insert(id, machine);
-        let terms = self.machines.values().flat_map(|m| &m.durable.log);
+        let terms = self
+            .machines
+            .values()
+            .flat_map(|machine| &machine.durable.log);
         let newest = terms
             .map(|entry| entry.position.term)
             .max()
@@ -117,6 +120,7 @@ impl Cluster {
         } else {
             Membership::default()
         };
+
         let machine = self.machine(id);
         machine.runs += 1;
         let seed = u64::from(id.0) * 100 + machine.runs;
@@ -130,6 +134,7 @@ impl Cluster {
         machine.waiting.clear();
         machine.durable_records = 0;
         machine.reads = 0;
+
         let restored = Restored {
             incarnation: machine.incarnation,
             unsynced: false,
@@ -140,7 +145,7 @@ impl Cluster {
             entries: disk
                 .log
                 .into_iter()
-                .filter(|e| e.position.index > commit)
+                .filter(|entry| entry.position.index > commit)
                 .collect(),
             snapshot: disk.snapshot,
         };
@@ -220,7 +225,10 @@ impl Cluster {
     /// Finds the snapshot with these bytes where it was taken, because its membership is not in the
     /// bytes.
     fn original(&self, covers: Position, data: Rope) -> Snapshot {
-        let files = self.machines.values().flat_map(|m| &m.durable.files);
+        let files = self
+            .machines
+            .values()
+            .flat_map(|machine| &machine.durable.files);
         let mut same = files.filter(|file| (file.covers, &file.data) == (covers, &data));
         let origin = same.next().expect("some server took this snapshot");
         Snapshot::new(covers, Arc::clone(&origin.membership), data)
@@ -310,7 +318,10 @@ impl Cluster {
     pub fn forget(&mut self, id: NodeId, from: Option<Index>, noticed: bool) {
         let machine = self.machine(id);
         match from {
-            Some(from) => machine.durable.log.retain(|e| e.position.index < from),
+            Some(from) => machine
+                .durable
+                .log
+                .retain(|entry| entry.position.index < from),
             None => machine.durable = Disk::default(),
         }
         if noticed {

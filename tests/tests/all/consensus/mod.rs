@@ -34,6 +34,7 @@ fn is_sourced(text: &str) -> bool {
 fn every_script_names_its_source_and_runs_as_recorded() {
     let scripts = scripts();
     assert!(!scripts.is_empty(), "no script was found");
+
     let mut failed = Vec::new();
     for script in scripts {
         let text = std::fs::read_to_string(&script).expect("a script");
@@ -44,6 +45,7 @@ fn every_script_names_its_source_and_runs_as_recorded() {
             ));
             continue;
         }
+
         let run = || goldenscript::run(&mut runner::Script::default(), &script);
         match std::panic::catch_unwind(run) {
             Ok(Ok(())) => {}
@@ -51,5 +53,6 @@ fn every_script_names_its_source_and_runs_as_recorded() {
             Err(_) => failed.push(format!("{name}: see above")),
         }
     }
+
     assert!(failed.is_empty(), "{}", failed.join("\n"));
 }

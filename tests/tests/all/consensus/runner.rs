@@ -163,7 +163,8 @@ fn disks(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
     match verb {
         "disk" => {
             let vote = args.take("vote").map(|text| node(&text)).transpose()?;
-            let terms: Result<Vec<u64>, _> = args.words.drain(..).map(|t| t.parse()).collect();
+            let terms: Result<Vec<u64>, _> =
+                args.words.drain(..).map(|term| term.parse()).collect();
             cluster.install(id, &terms?, vote);
         }
         "forget" => {
@@ -297,7 +298,7 @@ fn ask(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
             } else {
                 Some(args.node()?)
             };
-            let begun = cluster.with(id, |s, now, out| s.begin_transfer(now, to, out));
+            let begun = cluster.with(id, |server, now, out| server.begin_transfer(now, to, out));
             return Ok(refusal(id, begun.err()));
         }
         _ => {
@@ -305,7 +306,7 @@ fn ask(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
             let voters = list(args.take("voters"))?;
             let learners = list(args.take("learners"))?;
             let change = MembershipChange { voters, learners };
-            let begun = cluster.with(id, |s, now, out| s.begin_change(now, change, out));
+            let begun = cluster.with(id, |server, now, out| server.begin_change(now, change, out));
             return Ok(refusal(id, begun.err()));
         }
     }
@@ -345,7 +346,8 @@ fn network(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
         }
         "stabilize" => stabilize(cluster, &mut output)?,
         "partition" => {
-            let side: Result<Vec<NodeId>, _> = args.words.drain(..).map(|n| node(&n)).collect();
+            let side: Result<Vec<NodeId>, _> =
+                args.words.drain(..).map(|name| node(&name)).collect();
             cluster.partition(&side?);
         }
         "cut" => {
@@ -423,19 +425,9 @@ fn deliver(cluster: &mut Cluster, messages: Vec<Sent>, output: &mut String) {
 }
 
 fn look(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
-    let all = |cluster: &Cluster, word: fn(&Raft) -> String| {
-        let lines = cluster
-            .machines
-            .iter()
-            .map(|(id, machine)| match &machine.server {
-                Some(server) => word(server),
-                None => format!("{id} is down"),
-            });
-        lines.collect::<Vec<_>>().join("\n")
-    };
     Ok(match verb {
-        "status" => all(cluster, words::status),
-        "log" => all(cluster, words::log),
+        "status" => describe_servers(cluster, words::status),
+        "log" => describe_servers(cluster, words::log),
         "messages" => words::pending(cluster),
         "progress" => match cluster.server(args.node()?).role() {
             Role::Leader(leader) => {
@@ -462,4 +454,16 @@ fn look(cluster: &mut Cluster, verb: &str, args: &mut Args) -> Outcome {
             }
         }
     } + "\n")
+}
+
+/// Returns a line for each server.
+fn describe_servers(cluster: &Cluster, describe: fn(&Raft) -> String) -> String {
+    let lines = cluster
+        .machines
+        .iter()
+        .map(|(id, machine)| match &machine.server {
+            Some(server) => describe(server),
+            None => format!("{id} is down"),
+        });
+    lines.collect::<Vec<_>>().join("\n")
 }

@@ -47,10 +47,10 @@ fn entry(entry: &Entry) -> String {
                 [] => String::new(),
                 learners => format!("+{}", numbers(learners)),
             };
-            let returned = membership.incarnations.iter().map(|r| {
-                let node = r.address.node.0;
-                let incarnation = r.address.incarnation;
-                let hold = if r.has_vote { "" } else { " on hold" };
+            let returned = membership.incarnations.iter().map(|member| {
+                let node = member.address.node.0;
+                let incarnation = member.address.incarnation;
+                let hold = if member.has_vote { "" } else { " on hold" };
                 format!(" {node}#{incarnation}{hold}")
             });
             let returned: String = returned.collect();
@@ -65,25 +65,25 @@ pub fn message(message: &Message) -> String {
     let term = message.term();
     let body = match message {
         Message::StatusRequest(_) | Message::StatusResponse(_) => "status".into(),
-        Message::PreVoteRequest(m) => format!("pre-vote? last {}", m.last),
-        Message::PreVoteResponse(m) => format!("pre-vote {}", yes(m.granted)),
-        Message::VoteRequest(m) => {
-            let mandate = match m.campaign {
+        Message::PreVoteRequest(request) => format!("pre-vote? last {}", request.last),
+        Message::PreVoteResponse(response) => format!("pre-vote {}", yes(response.granted)),
+        Message::VoteRequest(request) => {
+            let mandate = match request.campaign {
                 CampaignType::Election => "",
                 CampaignType::Transfer => ", sent by the leader",
             };
-            format!("vote? last {}{mandate}", m.last)
+            format!("vote? last {}{mandate}", request.last)
         }
-        Message::VoteResponse(m) => format!("vote {}", yes(m.granted)),
-        Message::AppendRequest(m) => {
-            let entries: Vec<String> = m.entries.iter().map(entry).collect();
+        Message::VoteResponse(response) => format!("vote {}", yes(response.granted)),
+        Message::AppendRequest(request) => {
+            let entries: Vec<String> = request.entries.iter().map(entry).collect();
             let entries = entries.join(" ");
             format!(
                 "append after {} [{entries}] commit {}",
-                m.previous, m.commit
+                request.previous, request.commit
             )
         }
-        Message::AppendResponse(m) => match &m.outcome {
+        Message::AppendResponse(response) => match &response.outcome {
             AppendOutcome::Accepted { matched } => format!("appended to {matched}"),
             AppendOutcome::Storing => "storing".into(),
             // The follower has the entry, so it rejects the request because of its term.
@@ -102,27 +102,27 @@ pub fn message(message: &Message) -> String {
                 )
             }
         },
-        Message::SnapshotRequest(m) => {
-            let end = m.offset + m.data.len() as u64;
+        Message::SnapshotRequest(request) => {
+            let end = request.offset + request.data.len() as u64;
             format!(
                 "snapshot of {} bytes {}..{end} of {}",
-                m.covers, m.offset, m.total
+                request.covers, request.offset, request.total
             )
         }
-        Message::SnapshotResponse(m) => match m.outcome {
+        Message::SnapshotResponse(response) => match response.outcome {
             SnapshotOutcome::Received { bytes } => format!("snapshot: {bytes} bytes received"),
             SnapshotOutcome::Installed { matched } => {
                 format!("snapshot: has everything up to {matched}")
             }
         },
-        Message::ReadIndexRequest(m) => {
-            let via = match m.via {
+        Message::ReadIndexRequest(request) => {
+            let via = match request.via {
                 ReadVia::Quorum => "",
                 ReadVia::Lease => " by lease",
             };
             format!("read index?{via}")
         }
-        Message::ReadIndexResponse(m) => match m.index {
+        Message::ReadIndexResponse(response) => match response.index {
             Some(index) => format!("read index {index}"),
             None => "no read index".into(),
         },
@@ -185,6 +185,7 @@ pub fn progress(progress: &Progress) -> String {
             transfer.in_flight()
         ),
     };
+
     let leaving = if progress.removed_at.is_some() {
         ", leaving"
     } else {

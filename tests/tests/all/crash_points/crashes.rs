@@ -157,6 +157,7 @@ impl<'a> Crashes<'a> {
                 return None;
             }
         };
+
         let memory = Memory::of(&found);
         if !memory.is_in_order() {
             self.fail(place, format!("not in order: {memory:?}"));
@@ -169,6 +170,7 @@ impl<'a> Crashes<'a> {
             }
             return None;
         }
+
         let met = match expected {
             Expected::AfterRecords(range) => range
                 .clone()
@@ -209,12 +211,15 @@ impl<'a> Crashes<'a> {
         };
         let repairs = std::mem::take(&mut recovered.repairs);
         let first_write = recovered.wal.append(&[Record::HardState(next)]);
+
         let mut disk = disk.clone();
         self.crashes_during(&mut disk, &repairs, expected, &place.and(&"repairing"));
+
         // From here on the server may have acknowledged what it recovered.
         let kept = Expected::Exactly(Box::new(recovered_memory.clone()));
         let place = place.and(&"repaired");
         self.second_crash(&disk, &kept, &place);
+
         let mut written = recovered_memory;
         written.hard_state = next;
         let writing = first_write.len() - 1;
@@ -264,7 +269,8 @@ impl<'a> Crashes<'a> {
             }
         }
         self.tally.second_crashes += self.tally.crashes - crashes;
-        (self.tally.crashes, self.tally.disks) = (crashes, disks);
+        self.tally.crashes = crashes;
+        self.tally.disks = disks;
     }
 
     /// The identity that the host passes in. Before the first durable write the server has sent

@@ -137,6 +137,7 @@ impl Cluster {
         config.snapshot.piece_bytes = 150;
         config.raft.trailing_entries = 0;
         let config = Arc::new(config);
+
         let mut cluster = Cluster {
             config: Arc::clone(&config),
             now: Instant::ZERO,
@@ -149,6 +150,7 @@ impl Cluster {
             memories: vec![Memory::default()],
             durable: 0,
         };
+
         let voters: Vec<NodeId> = (1..=3).map(NodeId).collect();
         for node in voters.clone() {
             let member = Member {
@@ -192,6 +194,7 @@ impl Cluster {
         }
         assert_eq!(self.leader(), WATCHED);
         self.write(4);
+
         self.isolated.insert(WATCHED);
         self.ask(WATCHED, 3);
         self.advance(Duration::secs(2));
@@ -199,12 +202,14 @@ impl Cluster {
         self.isolated.clear();
         self.advance(Duration::secs(1));
         self.write(20);
+
         self.isolated.insert(WATCHED);
         self.advance(Duration::secs(1));
         self.write(15);
         self.isolated.clear();
         self.advance(Duration::secs(2));
         self.write(20);
+
         let applied = self.servers.iter().map(|server| server.replica.applied());
         let applied: BTreeSet<_> = applied.collect();
         assert_eq!(applied.len(), 1, "all have caught up: {applied:?}");
@@ -310,6 +315,7 @@ impl Cluster {
             .into_iter()
             .find(|lane| !server.lanes[*lane].is_empty());
         let Some(lane) = lane else { return false };
+
         let write = &server.lanes[lane][0];
         let name = write.id;
         let ops = write.ops.len();
@@ -321,8 +327,9 @@ impl Cluster {
             server.done[lane] = 0;
             server.lanes[lane].pop_front();
         }
+
         if id == WATCHED {
-            self.record_op(op, (lane == 0).then_some(done));
+            self.record_op(op, lane == 0 && done);
         }
         if done {
             self.feed(id, Input::Durable(name));
@@ -330,8 +337,8 @@ impl Cluster {
         true
     }
 
-    /// Records an operation. `log` is set for the log lane, and true if its write is done.
-    fn record_op(&mut self, op: DiskOp, log: Option<bool>) {
+    /// Records an operation, and the disk after it.
+    fn record_op(&mut self, op: DiskOp, completes_log_write: bool) {
         let mut marks = Vec::new();
         match &op {
             DiskOp::Append { file, bytes } => {
@@ -350,8 +357,9 @@ impl Cluster {
             DiskOp::Sync { .. } => marks.push(CoverageMark::Sync),
             DiskOp::SyncDir => marks.push(CoverageMark::SyncDir),
         }
+
         let written = self.memories.len() - 1;
-        if log == Some(true) {
+        if completes_log_write {
             self.durable = written;
         }
         let durable = self.durable;

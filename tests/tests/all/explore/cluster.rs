@@ -67,12 +67,12 @@ pub struct Cluster {
 }
 
 #[derive(Clone)]
-pub struct Parcel {
+pub struct Packet {
     digest: u64,
     pub envelope: Arc<Envelope>,
 }
 
-impl fmt::Debug for Parcel {
+impl fmt::Debug for Packet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Envelope {
             from, to, message, ..
@@ -81,8 +81,8 @@ impl fmt::Debug for Parcel {
     }
 }
 
-impl PartialEq for Parcel {
-    fn eq(&self, other: &Parcel) -> bool {
+impl PartialEq for Packet {
+    fn eq(&self, other: &Packet) -> bool {
         self.digest == other.digest
     }
 }
@@ -94,7 +94,7 @@ pub struct State {
     digests: Vec<u64>,
     /// The messages in flight, as a sorted set: a message that is sent again while it is in flight
     /// is lost.
-    network: Vec<Parcel>,
+    network: Vec<Packet>,
     pub history: Arc<History>,
     pub left: Budget,
     pub broken: Rules,
@@ -112,8 +112,8 @@ pub enum Action {
     Deadline(NodeId),
     StickinessEnds(NodeId),
     TimePasses(Instant),
-    Deliver(Parcel),
-    DeliverACopy(Parcel),
+    Deliver(Packet),
+    DeliverACopy(Packet),
     Persist(NodeId, DiskQueue),
     Crash(NodeId),
     CrashAfterWriting(NodeId, DiskQueue),
@@ -126,13 +126,13 @@ pub enum Action {
     TransferLeadership(NodeId),
 }
 
-impl Parcel {
-    pub fn new(envelope: Envelope, clocks: Clocks) -> Parcel {
+impl Packet {
+    pub fn new(envelope: Envelope, clocks: Clocks) -> Packet {
         let envelope = Envelope {
             message: digest::plain(envelope.message, clocks),
             ..envelope
         };
-        Parcel {
+        Packet {
             digest: Fingerprint::of(&envelope),
             envelope: Arc::new(envelope),
         }
@@ -156,13 +156,11 @@ impl State {
             seen: Flags::default(),
         };
         for node in (1..=cluster.nodes).map(NodeId) {
-            let who = (&cluster.config, node, cluster.voters_known_to(node));
-            let nothing = (MemoryDisk::default(), Instant::ZERO);
-            let first = Incarnation::FIRST;
             let server = Server::start(
-                who,
-                first,
-                nothing,
+                &cluster.config,
+                Server::member(node, Incarnation::FIRST, cluster.voters_known_to(node)),
+                MemoryDisk::default(),
+                Instant::ZERO,
                 cluster.disks,
                 &mut StepOutput::default(),
             );
@@ -176,7 +174,7 @@ impl State {
         &self.servers[node.0 as usize - 1]
     }
 
-    pub fn network(&self) -> &[Parcel] {
+    pub fn network(&self) -> &[Packet] {
         &self.network
     }
 
@@ -185,22 +183,22 @@ impl State {
     }
 
     pub fn lose_messages_of(&mut self, node: NodeId) {
-        self.network.retain(|parcel| parcel.envelope.from != node);
+        self.network.retain(|packet| packet.envelope.from != node);
     }
 
-    fn send(&mut self, parcel: Parcel) {
-        if let Err(place) = self.place(&parcel) {
-            self.network.insert(place, parcel);
+    fn send(&mut self, packet: Packet) {
+        if let Err(place) = self.place(&packet) {
+            self.network.insert(place, packet);
         }
     }
 
-    fn place(&self, parcel: &Parcel) -> Result<usize, usize> {
+    fn place(&self, packet: &Packet) -> Result<usize, usize> {
         self.network
-            .binary_search_by_key(&parcel.digest, |sent| sent.digest)
+            .binary_search_by_key(&packet.digest, |sent| sent.digest)
     }
 
-    fn remove(&mut self, parcel: &Parcel) {
-        if let Ok(place) = self.place(parcel) {
+    fn remove(&mut self, packet: &Packet) {
+        if let Ok(place) = self.place(packet) {
             self.network.remove(place);
         }
     }
@@ -209,7 +207,7 @@ impl State {
     /// come back.
     fn drop_ignored(&mut self) {
         let mut network = std::mem::take(&mut self.network);
-        network.retain(|parcel| !self.is_ignored(&parcel.envelope));
+        network.retain(|packet| !self.is_ignored(&packet.envelope));
         self.network = network;
     }
 
@@ -225,6 +223,7 @@ impl State {
         if envelope.from_incarnation != raft.incarnation_of(envelope.from) {
             return false;
         }
+
         match (&envelope.message, raft.role()) {
             (Message::VoteResponse(_), Role::Candidate(_)) => term < raft.term(),
             (Message::AppendResponse(_) | Message::SnapshotResponse(_), Role::Leader(_)) => {
@@ -246,8 +245,8 @@ impl Hash for State {
     fn hash<H: Hasher>(&self, to: &mut H) {
         self.digests.hash(to);
         self.network.len().hash(to);
-        for parcel in &self.network {
-            parcel.digest.hash(to);
+        for packet in &self.network {
+            packet.digest.hash(to);
         }
         (&self.history, self.left, self.broken, self.now, self.seen).hash(to);
     }
@@ -274,12 +273,14 @@ impl Cluster {
         let server = state.server(node);
         let raft = server.replica.raft();
         let leads = matches!(raft.role(), Role::Leader(_));
+
         if self.deadline_may_come(state, node) {
             actions.push(Action::Deadline(node));
         }
         if self.clocks == Clocks::Own && self.stickiness_matters(state, node) {
             actions.push(Action::StickinessEnds(node));
         }
+
         for lane in [DiskQueue::Log, DiskQueue::Snapshot] {
             if server
                 .writes
@@ -292,12 +293,14 @@ impl Cluster {
                 }
             }
         }
+
         if state.left.crashes > 0 {
             actions.push(Action::Crash(node));
         }
         if state.left.disk_losses > 0 {
             actions.push(Action::LoseDisk(node));
         }
+
         let requests = [
             (state.left.proposals, Action::Propose(node)),
             (state.left.reads, Action::Read(node)),
@@ -330,13 +333,13 @@ impl Cluster {
     /// Whether a request is in flight that the server would answer differently later.
     fn stickiness_matters(&self, state: &State, node: NodeId) -> bool {
         let server = state.server(node);
-        let asked = |parcel: &Parcel| {
-            let question = match parcel.envelope.message {
+        let asked = |packet: &Packet| {
+            let question = match packet.envelope.message {
                 Message::PreVoteRequest(_) => true,
                 Message::VoteRequest(_) => self.config.raft.check_quorum,
                 _ => false,
             };
-            question && parcel.envelope.to == node
+            question && packet.envelope.to == node
         };
         let leads = matches!(server.replica.raft().role(), Role::Leader(_));
         let bound = server.clock < server.replica.raft().stickiness().until;
@@ -373,6 +376,7 @@ impl Cluster {
     ) -> State {
         let mut next = state.clone();
         next.seen = Flags::default();
+
         let place = node.0 as usize - 1;
         let before = &state.servers[place];
         let key = (node, state.digests[place], state.now, cause);
@@ -392,24 +396,25 @@ impl Cluster {
             next.broken.insert(Rule::DigestIsComplete);
             return next;
         };
+
         next.digests[place] = step.digest;
         next.servers[place] = Arc::clone(&step.server);
         rules::check(&mut next, node, before, &step);
-        for parcel in &step.sent {
-            next.send(parcel.clone());
+        for packet in &step.sent {
+            next.send(packet.clone());
         }
         next.drop_ignored();
         next.seen.keep(self.marks.iter().map(|mark| *mark as u32));
         next
     }
 
-    fn deliver(&self, state: &State, parcel: &Parcel) -> State {
+    fn deliver(&self, state: &State, packet: &Packet) -> State {
         self.change(
             state,
-            parcel.envelope.to,
-            parcel.digest,
+            packet.envelope.to,
+            packet.digest,
             |server, output| {
-                let envelope = Envelope::clone(&parcel.envelope);
+                let envelope = Envelope::clone(&packet.envelope);
                 server.step(Input::Message(envelope), self.disks, output);
             },
         )
@@ -506,12 +511,12 @@ impl Cluster {
                 seen: Flags::default(),
                 ..state.clone()
             },
-            Action::Deliver(parcel) => {
-                let mut next = self.deliver(state, parcel);
-                next.remove(parcel);
+            Action::Deliver(packet) => {
+                let mut next = self.deliver(state, packet);
+                next.remove(packet);
                 next
             }
-            Action::DeliverACopy(parcel) => self.deliver(state, parcel),
+            Action::DeliverACopy(packet) => self.deliver(state, packet),
             Action::Persist(node, lane) => {
                 self.change(state, *node, ("persist", lane), |server, output| {
                     server.persist(*lane, output)
@@ -532,6 +537,7 @@ impl Cluster {
                 operator(*node, OperatorCommand::TransferLeadership { to: None })
             }
         };
+
         self.charge(action, state, &mut next.left);
         next
     }
@@ -583,10 +589,10 @@ impl Model for Cluster {
         if state.left.disk_returns > 0 {
             actions.push(Action::FindDisk);
         }
-        for parcel in &state.network {
-            actions.push(Action::Deliver(parcel.clone()));
+        for packet in &state.network {
+            actions.push(Action::Deliver(packet.clone()));
             if state.left.duplicates > 0 {
-                actions.push(Action::DeliverACopy(parcel.clone()));
+                actions.push(Action::DeliverACopy(packet.clone()));
             }
         }
     }

@@ -49,16 +49,19 @@ pub fn of(server: &Server, clocks: Clocks) -> u64 {
     (raft.incarnation(), heard.collect::<Vec<_>>()).hash(to);
     (server.replica.applied(), server.replica.applied_digest()).hash(to);
     server.replica.superseded().hash(to);
+
     let promise = raft.stickiness().until;
     let config = &server.replica.config().raft;
     if (config.pre_vote || config.check_quorum) && server.clock < promise {
         (true, (clocks == Clocks::Shared).then_some(promise)).hash(to);
     }
+
     role(raft.role(), clocks, to);
     if clocks == Clocks::Shared {
         let flow_control = postcard::to_stdvec(&raft.release_four());
         flow_control.expect("checkpoints store it").hash(to);
     }
+
     (&server.durable, &server.asked).hash(to);
     disk(server, clocks, to);
     to.finish()
@@ -134,6 +137,7 @@ fn leader(leader: &Leader, clocks: Clocks, to: &mut Fingerprint) {
         heartbeat_at,
         withheld: _,
     } = leader;
+
     (first_of_term, reads, uncommitted_bytes).hash(to);
     if clocks == Clocks::Shared {
         (lease, heartbeat_at).hash(to);
@@ -146,6 +150,7 @@ fn leader(leader: &Leader, clocks: Clocks, to: &mut Fingerprint) {
     {
         (successor, asked).hash(to);
     }
+
     for follower in progress {
         self::progress(follower, clocks, to);
     }
@@ -164,10 +169,12 @@ fn progress(progress: &Progress, clocks: Clocks, to: &mut Fingerprint) {
         read_round,
         removed_at,
     } = progress;
+
     (node, matched, next, removed_at.is_some()).hash(to);
     if clocks == Clocks::Shared {
         (round, matched_round, read_round, heard_at, removed_at).hash(to);
     }
+
     match state {
         ProgressState::Probe { waiting } => (0, waiting).hash(to),
         ProgressState::Replicate { inflight } => (1, inflight).hash(to),

@@ -20,6 +20,7 @@ pub fn paper(name: &'static str) -> Cluster {
         trailing_entries: 0,
         ..raft::Config::default()
     };
+
     Cluster {
         name,
         config: Arc::new(Config {
@@ -63,6 +64,7 @@ pub fn explore(cluster: Cluster) {
     let checker = cluster.clone().checker();
     let checker = checker.finish_when(HasDiscoveries::AnyFailures);
     let checker = checker.spawn_bfs().join();
+
     let mut lines = vec![format!(
         "{name}: {} states, {} steps, depth {}, {:.1} s",
         checker.unique_state_count(),
@@ -70,6 +72,7 @@ pub fn explore(cluster: Cluster) {
         checker.max_depth(),
         began.elapsed().as_secs_f64(),
     )];
+
     let mut failures = Vec::new();
     let found = checker.discoveries();
     for property in cluster.properties() {
@@ -92,6 +95,7 @@ pub fn explore(cluster: Cluster) {
                 .map(|action| format!("    {action:?}")),
         );
     }
+
     // Not captured: the figures belong to the result of this test.
     let _ = writeln!(std::io::stderr(), "{}", lines.join("\n"));
     assert!(failures.is_empty(), "{name}:\n{}", failures.join("\n"));

@@ -22,10 +22,10 @@ fn act(cluster: &Cluster, state: &mut State, action: Action) {
 fn deliver(cluster: &Cluster, state: &mut State, wanted: impl Fn(&Envelope) -> bool) {
     let next = |state: &State| {
         let mut sent = state.network().iter();
-        sent.find(|parcel| wanted(&parcel.envelope)).cloned()
+        sent.find(|packet| wanted(&packet.envelope)).cloned()
     };
-    while let Some(parcel) = next(state) {
-        act(cluster, state, Action::Deliver(parcel));
+    while let Some(packet) = next(state) {
+        act(cluster, state, Action::Deliver(packet));
     }
 }
 

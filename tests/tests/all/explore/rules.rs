@@ -325,6 +325,7 @@ pub fn check(state: &mut State, node: NodeId, before: &Server, step: &Step) {
         state.broken.insert(Rule::LevelIsNewest);
     }
     state.broken.0.join(output.broken.0);
+
     elected(state, node, output);
     if !output.restarted {
         compare(state, before.replica.raft(), replica.raft());
@@ -336,8 +337,9 @@ pub fn check(state: &mut State, node: NodeId, before: &Server, step: &Step) {
     commits(state, replica.raft());
     leaders_are_complete(state);
     answers(state, output);
-    for parcel in &step.sent {
-        if let Message::AppendResponse(response) = &parcel.envelope.message
+
+    for packet in &step.sent {
+        if let Message::AppendResponse(response) = &packet.envelope.message
             && response.outcome == AppendOutcome::Storing
         {
             state.seen.add(CoverageMark::AnsweredWhileStoring as u32);
@@ -448,6 +450,7 @@ fn commits(state: &mut State, raft: &raft::Raft) {
             state.broken.insert(Rule::StateMachineSafety);
         }
     }
+
     if state.history.commit() > known {
         // The first entry is the command that founds the cluster.
         let client = |(entry, _): &(raft::Entry, Term)| {
@@ -460,6 +463,7 @@ fn commits(state: &mut State, raft: &raft::Raft) {
             state.seen.add(CoverageMark::EntryCommitted as u32);
         }
     }
+
     let has_first_disk =
         |server: &Arc<Server>| server.replica.raft().incarnation() == Incarnation::FIRST;
     if state.voters_are_fixed

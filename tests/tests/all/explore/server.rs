@@ -83,27 +83,22 @@ pub struct Server {
 
 impl Server {
     pub fn start(
-        (config, node, voters): (&Arc<Config>, NodeId, &[NodeId]),
-        incarnation: Incarnation,
-        (disk, clock): (MemoryDisk, Instant),
+        config: &Arc<Config>,
+        member: Member,
+        disk: MemoryDisk,
+        clock: Instant,
         disks: Disks,
         output: &mut StepOutput,
     ) -> Server {
-        let member = Member {
-            cluster: CLUSTER,
-            node,
-            incarnation,
-            voters: voters.to_vec(),
-            mutants: Mutants::default(),
-            snapshots_in_files: false,
-        };
+        let seed = u64::from(member.node.0);
         let mut effects = Effects::default();
         let setup = Setup {
             overrides: CacheOverrides::for_servers(),
-            ..Setup::new(Arc::clone(config), member, u64::from(node.0))
+            ..Setup::new(Arc::clone(config), member, seed)
         };
         let replica = Replica::start_from(setup, &disk, clock, &mut effects)
             .expect("a crash alone leaves nothing that a start refuses");
+
         let mut server = Server {
             replica,
             clock,
@@ -118,22 +113,33 @@ impl Server {
         server
     }
 
+    pub fn member(node: NodeId, incarnation: Incarnation, voters: &[NodeId]) -> Member {
+        Member {
+            cluster: CLUSTER,
+            node,
+            incarnation,
+            voters: voters.to_vec(),
+            mutants: Mutants::default(),
+            snapshots_in_files: false,
+        }
+    }
+
     /// Restarts the server. What was not durable is lost.
     pub fn crash(&self, voters: &[NodeId], disks: Disks, output: &mut StepOutput) -> Server {
         let config = Arc::new(self.replica.config().clone());
-        let who = (&config, self.replica.id(), voters);
         let incarnation = self.replica.raft().incarnation();
-        let disk = (self.disk.clone(), self.clock);
-        Server::start(who, incarnation, disk, disks, output)
+        let member = Server::member(self.replica.id(), incarnation, voters);
+        let disk = self.disk.clone();
+        Server::start(&config, member, disk, self.clock, disks, output)
     }
 
     /// Restarts the server with an empty disk.
     pub fn lose_disk(&self, voters: &[NodeId], disks: Disks, output: &mut StepOutput) -> Server {
         let config = Arc::new(self.replica.config().clone());
-        let who = (&config, self.replica.id(), voters);
         let Incarnation(former) = self.replica.raft().incarnation();
-        let disk = (MemoryDisk::default(), self.clock);
-        Server::start(who, Incarnation(former + 1), disk, disks, output)
+        let member = Server::member(self.replica.id(), Incarnation(former + 1), voters);
+        let disk = MemoryDisk::default();
+        Server::start(&config, member, disk, self.clock, disks, output)
     }
 
     pub fn step(&mut self, input: Input, disks: Disks, output: &mut StepOutput) {
@@ -147,7 +153,11 @@ impl Server {
     pub fn persist(&mut self, lane: DiskQueue, output: &mut StepOutput) {
         self.execute(lane);
         let mut effects = Effects::default();
-        if let Some(done) = self.writes.iter().position(|p| p.write.id.queue == lane) {
+        if let Some(done) = self
+            .writes
+            .iter()
+            .position(|pending| pending.write.id.queue == lane)
+        {
             let id = self.writes.remove(done).write.id;
             self.replica
                 .take_step(self.clock, [Input::Durable(id)], &mut effects);
@@ -157,7 +167,10 @@ impl Server {
 
     /// The disk does the oldest write of a lane; the server does not know yet.
     pub fn execute(&mut self, lane: DiskQueue) {
-        let oldest = self.writes.iter().find(|p| p.write.id.queue == lane);
+        let oldest = self
+            .writes
+            .iter()
+            .find(|pending| pending.write.id.queue == lane);
         for op in oldest.iter().flat_map(|pending| &pending.write.ops) {
             op.execute(&mut self.disk).expect("this disk never fails");
         }
@@ -223,6 +236,7 @@ impl Server {
         if term > envelope.message.term() {
             return true;
         }
+
         let this_term = term == envelope.message.term();
         match &envelope.message {
             Message::VoteRequest(_) => this_term && vote == Some(envelope.from),

@@ -4,7 +4,7 @@
 //! tests the digest, which can't see private fields: a server that has reached a known digest by
 //! another step does the work again, and must get the same result.
 
-use super::cluster::Parcel;
+use super::cluster::Packet;
 use super::digest::{self, Clocks};
 use super::server::{Server, StepOutput};
 use flotilla_core::types::Fingerprint;
@@ -16,7 +16,7 @@ use std::sync::{Arc, Mutex};
 pub struct Step {
     pub server: Arc<Server>,
     pub digest: u64,
-    pub sent: Vec<Parcel>,
+    pub sent: Vec<Packet>,
     pub output: StepOutput,
 }
 
@@ -27,7 +27,7 @@ impl Step {
         Step {
             digest: digest::of(&server, clocks),
             server: Arc::new(server),
-            sent: of_raft.map(|sent| Parcel::new(sent, clocks)).collect(),
+            sent: of_raft.map(|sent| Packet::new(sent, clocks)).collect(),
             output,
         }
     }
