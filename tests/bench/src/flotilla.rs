@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 struct Cluster {
     servers: Vec<Raft>,
-    mail: VecDeque<(NodeId, NodeId, Message)>,
+    in_flight: VecDeque<(NodeId, NodeId, Message)>,
     out: Output,
     now: Instant,
 }
@@ -31,12 +31,12 @@ pub(crate) fn run(level: EventLevel, servers: u64, window: u64, proposals: u64) 
         server
     };
     let servers = ids.iter().map(start).collect();
-    let mail = VecDeque::new();
+    let in_flight = VecDeque::new();
     let mut out = Output::default();
     out.level = level;
     let mut cluster = Cluster {
         servers,
-        mail,
+        in_flight,
         out,
         now: Instant::ZERO,
     };
@@ -79,7 +79,7 @@ impl Cluster {
     }
 
     fn deliver(&mut self) {
-        while let Some((from, to, message)) = self.mail.pop_front() {
+        while let Some((from, to, message)) = self.in_flight.pop_front() {
             let place = to.0 as usize - 1;
             self.servers[place].handle_message(self.now, from, message, &mut self.out);
             self.settle(place);
@@ -95,12 +95,12 @@ impl Cluster {
             self.out.records.clear();
         }
         let from = server.id();
-        let mail = self
+        let sent = self
             .out
             .messages
             .drain(..)
             .map(|(to, message)| (from, to, message));
-        self.mail.extend(mail);
+        self.in_flight.extend(sent);
         self.out.events.clear();
         self.out.reads.clear();
     }

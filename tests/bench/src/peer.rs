@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 
 struct Cluster {
     servers: Vec<RawNode<MemStorage>>,
-    mail: VecDeque<Message>,
+    in_flight: VecDeque<Message>,
     /// Committed entries with a payload, at the first server.
     committed: u64,
 }
@@ -44,7 +44,7 @@ fn run(servers: u64, window: u64, proposals: u64, best: bool) {
     let servers = ids.iter().map(start).collect();
     let mut cluster = Cluster {
         servers,
-        mail: VecDeque::new(),
+        in_flight: VecDeque::new(),
         committed: 0,
     };
     cluster.servers[0].campaign().expect("it may");
@@ -70,10 +70,10 @@ impl Cluster {
             for place in 0..self.servers.len() {
                 self.settle(place);
             }
-            if self.mail.is_empty() {
+            if self.in_flight.is_empty() {
                 return;
             }
-            while let Some(message) = self.mail.pop_front() {
+            while let Some(message) = self.in_flight.pop_front() {
                 let place = message.to as usize - 1;
                 self.servers[place].step(message).expect("members only");
             }
@@ -83,7 +83,7 @@ impl Cluster {
     fn settle(&mut self, place: usize) {
         while self.servers[place].has_ready() {
             let mut ready = self.servers[place].ready();
-            self.mail.extend(ready.take_messages());
+            self.in_flight.extend(ready.take_messages());
             self.count(place, &ready.take_committed_entries());
             let store = self.servers[place].raft.raft_log.store.clone();
             if !ready.entries().is_empty() {
@@ -92,12 +92,12 @@ impl Cluster {
             if let Some(state) = ready.hs() {
                 store.wl().set_hardstate(state.clone());
             }
-            self.mail.extend(ready.take_persisted_messages());
+            self.in_flight.extend(ready.take_persisted_messages());
             let mut light = self.servers[place].advance(ready);
             if let Some(commit) = light.commit_index() {
                 store.wl().mut_hard_state().set_commit(commit);
             }
-            self.mail.extend(light.take_messages());
+            self.in_flight.extend(light.take_messages());
             self.count(place, &light.take_committed_entries());
             self.servers[place].advance_apply();
         }

@@ -58,7 +58,7 @@ pub(crate) fn compare(reads: u64, rounds: usize) {
     }
 }
 
-struct Seen {
+struct ReadCost {
     /// Messages between servers for each read, without those of an idle cluster.
     messages: f64,
     /// The mean time from the client's request to its answer.
@@ -69,12 +69,15 @@ struct Seen {
 
 const SIMULATED_READS: u64 = 200;
 
-fn simulate(link: Duration, path: ReadPath) -> Seen {
+fn simulate(link: Duration, path: ReadPath) -> ReadCost {
     let mut scenario = quiet_world(link);
     let start = Instant::ZERO + Duration::secs(20);
     let end = Instant::ZERO + Duration::secs(80);
     scenario.end = end;
-    let read = |leader| Action::Read {
+
+    let leader = leader_of(&scenario);
+    let idle = messages(scenario.clone(), start, end).0;
+    let action = Action::Read {
         client: ClientId(1),
         keys: SIMULATED_READS,
         prefix: "k".into(),
@@ -82,19 +85,16 @@ fn simulate(link: Duration, path: ReadPath) -> Seen {
         node: Some(leader),
         path,
     };
-    let leader = leader_of(&scenario);
-    let idle = messages(scenario.clone(), start, end).0;
-    let action = read(leader);
-    let at = start;
-    scenario.actions.push(TimedAction { at, action });
+    scenario.actions.push(TimedAction { at: start, action });
     let (sent, waits) = messages(scenario, start, end);
     assert_eq!(
         waits.len() as u64,
         SIMULATED_READS,
         "every read is answered"
     );
+
     let mean = waits.iter().map(|wait| wait.as_micros()).sum::<u64>() as f64 / waits.len() as f64;
-    Seen {
+    ReadCost {
         messages: (sent - idle) as f64 / SIMULATED_READS as f64,
         client_ms: mean / 1e3,
         leader_ms: (mean - 2.0 * link.as_micros() as f64) / 1e3,
@@ -126,15 +126,6 @@ fn messages(scenario: Scenario, start: Instant, end: Instant) -> (u64, Vec<Durat
     let mut waits = Vec::new();
     let mut timeline = Timeline::new(scenario, ());
     timeline.run_until(end, u64::MAX, &mut |_, step| {
-        let peer = |what: &SimEventKind| {
-            matches!(
-                what,
-                SimEventKind::Sent {
-                    to: Address::Node(_),
-                    ..
-                }
-            )
-        };
         for event in &step.events {
             if let SimEventKind::Client(ClientEvent::Answered(answered)) = &event.kind
                 && answered.invoked_at >= start
@@ -142,16 +133,25 @@ fn messages(scenario: Scenario, start: Instant, end: Instant) -> (u64, Vec<Durat
                 waits.push(answered.answered_at.since(answered.invoked_at));
             }
         }
+
         let by_server = |place| matches!(place, flotilla_core::sim::Place::Node(_));
         let events = step.events.iter();
-        let peers = events.filter(|h| by_server(h.place) && peer(&h.kind));
-        sent += if step.time >= start {
-            peers.count() as u64
-        } else {
-            0
-        };
+        let peers = events.filter(|event| by_server(event.place) && is_sent_to_server(&event.kind));
+        if step.time >= start {
+            sent += peers.count() as u64;
+        }
     });
     (sent, waits)
+}
+
+fn is_sent_to_server(kind: &SimEventKind) -> bool {
+    matches!(
+        kind,
+        SimEventKind::Sent {
+            to: Address::Node(_),
+            ..
+        }
+    )
 }
 
 /// Servers in one thread; messages and disks have no delay.

@@ -21,6 +21,7 @@ pub(crate) fn compare(seconds: u64, rounds: usize) {
     let mut native = Vec::new();
     let mut wasm = Vec::new();
     let mut steps = 0;
+
     for _ in 0..rounds {
         let (rate, count) = run(&text, seconds);
         steps = count;
@@ -29,6 +30,7 @@ pub(crate) fn compare(seconds: u64, rounds: usize) {
             wasm.push(run_wasm(&text, seconds));
         }
     }
+
     println!(
         "simulated world: 3 servers, 4 clients, {seconds} s, {steps} steps, all rules checked"
     );

@@ -49,6 +49,7 @@ impl Trace {
         };
         let bytes =
             std::fs::read(path).map_err(|error| wrong(None, format!("cannot be read: {error}")))?;
+
         let ending = path.extension().unwrap_or_default().to_ascii_lowercase();
         let requests = match ending.to_str() {
             Some("csv") => csv(&bytes),
@@ -60,6 +61,7 @@ impl Trace {
         if requests.is_empty() {
             return Err(wrong(None, "it holds no request".into()));
         }
+
         let name = path.file_stem().unwrap_or_default().to_string_lossy();
         Ok(Trace {
             name: name.into_owned(),
@@ -85,10 +87,11 @@ impl Trace {
     }
 }
 
-type Wrong = (Option<String>, String);
+/// The place in the file, if known, and what is wrong there.
+type ParseError = (Option<String>, String);
 
 /// Parses a trace of cache2k. It has only keys. Each gets a value of 100 bytes.
-fn cache2k(bytes: &[u8]) -> Result<Vec<Request>, Wrong> {
+fn cache2k(bytes: &[u8]) -> Result<Vec<Request>, ParseError> {
     let (keys, []) = bytes.as_chunks() else {
         return Err((
             None,
@@ -102,7 +105,7 @@ fn cache2k(bytes: &[u8]) -> Result<Vec<Request>, Wrong> {
     Ok(keys.iter().map(request).collect())
 }
 
-fn oracle_general(bytes: &[u8]) -> Result<Vec<Request>, Wrong> {
+fn oracle_general(bytes: &[u8]) -> Result<Vec<Request>, ParseError> {
     let (records, rest) = bytes.as_chunks::<RECORD_BYTES>();
     if !rest.is_empty() {
         let what = format!(
@@ -137,7 +140,7 @@ fn oracle_general(bytes: &[u8]) -> Result<Vec<Request>, Wrong> {
     Ok(requests)
 }
 
-fn csv(bytes: &[u8]) -> Result<Vec<Request>, Wrong> {
+fn csv(bytes: &[u8]) -> Result<Vec<Request>, ParseError> {
     let text = std::str::from_utf8(bytes).map_err(|error| {
         let place = format!("byte {}", error.valid_up_to());
         (Some(place), "is not text; CSV must be UTF-8".to_owned())
@@ -226,8 +229,10 @@ mod tests {
             let error = read(name, bytes).expect_err("it is no trace");
             assert!(error.starts_with(expected), "{error}");
         };
+
         check("t.trace", &[0; 5], "t.trace: ends in the middle of a key");
         check("t.trace.xz", &[0; 24], "t.trace.xz: is compressed");
+
         check("t.bin", &[], "t.bin: it holds no request");
         let torn = &record(5, 10, -1)[..23];
         check(
@@ -237,6 +242,7 @@ mod tests {
         );
         let backwards = [record(5, 10, 1), record(5, 10, 0)].concat();
         check("t.bin", &backwards, "t.bin, record 2: the next request");
+
         check("t.csv", b"1,2,3\n1,x,3\n", "t.csv, line 2: object is \"x\"");
         check(
             "t.csv",

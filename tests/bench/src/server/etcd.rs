@@ -28,10 +28,10 @@ pub fn start(place: &Path, servers: usize) -> Result<(Vec<Child>, u16)> {
         .map(|(port, node)| format!("n{node}={}", address(port)))
         .collect();
 
-    let start = |place_of: usize| {
-        let client = address(&clients[place_of]);
-        let peer = address(&peers[place_of]);
-        let name = format!("n{}", place_of + 1);
+    let start = |index: usize| {
+        let client = address(&clients[index]);
+        let peer = address(&peers[index]);
+        let name = format!("n{}", index + 1);
         let mut command = Command::new("etcd");
         command.arg("--data-dir").arg(place.join(&name));
         command.args(["--name", &name, "--logger", "zap", "--log-level", "error"]);

@@ -169,6 +169,7 @@ impl Clusters {
             Ok(cluster)
         };
         let clusters = [start("quorum")?, start("lease")?];
+
         let fill = Load {
             operation: Operation::Set,
             connections: 50,
@@ -277,6 +278,7 @@ fn compare(place: &Path) -> Result<()> {
         },
         redis::subject(&redis),
     ];
+
     println!(
         "| request | bytes | connections | pipeline | server | requests/s | median ms | 99% ms | refused | processor us/request | memory MB |"
     );

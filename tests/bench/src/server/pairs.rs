@@ -30,9 +30,11 @@ pub fn run(place: &Path, other: &str, only: &str) -> Result<()> {
     let program = built_server()?;
     let set = Vec::from_iter((other == "unrecorded").then_some(RECORDED));
     let own = Clusters::start(&program, &place.join("own"), 3, &set)?;
-    let redis = (other == "redis")
-        .then(|| redis::start(place))
-        .transpose()?;
+    let redis = if other == "redis" {
+        Some(redis::start(place)?)
+    } else {
+        None
+    };
     let (program, servers) = match other {
         "redis" => (&*program, 1),
         "unrecorded" => (&*program, 3),

@@ -112,7 +112,7 @@ pub fn measure(command: &mut Command, requests: u64) -> Result<Seen> {
 fn read(table: &str, requests: u64) -> Option<Seen> {
     let mut lines = table
         .lines()
-        .map(|line| line.split("\",\"").map(|one| one.trim_matches('"')));
+        .map(|line| line.split("\",\"").map(|cell| cell.trim_matches('"')));
     let names = lines.next()?;
     let values = lines.next()?;
     let fields: Vec<(&str, &str)> = names.zip(values).collect();

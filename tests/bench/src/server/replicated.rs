@@ -45,9 +45,11 @@ pub fn compare(place: &Path, only: &str) -> Result<()> {
         processes: servers.iter().map(|(server, _)| server.id()).collect(),
         run: |port, load| run(port, load, &[SET, WAITAOF]),
     };
+
     println!("Relative to {}, with two replicas:\n", version(SERVER)?);
     println!("Valkey's latency lacks WAITAOF: {BENCHMARK} measures only until the first reply.\n");
     pairs::print_head();
+
     let loads = [VALUE, 10_000].into_iter().map(|value| Load {
         operation: Operation::Set,
         connections: 50,
@@ -82,10 +84,12 @@ fn start(place: &Path) -> Result<Vec<(Child, u16)>> {
         start("replica-1", &flags)?,
         start("replica-2", &flags)?,
     ];
+
     let all = Reply::Array(vec![Reply::Integer(1), Reply::Integer(2)]);
     wait_for("both replicas", || {
         client.ask(&["SET", &key(0), ""]).ok()?;
-        (client.ask(&["WAITAOF", "1", "2", "1500"]).ok()? == all).then_some(())
+        let reply = client.ask(&["WAITAOF", "1", "2", "1500"]).ok()?;
+        (reply == all).then_some(())
     })?;
     Ok(servers)
 }

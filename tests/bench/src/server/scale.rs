@@ -50,7 +50,7 @@ fn flotilla(place: &Path, keys: u32) -> Result<()> {
     let is_idle = |node| {
         cluster
             .info(node, "rdb_bgsave_in_progress")
-            .is_some_and(|it| it == "0")
+            .is_some_and(|value| value == "0")
     };
     until(|| cluster.nodes().all(is_idle))?;
     // The log must grow until a snapshot is due.
@@ -98,19 +98,21 @@ fn redis(place: &Path, keys: u32) -> Result<()> {
     work::fill(&mut client, keys)?;
     let memory = Usage::of(&[server.id()])?.memory / u64::from(keys);
     println!("| {keys} | Redis: memory for a key | {memory} bytes |");
+
     until(|| {
         client
             .info("aof_rewrite_in_progress")
-            .is_ok_and(|it| it == "0")
+            .is_ok_and(|value| value == "0")
     })?;
     drop(server);
+
     let begin = Instant::now();
     let (_server, port) = redis::start(place)?;
     let mut client = Client::connect(port, PATIENCE)?;
     until(|| {
         client
             .ask(&["DBSIZE"])
-            .is_ok_and(|it| it == Reply::Integer(keys.into()))
+            .is_ok_and(|reply| reply == Reply::Integer(keys.into()))
     })?;
     println!("| {keys} | Redis: a start | {:.2?} |", begin.elapsed());
     Ok(())

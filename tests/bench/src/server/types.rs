@@ -174,22 +174,27 @@ fn measure(kind: &Type, size: u64, place: &Path, tables: &mut Tables) -> Result<
     let mut phase = |name: &'static str, work: &mut dyn FnMut() -> Result<()>| {
         let before = term(&cluster)?;
         let wait = longest_wait(port, work).context(name)?;
-        elections.extend((term(&cluster)? != before).then_some(name));
+        if term(&cluster)? != before {
+            elections.push(name);
+        }
         anyhow::Ok(wait)
     };
 
-    let sides = [(port, cluster.processes()), (redis_port, vec![redis.id()])];
-    let empty = [memory(&sides[0])?, memory(&sides[1])?];
+    let processes = cluster.processes();
+    let empty = [
+        memory(port, &processes)?,
+        memory(redis_port, &[redis.id()])?,
+    ];
     let filling = phase("filling", &mut || {
         fill(port, kind, words).and(cluster.wait_until_whole())
     })?;
-    let own = memory(&sides[0])?;
+    let own = memory(port, &processes)?;
     let fill_redis = fill(redis_port, kind, words)?;
-    let other = memory(&sides[1])?;
-    let each =
+    let other = memory(redis_port, &[redis.id()])?;
+    let per_member =
         |full: [f64; 2], empty: [f64; 2]| [0, 1].map(|at| (full[at] - empty[at]) / size as f64);
-    let [resident, counted] = each(own, empty[0]);
-    let [redis_resident, redis_counted] = each(other, empty[1]);
+    let [resident, counted] = per_member(own, empty[0]);
+    let [redis_resident, redis_counted] = per_member(other, empty[1]);
     let ratio = resident / redis_resident;
     tables.memory += &format!(
         "{cells} {resident:.0} | {redis_resident:.0} | {ratio:.2} | {counted:.0} | {redis_counted:.0} |\n"
@@ -261,11 +266,11 @@ fn term(cluster: &Cluster) -> Result<u64> {
 }
 
 /// Returns the servers' mean resident memory, and the `used_memory` that one reports, in bytes.
-fn memory((port, processes): &(u16, Vec<u32>)) -> Result<[f64; 2]> {
+fn memory(port: u16, processes: &[u32]) -> Result<[f64; 2]> {
     let resident = Usage::of(processes)?.memory as f64 / processes.len() as f64;
     Ok([
         resident,
-        Client::connect(*port, PATIENCE)?
+        Client::connect(port, PATIENCE)?
             .info("used_memory")?
             .parse()?,
     ])
@@ -353,21 +358,7 @@ fn rate(port: u16, patterns: &[&str], words: &mut Words) -> Result<f64> {
 /// Writes until every server has finished a snapshot that has the whole value.
 fn wait_for_snapshots(cluster: &Cluster, port: u16) -> Result<()> {
     let filled = number(cluster, cluster.wait_for_leader()?, "raft_applied")?;
-    let has_snapshot = |node| {
-        let files = fs::read_dir(cluster.folder(node))
-            .into_iter()
-            .flatten()
-            .flatten();
-        let mut entries = files.filter_map(|file| {
-            let name = file.file_name().into_string().ok()?;
-            name.strip_suffix(".snap")?
-                .split('-')
-                .nth(1)?
-                .parse::<u64>()
-                .ok()
-        });
-        entries.any(|entry| entry >= filled)
-    };
+    let has_snapshot = |node| has_snapshot_of(cluster, node, filled);
     let value = "x".repeat(1 << 20);
     let begin = Instant::now();
     while !cluster.nodes().all(has_snapshot) {
@@ -375,4 +366,21 @@ fn wait_for_snapshots(cluster: &Cluster, port: u16) -> Result<()> {
         ask(port, &["SET", "filler", &value])?;
     }
     ask(port, &["DEL", "filler"])
+}
+
+/// Tells whether the server has a snapshot file that covers `index`.
+fn has_snapshot_of(cluster: &Cluster, node: usize, index: u64) -> bool {
+    let files = fs::read_dir(cluster.folder(node))
+        .into_iter()
+        .flatten()
+        .flatten();
+    let mut entries = files.filter_map(|file| {
+        let name = file.file_name().into_string().ok()?;
+        name.strip_suffix(".snap")?
+            .split('-')
+            .nth(1)?
+            .parse::<u64>()
+            .ok()
+    });
+    entries.any(|entry| entry >= index)
 }

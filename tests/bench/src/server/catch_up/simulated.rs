@@ -54,14 +54,6 @@ pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
     let end = scenario.end;
     let mut world = World::of(Arc::new(scenario));
     let mut bytes = 0;
-    let has_caught_up = |world: &World| {
-        let leader = world.member(world.leader()?)?;
-        let follower = world.member(FOLLOWER)?;
-        Some(
-            follower.cache().len() == leader.cache().len()
-                && follower.raft().standing() == Standing::Voter,
-        )
-    };
 
     while world.now() < end {
         let step = world.take_step().context("the simulation has ended")?;
@@ -81,7 +73,7 @@ pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
                     .map_or(0, |sent| sent.payload.size());
             }
         }
-        if has_caught_up(&world) == Some(true) {
+        if has_caught_up(&world) {
             return Ok((
                 bytes,
                 Duration::from_micros(step.time.since(begin).as_micros()),
@@ -89,4 +81,14 @@ pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
         }
     }
     bail!("the simulated follower has not caught up")
+}
+
+fn has_caught_up(world: &World) -> bool {
+    let Some(leader) = world.leader().and_then(|leader| world.member(leader)) else {
+        return false;
+    };
+    world.member(FOLLOWER).is_some_and(|follower| {
+        follower.cache().len() == leader.cache().len()
+            && follower.raft().standing() == Standing::Voter
+    })
 }
