@@ -460,5 +460,7 @@ fn is_actor(name: &str, scenario: &Scenario) -> bool {
 fn actors(scenario: &Scenario) -> String {
     let servers = scenario.servers();
     let clients = scenario.clients.count;
-    format!("a server up to \"n{servers}\" or a client up to \"c{clients}\"")
+    format!(
+        "a server up to \"n{servers}\" or a client up to \"c{clients}\" (set by `[clients] count`)"
+    )
 }

@@ -579,7 +579,7 @@ fn impossible_actions_are_refused_at_their_place() {
                   | ons = [ { at = "2s", do = "jump_clock", node = 1, back = "0ms" } ]
                   |                                                   ^
             { at = "2s", do = "put", client = 2, key = "a", value = "1" }
-                action 1: line 6, column 38: `client` of `put` is 2, but must be a client, 1 to 1
+                action 1: line 6, column 38: `client` of `put` is 2, but must be a client, 1 to 1 (set by `[clients] count`)
                   | actions = [ { at = "2s", do = "put", client = 2, key = "a", value =
                   |                                      ^
             { at = "2s", do = "put", client = 1, key = "", value = "1" }
@@ -1063,4 +1063,23 @@ fn a_redis_command_that_looks_like_an_action_stays_a_command() {
         actions = [{ at = '0s', do = 'redis', client = 1, command = '{ do = \"close\", client = 1 }' }]");
     let verb = Scenario::parse(text).map(|scenario| scenario.actions[0].action.verb());
     assert_ne!(verb, Ok("close"));
+}
+
+#[test]
+fn the_error_for_a_missing_client_names_the_setting_that_adds_it() {
+    let step = |fields| format!("{MINIMAL}[[steps]]\ntitle = 'a'\ntext = 'b'\n{fields}");
+    let texts = [
+        acting("{ at = '1s', do = 'get', client = 2, key = 'a' }"),
+        acting("{ at = '1s', do = 'send', client = 'c2', lines = ['PING'] }"),
+        step("event = 'answered'\non = 'c2'"),
+        step("at = '1s'\nmark = ['c2']"),
+    ];
+    let parse = |text: &str| super::Story::parse(text, &Scenario::parse(text)?);
+
+    for text in texts {
+        let error = parse(&text).expect_err("there is one client").to_string();
+        assert!(error.contains("`[clients] count`"), "{error}");
+
+        parse(&format!("{text}\n[clients]\ncount = 2")).expect("there are two clients");
+    }
 }

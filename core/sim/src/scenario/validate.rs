@@ -311,7 +311,7 @@ fn check_server(field: &str, node: NodeId, nodes: u32) -> Result<(), ConfigError
 
 fn check_client(client: ClientId, clients: u32) -> Result<(), ConfigError> {
     if client.0 == 0 || client.0 > clients {
-        let accepted = format!("a client, 1 to {clients}");
+        let accepted = format!("a client, 1 to {clients} (set by `[clients] count`)");
         return Err(ConfigError::new("client", client.0, accepted));
     }
     Ok(())

@@ -171,7 +171,7 @@ fn impossible_requests_are_refused_at_their_place() {
                   | re_and_swap", client = 1, key = "a", value = "1", expected = 0 } ]
                   |                                                   ^
             { at = "2s", do = "increment", client = 2, key = "a" }
-                action 1: line 6, column 44: `client` of `increment` is 2, but must be a client, 1 to 1
+                action 1: line 6, column 44: `client` of `increment` is 2, but must be a client, 1 to 1 (set by `[clients] count`)
                   | actions = [ { at = "2s", do = "increment", client = 2, key = "a" } ]
                   |                                            ^
             { at = "2s", do = "increment", client = 1, key = "a", add = 0.5 }
@@ -267,13 +267,13 @@ fn impossible_requests_are_refused_at_their_place() {
                   | { at = "2s", do = "workload", rate = 5, keys = 5, reads_percent = 101 } ]
                   |                                                   ^
             { at = "2s", do = "workload", rate = 5, keys = 5, client = 2 }
-                action 1: line 6, column 63: `client` of `workload` is 2, but must be a client, 1 to 1
+                action 1: line 6, column 63: `client` of `workload` is 2, but must be a client, 1 to 1 (set by `[clients] count`)
                   | { at = "2s", do = "workload", rate = 5, keys = 5, client = 2 } ]
                   |                                                   ^
             { at = "2s", do = "workload", rate = 10000, keys = 5, for = "200s" }
                 the number of operations of all clients is 2000000, but must be between 0 and 1000000
             { at = "2s", do = "stop_workload", client = 0 }
-                action 1: line 6, column 48: `client` of `stop_workload` is 0, but must be a client, 1 to 1
+                action 1: line 6, column 48: `client` of `stop_workload` is 0, but must be a client, 1 to 1 (set by `[clients] count`)
                   | actions = [ { at = "2s", do = "stop_workload", client = 0 } ]
                   |                                                ^
         "#]],
