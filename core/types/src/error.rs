@@ -65,9 +65,12 @@ pub fn similar<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -> Opt
         let distance = strsim::osa_distance(&given, &lower);
         let has = |whole: &str, part: &str| part.chars().count() >= 4 && whole.contains(part);
         let is_close = 3 * distance <= given.chars().count().max(name.chars().count());
-        (is_close || has(&lower, &given) || has(&given, &lower)).then_some((distance, name))
+        let overlaps = has(&lower, &given) || has(&given, &lower);
+        (is_close || overlaps).then_some((distance, name))
     });
-    close.min_by_key(|it| it.0).map(|(_, name)| name)
+    close
+        .min_by_key(|(distance, _)| *distance)
+        .map(|(_, name)| name)
 }
 
 /// Returns what follows "there is no field `x`": a full stop and the [`similar`] name, or else all
@@ -86,7 +89,7 @@ pub fn did_you_mean<'k>(given: &str, known: impl IntoIterator<Item = &'k str>) -
 /// A path is like `seed` or `raft.pre_vote`.
 #[must_use]
 pub fn misplaced(path: &str, known: &[String]) -> Option<String> {
-    let is_known = |path: &str| known.iter().any(|it| it == path);
+    let is_known = |path: &str| known.iter().any(|known_path| known_path == path);
     if is_known(path) {
         return None;
     }
@@ -97,7 +100,9 @@ pub fn misplaced(path: &str, known: &[String]) -> Option<String> {
         ));
     }
 
-    let mut in_tables = known.iter().filter_map(|it| it.split_once('.'));
+    let mut in_tables = known
+        .iter()
+        .filter_map(|known_path| known_path.split_once('.'));
     // If only the table's name is mistyped, this names the right one too.
     let homes = in_tables.clone().filter(|(_, name)| *name == field);
     let homes = Vec::from_iter(homes.map(|(table, _)| table));

@@ -93,7 +93,9 @@ impl FileKind {
             first.contains('=') && fields.any(|(field, _)| field.trim() == name)
         };
         // A spreadsheet may have saved the table with other separators and quotes.
-        let columns = first.split([',', ';', '\t']).map(|it| it.trim_matches('"'));
+        let columns = first
+            .split([',', ';', '\t'])
+            .map(|column| column.trim_matches('"'));
 
         if is_object_with("\"raft_trace\"") {
             Some(FileKind::Trace)

@@ -308,7 +308,7 @@ mod tests {
     fn a_case_has_the_release_of_the_mark_before_it() {
         use crate::internal::Release::{V0_5, V0_6};
         use new::Event::{Added, Divided, Doubled, Halved};
-        let releases = [Added { times: 1 }, Doubled, Halved, Divided(3)].map(|it| it.since());
+        let releases = [Added { times: 1 }, Doubled, Halved, Divided(3)].map(|event| event.since());
         assert_eq!(releases, [None, None, Some(V0_5), Some(V0_6)]);
     }
 

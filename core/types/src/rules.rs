@@ -1,7 +1,8 @@
 //! Rules of Raft that a user has replaced with expressions, to see what then goes wrong.
 //!
-//! Like injected bugs, they travel in [`Mutants`](crate::Mutants), and only in builds with the feature
-//! `mutants`. This file names the values that each rule sees; `expression.rs` reads and evaluates.
+//! Like injected bugs, they travel in [`Mutants`](crate::Mutants), and only in builds with the
+//! feature `mutants`. This file names the values that each rule sees; `expression.rs` reads and
+//! evaluates.
 
 mod expression;
 #[cfg(test)]

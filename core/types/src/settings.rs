@@ -228,8 +228,10 @@ impl SettingValue for Duration {
             (unit.trim(), fraction.len()),
             ("us" | "µs", 0) | ("ms", ..=3) | ("s" | "min", ..=6)
         );
-        let time = text.parse().ok().filter(|_| is_plain && !whole.is_empty());
-        time.ok_or_else(|| Duration::FORMAT.into())
+        if !is_plain || whole.is_empty() {
+            return Err(Duration::FORMAT.into());
+        }
+        text.parse().map_err(|_| Duration::FORMAT.into())
     }
 
     fn check(&self, field: &str, accepted: RangeInclusive<Duration>) -> Result<(), ConfigError> {
@@ -250,8 +252,10 @@ macro_rules! number {
             fn read(text: &str) -> Result<$type, String> {
                 let digits = text.trim().replace('_', "");
                 let plain = digits.bytes().all(|byte| byte.is_ascii_digit());
-                let number = digits.parse().ok().filter(|_| plain);
-                number.ok_or_else(|| format!("a whole number, at most {}", <$type>::MAX))
+                match digits.parse() {
+                    Ok(number) if plain => Ok(number),
+                    _ => Err(format!("a whole number, at most {}", <$type>::MAX)),
+                }
             }
 
             fn check(&self, field: &str, accepted: RangeInclusive<$type>) -> Result<(), ConfigError> {
@@ -307,8 +311,12 @@ mod tests {
             pause: Duration::millis(1_500),
             ..Table::default()
         };
+
         let described = table.settings();
-        let names: Vec<_> = described.iter().map(|one| (one.name, one.kind)).collect();
+        let names: Vec<_> = described
+            .iter()
+            .map(|setting| (setting.name, setting.kind))
+            .collect();
         let kinds = [
             ("pause", SettingKind::Duration),
             ("amount", SettingKind::Bytes),
@@ -316,6 +324,7 @@ mod tests {
             ("patient", SettingKind::Switch),
         ];
         assert_eq!(names, kinds);
+
         let pause = Setting {
             name: "pause",
             about: "How long to wait.".into(),
@@ -328,6 +337,7 @@ mod tests {
             choices: Vec::new(),
         };
         assert_eq!(described[0], pause);
+
         let bounds = (described[1].low.as_str(), described[1].high.as_str());
         assert_eq!(
             (described[1].unit, bounds),
@@ -358,6 +368,7 @@ mod tests {
         ] {
             table.set(name, text).expect(text);
         }
+
         let changed = Table {
             pause: Duration::millis(7),
             amount: 1_000,
@@ -365,8 +376,9 @@ mod tests {
             patient: false,
         };
         assert_eq!(table, changed);
-        for one in changed.settings() {
-            table.set(one.name, &one.given).expect("as written");
+
+        for setting in changed.settings() {
+            table.set(setting.name, &setting.given).expect("as written");
         }
         assert_eq!(table, changed);
     }
@@ -375,6 +387,7 @@ mod tests {
     fn an_unreadable_value_is_named_and_changes_nothing() {
         let mut table = Table::default();
         let mut refused = |name, text| table.set(name, text).expect_err(text).to_string();
+
         assert_eq!(
             refused("pause", "20"),
             "pause is \"20\", but must be a number and its unit, one of us, ms, s, min: 150ms, 1.5s"
@@ -394,6 +407,7 @@ mod tests {
         for later in ["1m", "1h", "1S", ".5s", "+1s", "1.0us", "1.0000ms", "1m_s"] {
             refused("pause", later);
         }
+
         assert_eq!(table, Table::default());
     }
 }

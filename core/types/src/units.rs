@@ -41,14 +41,17 @@ impl Amount {
     /// Multiplies by `factor`. Returns `None` unless the product is a whole number that fits.
     fn exactly(&self, factor: u64) -> Option<u64> {
         let product = self.digits.checked_mul(factor.into())?;
+        if !product.is_multiple_of(self.scale) {
+            return None;
+        }
         self.rounded_down(factor)
-            .filter(|_| product.is_multiple_of(self.scale))
     }
 
     /// Returns the power of the unit's prefix, and the rest: 2 and `b` for `mb`.
     fn split_prefix(&self) -> (u32, &str) {
         let mut prefixes = (1..).zip(['k', 'm', 'g', 't']);
-        let split = prefixes.find_map(|(power, it)| Some((power, self.unit.strip_prefix(it)?)));
+        let split =
+            prefixes.find_map(|(power, prefix)| Some((power, self.unit.strip_prefix(prefix)?)));
         split.unwrap_or((0, &self.unit))
     }
 }
@@ -71,7 +74,8 @@ pub fn size(text: &str) -> Option<u64> {
 pub fn rounded_to_zero(text: &str) -> Option<&'static str> {
     let warning =
         "is less than a byte, so it counts as 0, which turns it off. Add a unit, as in \"0.5gb\"";
-    (size(text)? == 0 && Amount::read(text)?.digits > 0).then_some(warning)
+    let is_fraction_of_byte = size(text)? == 0 && Amount::read(text)?.digits > 0;
+    is_fraction_of_byte.then_some(warning)
 }
 
 /// Parses a duration, which needs a unit. `m` is a minute.
@@ -96,7 +100,10 @@ pub fn rate(text: &str) -> Option<u64> {
     let amount = Amount::read(text)?;
     let (power, rest) = amount.split_prefix();
     let is_in_bits = matches!(rest, "bit/s" | "bit") || (rest == "bps" && !text.contains('B'));
-    amount.exactly(1_000_u64.pow(power)).filter(|_| is_in_bits)
+    if !is_in_bits {
+        return None;
+    }
+    amount.exactly(1_000_u64.pow(power))
 }
 
 /// Parses a share into millionths. A number without a unit is in millionths already.
@@ -126,8 +133,13 @@ pub fn plain(field: &str, kind: SettingKind, typed: &str) -> Result<String, Conf
     let (plain, accepted) = match kind {
         SettingKind::Bytes if text != "unlimited" => {
             // A fraction of a byte means that the unit was forgotten.
-            let is_whole = |it: Amount| it.split_prefix().0 > 0 || it.exactly(1).is_some();
-            let bytes = size(&text).filter(|_| Amount::read(&text).is_some_and(is_whole));
+            let is_whole =
+                |amount: Amount| amount.split_prefix().0 > 0 || amount.exactly(1).is_some();
+            let bytes = if Amount::read(&text).is_some_and(is_whole) {
+                size(&text)
+            } else {
+                None
+            };
             (bytes.map(|bytes| bytes.to_string()), SIZE)
         }
         SettingKind::Duration => (time(&text).map(|time| time.to_string()), Duration::FORMAT),
@@ -146,7 +158,11 @@ pub fn set(table: &mut dyn Settings, name: &str, text: &str) -> Result<(), Confi
     let Err(mut error) = table.set(name, text) else {
         return Ok(());
     };
-    if let Some(setting) = table.settings().into_iter().find(|it| it.name == name) {
+    if let Some(setting) = table
+        .settings()
+        .into_iter()
+        .find(|setting| setting.name == name)
+    {
         let range = format!("between {} and {}", setting.low, setting.high);
         match setting.kind {
             SettingKind::Count => error.accepted = format!("a whole number {range}"),
@@ -201,6 +217,7 @@ mod tests {
             ("1.1kb", 1_126),
         ];
         check(size, &sizes, "mb|1,5mb|1 000|1ib|8mbit|5%|99999999tb");
+
         let times = [
             ("1.5m|1.5 min|90S|90_000ms|0.025h", 90_000_000),
             ("0.25ms|250us|250\u{b5}s|250\u{3bc}s", 250),
@@ -208,6 +225,7 @@ mod tests {
         ];
         let refused = "5|ms|-5ms|0.5us|1.2.3s|1m30s|5 days|99999999999999999999s";
         check(|text| Some(time(text)?.0), &times, refused);
+
         let rates = [(
             "8 Mbit/s|8Mbps|8mbit|8 MBit/s|0.008Gbit/s|8000kbps",
             8_000_000,
@@ -217,6 +235,7 @@ mod tests {
             &rates,
             "8|8m|8 MB/s|8MBps|8mb/s|0.5 bit/s|99999999999999 Gbit/s",
         );
+
         check(
             share,
             &[("5%|5.0 %|50000|50000ppm", 50_000)],
@@ -236,7 +255,7 @@ mod tests {
         }
         assert!(plain("x", SettingKind::Bytes, "0.5").is_err());
         assert_eq!(
-            [" 1.5", "2s"].map(|it| with_unit(it, "ms")),
+            [" 1.5", "2s"].map(|text| with_unit(text, "ms")),
             ["1.5ms", "2s"]
         );
     }

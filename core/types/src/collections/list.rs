@@ -198,6 +198,7 @@ mod tests {
         let mut rng = Rng::new(1);
         let mut list = List::new();
         let mut model = VecDeque::new();
+
         for round in 0..20_000 {
             match rng.below(9) {
                 0..=2 => {
@@ -221,8 +222,10 @@ mod tests {
             }
             assert_eq!((list.front(), list.back()), (model.front(), model.back()));
         }
+
         assert!(list.iter().eq(&model));
         assert!(list.range(10..200).rev().eq(model.range(10..200).rev()));
+
         list.truncate(9);
         assert!(list.iter().eq(model.range(..9)));
         assert_eq!(list, model.range(..9).copied().collect());

@@ -52,7 +52,7 @@ fn child<K: Borrow<Q>, T, Q: Ord + ?Sized>(children: &[(K, T)], key: &Q) -> usiz
     place(children, key).unwrap_or_else(|after| after.saturating_sub(1))
 }
 
-fn with_room<K: Clone, T: Clone>(items: &[(K, T)], room: usize) -> Items<K, T> {
+fn copy_with_capacity<K: Clone, T: Clone>(items: &[(K, T)], room: usize) -> Items<K, T> {
     let mut all = EcoVec::with_capacity(room);
     all.extend_from_slice(items);
     all
@@ -69,12 +69,14 @@ fn insert_at<K: Clone, T: Clone>(
         items.insert(at, item);
         return None;
     }
+
     // Keys are often added in ascending order. Splitting at the end then leaves full nodes.
     let half = if at == max { max } else { max / 2 };
-    let mut rest = with_room(&items[half..], max);
+    let mut rest = copy_with_capacity(&items[half..], max);
     if half < max {
-        *items = with_room(&items[..half], max);
+        *items = copy_with_capacity(&items[..half], max);
     }
+
     if at < half {
         items.insert(at, item);
     } else {

@@ -161,7 +161,7 @@ impl<V: Item> NumberMap<V> {
         let is_dense = number.is_multiple_of(WIDTH as u64)
             && self.len > WIDTH
             && self.get(number.wrapping_sub(1)).is_some();
-        let least = if is_dense { WIDTH } else { self.least_room() };
+        let least = if is_dense { WIDTH } else { self.min_capacity() };
         let root = self.root.get_or_insert_with(|| Node::empty(empty()));
         let (values, at, is_new) = root.add(number, empty);
         let values = write(values);
@@ -174,13 +174,13 @@ impl<V: Item> NumberMap<V> {
         (values, at, is_new)
     }
 
-    fn least_room(&self) -> usize {
+    fn min_capacity(&self) -> usize {
         if self.len > WIDTH { 1 } else { FEW }
     }
 
     pub fn remove(&mut self, number: u64) -> Option<V> {
         let mut removed = None;
-        let least = self.least_room();
+        let least = self.min_capacity();
         let root = self.root.as_mut()?;
         root.remove(number, true, &mut |values, at, is_first| {
             let values = write(values);
@@ -230,7 +230,8 @@ impl<'a> Rest<'a> {
         let root = self.root?;
         let found = self.next.or_else(|| root.first_from(self.from))?;
         if found.number < self.to {
-            (self.from, self.next) = (found.number + 1, found.next());
+            self.from = found.number + 1;
+            self.next = found.next();
         } else {
             self.root = None;
         }
@@ -321,6 +322,7 @@ mod tests {
             let mut map = NumberMap::new();
             let mut model = BTreeMap::new();
             let mut clones = Vec::new();
+
             for round in 0..6_000_u64 {
                 let number = draw(&mut rng);
                 match rng.below(8) {
@@ -341,6 +343,7 @@ mod tests {
                     (map.len(), map.get(number)),
                     (model.len(), model.get(&number))
                 );
+
                 if round % 50 == 0 {
                     if let Some((earlier, _)) = clones.last() {
                         map.share_with(earlier);
@@ -348,9 +351,14 @@ mod tests {
                     clones.push((map.clone(), model.clone()));
                 }
             }
+
             for (map, model) in &clones {
                 let numbers = [(); 20].map(|()| draw(&mut rng));
-                assert_eq!(map.get_all(&numbers), numbers.map(|it| model.get(&it)));
+                assert_eq!(
+                    map.get_all(&numbers),
+                    numbers.map(|number| model.get(&number))
+                );
+
                 let one = draw(&mut rng);
                 let other = draw(&mut rng);
                 for range in [0..=u64::MAX, one.min(other)..=one.max(other)] {
@@ -390,16 +398,19 @@ mod tests {
             one.insert(number, 0);
             other.insert(9_999 - number, 0);
         }
-        let apart = |one: &NumberMap<u8>, other: &NumberMap<u8>| {
+
+        let count_unshared = |one: &NumberMap<u8>, other: &NumberMap<u8>| {
             let both = one.values().zip(other.values());
             both.filter(|(one, other)| !core::ptr::eq(*one, *other))
                 .count()
         };
+
         let before = other.clone();
         other.insert(5_000, 1);
-        assert_eq!(apart(&before, &other), WIDTH);
+        assert_eq!(count_unshared(&before, &other), WIDTH);
+
         one.share_with(&other);
-        assert_eq!(apart(&one, &other), WIDTH);
+        assert_eq!(count_unshared(&one, &other), WIDTH);
         assert_eq!(one, before);
     }
 }

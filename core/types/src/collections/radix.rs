@@ -49,7 +49,10 @@ impl<'a> Found<'a> {
     /// The next value of the same leaf.
     #[inline]
     pub(super) fn next(self) -> Option<Found<'a>> {
-        (self.later != 0).then(|| Found {
+        if self.later == 0 {
+            return None;
+        }
+        Some(Found {
             number: base_of(self.number, 0) + u64::from(self.later.trailing_zeros()),
             values: self.values,
             at: self.at + 1,
@@ -93,13 +96,13 @@ impl Node {
     }
 
     #[inline]
-    fn place_of(&self, number: u64) -> Option<usize> {
+    fn slot_of(&self, number: u64) -> Option<usize> {
         let bit = self.bit(number) & self.digits;
         (bit != 0).then(|| self.place(bit))
     }
 
     pub(super) fn get(&self, number: u64) -> Option<(&Values, usize)> {
-        let at = self.place_of(number)?;
+        let at = self.slot_of(number)?;
         match &self.below {
             Below::Children(children) => children[at].get(number),
             Below::Values(values) => Some((values, at)),
@@ -110,10 +113,11 @@ impl Node {
     pub(super) fn get_all(&self, numbers: &[u64]) -> Vec<Option<(&Values, usize)>> {
         let mut found = vec![None; numbers.len()];
         // The unfinished lookups: each one's index in `numbers`, and the node that it has reached.
-        let mut open = Vec::from_iter((0..numbers.len()).map(|turn| (turn, self)));
-        while !open.is_empty() {
-            open.retain_mut(
-                |(turn, node)| match (&node.below, node.place_of(numbers[*turn])) {
+        let mut pending = Vec::from_iter((0..numbers.len()).map(|lookup| (lookup, self)));
+
+        while !pending.is_empty() {
+            pending.retain_mut(|(lookup, node)| {
+                match (&node.below, node.slot_of(numbers[*lookup])) {
                     (Below::Children(children), Some(at)) => {
                         // Besides the wanted child, prefetch the start of the vector. Its reference
                         // count is stored there, and a write that follows this lookup reads it to
@@ -124,18 +128,18 @@ impl Node {
                         true
                     }
                     (Below::Values(values), Some(at)) => {
-                        found[*turn] = Some((values, at));
+                        found[*lookup] = Some((values, at));
                         false
                     }
                     (_, None) => false,
-                },
-            );
+                }
+            });
         }
         found
     }
 
     pub(super) fn get_mut(&mut self, number: u64) -> Option<(&mut Values, usize)> {
-        let at = self.place_of(number)?;
+        let at = self.slot_of(number)?;
         match &mut self.below {
             Below::Children(children) => children.make_mut()[at].get_mut(number),
             Below::Values(values) => Some((values, at)),
@@ -190,7 +194,7 @@ impl Node {
         is_first: bool,
         take: &mut dyn FnMut(&mut Values, usize, bool),
     ) {
-        let Some(at) = self.place_of(number) else {
+        let Some(at) = self.slot_of(number) else {
             return;
         };
         let is_first = is_first && at == 0;
@@ -267,6 +271,7 @@ impl Node {
         if (self.base, self.shift) != (other.base, other.shift) {
             return false;
         }
+
         let mut is_equal = self.digits == other.digits;
         match (&mut self.below, &other.below) {
             (Below::Values(values), Below::Values(others)) => {
@@ -275,13 +280,14 @@ impl Node {
             (Below::Children(children), Below::Children(others)) => {
                 if children.as_ptr() != others.as_ptr() {
                     for child in children.make_mut() {
-                        let at = other.place_of(child.base);
+                        let at = other.slot_of(child.base);
                         is_equal &= at.is_some_and(|at| child.share_with(&others[at], equal));
                     }
                 }
             }
             _ => unreachable!("only leaves have the shift 0"),
         }
+
         if is_equal {
             *self = other.clone();
         }

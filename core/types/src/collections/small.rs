@@ -388,6 +388,7 @@ mod tests {
         let mut set = SmallSet::new();
         let mut model = BTreeMap::new();
         let mut keys = BTreeSet::new();
+
         for round in 0..20_000 {
             let key = rng.below(60);
             match rng.below(6) {
@@ -405,8 +406,10 @@ mod tests {
             }
             assert_eq!(set.contains(&key), keys.contains(&key));
         }
+
         assert!(map.keys().eq(model.keys()) && map.values().eq(model.values()));
         assert!(set.iter().eq(&keys));
+
         let rest = map.split_off(&30);
         let of_model = model.split_off(&30);
         assert!(map.keys().eq(model.keys()) && rest.keys().eq(of_model.keys()));

@@ -11,7 +11,7 @@ use core::fmt;
 
 /// The operators and keywords. A token's code is its position here, from 1. An operator comes
 /// before its prefixes, so that `<=` is not read as `<`.
-const SIGNS: [&str; 21] = [
+const SYMBOLS: [&str; 21] = [
     "or", "||", "and", "&&", "==", "!=", "<=", ">=", "<", ">", "+", "-", "*", "/", "not", "!", "(",
     ")", "true", "false", "none",
 ];
@@ -19,7 +19,7 @@ const SIGNS: [&str; 21] = [
 const FIRST_VALUE: u8 = 64;
 /// The code of the number 0.
 const ZERO: u8 = 128;
-const LARGEST_NUMBER: u8 = 100;
+const MAX_LITERAL: u8 = 100;
 
 /// The precedences of operators. `not` lies between `and` and the comparisons, as in Python.
 const OR: u8 = 1;
@@ -55,10 +55,11 @@ impl Expression {
     /// # Errors
     /// What is wrong in the text, and at which column.
     pub fn parse(kind: RuleKind, text: &str) -> Result<Expression, ExpressionError> {
-        let wrong = |offset: usize, message: String| ExpressionError {
+        let error_at = |offset: usize, message: String| ExpressionError {
             column: text[..offset].chars().count() + 1,
             message,
         };
+
         let mut words = [0; Expression::WORDS];
         let mut offsets = [text.trim_end().len(); Expression::WORDS + 1];
         let mut rest = text.trim_start();
@@ -67,17 +68,20 @@ impl Expression {
             let offset = text.len() - rest.len();
             if count == Expression::WORDS {
                 let message = format!("a rule has at most {count} names, numbers and signs");
-                return Err(wrong(offset, message));
+                return Err(error_at(offset, message));
             }
-            let (code, length) = first_word(kind, rest).map_err(|why| wrong(offset, why))?;
-            (words[count], offsets[count]) = (code, offset);
-            (rest, count) = (rest[length..].trim_start(), count + 1);
+            let (code, length) = first_token(kind, rest).map_err(|why| error_at(offset, why))?;
+            words[count] = code;
+            offsets[count] = offset;
+            rest = rest[length..].trim_start();
+            count += 1;
         }
+
         let expression = Expression { kind, words };
         // Evaluate once with all values 0, only to find errors of syntax and type.
         match expression.evaluate(&[]) {
             Ok(_) => Ok(expression),
-            Err((place, why)) => Err(wrong(offsets[place], why.into())),
+            Err((position, why)) => Err(error_at(offsets[position], why.into())),
         }
     }
 
@@ -92,55 +96,56 @@ impl Expression {
         self.evaluate(values) == Ok(true)
     }
 
-    fn evaluate(&self, values: &[u64]) -> Result<bool, Problem> {
-        let mut reader = Reader {
+    fn evaluate(&self, values: &[u64]) -> Result<bool, ParseError> {
+        let mut parser = Parser {
             words: &self.words,
             values,
-            place: 0,
+            position: 0,
         };
-        let value = reader.expression(OR)?;
-        match (reader.code(), value) {
-            (0, Value::Truth(truth)) => Ok(truth),
+        let value = parser.expression(OR)?;
+        match (parser.code(), value) {
+            (0, Value::Bool(truth)) => Ok(truth),
             (0, Value::Number(_)) => Err((
                 0,
                 "this is a number, but a rule is true or false. Compare it with another",
             )),
-            _ if reader.sign() == ")" => Err((reader.place, "this `)` has no `(`")),
-            _ => Err((reader.place, "a sign such as `and` or `==` is missing here")),
+            _ if parser.symbol() == ")" => Err((parser.position, "this `)` has no `(`")),
+            _ => Err((
+                parser.position,
+                "a sign such as `and` or `==` is missing here",
+            )),
         }
     }
 }
 
-/// Returns the code and the length of the word that `text` begins with.
-fn first_word(kind: RuleKind, text: &str) -> Result<(u8, usize), String> {
+/// Returns the code and the length of the token that `text` begins with.
+fn first_token(kind: RuleKind, text: &str) -> Result<(u8, usize), String> {
     let is_letter = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_';
     let name = &text[..text.bytes().take_while(is_letter).count()];
-    let is_here = |sign: &&str| match name {
-        "" => text.starts_with(sign),
-        name => name == *sign,
+    let is_here = |symbol: &&str| match name {
+        "" => text.starts_with(symbol),
+        name => name == *symbol,
     };
-    if let Some(place) = SIGNS.iter().position(is_here) {
-        return Ok((place as u8 + 1, SIGNS[place].len()));
+    if let Some(position) = SYMBOLS.iter().position(is_here) {
+        return Ok((position as u8 + 1, SYMBOLS[position].len()));
     }
 
     let names = || kind.values().iter().map(|(name, _)| *name);
-    if let Some(place) = names().position(|known| known == name) {
-        return Ok((FIRST_VALUE + place as u8, name.len()));
+    if let Some(position) = names().position(|known| known == name) {
+        return Ok((FIRST_VALUE + position as u8, name.len()));
     }
 
     match (text.as_bytes()[0], name.parse::<u64>()) {
-        (_, Ok(number)) if number <= LARGEST_NUMBER.into() => Ok((ZERO + number as u8, name.len())),
-        (b'0'..=b'9', _) => Err(format!(
-            "a number is a whole one from 0 to {LARGEST_NUMBER}"
-        )),
+        (_, Ok(number)) if number <= MAX_LITERAL.into() => Ok((ZERO + number as u8, name.len())),
+        (b'0'..=b'9', _) => Err(format!("a number is a whole one from 0 to {MAX_LITERAL}")),
         (b'=', _) => Err("compare with `==`, `!=`, `<=` or `>=`".into()),
         _ if name.is_empty() => Err("a rule can't have this character. It has and, or, not, \
                                      == != < <= > >= + - * / and parentheses"
             .into()),
         _ => {
-            let words = SIGNS
+            let words = SYMBOLS
                 .into_iter()
-                .filter(|sign| sign.as_bytes()[0].is_ascii_lowercase());
+                .filter(|symbol| symbol.as_bytes()[0].is_ascii_lowercase());
             let advice = did_you_mean(name, names().chain(words));
             let name = &name[..name.len().min(40)];
             Err(format!("there is no `{name}`{advice}"))
@@ -149,9 +154,9 @@ fn first_word(kind: RuleKind, text: &str) -> Result<(u8, usize), String> {
 }
 
 /// Returns the operator or keyword with this code, or "" for any other code.
-fn sign(code: u8) -> &'static str {
-    let place = usize::from(code).wrapping_sub(1);
-    SIGNS.get(place).copied().unwrap_or_default()
+fn symbol(code: u8) -> &'static str {
+    let position = usize::from(code).wrapping_sub(1);
+    SYMBOLS.get(position).copied().unwrap_or_default()
 }
 
 /// Writes the expression with normalized spaces.
@@ -160,10 +165,10 @@ impl fmt::Display for Expression {
         // Begin as if after a parenthesis, so that the first token gets no space.
         let mut before = "(";
         for code in self.words.into_iter().take_while(|code| *code != 0) {
-            if !matches!(before, "(" | "!") && sign(code) != ")" {
+            if !matches!(before, "(" | "!") && symbol(code) != ")" {
                 f.write_str(" ")?;
             }
-            before = sign(code);
+            before = symbol(code);
             match code {
                 ZERO.. => write!(f, "{}", u64::from(code - ZERO))?,
                 FIRST_VALUE.. => {
@@ -179,36 +184,36 @@ impl fmt::Display for Expression {
 #[derive(Clone, Copy)]
 enum Value {
     Number(i64),
-    Truth(bool),
+    Bool(bool),
 }
 
-/// The place of a word, and what is wrong there.
-type Problem = (usize, &'static str);
+/// The position of a token, and what is wrong there.
+type ParseError = (usize, &'static str);
 
 /// A precedence-climbing parser that evaluates as it reads.
-struct Reader<'a> {
+struct Parser<'a> {
     words: &'a [u8],
     values: &'a [u64],
-    place: usize,
+    position: usize,
 }
 
-impl Reader<'_> {
+impl Parser<'_> {
     /// Returns the code of the current token, or 0 at the end.
     fn code(&self) -> u8 {
-        self.words.get(self.place).copied().unwrap_or(0)
+        self.words.get(self.position).copied().unwrap_or(0)
     }
 
-    fn sign(&self) -> &'static str {
-        sign(self.code())
+    fn symbol(&self) -> &'static str {
+        symbol(self.code())
     }
 
-    /// Evaluates tokens as long as the operators have a precedence of at least `least`.
-    fn expression(&mut self, least: u8) -> Result<Value, Problem> {
+    /// Evaluates tokens as long as the operators have a precedence of at least `min_precedence`.
+    fn expression(&mut self, min_precedence: u8) -> Result<Value, ParseError> {
         let mut left = self.operand()?;
         loop {
-            let place = self.place;
-            let sign = self.sign();
-            let binds = match sign {
+            let position = self.position;
+            let symbol = self.symbol();
+            let precedence = match symbol {
                 "or" | "||" => OR,
                 "and" | "&&" => AND,
                 "==" | "!=" | "<=" | ">=" | "<" | ">" => COMPARISON,
@@ -216,25 +221,26 @@ impl Reader<'_> {
                 "*" | "/" => PRODUCT,
                 _ => return Ok(left),
             };
-            if binds < least {
+            if precedence < min_precedence {
                 return Ok(left);
             }
-            self.place += 1;
+            self.position += 1;
             // Only the literals from 1 on have codes above `ZERO`, so this rules out division by
             // zero.
-            if sign == "/" && self.code() <= ZERO {
-                return Err((self.place, "divide by a number from 1 on, such as 2"));
+            if symbol == "/" && self.code() <= ZERO {
+                return Err((self.position, "divide by a number from 1 on, such as 2"));
             }
-            let right = self.expression(binds + 1)?;
-            left = combine(left, (sign, binds), right).map_err(|why| (place, why))?;
+            let right = self.expression(precedence + 1)?;
+            left =
+                apply_operator(left, symbol, precedence, right).map_err(|why| (position, why))?;
         }
     }
 
-    fn operand(&mut self) -> Result<Value, Problem> {
-        let place = self.place;
+    fn operand(&mut self) -> Result<Value, ParseError> {
+        let position = self.position;
         let code = self.code();
-        self.place += 1;
-        match (code, sign(code)) {
+        self.position += 1;
+        match (code, symbol(code)) {
             (ZERO.., _) => Ok(Value::Number((code - ZERO).into())),
             (FIRST_VALUE.., _) => {
                 let value = self.values.get(usize::from(code - FIRST_VALUE));
@@ -242,40 +248,52 @@ impl Reader<'_> {
                 Ok(Value::Number(value.try_into().unwrap_or(i64::MAX)))
             }
             (_, "none") => Ok(Value::Number(0)),
-            (_, "true") => Ok(Value::Truth(true)),
-            (_, "false") => Ok(Value::Truth(false)),
+            (_, "true") => Ok(Value::Bool(true)),
+            (_, "false") => Ok(Value::Bool(false)),
             (_, "not" | "!") => match self.expression(COMPARISON)? {
-                Value::Truth(truth) => Ok(Value::Truth(!truth)),
-                Value::Number(_) => Err((place, "this needs a comparison after it, not a number")),
+                Value::Bool(truth) => Ok(Value::Bool(!truth)),
+                Value::Number(_) => {
+                    Err((position, "this needs a comparison after it, not a number"))
+                }
             },
             (_, "(") => {
                 let value = self.expression(OR)?;
-                match (self.code(), self.sign()) {
-                    (_, ")") => self.place += 1,
-                    (0, _) => return Err((place, "this `(` has no `)`")),
-                    _ => return Err((self.place, "a sign such as `and` or `==` is missing here")),
+                match (self.code(), self.symbol()) {
+                    (_, ")") => self.position += 1,
+                    (0, _) => return Err((position, "this `(` has no `)`")),
+                    _ => {
+                        return Err((
+                            self.position,
+                            "a sign such as `and` or `==` is missing here",
+                        ));
+                    }
                 }
                 Ok(value)
             }
-            _ => Err((place, "a name or a number is missing here")),
+            _ => Err((position, "a name or a number is missing here")),
         }
     }
 }
 
 /// Applies a binary operator. Arithmetic saturates, and division drops the remainder.
-fn combine(left: Value, (sign, binds): (&str, u8), right: Value) -> Result<Value, &'static str> {
-    use Value::{Number, Truth};
+fn apply_operator(
+    left: Value,
+    symbol: &str,
+    precedence: u8,
+    right: Value,
+) -> Result<Value, &'static str> {
+    use Value::{Bool, Number};
     Ok(match (left, right) {
-        (Truth(left), Truth(right)) if binds == OR => Truth(left || right),
-        (Truth(left), Truth(right)) if binds == AND => Truth(left && right),
-        _ if binds <= AND => return Err("this needs a comparison on each side, not a number"),
-        (Number(left), Number(right)) => match sign {
-            "==" => Truth(left == right),
-            "!=" => Truth(left != right),
-            "<=" => Truth(left <= right),
-            ">=" => Truth(left >= right),
-            "<" => Truth(left < right),
-            ">" => Truth(left > right),
+        (Bool(left), Bool(right)) if precedence == OR => Bool(left || right),
+        (Bool(left), Bool(right)) if precedence == AND => Bool(left && right),
+        _ if precedence <= AND => return Err("this needs a comparison on each side, not a number"),
+        (Number(left), Number(right)) => match symbol {
+            "==" => Bool(left == right),
+            "!=" => Bool(left != right),
+            "<=" => Bool(left <= right),
+            ">=" => Bool(left >= right),
+            "<" => Bool(left < right),
+            ">" => Bool(left > right),
             "+" => Number(left.saturating_add(right)),
             "-" => Number(left.saturating_sub(right)),
             "*" => Number(left.saturating_mul(right)),

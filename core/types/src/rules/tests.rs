@@ -70,6 +70,7 @@ fn any_words_give_an_error_or_an_expression_that_can_be_written_and_read_again()
         .split(' ')
         .collect();
     let mut rng = Rng::new(1);
+
     let mut valid = 0;
     for round in 0..60_000 {
         let length = if round % 100 == 0 { 70 } else { 1 + round % 6 };
@@ -84,6 +85,7 @@ fn any_words_give_an_error_or_an_expression_that_can_be_written_and_read_again()
         }
     }
     assert!(valid > 100, "{valid}");
+
     let deepest = Expression::parse(RuleKind::Commit, &"(".repeat(Expression::WORDS));
     assert_eq!(deepest.expect_err("not closed").column, 65);
 }
