@@ -80,6 +80,7 @@ fn other_readings(chosen: &Reading, found: Option<&Contradiction>) -> Vec<(Readi
     const CAS: &str = "For Jepsen, a failed cas only did not take place; for porcupine, it proves that the value differed.";
     const NIL: &str = "For Knossos, a read of nil fits every value.";
     const ZERO: &str = "Many tests start their registers at 0.";
+
     let with = |failed_cas, nil_read, initial: Option<&str>| Reading {
         failed_cas,
         nil_read,
@@ -89,6 +90,7 @@ fn other_readings(chosen: &Reading, found: Option<&Contradiction>) -> Vec<(Readi
     let nil = chosen.nil_read;
     let initial = chosen.initial.as_deref();
     let zero = initial.or(Some("0"));
+
     let mut others = match found {
         None => vec![(with(FailedCas::Mismatch, nil, initial), CAS.into())],
         Some(_) => vec![
@@ -124,15 +126,16 @@ fn explain(history: &History, found: &Contradiction) -> String {
         1 => "this answer".into(),
         count => format!("these {count} answers"),
     };
+
     let mut lines = vec![format!(
         "{} No order explains {answers}{key}, whatever the other answers were:\n",
         style("Not linearizable.").red(),
     )];
-    let left_out = found.calls.len().saturating_sub(MAX_ROWS);
-    if left_out > 0 {
-        lines.push(format!("  {left_out} earlier answers, and"));
+    let omitted = found.calls.len().saturating_sub(MAX_ROWS);
+    if omitted > 0 {
+        lines.push(format!("  {omitted} earlier answers, and"));
     }
-    lines.extend(rows(history, &found.calls[left_out..]));
+    lines.extend(rows(history, &found.calls[omitted..]));
     lines.push(
         "\nEach operation takes effect at one moment between its request (├) and its answer (┤).\n"
             .into(),
@@ -152,7 +155,7 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
     let times: BTreeSet<(i128, bool)> = times.collect();
     let column = |time| times.range(..time).count() * 2;
 
-    let hidden = common_start(calls());
+    let hidden = common_prefix(calls());
     let quote = if history.has_edn_values { "" } else { "\"" };
     let rows: Vec<[String; 4]> = places
         .iter()
@@ -171,7 +174,7 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
             let from = column((call.began, false));
             let to = column((ended(call), true));
             let bar = format!("{}├{}┤", " ".repeat(from), "─".repeat(to - from - 1));
-            [lines, client, says(call, &hidden, quote), bar].map(|cell| one_line(&cell))
+            [lines, client, describe_call(call, &hidden, quote), bar].map(|cell| one_line(&cell))
         })
         .collect();
 
@@ -182,19 +185,21 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
     let first = width(0);
     let second = width(1);
     let third = width(2);
-    let draw = |[lines, client, says, bar]: &[String; 4]| {
-        format!("  {lines:first$}  {client:second$}  {says:third$}  {bar}")
+    let draw = |[lines, client, describe_call, bar]: &[String; 4]| {
+        format!("  {lines:first$}  {client:second$}  {describe_call:third$}  {bar}")
     };
     rows.iter().map(draw).collect()
 }
 
 /// The most characters of a value that are printed.
-const LONG: usize = 40;
+const MAX_VALUE_CHARS: usize = 40;
 
 /// Returns the common prefix of all long values that were read, which the drawing hides.
-fn common_start<'a>(calls: impl Iterator<Item = &'a Call>) -> String {
+fn common_prefix<'a>(calls: impl Iterator<Item = &'a Call>) -> String {
     let found = calls.filter_map(|call| match &call.ended {
-        Some((_, Answer::Found(Some(text)))) if text.chars().count() > LONG => Some(text.as_str()),
+        Some((_, Answer::Found(Some(text)))) if text.chars().count() > MAX_VALUE_CHARS => {
+            Some(text.as_str())
+        }
         _ => None,
     });
     let common = found.reduce(|one, other| {
@@ -205,25 +210,15 @@ fn common_start<'a>(calls: impl Iterator<Item = &'a Call>) -> String {
         &one[..same.map(|(letter, _)| letter.len_utf8()).sum()]
     });
     // Keep a few characters before the first difference, as context.
-    let end = common.and_then(|common| common.char_indices().nth_back(LONG / 4));
+    let end = common.and_then(|common| common.char_indices().nth_back(MAX_VALUE_CHARS / 4));
     end.map_or(String::new(), |(end, _)| {
         common.unwrap_or_default()[..end].into()
     })
 }
 
 /// Formats a call and its answer, with an ellipsis in place of the prefix `hidden`.
-fn says(call: &Call, hidden: &str, quote: &str) -> String {
-    let text = |text: &str| {
-        let (before, rest) = match text.strip_prefix(hidden) {
-            Some(rest) if !hidden.is_empty() => ("…", rest),
-            _ => ("", text),
-        };
-        let end = rest.char_indices().nth(LONG).map(|(end, _)| end);
-        match end {
-            Some(end) => format!("{quote}{before}{}…{quote}", &rest[..end]),
-            None => format!("{quote}{before}{rest}{quote}"),
-        }
-    };
+fn describe_call(call: &Call, hidden: &str, quote: &str) -> String {
+    let text = |text: &str| abbreviate(text, hidden, quote);
     let value = |value: &Value| value.as_deref().map_or("nothing".into(), text);
     let operation = match &call.operation {
         Operation::Get => "get".into(),
@@ -233,6 +228,7 @@ fn says(call: &Call, hidden: &str, quote: &str) -> String {
         Operation::Delete => "delete".into(),
         Operation::Add(by) => format!("add {by}"),
     };
+
     let answer = match call.ended.as_ref().map(|(_, answer)| answer) {
         Some(Answer::Done) => "done".into(),
         Some(Answer::Found(found)) => value(found),
@@ -242,4 +238,17 @@ fn says(call: &Call, hidden: &str, quote: &str) -> String {
         None => "no answer".into(),
     };
     format!("{operation}: {answer}")
+}
+
+/// Quotes a value, and replaces the prefix `hidden` and an overlong end with ellipses.
+fn abbreviate(text: &str, hidden: &str, quote: &str) -> String {
+    let (before, rest) = match text.strip_prefix(hidden) {
+        Some(rest) if !hidden.is_empty() => ("…", rest),
+        _ => ("", text),
+    };
+    let end = rest.char_indices().nth(MAX_VALUE_CHARS).map(|(end, _)| end);
+    match end {
+        Some(end) => format!("{quote}{before}{}…{quote}", &rest[..end]),
+        None => format!("{quote}{before}{rest}{quote}"),
+    }
 }

@@ -101,7 +101,7 @@ impl Flags {
             let source = self
                 .0
                 .subcommand()
-                .and_then(|(_, it)| it.value_source(field));
+                .and_then(|(_, matches)| matches.value_source(field));
             if source == Some(ValueSource::CommandLine) {
                 crate::output::warn(&format!(
                     "--{} has no effect: {why}",
@@ -212,7 +212,7 @@ pub struct LongArgs {
 fn fault_every(text: &str) -> Result<u64, &'static str> {
     let millis = units::time(&units::with_unit(text, "ms")).map(|time| time.as_micros() / 1_000);
     millis
-        .filter(|it| *it >= 10)
+        .filter(|millis| *millis >= 10)
         .ok_or("write a time of at least 10ms, such as 5s")
 }
 
@@ -433,7 +433,8 @@ mod tests {
             assert!(shard(wrong).is_err(), "{wrong}");
         }
         for place in 0..20 {
-            let holders = (1..=3).filter(|n| shard(&format!("{n}/3")).is_ok_and(|s| s.has(place)));
+            let holders =
+                (1..=3).filter(|n| shard(&format!("{n}/3")).is_ok_and(|shard| shard.has(place)));
             assert_eq!(holders.count(), 1, "{place}");
         }
     }

@@ -1,5 +1,5 @@
-//! `compare`: runs a scenario or the incident of a recording in two variants, and prints the page's
-//! result.
+//! `compare`: runs a scenario or the incident of a recording in two variants, and prints the
+//! playground's result.
 
 use crate::cli::CompareArgs;
 use crate::file::{Input, Opened};
@@ -17,6 +17,7 @@ use std::thread;
 pub fn run(args: &CompareArgs) -> Result<bool> {
     let name = args.file.display();
     let mut session = summary::open(&args.file).with_context(|| format!("can't read {name}"))?;
+
     let incident = args.incident.map_or(0, |number| number.get() - 1);
     let mut incidents = 0;
     if session.recording().is_some() {
@@ -29,13 +30,16 @@ pub fn run(args: &CompareArgs) -> Result<bool> {
         "--incident is {}, but must be one that `summary` prints for a recording: {name} has {incidents}",
         incident + 1
     );
+
     let subject = session.compare_subject(incident)?;
     let changes = changes(args)?;
     let experiment = Experiment::new(&subject.encoded, &changes)?;
     let setup = experiment.setup();
     setup.warnings.iter().for_each(|text| warn(text));
+
     let report = compare_report(setup, &outcomes(&experiment, args.jobs));
     print(&report, &setup.sides, args);
+
     // A scenario that is too long for a link still has its result.
     let link = subject
         .toml
@@ -47,9 +51,9 @@ pub fn run(args: &CompareArgs) -> Result<bool> {
 }
 
 fn changes(args: &CompareArgs) -> Result<Vec<SettingChange>> {
-    let shared = args.both.iter().map(|it| SettingChange {
-        path: format!("both.{}", it.path),
-        value: it.value.clone(),
+    let shared = args.both.iter().map(|change| SettingChange {
+        path: format!("both.{}", change.path),
+        value: change.value.clone(),
     });
     let mut changes = Vec::from_iter(shared.chain(args.set.iter().cloned()));
     if let Some(path) = &args.with {
@@ -72,22 +76,25 @@ fn outcomes(experiment: &Experiment, threads: Option<NonZeroUsize>) -> Vec<RunOu
     let runs = 2 * experiment.setup().seeds;
     let threads = threads.or_else(|| thread::available_parallelism().ok());
     let threads = threads.map_or(1, NonZeroUsize::get).min(runs as usize);
+
     let next = AtomicU32::new(0);
     let bar = pool::bar(runs.into(), false);
     let work = || {
-        let places = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
-        let own = places.take_while(|place| *place < runs);
+        let indexes = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
+        let claimed = indexes.take_while(|index| *index < runs);
         // The runs alternate between the two variants, and seeds count from 1.
-        let done = own.map(|place| experiment.run(place as usize % 2, place / 2 + 1));
+        let done = claimed.map(|index| experiment.run(index as usize % 2, index / 2 + 1));
         Vec::from_iter(done.inspect(|_| bar.inc(1)))
     };
-    let all = thread::scope(|scope| {
-        let workers = Vec::from_iter((0..threads).map(|_| scope.spawn(work)));
-        let joined = workers.into_iter().map(thread::ScopedJoinHandle::join);
-        Vec::from_iter(
-            joined.flat_map(|own| own.unwrap_or_else(|it| std::panic::resume_unwind(it))),
-        )
-    });
+
+    let all =
+        thread::scope(|scope| {
+            let workers = Vec::from_iter((0..threads).map(|_| scope.spawn(work)));
+            let joined = workers.into_iter().map(thread::ScopedJoinHandle::join);
+            Vec::from_iter(joined.flat_map(|result| {
+                result.unwrap_or_else(|payload| std::panic::resume_unwind(payload))
+            }))
+        });
     bar.finish_and_clear();
     all
 }
@@ -104,7 +111,7 @@ fn print(report: &CompareReport, [a, b]: &[String; 2], args: &CompareArgs) {
     let measured = report
         .rows
         .iter()
-        .filter(|row| row.lines.iter().any(|it| !it.dots.is_empty()));
+        .filter(|row| row.lines.iter().any(|line| !line.dots.is_empty()));
     let (folded, drawn): (Vec<&MeasureRow>, Vec<_>) =
         measured.partition(|row| row.is_folded && !args.all);
     for row in drawn {
@@ -127,8 +134,8 @@ fn print(report: &CompareReport, [a, b]: &[String; 2], args: &CompareArgs) {
         println!();
     }
     for row in folded {
-        let lines = row.lines.iter().filter(|it| !it.dots.is_empty());
-        let values = Vec::from_iter(lines.map(|it| format!("{} {}", it.label, it.typical)));
+        let lines = row.lines.iter().filter(|line| !line.dots.is_empty());
+        let values = Vec::from_iter(lines.map(|line| format!("{} {}", line.label, line.typical)));
         let text = format!("{}: {}. {}", row.name, values.join(", "), row.verdict);
         println!("{}", text.trim_end());
     }

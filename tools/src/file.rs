@@ -1,7 +1,7 @@
 //! Reads and writes the files that people name on the command line, within the limits of
 //! `docs/reference/limits.md`.
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use flotilla_core::replica::recording::MAX_PAGE_BYTES;
 use flotilla_core::sim::bounds;
 use flotilla_core::sim::internal::LogTable;
@@ -26,7 +26,7 @@ pub enum Input {
 
 impl Input {
     /// Returns the input's name, its kind if that can be recognized, and its limit in bytes.
-    fn row(self) -> (&'static str, Option<FileKind>, u64) {
+    fn describe(self) -> (&'static str, Option<FileKind>, u64) {
         match self {
             Input::Scenario => ("a scenario", Some(FileKind::Scenario), bounds::TEXT as u64),
             Input::Recording => ("a recording", Some(FileKind::Recording), MAX_PAGE_BYTES),
@@ -65,7 +65,7 @@ impl Opened {
 
     /// Reads the whole file, unless it is of another kind or too large.
     pub fn bytes(self, input: Input) -> Result<Vec<u8>> {
-        let (name, kind, limit) = input.row();
+        let (name, kind, limit) = input.describe();
         let Opened {
             head: mut bytes,
             rest,
@@ -75,17 +75,17 @@ impl Opened {
 
         // The parsers of these texts check their limits after decoding. UTF-16 and Windows' line
         // ends make a file up to four times as large.
-        let most = match input {
+        let max_bytes = match input {
             Input::Scenario | Input::Trace | Input::Logs => 4 * limit,
             _ => limit,
         };
         ensure!(
-            len <= most,
+            len <= max_bytes,
             "it has {len} bytes, but {name} has at most {limit}"
         );
-        rest.take(most).read_to_end(&mut bytes)?;
+        rest.take(max_bytes).read_to_end(&mut bytes)?;
         ensure!(
-            bytes.len() as u64 <= most,
+            bytes.len() as u64 <= max_bytes,
             "it is too long: {name} has at most {limit} bytes"
         );
         Ok(bytes)
@@ -143,6 +143,8 @@ fn decode(bytes: Vec<u8>) -> Result<String> {
 fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String> {
     let (pairs, odd) = bytes.as_chunks();
     let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
-    let text = String::from_utf16(&units).ok().filter(|_| odd.is_empty());
-    text.context("it begins like UTF-16, but is damaged or cut off")
+    match String::from_utf16(&units) {
+        Ok(text) if odd.is_empty() => Ok(text),
+        _ => bail!("it begins like UTF-16, but is damaged or cut off"),
+    }
 }

@@ -27,10 +27,12 @@ pub fn run(args: &GradeArgs, flags: &Flags) -> Result<bool> {
     if teacher.exercise.exercise.rule_kind().is_none() {
         flags.warn_if_given(&["rule_runs"], "the exercise asks for no rule");
     }
+
     pool::capture_panics();
     let grade = |file: &folder::File| teacher.grade(file);
     let mut rows: Vec<marks::Row> = found.answers.iter().map(grade).collect();
     marks::note_same_names(&mut rows);
+
     // `head` closes the pipe early, which is not an error.
     let text = table::text(&teacher, &rows, &found.others);
     io::stdout().write_all(text.as_bytes()).ok();

@@ -1,13 +1,13 @@
-//! Runs simulated clusters from the command line: `sweep` tries seeds until a check fails and
-//! shrinks that run; `mutants` tries seeds until each injected bug is caught; `long` runs one cluster
-//! for days; `run` prints one scenario; `inspect` shows a data directory; `check-history` checks
-//! the answers of any store; `grade` grades the answers to an exercise; `summary` prints the
+//! Runs simulated clusters from the command line: `sweep` tries seeds until an invariant fails and
+//! shrinks that run; `mutants` tries seeds until each injected bug is caught; `long` runs one
+//! cluster for days; `run` prints one scenario; `inspect` shows a data directory; `check-history`
+//! checks the answers of any store; `grade` grades the answers to an exercise; `summary` prints the
 //! incidents of a recording; `compare` runs two settings; `logs` answers questions about typed
 //! logs; `test-raft`, in `own/`, tests a Raft of the user's own.
 //!
 //! Read `cli.rs` (the command line), `pool.rs` (many runs at once), `sweep.rs`,
 //! `mutants.rs`, `long.rs`, `report.rs` (what is printed), `link.rs` (how a scenario becomes a link
-//! to the page).
+//! to the playground).
 //!
 //! Print with `output.rs`. Colored text uses the macros of `anstream`, and `one_line` for each
 //! value from a file.
@@ -54,7 +54,7 @@ pub fn main() -> ExitCode {
     let flags = Flags(Cli::command().get_matches());
     let cli = Cli::from_arg_matches(&flags.0).unwrap_or_else(|error| error.exit());
 
-    let done = match cli.command {
+    let result = match cli.command {
         Command::Sweep(args) => sweep::run(&args),
         Command::Mutants(args) => mutants::run(&args),
         Command::Long(args) => long::run(&args),
@@ -79,10 +79,10 @@ pub fn main() -> ExitCode {
         Command::Man { dir } => {
             let mut command = Cli::command().disable_help_subcommand(true);
             command.build();
-            man(&command, &dir).map(|()| true)
+            write_man_pages(&command, &dir).map(|()| true)
         }
     };
-    match done {
+    match result {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
@@ -92,8 +92,8 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// Writes the man pages of `command` and of its inner commands.
-fn man(command: &clap::Command, dir: &Path) -> anyhow::Result<()> {
+/// Writes the man pages of `command` and of its subcommands.
+fn write_man_pages(command: &clap::Command, dir: &Path) -> anyhow::Result<()> {
     let page = clap_mangen::Man::new(command.clone());
     let path = dir.join(page.get_filename());
     let mut text = Vec::new();
@@ -101,6 +101,8 @@ fn man(command: &clap::Command, dir: &Path) -> anyhow::Result<()> {
     std::fs::create_dir_all(dir)
         .and_then(|()| file::write(&path, FileKind::ManPage, text))
         .with_context(|| format!("can't write {}", path.display()))?;
-    let mut inner = command.get_subcommands().filter(|it| !it.is_hide_set());
-    inner.try_for_each(|command| man(command, dir))
+    let mut subcommands = command
+        .get_subcommands()
+        .filter(|command| !command.is_hide_set());
+    subcommands.try_for_each(|command| write_man_pages(command, dir))
 }

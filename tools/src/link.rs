@@ -1,4 +1,4 @@
-//! Links that open a scenario or a trace in the page, in the same format as
+//! Links that open a scenario or a trace in the playground, in the same format as
 //! www/src/state/share/link.ts.
 
 use anyhow::{Context, Result, bail};
@@ -10,7 +10,7 @@ use flotilla_core::types::Instant;
 use flotilla_core::view::SettingChange;
 use std::io::Write;
 
-/// The longest link that the page accepts, in characters.
+/// The longest link that the playground accepts, in characters.
 const MAX_CHARS: usize = 64 << 10;
 
 /// Returns the link that opens a scenario. `at` is the time and the number of the step to show.

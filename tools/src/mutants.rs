@@ -1,5 +1,5 @@
-//! `mutants`: how many runs it takes until a check catches each injected bug. An injected bug, or mutant,
-//! is a deliberate mistake that can be switched on to test the checks.
+//! `mutants`: how many runs it takes until an invariant catches each injected bug. An injected bug,
+//! or mutant, is a deliberate mistake that can be switched on to test the checks.
 
 use crate::cli::MutantsArgs;
 use crate::pool::{self, Job, Problem};
@@ -28,24 +28,25 @@ struct Caught {
     job: Job,
     problem: Problem,
     /// The event that shows that the bug has acted. Without one, the failure does not count.
-    named: Option<Named>,
+    named: Option<BugEvent>,
 }
 
 /// The last event before the failure that names the injected bug.
-struct Named {
+struct BugEvent {
     caption: String,
     /// How many steps before the failure the event came: 0 if it is in the failing step.
     steps_before: u64,
 }
 
-impl Named {
-    fn in_run(scenario: Scenario, problem: &Problem) -> Option<Named> {
+impl BugEvent {
+    fn in_run(scenario: Scenario, problem: &Problem) -> Option<BugEvent> {
         let failing = match problem {
             Problem::Failure(Failure::CheckFailed(violation)) => violation.step,
             Problem::Failure(_) | Problem::Panic(_) => u64::MAX,
         };
         let end = scenario.end;
         let mut world = World::of(Arc::new(scenario));
+
         let mut latest = None;
         let mut steps = 0;
         while steps < failing && world.next_time().is_some_and(|next| next <= end) {
@@ -55,20 +56,21 @@ impl Named {
                 break;
             };
             steps = step.number;
-            let mut known = step.events.iter().map(explain);
-            if let Some(event) = known.find(|event| event.kind == "known-bug") {
+            let mut explanations = step.events.iter().map(explain);
+            if let Some(event) = explanations.find(|event| event.kind == "known-bug") {
                 latest = Some((steps, event.caption));
             }
         }
-        latest.map(|(step, caption)| Named {
+
+        latest.map(|(step, caption)| BugEvent {
             caption,
             steps_before: steps - step,
         })
     }
 }
 
-/// Searches for a failing run for each injected bug. Returns false if an injected bug was missed, or if no
-/// event of the failed run names it.
+/// Searches for a failing run for each injected bug. Returns false if an injected bug was missed,
+/// or if no event of the failed run names it.
 pub fn run(args: &MutantsArgs) -> Result<bool> {
     pool::capture_panics();
     let mutants = match args.names.as_slice() {
@@ -76,6 +78,7 @@ pub fn run(args: &MutantsArgs) -> Result<bool> {
         some => some,
     };
     let jobs = jobs(args.seeds);
+
     let mut missed = 0;
     let mut rows = Vec::new();
     for bug in mutants {
@@ -91,6 +94,7 @@ pub fn run(args: &MutantsArgs) -> Result<bool> {
             print(*bug, caught.as_ref(), jobs.len());
         }
     }
+
     if args.json {
         println!("{}", json!({"mutants": rows, "missed": missed}));
     } else {
@@ -122,10 +126,19 @@ fn search(
 ) -> Result<Option<Caught>> {
     let switched_on = Mutants::named(&[bug.name().into()])?;
     let tally = pool::run(jobs, switched_on, threads, bar);
-    Ok(tally.first.map(|(place, job, problem, scenario)| Caught {
-        runs: place + 1,
+    let Some(pool::FailedRun {
+        index,
         job,
-        named: Named::in_run(*scenario, &problem),
+        problem,
+        scenario,
+    }) = tally.first_failure
+    else {
+        return Ok(None);
+    };
+    Ok(Some(Caught {
+        runs: index + 1,
+        job,
+        named: BugEvent::in_run(*scenario, &problem),
         problem,
     }))
 }
@@ -142,7 +155,7 @@ fn print(bug: KnownBug, caught: Option<&Caught>, tried: usize) {
                 caught.job.seed
             );
             match &caught.named {
-                Some(Named {
+                Some(BugEvent {
                     caption,
                     steps_before,
                 }) => println!("    {steps_before} steps before: {caption}"),

@@ -127,11 +127,59 @@ pub struct Tally {
     pub simulated: u64,
     pub coverage: Coverage,
     pub judged: JudgedTime,
-    /// For each situation that came up: how many runs had it, and one of them.
-    pub had: BTreeMap<String, (u64, Job)>,
+    /// The runs that reached each situation.
+    pub reached: BTreeMap<String, Reached>,
     pub decisions: Decisions,
-    /// The earliest failed run, beginning with its index in the list of jobs.
-    pub first: Option<(u64, Job, Problem, Box<Scenario>)>,
+    pub first_failure: Option<FailedRun>,
+}
+
+/// How many runs reached a situation, and one of them.
+#[derive(Clone, Copy, Debug)]
+pub struct Reached {
+    pub runs: u64,
+    pub example: Job,
+}
+
+#[derive(Clone, Debug)]
+pub struct FailedRun {
+    /// The run's index in the list of jobs.
+    pub index: u64,
+    pub job: Job,
+    pub problem: Problem,
+    pub scenario: Box<Scenario>,
+}
+
+impl Tally {
+    /// Adds the outcome of the job at `index`. Jobs may finish in any order.
+    fn add(&mut self, index: u64, job: Job, outcome: Outcome, scenario: Scenario) {
+        self.runs += 1;
+        self.steps += outcome.steps;
+        self.simulated += outcome.simulated.0;
+        self.coverage.add(&outcome.coverage);
+        self.judged.add(&outcome.judged);
+        self.decisions.add(outcome.decisions);
+
+        for (situation, _) in situations(&outcome.coverage).filter(|(_, count)| *count > 0) {
+            let reached = self.reached.entry(situation).or_insert(Reached {
+                runs: 0,
+                example: job,
+            });
+            reached.runs += 1;
+        }
+
+        let is_earliest = self
+            .first_failure
+            .as_ref()
+            .is_none_or(|first| index < first.index);
+        if is_earliest && let Some(problem) = outcome.problem {
+            self.first_failure = Some(FailedRun {
+                index,
+                job,
+                problem,
+                scenario: Box::new(scenario),
+            });
+        }
+    }
 }
 
 /// Lists every situation and alert that a search should reach, with how often it has occurred.
@@ -197,30 +245,23 @@ pub fn run(
         for _ in 0..threads {
             scope.spawn(|| {
                 loop {
-                    let place = next.fetch_add(1, Ordering::Relaxed);
-                    let job = usize::try_from(place)
+                    let index = next.fetch_add(1, Ordering::Relaxed);
+                    let job = usize::try_from(index)
                         .ok()
-                        .and_then(|place| jobs.get(place));
-                    let Some(job) = job.filter(|_| place < stop.load(Ordering::Relaxed)) else {
+                        .and_then(|index| jobs.get(index));
+                    let Some(job) = job else {
                         return;
                     };
+                    if index >= stop.load(Ordering::Relaxed) {
+                        return;
+                    }
+
                     let (outcome, scenario) = finish(job.start(mutants));
                     let mut tally = tally.lock().unwrap_or_else(PoisonError::into_inner);
-                    tally.runs += 1;
-                    tally.steps += outcome.steps;
-                    tally.simulated += outcome.simulated.0;
-                    tally.coverage.add(&outcome.coverage);
-                    tally.judged.add(&outcome.judged);
-                    for (mark, _) in situations(&outcome.coverage).filter(|(_, count)| *count > 0) {
-                        tally.had.entry(mark).or_insert((0, *job)).0 += 1;
+                    if outcome.problem.is_some() {
+                        stop.fetch_min(index, Ordering::Relaxed);
                     }
-                    tally.decisions.add(outcome.decisions);
-                    if let Some(problem) = outcome.problem {
-                        stop.fetch_min(place, Ordering::Relaxed);
-                        if tally.first.as_ref().is_none_or(|first| place < first.0) {
-                            tally.first = Some((place, *job, problem, Box::new(scenario)));
-                        }
-                    }
+                    tally.add(index, *job, outcome, scenario);
                     drop(tally);
                     bar.inc(1);
                 }

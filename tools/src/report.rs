@@ -2,7 +2,7 @@
 
 use crate::cli::SweepArgs;
 use crate::pool::{Tally, situations};
-use crate::sweep::Found;
+use crate::sweep::ShrunkFailure;
 use anstream::println;
 use console::style;
 use flotilla_core::check::failure_search::{Counts, Coverage};
@@ -15,15 +15,17 @@ const RARE: u64 = 100;
 /// Prints a sweep's result. `missing` has the required situations that never came up.
 pub fn sweep(
     args: &SweepArgs,
-    (tally, took): (&Tally, Duration),
-    found: Option<&Found>,
+    tally: &Tally,
+    elapsed: Duration,
+    found: Option<&ShrunkFailure>,
     missing: &[String],
 ) {
     if args.json {
-        println!("{}", as_json(args, (tally, took), found));
+        println!("{}", as_json(args, tally, elapsed, found));
         return;
     }
-    let seconds = took.as_secs_f64().max(1e-9);
+
+    let seconds = elapsed.as_secs_f64().max(1e-9);
     let simulated = tally.simulated as f64 / 1e6;
     println!(
         "{} runs in {:.1} s: {:.1} runs per second, {:.0} steps per second, {:.0} simulated seconds per second",
@@ -35,7 +37,7 @@ pub fn sweep(
     );
     coverage(&tally.coverage);
     judged(tally);
-    rare(tally);
+    print_rare(tally);
     println!("{}", tally.decisions);
 
     match found {
@@ -50,7 +52,7 @@ pub fn sweep(
             );
             println!("{}", style(line).red());
         }
-        Some(found) => failure(found),
+        Some(found) => print_failure(found),
     }
 }
 
@@ -77,10 +79,10 @@ fn judged(tally: &Tally) {
 }
 
 /// Names a run for each rare situation, so that `--also` can add it to a small sweep.
-fn rare(tally: &Tally) {
-    for (mark, (runs, job)) in &tally.had {
-        if runs * RARE <= tally.runs {
-            println!("rare: {job}  # {mark}");
+fn print_rare(tally: &Tally) {
+    for (situation, reached) in &tally.reached {
+        if reached.runs * RARE <= tally.runs {
+            println!("rare: {}  # {situation}", reached.example);
         }
     }
 }
@@ -95,7 +97,7 @@ pub fn counts(coverage: &Coverage) -> Map<String, Value> {
         .collect()
 }
 
-fn failure(found: &Found) {
+fn print_failure(found: &ShrunkFailure) {
     println!(
         "{}",
         style(format!("{} fails: {}", found.job, found.problem.says())).red()
@@ -105,9 +107,10 @@ fn failure(found: &Found) {
         found.runs,
         sizes(found.before),
         sizes(found.after),
-        match found.minimal {
-            true => "; every action is needed",
-            false => "; it may shrink further",
+        if found.minimal {
+            "; every action is needed"
+        } else {
+            "; it may shrink further"
         }
     );
     println!("it shows: {}", found.shows);
@@ -130,17 +133,23 @@ fn sizes(counts: Counts) -> String {
     )
 }
 
-fn as_json(args: &SweepArgs, (tally, took): (&Tally, Duration), found: Option<&Found>) -> Value {
+fn as_json(
+    args: &SweepArgs,
+    tally: &Tally,
+    elapsed: Duration,
+    found: Option<&ShrunkFailure>,
+) -> Value {
     let size = |counts: Counts| json!({"actions": counts.actions, "nodes": counts.nodes, "end_us": counts.end.0});
     let judged = tally.judged.percentages();
     let judged = Map::from_iter(judged.map(|(name, percent)| (name.into(), percent.into())));
+
     json!({
         "seeds": [args.seeds.start, args.seeds.end],
         "shard": [args.shard.index + 1, args.shard.of],
         "runs": tally.runs,
         "steps": tally.steps,
         "simulated_us": tally.simulated,
-        "seconds": took.as_secs_f64(),
+        "seconds": elapsed.as_secs_f64(),
         "covered": counts(&tally.coverage),
         "judged_percent": judged,
         "undecided": tally.decisions.given_up,

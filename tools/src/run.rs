@@ -52,14 +52,14 @@ pub fn run(args: &RunArgs) -> Result<bool> {
     println!("\n# at {end}, after {} steps", world.steps());
     warnings.extend(file.unreached(world));
     warnings.extend(missed_steps(&file, &text));
-    warnings.sort_by_key(|it| it.line);
+    warnings.sort_by_key(|warning| warning.line);
     // Print warnings beside the verdict, where they don't scroll away.
     warn(&args.file, &warnings);
 
     let expectations = check::expectations(world, checker);
-    for one in &expectations {
-        let met = if one.met { "met" } else { "NOT MET" };
-        println!("{met}: {} ({})", one.what, one.found);
+    for expectation in &expectations {
+        let met = if expectation.met { "met" } else { "NOT MET" };
+        println!("{met}: {} ({})", expectation.what, expectation.found);
     }
     let unexpected = check::internal::unexpected(world, checker);
     for rule in Check::ALL {
@@ -82,5 +82,5 @@ pub fn run(args: &RunArgs) -> Result<bool> {
     }
 
     println!("fingerprint {:016x}", world.fingerprint());
-    Ok(unexpected.is_empty() && expectations.iter().all(|one| one.met))
+    Ok(unexpected.is_empty() && expectations.iter().all(|expectation| expectation.met))
 }

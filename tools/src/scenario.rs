@@ -40,14 +40,14 @@ fn refusals(file: &ScenarioFile) -> Vec<Warning> {
     refusals
 }
 
-/// Returns a warning for each step of the scenario's story, its guided tour in the page, that waits
-/// for a moment that never comes. `file` was read from `text`.
+/// Returns a warning for each step of the scenario's story, its guided tour in the playground, that
+/// waits for a moment that never comes. `file` was read from `text`.
 pub fn missed_steps(file: &ScenarioFile, text: &str) -> Vec<Warning> {
     let story = file
         .story
         .as_ref()
         .and_then(|_| Session::parse(text).ok()?.story());
-    let steps = story.into_iter().flat_map(|it| it.steps).enumerate();
+    let steps = story.into_iter().flat_map(|story| story.steps).enumerate();
     let missed = steps
         .filter(|(_, step)| step.time.is_none())
         .map(|(place, _)| {

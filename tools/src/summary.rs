@@ -24,8 +24,8 @@ pub fn open(path: &Path) -> Result<Session> {
         Some(kind) => kind == FileKind::Recording,
         None => path
             .extension()
-            .map(|it| it.to_ascii_lowercase())
-            .is_some_and(|it| it != "toml" && it != "txt"),
+            .map(|extension| extension.to_ascii_lowercase())
+            .is_some_and(|extension| extension != "toml" && extension != "txt"),
     };
     if is_recording {
         let bytes = file.bytes(Input::Recording)?;
@@ -57,12 +57,13 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
         for line in &incident.lines {
             println!("   {}", text(line));
         }
-        for (how, most) in [
+        for (how, max_commands) in [
             (Affected::AppliedWithoutReply, MAX_COMMANDS),
             (Affected::Failed, MAX_ERRORS),
         ] {
             let mut query = SentQuery::default();
-            (query.incident, query.limit) = (Some((at, how)), most);
+            query.incident = Some((at, how));
+            query.limit = max_commands;
             print_commands(&mut session, query);
         }
     }
@@ -73,7 +74,8 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
     if let Some(text) = &args.find {
         println!("\nCommands with {text}:");
         let mut query = SentQuery::default();
-        (query.text, query.limit) = (text.clone(), MAX_COMMANDS);
+        query.text = text.clone();
+        query.limit = MAX_COMMANDS;
         if print_commands(&mut session, query) == 0 {
             println!("   none");
         }
@@ -106,11 +108,11 @@ fn print_commands(session: &mut Session, mut query: SentQuery) -> usize {
 }
 
 fn text(phrases: &[Phrase]) -> String {
-    let all = phrases.iter().map(|it| {
-        if it.is_code {
-            format!("`{}`", it.text)
+    let all = phrases.iter().map(|phrase| {
+        if phrase.is_code {
+            format!("`{}`", phrase.text)
         } else {
-            it.text.clone()
+            phrase.text.clone()
         }
     });
     all.collect()

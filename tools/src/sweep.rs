@@ -3,7 +3,7 @@
 use crate::cli::SweepArgs;
 use crate::file::{self, Input};
 use crate::link;
-use crate::pool::{self, Job, Problem, Tally};
+use crate::pool::{self, FailedRun, Job, Problem};
 use crate::report;
 use anstream::eprintln;
 use anyhow::{Context, Result};
@@ -21,7 +21,7 @@ use std::time;
 const SHRINK_RUNS: u64 = 4_000;
 
 /// A shrunk failure and its file.
-pub struct Found {
+pub struct ShrunkFailure {
     pub job: Job,
     pub problem: Problem,
     pub before: Counts,
@@ -45,21 +45,24 @@ pub fn run(args: &SweepArgs) -> Result<bool> {
             "this --shard has no run, so nothing is checked: use more seeds or fewer parts",
         );
     }
+
     pool::capture_panics();
     let bar = pool::bar(jobs.len() as u64, args.json);
     let began = time::Instant::now();
     let tally = pool::run(&jobs, mutants, args.jobs, &bar);
     bar.finish_and_clear();
-    let took = began.elapsed();
-    let found = match &tally.first {
+    let elapsed = began.elapsed();
+
+    let found = match &tally.first_failure {
         None => None,
-        Some(_) => Some(shrunk(args, &tally)?),
+        Some(failed) => Some(shrink(args, failed.clone())?),
     };
     // A sweep that stopped at a failure has not made all its runs.
     let required = args.require_coverage && found.is_none();
     let missing = pool::situations(&tally.coverage).filter(|(_, count)| required && *count == 0);
-    let missing: Vec<String> = missing.map(|(what, _)| what).collect();
-    report::sweep(args, (&tally, took), found.as_ref(), &missing);
+    let missing: Vec<String> = missing.map(|(situation, _)| situation).collect();
+
+    report::sweep(args, &tally, elapsed, found.as_ref(), &missing);
     Ok(found.is_none() && missing.is_empty() && !tally.decisions.are_too_few())
 }
 
@@ -95,9 +98,14 @@ fn listed_jobs(path: &Path) -> Result<Vec<Job>> {
 }
 
 /// Shrinks the sweep's first failure, and writes both the whole and the shrunk scenario.
-fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
-    let (_, job, problem, scenario) = tally.first.clone().context("there is a failure")?;
-    write(&args.out, (&job, "-whole"), &scenario.to_toml())?;
+fn shrink(args: &SweepArgs, failed: FailedRun) -> Result<ShrunkFailure> {
+    let FailedRun {
+        job,
+        problem,
+        scenario,
+        ..
+    } = failed;
+    write(&args.out, &job, "-whole", &scenario.to_toml())?;
     let before = Counts::count(&scenario);
     let mode = Some(job.mode);
     if !args.json {
@@ -134,13 +142,14 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
         && failure.step().is_some()
     {
         small.expect.broken = vec![failure.name().into()];
-        (small.expect.leader, small.expect.equal) = (false, false);
+        small.expect.leader = false;
+        small.expect.equal = false;
     }
 
-    let at = at(&outcome);
+    let at = failure_moment(&outcome);
     let toml = small.to_toml();
-    let file = write(&args.out, (&job, ""), &toml)?;
-    Ok(Found {
+    let file = write(&args.out, &job, "", &toml)?;
+    Ok(ShrunkFailure {
         job,
         problem,
         before,
@@ -154,7 +163,7 @@ fn shrunk(args: &SweepArgs, tally: &Tally) -> Result<Found> {
 }
 
 /// Returns the time and step of a run's failure.
-fn at(outcome: &pool::Outcome) -> Option<(Instant, u64)> {
+fn failure_moment(outcome: &pool::Outcome) -> Option<(Instant, u64)> {
     match &outcome.problem {
         Some(Problem::Failure(failure)) => {
             Some((failure.time()?, failure.step().unwrap_or(outcome.steps)))
@@ -163,9 +172,9 @@ fn at(outcome: &pool::Outcome) -> Option<(Instant, u64)> {
     }
 }
 
-fn write(folder: &Path, (job, which): (&Job, &str), toml: &str) -> Result<PathBuf> {
+fn write(folder: &Path, job: &Job, suffix: &str, toml: &str) -> Result<PathBuf> {
     fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
-    let file = folder.join(format!("{}-{}{which}.toml", job.mode.name(), job.seed));
+    let file = folder.join(format!("{}-{}{suffix}.toml", job.mode.name(), job.seed));
     file::write(&file, FileKind::Scenario, toml)
         .with_context(|| format!("writing {}", file.display()))?;
     Ok(file)

@@ -91,6 +91,7 @@ fn encodings_and_line_ends_make_no_difference() {
             assert_eq!(check(file, CONTRADICTION, &[]), plain);
         }
     }
+
     check(b"\n\"caf\xe9\"", UNREADABLE, &["line 2 is not in UTF-8"]);
     check(b"{\0}\0", UNREADABLE, &["it has zero bytes"]);
     check(
@@ -105,8 +106,10 @@ fn operations_may_stand_in_an_array() {
     let operations: Vec<&str> = STALE.trim().lines().collect();
     let in_one_line = format!("[{}]", operations.join(","));
     check(in_one_line, CONTRADICTION, &["these 3 answers"]);
+
     let spread = format!("[\n{}\n]", operations.join(",\n").replace(", ", ",\n"));
     check(&spread, CONTRADICTION, &[r#"line 14  client 1  put "c""#]);
+
     let cut = spread.replace(']', "");
     check(
         cut,
@@ -130,6 +133,7 @@ fn further_fields_are_named_and_refused_if_they_could_change_the_verdict() {
         CONTRADICTION,
         &["field `result`: line 4"],
     );
+
     for fine in [
         r#""error": null"#,
         r#""ok": true"#,
@@ -138,6 +142,7 @@ fn further_fields_are_named_and_refused_if_they_could_change_the_verdict() {
     ] {
         check(with(fine), CONTRADICTION, &["Ignored the field"]);
     }
+
     for failed in [
         r#""error": "refused""#,
         r#""ok": false"#,
@@ -145,6 +150,7 @@ fn further_fields_are_named_and_refused_if_they_could_change_the_verdict() {
     ] {
         check(with(failed), UNREADABLE, &["line 4", "leave out `end`"]);
     }
+
     for (right, wrong) in [("end", "ned"), ("end", "end_time"), ("key", "Key")] {
         let reason = format!("line 2: it has `{wrong}` but no `{right}`");
         check(STALE.replace(right, wrong), UNREADABLE, &[&reason]);
@@ -189,6 +195,7 @@ fn every_form_of_jepsens_events_gives_the_same_verdict() {
     };
     let stale = STALE_EVENTS.to_string();
     let fresh = stale.replace(":read\t1", ":read\t2");
+
     for (events, code, part) in [
         (stale, CONTRADICTION, "cas 1 to 2: changed"),
         (fresh, OK, "3 operations on one key"),
@@ -205,6 +212,7 @@ fn every_form_of_jepsens_events_gives_the_same_verdict() {
             });
             map.replace("nil", "null").replace("1 2", "1, 2")
         });
+
         let forms = [
             events.clone(),
             events.replace('\t', "  "),
@@ -228,6 +236,7 @@ fn every_form_of_jepsens_events_gives_the_same_verdict() {
             ),
             format!("[{}]", json.collect::<Vec<_>>().join(",\n")),
         ];
+
         for form in forms {
             check(form, code, &[part]);
         }
@@ -289,6 +298,7 @@ fn values_may_name_their_keys() {
     let writes = [("write", "[7 1]", "[7 1]"), ("write", "[8 2]", "[8 2]")];
     let then = |last| in_turn(&[writes[0], writes[1], last]);
     let note = "read as [key value], like this one: line 5.";
+
     check(then(("read", "[7 nil]", "[7 1]")), OK, &["on 2 keys", note]);
     check(
         then(("read", "[7 nil]", "[7 2]")),
@@ -306,6 +316,7 @@ fn values_may_name_their_keys() {
         UNREADABLE,
         &["line 6: other values are [key value]"],
     );
+
     // One register that holds pairs.
     check(then(("read", "nil", "(8 2)")), OK, &["on one key"]);
     check(then(("read", "nil", "[7 1]")), CONTRADICTION, &[]);
@@ -347,6 +358,7 @@ fn the_meaning_of_a_failed_cas_is_an_option() {
     let events = in_turn(&[("write", "1", "1"), ("cas", "[1 2]", "[1 2]")]);
     let events = events.replace(":ok\t:cas", ":fail\t:cas");
     let porcupine = ["--failed-cas", "mismatch"];
+
     check(
         &events,
         OK,
@@ -357,6 +369,7 @@ fn the_meaning_of_a_failed_cas_is_an_option() {
         "With `--failed-cas no-effect`, it is linearizable",
     ];
     check_with(&porcupine, &events, CONTRADICTION, &parts);
+
     let in_map = maps(&events)
         .join("\n")
         .replace(":fail", ":fail, :error :refused");
@@ -369,6 +382,7 @@ fn the_meaning_of_a_failed_cas_is_an_option() {
         assert!(!check(&agreed, OK, &[]).contains("With"));
         check_with(&porcupine, &agreed, OK, &[]);
     }
+
     check_with(
         &porcupine,
         STALE,
@@ -386,6 +400,7 @@ fn what_knossos_assumes_is_an_option() {
         &["With `--nil-read any`, it is linearizable"],
     );
     check_with(&["--nil-read", "any"], &lost, OK, &[]);
+
     let zero = in_turn(&[("read", "[7 nil]", "[7 0]"), ("read", "[8 nil]", "[8 0]")]);
     check(
         &zero,
@@ -400,6 +415,7 @@ fn what_knossos_assumes_is_an_option() {
         UNREADABLE,
         &["more than one value"],
     );
+
     let both = in_turn(&[("read", "nil", "nil"), ("read", "nil", "0")]);
     check(
         &both,
@@ -412,6 +428,7 @@ fn what_knossos_assumes_is_an_option() {
         CONTRADICTION,
         &["--initial  ", "put 0: done"],
     );
+
     assert!(!check(STALE_EVENTS, CONTRADICTION, &[]).contains("With"));
 }
 
@@ -453,6 +470,7 @@ fn tests_of_other_data_types_get_no_verdict() {
             "line 2: the answer false does not fit",
         ),
     ];
+
     for (operations, reason) in cases {
         check(in_turn(operations), UNREADABLE, &[reason]);
     }
@@ -484,6 +502,7 @@ fn a_damaged_event_is_refused() {
             &[reason],
         );
     }
+
     let first = "{:index 5, :process 1, :type :invoke, :f :read}";
     for (second, reason) in [
         (
@@ -510,6 +529,7 @@ fn a_damaged_event_is_refused() {
     ] {
         check(format!("{first}\n{second}"), UNREADABLE, &[reason]);
     }
+
     check(
         ":nemesis\t:info\t:start\tnil",
         UNREADABLE,
@@ -530,6 +550,7 @@ fn a_deeply_nested_value_is_refused() {
 fn wrong_input_gets_a_reason_and_an_example() {
     let line = r#"{"client": 1, "op": "put", "value": 1, "start": 0, "end": 10}"#;
     check(line, OK, &["One order explains"]);
+
     let cases = [
         (
             "",
@@ -559,6 +580,7 @@ fn wrong_input_gets_a_reason_and_an_example() {
             "line 2, column 39: expected `,` or `}`",
         ),
     ];
+
     for (text, reason) in cases {
         check(text, UNREADABLE, &[reason]);
     }
@@ -569,6 +591,7 @@ fn there_is_no_verdict_if_it_depends_on_a_field_that_may_be_misnamed() {
     let events = maps(STALE_EVENTS).join("\n");
     let fresh = STALE.replace(r#""result": "a""#, r#""result": "c""#);
     let delete = |more: &str| format!(r#"{{"op": "del", "start": 0, "end": 1, {more}}}"#);
+
     for (text, reason) in [
         (
             STALE.replace("end", "finish"),
@@ -604,11 +627,13 @@ fn there_is_no_verdict_if_it_depends_on_a_field_that_may_be_misnamed() {
     ] {
         check(text, UNREADABLE, &[reason]);
     }
+
     check(
         fresh.replace("end", "finish"),
         OK,
         &["Ignored the field `finish`"],
     );
+
     let numbered = STALE
         .replace(r#", "end": 20"#, "")
         .replace('{', r#"{"id": 12, "#);
@@ -640,8 +665,10 @@ fn times_may_be_dates_of_one_form() {
         {{"op": "get", "result": null, "start": {start}, "end": "2026-02-01 00:00:00Z"}}"#
         )
     };
+
     check(with(r#""2026-01-31T13:00:00.4+01:00""#), OK, &[]);
     check(with(r#""2026-01-31T11:00:00,6-0100""#), CONTRADICTION, &[]);
+
     let later = with(r#""2026-01-31T12:00:00.500000001Z""#);
     check(later.replace('Z', ""), CONTRADICTION, &[]);
     check(

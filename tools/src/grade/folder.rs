@@ -32,19 +32,21 @@ fn walk(folder: &Path, prefix: &str, exercise: Option<&Path>, found: &mut Found)
     let mut entries =
         entries.with_context(|| format!("can't read the folder {}", folder.display()))?;
     entries.sort_by_key(fs::DirEntry::file_name);
+
     for entry in entries {
         let path = entry.path();
-        let own_name = entry.file_name();
-        let name = format!("{prefix}{}", own_name.to_string_lossy());
-        let lower = own_name.to_string_lossy().to_lowercase();
-        let is_of_system = lower.starts_with('.')
+        let file_name = entry.file_name();
+        let name = format!("{prefix}{}", file_name.to_string_lossy());
+        let lower = file_name.to_string_lossy().to_lowercase();
+        let is_system_file = lower.starts_with('.')
             || ["__macosx", "thumbs.db", "desktop.ini"].contains(&lower.as_str());
         // Take only real files and folders: a link could lead to the teacher's files or in a
         // circle, and a pipe might never end.
         let kind = entry.file_type().ok();
         // Notepad adds `.txt`.
         let is_scenario = lower.trim_end_matches(".txt").ends_with(".toml");
-        if is_of_system {
+
+        if is_system_file {
             continue;
         } else if kind.is_some_and(|kind| kind.is_dir()) {
             walk(&path, &format!("{name}/"), exercise, found)?;

@@ -90,7 +90,7 @@ impl Teacher {
             if let Some(goal) = file
                 .warnings()
                 .iter()
-                .find(|it| it.path.starts_with("expect."))
+                .find(|warning| warning.path.starts_with("expect."))
             {
                 bail!(
                     "{problem}, so correct or remove the one in line {}",
@@ -177,6 +177,7 @@ impl Teacher {
             actions: ours.actions.clone(),
             ..theirs.clone()
         };
+
         let changed = [
             ("seed", theirs.seed != ours.seed),
             ("settings", settings != *ours),
@@ -189,14 +190,22 @@ impl Teacher {
             ("goals", theirs.expect != ours.expect),
             ("given actions", kept < ours.actions.len()),
         ];
+
         let changed = changed.iter().filter(|(_, is_changed)| *is_changed);
-        let changed: Vec<&str> = changed.map(|(what, _)| *what).collect();
-        (!changed.is_empty()).then(|| format!("changes ignored: {}", changed.join(", ")))
+        let changed: Vec<&str> = changed.map(|(name, _)| *name).collect();
+        if changed.is_empty() {
+            return None;
+        }
+        Some(format!("changes ignored: {}", changed.join(", ")))
     }
 
     /// Returns the first few of a student's warnings that the teacher's own file doesn't have.
     fn new_warnings(&self, theirs: &[Warning]) -> impl Iterator<Item = String> {
-        let is_new = |it: &&Warning| self.warnings.iter().all(|own| own.message != it.message);
+        let is_new = |warning: &&Warning| {
+            self.warnings
+                .iter()
+                .all(|ours| ours.message != warning.message)
+        };
         theirs
             .iter()
             .filter(is_new)
@@ -220,7 +229,8 @@ impl Teacher {
         Ok(())
     }
 
-    /// Returns the teacher's known bugs and rules, with the student's version of the rule to write.
+    /// Returns the teacher's injected bugs and rules, with the student's version of the rule to
+    /// write.
     fn with_their_rule(&self, theirs: &Scenario) -> Result<Mutants> {
         let ours = self.scenario.mutants;
         let Some(kind) = self.exercise.exercise.rule_kind() else {
@@ -229,7 +239,8 @@ impl Teacher {
         Ok(ours.with_rules(ours.rules().with(kind, &rule_text(theirs, kind))?)?)
     }
 
-    /// Tests the student's rule in random runs. As in the page, all other rules are Raft's own.
+    /// Tests the student's rule in random runs. As in the playground, all other rules are Raft's
+    /// own.
     fn check_rule(&self, kind: RuleKind, theirs: &Scenario) -> Result<()> {
         let text = rule_text(theirs, kind);
         // Without a rule, Raft's own rule would be tested, and would pass.

@@ -23,7 +23,7 @@ fn points(marks: &[bool]) -> usize {
 }
 
 pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
-    let most = teacher.parts.len();
+    let max_points = teacher.parts.len();
     let mut header = vec!["file".to_string(), "student".into()];
     header.extend(teacher.parts.iter().map(title));
     header.extend(["points".into(), "notes".into()]);
@@ -38,9 +38,9 @@ pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
             Some(marks) => {
                 let word = |is_right: &bool| if *is_right { "pass" } else { "fail" }.to_string();
                 cells.extend(marks.iter().map(word));
-                cells.push(format!("{} of {most}", points(marks)));
+                cells.push(format!("{} of {max_points}", points(marks)));
             }
-            None => cells.extend(vec!["-".to_string(); most + 1]),
+            None => cells.extend(vec!["-".to_string(); max_points + 1]),
         }
         let notes = row.notes.iter().map(|note| printable(note, NOTE_WIDTH));
         cells.push(notes.collect::<Vec<_>>().join("; "));
@@ -50,7 +50,7 @@ pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
     let mut lines = vec![printable(&teacher.scenario.name, NOTE_WIDTH), String::new()];
     lines.extend(aligned(&table));
     let graded = || rows.iter().filter_map(|row| row.marks.as_ref());
-    let full = graded().filter(|marks| points(marks) == most).count();
+    let full = graded().filter(|marks| points(marks) == max_points).count();
     let graded = graded().count();
     let all = rows.len();
     lines.push(format!(
@@ -101,7 +101,7 @@ fn printable(text: &str, width: usize) -> String {
 
 /// Formats the grades as in RFC 4180, with the byte order mark by which Excel recognizes UTF-8.
 pub fn csv(teacher: &Teacher, rows: &[Row]) -> String {
-    let most = teacher.parts.len();
+    let max_points = teacher.parts.len();
     let questions = teacher.exercise.questions.len();
     let mut header = ["file", "student", "points", "of"]
         .map(String::from)
@@ -109,17 +109,19 @@ pub fn csv(teacher: &Teacher, rows: &[Row]) -> String {
     header.extend(teacher.parts.iter().map(title));
     header.extend((1..=questions).map(|number| format!("answer {number}")));
     header.push("notes".into());
+
     let mut text = format!("\u{feff}{}\r\n", header.join(","));
     for row in rows {
         let marks = row.marks.as_deref();
-        let number = |number: Option<usize>| number.map_or(String::new(), |it| it.to_string());
+        let number =
+            |number: Option<usize>| number.map_or(String::new(), |number| number.to_string());
         let mut cells = vec![
             cell(&row.file),
             cell(&row.student),
             number(marks.map(points)),
-            most.to_string(),
+            max_points.to_string(),
         ];
-        cells.extend((0..most).map(|part| number(marks.map(|marks| marks[part].into()))));
+        cells.extend((0..max_points).map(|part| number(marks.map(|marks| marks[part].into()))));
         let prediction = |place| row.predictions.get(place).map_or("", String::as_str);
         cells.extend((0..questions).map(prediction).map(cell));
         cells.push(cell(&row.notes.join("; ")));

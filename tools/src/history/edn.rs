@@ -4,7 +4,7 @@
 use super::Content;
 use super::fields::resembles;
 use super::items::Items;
-use super::jepsen::{Event, Meant};
+use super::jepsen::{Event, MisnamedField};
 use super::notes::{NO_OPERATION, Notes};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clojure_reader::edn::{self, Edn};
@@ -34,19 +34,24 @@ pub fn read(text: &str) -> Result<Content<'_>> {
         let line = items.line;
         if !is_map(rest) {
             let skipped = items.take_line();
-            let is_damaged = skipped.contains(['{', '}']) || skipped.contains(":process");
+            let is_malformed = skipped.contains(['{', '}']) || skipped.contains(":process");
             ensure!(
-                !is_damaged,
+                !is_malformed,
                 "line {line}: an event is a map, like {EXAMPLE}"
             );
             notes.add(NO_OPERATION, line);
             continue;
         }
+
         let (map, after) = edn::read(rest).map_err(|error| {
             // The parser notices a missing bracket only at the end of the file, so point at the
             // start of the map in that case.
-            let ahead = error.ptr.filter(|_| error.code != Code::UnexpectedEOF);
-            let place = items.place(ahead.unwrap_or(0));
+            let ahead = if error.code == Code::UnexpectedEOF {
+                0
+            } else {
+                error.ptr.unwrap_or(0)
+            };
+            let place = items.place(ahead);
             anyhow!("{place}: {}, in the map from line {line}", reason(&error))
         })?;
         items.take(rest.len() - after.len());
@@ -67,7 +72,7 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
 
     let nil = Edn::Nil;
     let field = |name: &'static str| fields.get(&Edn::Key(name.into())).unwrap_or(&nil);
-    let needed = |wanted: &'static str| {
+    let required = |wanted: &'static str| {
         let value = field(wanted);
         ensure!(
             *value != Edn::Nil,
@@ -81,19 +86,21 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
     };
     let has = |name: &'static str| fields.contains_key(&Edn::Key(name.into()));
 
-    let client = needed("process")?;
+    let client = required("process")?;
     // Collect unknown fields that may be misnamed. The events of the nemesis, Jepsen's fault
     // injector, are skipped later, so their fields don't matter.
-    let mut meant = Vec::new();
+    let mut misnamed_fields = Vec::new();
     for (key, value) in fields {
         if client == "nemesis" || matches!(key, Edn::Key(key) if FIELDS.contains(&&**key)) {
             continue;
         }
         let written = name(key);
         notes.ignored(&written, line);
-        let mut missing = ["key", "value", "error"].into_iter().filter(|it| !has(it));
-        if let Some(missing) = missing.find(|it| resembles(&written, it)) {
-            meant.push(Meant {
+        let mut missing = ["key", "value", "error"]
+            .into_iter()
+            .filter(|known| !has(known));
+        if let Some(missing) = missing.find(|known| resembles(&written, known)) {
+            misnamed_fields.push(MisnamedField {
                 written,
                 missing,
                 value: value.clone(),
@@ -106,10 +113,10 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
         index: number("index"),
         time: number("time"),
         has_value: has("value"),
-        meant,
+        misnamed_fields,
         client,
-        kind: needed("type")?,
-        function: needed("f")?,
+        kind: required("type")?,
+        function: required("f")?,
         key: field("key").clone(),
         value: field("value").clone(),
         has_error: *field("error") != Edn::Nil,

@@ -10,9 +10,16 @@ pub struct Items<'a> {
     rest: &'a str,
     /// The line in which `rest` begins, counted from 1.
     pub line: usize,
-    /// The bracket that must end the file, and the line of the one that began it.
-    closing: Option<(char, usize)>,
+    open_bracket: Option<OpenBracket>,
     has_begun: bool,
+}
+
+/// A bracket that encloses all items of the file.
+#[derive(Clone, Copy)]
+struct OpenBracket {
+    /// The character that must end the file.
+    closing: char,
+    line: usize,
 }
 
 impl<'a> Items<'a> {
@@ -21,7 +28,7 @@ impl<'a> Items<'a> {
             text,
             rest: text,
             line: 1,
-            closing: None,
+            open_bracket: None,
             has_begun: false,
         }
     }
@@ -31,18 +38,21 @@ impl<'a> Items<'a> {
         self.skip_blanks();
         if !self.has_begun && self.rest.starts_with(['[', '(']) {
             let closing = if self.rest.starts_with('[') { ']' } else { ')' };
-            self.closing = Some((closing, self.line));
+            self.open_bracket = Some(OpenBracket {
+                closing,
+                line: self.line,
+            });
             self.take(1);
             self.skip_blanks();
         }
         self.has_begun = true;
-        match self.closing {
-            Some((closing, line)) if self.rest.is_empty() => {
+        match self.open_bracket {
+            Some(OpenBracket { closing, line }) if self.rest.is_empty() => {
                 bail!(
                     "line {line}: the `{closing}` for this bracket is missing; is the file cut off?"
                 )
             }
-            Some((closing, _)) if self.rest.starts_with(closing) => {
+            Some(OpenBracket { closing, .. }) if self.rest.starts_with(closing) => {
                 self.take(1);
                 self.skip_blanks();
                 if !self.rest.is_empty() {
@@ -66,7 +76,7 @@ impl<'a> Items<'a> {
         let line = self.rest.split('\n').next().unwrap_or_default();
         self.take(line.len());
         // The opening bracket may still follow a skipped line.
-        self.has_begun = self.closing.is_some();
+        self.has_begun = self.open_bracket.is_some();
         line
     }
 

@@ -28,12 +28,12 @@ pub struct Event<'a> {
     /// Whether the event has the field `value`. If not, `value` is nil.
     pub has_value: bool,
     pub has_error: bool,
-    pub meant: Vec<Meant<'a>>,
+    pub misnamed_fields: Vec<MisnamedField<'a>>,
 }
 
 /// An unknown field whose name resembles that of a missing one.
 #[derive(Clone)]
-pub struct Meant<'a> {
+pub struct MisnamedField<'a> {
     pub written: String,
     pub missing: &'static str,
     pub value: Edn<'a>,
@@ -54,7 +54,7 @@ pub fn history(events: &[Event], reading: &Reading, mut notes: Notes) -> Result<
     ensure!(!pairs.is_empty(), "it contains no operation of a client");
     let values = Values::of(&pairs, &mut notes);
     let mut history = History {
-        has_edn_values: !values.are_texts,
+        has_edn_values: !values.are_strings,
         ..History::default()
     };
 
@@ -122,10 +122,10 @@ pub fn history(events: &[Event], reading: &Reading, mut notes: Notes) -> Result<
 pub fn doubt(events: &[Event], reading: &Reading) -> Option<Doubt> {
     let (line, first) = events
         .iter()
-        .find_map(|it| Some((it.line, it.meant.first()?)))?;
+        .find_map(|event| Some((event.line, event.misnamed_fields.first()?)))?;
     let mut renamed = events.to_vec();
     for event in &mut renamed {
-        for Meant { missing, value, .. } in event.meant.drain(..) {
+        for MisnamedField { missing, value, .. } in event.misnamed_fields.drain(..) {
             match missing {
                 "key" => event.key = value,
                 "value" => (event.value, event.has_value) = (value, true),
@@ -137,7 +137,7 @@ pub fn doubt(events: &[Event], reading: &Reading) -> Option<Doubt> {
         why: format!("line {line}: {}", misnamed(&first.written, first.missing)),
         calls: history(&renamed, reading, Notes::default())
             .ok()
-            .map(|it| it.calls),
+            .map(|history| history.calls),
     })
 }
 

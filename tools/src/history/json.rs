@@ -75,6 +75,7 @@ pub fn read(text: &str) -> Result<Content<'static>> {
         }
         return Ok(Content::Events(events, notes));
     }
+
     let mut history = History::default();
     let mut all = Vec::<(usize, Fields)>::new();
     while let Some((line, fields)) = next::<Fields>(&mut items)? {
@@ -84,6 +85,7 @@ pub fn read(text: &str) -> Result<Content<'static>> {
         history.add(shown(&fields.client), Some((line, None)), call);
         all.push((line, fields));
     }
+
     history.note_missing_keys();
     history.doubt = doubt(&all, &history.calls);
     Ok(Content::Operations(history))
@@ -113,66 +115,68 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
                 !has && !is_outcome(name) && !together.contains(&(known, name))
             })
         });
-        let mut doubt = |what: String| {
-            why.get_or_insert_with(|| format!("line {line}: {what}"));
+        let mut doubt = |reason: String| {
+            why.get_or_insert_with(|| format!("line {line}: {reason}"));
         };
+
         if let Some((name, key)) = keys.find(|(name, _)| has_keys || resembles(name, "key")) {
             doubt(misnamed(name, "key"));
             call.key = shown(key);
         }
+
         let answer = |result: Option<&Value>| answer(&call.operation, result).ok();
-        // Returns the answer that a result stands for, if it says more than "done". It also accepts
-        // Redis's count of deleted keys, and numbers or booleans written as text.
-        let telling = |result: &Value| {
-            let plain = match (&call.operation, &*shown(result)) {
-                (Operation::Delete, count @ ("0" | "1")) => Value::Bool(count == "1"),
-                (Operation::Get, _) => result.clone(),
-                (_, text) => text.parse().ok()?,
-            };
-            answer(Some(&plain)).filter(|it| *it != Answer::Done)
-        };
+        let interpret = |result: &Value| lenient_answer(&call.operation, result);
         // The answer according to `result`, and according to an unknown field in its place.
-        let told = fields.result.as_ref().and_then(telling);
-        let renamed = results.find_map(|(name, result)| Some((name, telling(result)?)));
+        let reported = fields.result.as_ref().and_then(interpret);
+        let renamed = results.find_map(|(name, result)| Some((name, interpret(result)?)));
+
         // Rank the candidates for `end`: a time, then a smaller number as a duration, then an
         // unreadable time, which is taken to equal the start.
-        let ends = ends.filter_map(
-            |(name, value)| match Time::of(value).map(|it| it.billionths) {
-                Ok(end) if end >= call.began => Some((0, end, name)),
-                Ok(took) => Some((1, call.began.saturating_add(took.max(0)), name)),
-                Err(_) => shown(value)
-                    .starts_with(char::is_numeric)
-                    .then_some((2, call.began, name)),
-            },
-        );
+        let ends =
+            ends.filter_map(
+                |(name, value)| match Time::of(value).map(|time| time.billionths) {
+                    Ok(end) if end >= call.began => Some((0, end, name)),
+                    Ok(took) => Some((1, call.began.saturating_add(took.max(0)), name)),
+                    Err(_) if shown(value).starts_with(char::is_numeric) => {
+                        Some((2, call.began, name))
+                    }
+                    Err(_) => None,
+                },
+            );
+
         let has_outcome = fields.further.0.iter().any(|(name, _)| is_outcome(name));
-        let has_result = fields.result.as_ref().is_some_and(|it| !it.is_null());
-        match (&mut call.ended, ends.min(), told, renamed) {
+        let has_result = fields
+            .result
+            .as_ref()
+            .is_some_and(|result| !result.is_null());
+        match (&mut call.ended, ends.min(), reported, renamed) {
             // An unknown field may be the missing `end`.
-            (None, Some((_, end, name)), told, _) => {
+            (None, Some((_, end, name)), reported, _) => {
                 doubt(misnamed(name, "end"));
-                call.ended = told.or(answer(None)).map(|answer| (end, answer));
+                call.ended = reported.or(answer(None)).map(|answer| (end, answer));
             }
             // A result suggests an answer. Its time is unknown, so take the latest possible.
-            (None, None, Some(told), _) if fields.end.is_none() && has_result && !has_outcome => {
+            (None, None, Some(reported), _)
+                if fields.end.is_none() && has_result && !has_outcome =>
+            {
                 doubt(
                     "it has a `result` but no `end`; add its end, or null if it got no answer"
                         .into(),
                 );
-                call.ended = Some((i128::MAX, told));
+                call.ended = Some((i128::MAX, reported));
             }
             // The first reading ignored a `result` of the wrong type.
-            (Some((_, answer @ Answer::Done)), _, Some(told), _) => {
+            (Some((_, answer @ Answer::Done)), _, Some(reported), _) => {
                 doubt(
                     "`result` must be true or false for delete, and a number for add and append"
                         .into(),
                 );
-                *answer = told;
+                *answer = reported;
             }
             // An unknown field may be the missing `result`.
-            (Some((_, answer)), _, _, Some((name, told))) => {
+            (Some((_, answer)), _, _, Some((name, reported))) => {
                 doubt(misnamed(name, "result"));
-                *answer = told;
+                *answer = reported;
             }
             _ => {}
         }
@@ -181,6 +185,19 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
         why,
         calls: Some(calls),
     })
+}
+
+/// Returns the answer that a result stands for, if it says more than "done". It also accepts
+/// Redis's count of deleted keys, and numbers or booleans written as strings.
+fn lenient_answer(operation: &Operation, result: &Value) -> Option<Answer> {
+    let plain = match (operation, &*shown(result)) {
+        (Operation::Delete, count @ ("0" | "1")) => Value::Bool(count == "1"),
+        (Operation::Get, _) => result.clone(),
+        (_, text) => text.parse().ok()?,
+    };
+    answer(operation, Some(&plain))
+        .ok()
+        .filter(|answer| *answer != Answer::Done)
 }
 
 fn as_map(object: Object) -> Result<Value> {
@@ -208,10 +225,10 @@ fn next<T: DeserializeOwned>(items: &mut Items) -> Result<Option<(usize, T)>> {
             .split_inclusive('\n')
             .take(error.line().saturating_sub(1));
         let ahead = lines.map(str::len).sum::<usize>() + error.column().saturating_sub(1);
-        let what = error.to_string();
-        let what = what.split(" at line ").next().unwrap_or_default();
+        let reason = error.to_string();
+        let reason = reason.split(" at line ").next().unwrap_or_default();
         anyhow!(
-            "{}: {what}; an operation is like {EXAMPLE}",
+            "{}: {reason}; an operation is like {EXAMPLE}",
             items.place(ahead)
         )
     })?;
@@ -249,7 +266,7 @@ fn call(fields: &Fields, line: usize, first_start: &Value, notes: &mut Notes) ->
     };
 
     for (name, value) in &fields.further.0 {
-        check_further(fields, name, value)?;
+        check_unknown_field(fields, name, value)?;
         notes.ignored(name, line);
     }
     let operation = operation(&fields.op, &fields.value)?;
@@ -288,7 +305,7 @@ fn call(fields: &Fields, line: usize, first_start: &Value, notes: &mut Notes) ->
 }
 
 /// Refuses an unknown field if ignoring it could make the verdict wrong.
-fn check_further(fields: &Fields, name: &str, value: &Value) -> Result<()> {
+fn check_unknown_field(fields: &Fields, name: &str, value: &Value) -> Result<()> {
     let lower = name.to_lowercase();
     let missing = [
         ("key", fields.key.is_null()),

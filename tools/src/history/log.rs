@@ -26,6 +26,7 @@ pub fn has_events(text: &str) -> bool {
 pub fn read(text: &str) -> Result<Content<'_>> {
     // In a log, read only lines with a logger's name, because its final report quotes events again.
     let is_log = has_logged_events(text);
+
     let mut events = Vec::new();
     let mut notes = Notes::default();
     for (number, line) in (1..).zip(text.lines()) {
@@ -88,13 +89,14 @@ fn event(line: usize, columns: &str) -> Result<Event<'_>> {
         "`{}` is not one value; {FORM}",
         word(rest).0
     );
+
     let name = |word: &str| word.trim_matches([':', '"']).to_string();
     Ok(Event {
         line,
         index: None,
         time: None,
         has_value: true,
-        meant: Vec::new(),
+        misnamed_fields: Vec::new(),
         client: name(client),
         kind: name(kind),
         function: name(function),

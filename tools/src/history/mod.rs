@@ -64,21 +64,25 @@ impl History {
     pub fn overlap_of_one_client(&self) -> Option<[usize; 2]> {
         let all = self.calls.iter().zip(&self.sources);
         let mut spans = Vec::from_iter(all.filter_map(|(call, source)| {
-            let client = Some(&source.client).filter(|it| !it.is_empty())?;
+            let client = Some(&source.client).filter(|client| !client.is_empty())?;
             Some((client, call.began, call.ended.as_ref()?.0, source.lines?.0))
         }));
         spans.sort_unstable();
         spans.windows(2).find_map(|pair| {
             let (client, _, ended, line) = pair[0];
             let (next_client, next_began, _, next_line) = pair[1];
-            (client == next_client && next_began < ended).then_some([line, next_line])
+            let overlaps = client == next_client && next_began < ended;
+            overlaps.then_some([line, next_line])
         })
     }
 
     fn note_missing_keys(&mut self) {
         let has_keys = self.calls.iter().any(|call| !call.key.is_empty());
         for (call, source) in self.calls.iter().zip(&self.sources) {
-            if let Some((line, _)) = source.lines.filter(|_| has_keys && call.key.is_empty()) {
+            if has_keys
+                && call.key.is_empty()
+                && let Some((line, _)) = source.lines
+            {
                 self.notes.add(
                     "No key, so checked apart from the operations that have one",
                     line,
@@ -100,6 +104,7 @@ impl<'a> Content<'a> {
         let first = Items::new(text).next().ok().flatten();
         let is_edn = |text: &str| edn::is_map(text.trim_start().trim_start_matches(['[', '(']));
         let is_json = |text: &str| text.trim_start().starts_with('{') && !is_edn(text);
+
         // Test for a log first, because it may quote maps. Test all lines last, because a title may
         // stand above any format.
         if log::has_logged_events(text) {

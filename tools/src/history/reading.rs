@@ -38,13 +38,17 @@ pub enum NilRead {
 /// The options that choose this reading.
 impl fmt::Display for Reading {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let initial = self.initial.as_ref();
-        let options = [
-            (self.failed_cas == FailedCas::Mismatch).then(|| "--failed-cas mismatch".into()),
-            (self.nil_read == NilRead::Any).then(|| "--nil-read any".into()),
-            initial.map(|value| format!("--initial {value}")),
-        ];
-        let options: Vec<String> = options.into_iter().flatten().collect();
+        let mut options: Vec<String> = Vec::new();
+        if self.failed_cas == FailedCas::Mismatch {
+            options.push("--failed-cas mismatch".into());
+        }
+        if self.nil_read == NilRead::Any {
+            options.push("--nil-read any".into());
+        }
+        if let Some(value) = &self.initial {
+            options.push(format!("--initial {value}"));
+        }
+
         if options.is_empty() {
             write!(f, "--failed-cas no-effect")
         } else {

@@ -1,6 +1,6 @@
 //! Parses the `start` and `end` of an operation in JSON: a number or a date.
 
-use anyhow::{Context, Result};
+use anyhow::{Result, bail};
 use serde_json::Value;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
@@ -18,30 +18,36 @@ impl Time {
         let text = value
             .as_str()
             .map_or_else(|| value.to_string(), String::from);
-        let whole = text
+        let integer = text
             .parse::<i128>()
             .ok()
-            .and_then(|it| it.checked_mul(1_000_000_000));
-        let fraction = text.parse::<f64>().ok().filter(|it| it.is_finite());
-        let date = |zone: &str| {
-            let mut text = text.replace(',', ".") + zone;
-            // Add the colon that RFC 3339 needs to an offset like +0100, which strftime's `%z`
-            // writes.
-            if let [.., b'+' | b'-', _, _, b'0'..=b'9', _] = text.as_bytes() {
-                text.insert(text.len() - 2, ':');
-            }
-            let date = OffsetDateTime::parse(&text, &Rfc3339);
-            date.ok().map(OffsetDateTime::unix_timestamp_nanos)
+            .and_then(|number| number.checked_mul(1_000_000_000));
+        let fraction = text.parse::<f64>().ok().filter(|number| number.is_finite());
+        let number = integer.or(fraction.map(|number| (number * 1e9) as i128));
+
+        let (billionths, form) = if let Some(number) = number {
+            (number, "a number")
+        } else if let Some(date) = parse_date(&text, "") {
+            (date, "a date with a time zone")
+        } else if let Some(date) = parse_date(&text, "Z") {
+            (date, "a date without a time zone")
+        } else {
+            bail!(
+                r#"{value} is no time; write a number, or a date like "2026-01-31T12:00:00.250Z""#
+            );
         };
-        let with = |billionths: Option<i128>, form| {
-            Some(Time {
-                billionths: billionths?,
-                form,
-            })
-        };
-        with(whole.or(fraction.map(|it| (it * 1e9) as i128)), "a number")
-            .or_else(|| with(date(""), "a date with a time zone"))
-            .or_else(|| with(date("Z"), "a date without a time zone"))
-            .with_context(|| format!(r#"{value} is no time; write a number, or a date like "2026-01-31T12:00:00.250Z""#))
+        Ok(Time { billionths, form })
     }
+}
+
+/// Parses `text` followed by `zone` as an RFC 3339 date. Returns nanoseconds since the Unix epoch.
+fn parse_date(text: &str, zone: &str) -> Option<i128> {
+    let mut text = text.replace(',', ".") + zone;
+    // Add the colon that RFC 3339 needs to an offset like +0100, which strftime's `%z`
+    // writes.
+    if let [.., b'+' | b'-', _, _, b'0'..=b'9', _] = text.as_bytes() {
+        text.insert(text.len() - 2, ':');
+    }
+    let date = OffsetDateTime::parse(&text, &Rfc3339);
+    date.ok().map(OffsetDateTime::unix_timestamp_nanos)
 }

@@ -13,7 +13,7 @@ pub struct Values {
     /// Each value is `[key value]`, as `jepsen.independent` and Maelstrom write it.
     have_keys: bool,
     /// Whether values are texts: the history has appends, which the checker can do only with texts.
-    pub are_texts: bool,
+    pub are_strings: bool,
     /// Whether values must be numbers, because the history has `add`. This rejects Jepsen's tests
     /// of sets, where `add` means something else.
     are_numbers: bool,
@@ -22,40 +22,31 @@ pub struct Values {
     empty_is_absent: bool,
 }
 
-fn two<'v, 'a>(value: &'v Edn<'a>) -> Option<&'v [Edn<'a>; 2]> {
+fn as_pair<'v, 'a>(value: &'v Edn<'a>) -> Option<&'v [Edn<'a>; 2]> {
     elements(value)?.try_into().ok()
 }
 
 impl Values {
     pub fn of(pairs: &[Pair], notes: &mut Notes) -> Values {
-        let shows_key = |pair: &&Pair| {
-            let (_, request) = pair.request;
-            let parts = two(&request.value).filter(|_| request.key == Edn::Nil);
-            parts.is_some_and(|[first, second]| match pair.function {
-                // A put proves nothing, because the value that it writes may be a pair.
-                Function::Put => false,
-                Function::Cas => two(first).is_none() && two(second).is_some(),
-                Function::Get | Function::Append | Function::Delete | Function::Add => true,
-            })
-        };
-        let with_key = pairs.iter().find(shows_key);
+        let with_key = pairs.iter().find(|pair| shows_key(pair));
         if let Some(pair) = with_key {
             let note = "Each value is read as [key value], like this one";
             notes.add(note, pair.request.1.line);
         }
+
         let has = |function| pairs.iter().any(|pair| pair.function == function);
-        let says = |name| pairs.iter().any(|pair| pair.request.1.function == name);
+        let uses_name = |name| pairs.iter().any(|pair| pair.request.1.function == name);
         Values {
             have_keys: with_key.is_some(),
-            are_texts: has(Function::Append),
+            are_strings: has(Function::Append),
             are_numbers: has(Function::Add),
-            empty_is_absent: has(Function::Append) || says("get") || says("put"),
+            empty_is_absent: has(Function::Append) || uses_name("get") || uses_name("put"),
         }
     }
 
     /// The key and the value of an event.
     pub fn split<'e>(&self, event: &'e Event<'e>) -> Result<(String, &'e Edn<'e>)> {
-        match (self.have_keys, two(&event.value), &event.key) {
+        match (self.have_keys, as_pair(&event.value), &event.key) {
             (true, Some([key, value]), _) => Ok((printed(key), value)),
             (true, None, _) => bail!(
                 "other values are [key value], but this one is {}",
@@ -71,8 +62,8 @@ impl Values {
         match value {
             Edn::Nil => Ok(None),
             Edn::Str(text) if text.is_empty() && self.empty_is_absent => Ok(None),
-            Edn::Str(text) if self.are_texts => Ok(Some(text.to_string())),
-            _ if self.are_texts => bail!("append works only on texts, and {value} is none"),
+            Edn::Str(text) if self.are_strings => Ok(Some(text.to_string())),
+            _ if self.are_strings => bail!("append works only on texts, and {value} is none"),
             _ if self.are_numbers && !is_number => {
                 bail!("add works only on whole numbers, and {value} is none")
             }
@@ -94,7 +85,7 @@ impl Values {
             Function::Cas => {
                 let wrong =
                     || format!("cas needs the old and the new value, like [1 2], not {value}");
-                let [from, to] = two(value).with_context(wrong)?;
+                let [from, to] = as_pair(value).with_context(wrong)?;
                 Operation::CompareAndSet {
                     from: self.value(from)?,
                     to: self.value(to)?.with_context(wrong)?,
@@ -150,4 +141,18 @@ impl Values {
             }
         })
     }
+}
+
+/// Whether the request's value can only be read as `[key value]`.
+fn shows_key(pair: &Pair) -> bool {
+    let (_, request) = pair.request;
+    if request.key != Edn::Nil {
+        return false;
+    }
+    as_pair(&request.value).is_some_and(|[first, second]| match pair.function {
+        // A put proves nothing, because the value that it writes may be a pair.
+        Function::Put => false,
+        Function::Cas => as_pair(first).is_none() && as_pair(second).is_some(),
+        Function::Get | Function::Append | Function::Delete | Function::Add => true,
+    })
 }

@@ -15,7 +15,8 @@ use std::{env, fs};
 
 const SEEDS_FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds");
 
-/// In each line an injected bug, and the mode and seed of a run at the newest level that catches it.
+/// In each line an injected bug, and the mode and seed of a run at the newest level that catches
+/// it.
 const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/seeds/known-bugs.txt");
 
 /// Returns the bug's stored scenario, if it has one. A run that takes too long to find again is
@@ -40,26 +41,32 @@ fn is_caught_by_scenario(bug: KnownBug) -> Result<bool> {
         return Ok(false);
     };
     assert_eq!(Vec::from_iter(scenario.mutants.bugs()), [bug]);
+
     let sound = Scenario {
         mutants: Mutants::default(),
         ..scenario.clone()
     };
-    let [with, without] =
-        [scenario, sound].map(|it| pool::finish(CheckedRun::of_scenario(it, None)).0.problem);
-    let is_violation = |problem: &Option<Problem>| {
-        matches!(
-            problem,
-            Some(Problem::Failure(
-                Failure::CheckFailed(_) | Failure::Wrong { .. }
-            ))
-        )
-    };
+    let [with, without] = [scenario, sound].map(|scenario| {
+        pool::finish(CheckedRun::of_scenario(scenario, None))
+            .0
+            .problem
+    });
+
     assert!(
-        is_violation(&with) && !is_violation(&without),
+        is_violation(with.as_ref()) && !is_violation(without.as_ref()),
         "{}: {with:?}, {without:?}",
         bug.name()
     );
     Ok(true)
+}
+
+fn is_violation(problem: Option<&Problem>) -> bool {
+    matches!(
+        problem,
+        Some(Problem::Failure(
+            Failure::CheckFailed(_) | Failure::Wrong { .. }
+        ))
+    )
 }
 
 /// The first of these runs that fails, and that counts for the bug.
@@ -84,10 +91,12 @@ fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
     let stored = fs::read_to_string(STORED)?;
     let mut lines = String::new();
     let mut missed = Vec::new();
+
     for &bug in KnownBug::ALL {
         if is_caught_by_scenario(bug)? {
             continue;
         }
+
         let name = bug.name();
         let job = stored_job(bug, &stored)?.filter(|job| job.level == Level::NEWEST);
         let mut caught = catching(bug, job.as_slice())?;
@@ -98,6 +107,7 @@ fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
             missed.push(name);
             continue;
         };
+
         let line = format!("{name} {job}");
         let (sound, _) = pool::finish(job.start(Mutants::default()));
         assert!(
@@ -108,6 +118,7 @@ fn every_known_bug_is_caught_by_its_stored_seed() -> Result<()> {
         println!("{line}");
         writeln!(lines, "{line}")?;
     }
+
     assert!(
         missed.is_empty(),
         "no stored seed catches {missed:?}. If the simulation has changed and no check became weaker, \

@@ -68,16 +68,27 @@ impl TestRaftArgs {
         if self.trace.is_some() {
             let faults = fault_kinds().filter(|kind| self.omits_fault(*kind));
             unused.extend(faults.map(|kind| format!("--without {}", kind.name())));
-            unused.extend((self.out.as_os_str() != OUT).then(|| "--out".into()));
+            if self.out.as_os_str() != OUT {
+                unused.push("--out".into());
+            }
         }
         let unused = unused
             .iter()
             .map(|option| format!("{option} has no effect with --trace, which runs no program"));
+
         let command = TestRaftArgs::augment_args(clap::Command::new("test-raft"));
         let misplaced = self.program.iter().filter_map(|word| {
             let name = word.to_str()?.strip_prefix("--")?.split('=').next()?;
-            let is_own = command.get_arguments().any(|own| own.get_long() == Some(name));
-            is_own.then(|| format!("--{name} is passed to your program. If it is for test-raft, write it before the program and `--`"))
+            let is_own = command
+                .get_arguments()
+                .any(|flag| flag.get_long() == Some(name));
+            if !is_own {
+                return None;
+            }
+            Some(format!(
+                "--{name} is passed to your program. If it is for test-raft, write it before the \
+                 program and `--`"
+            ))
         });
         unused.chain(misplaced).collect()
     }
@@ -131,7 +142,7 @@ impl Omitted {
         let checks = Check::ALL.map(Omitted::Check);
         let all = || checks.into_iter().chain(fault_kinds().map(Omitted::Fault));
         let name = given.trim().to_lowercase().replace([' ', '_'], "-");
-        all().find(|one| one.name() == name).ok_or_else(|| {
+        all().find(|omitted| omitted.name() == name).ok_or_else(|| {
             format!(
                 "{}\nChecks: {}\nFaults: {}",
                 match similar(&name, all().map(Omitted::name)) {

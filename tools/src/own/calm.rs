@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 /// How many units a cluster gets to apply a new command.
 const PROGRESS_UNITS: u64 = 20;
-const LEAST_PROGRESS_TIME: u64 = 10_000;
+const MIN_PROGRESS_TIME: u64 = 10_000;
 /// How many units the phase lasts if progress is not checked, so that the other checks see the
 /// program recover.
 const RECOVERY_UNITS: u64 = 4;
@@ -107,7 +107,7 @@ impl Calm {
         let unit = self.unit.or(self.first_applied).or(self.first_elected);
         self.watched_until.unwrap_or(match (unit, self.unit) {
             (_, Some(unit)) if !self.awaits_commands => self.began + RECOVERY_UNITS * unit,
-            (Some(unit), _) => self.began + (PROGRESS_UNITS * unit).max(LEAST_PROGRESS_TIME),
+            (Some(unit), _) => self.began + (PROGRESS_UNITS * unit).max(MIN_PROGRESS_TIME),
             (None, _) => MAX_UNIT,
         })
     }
@@ -137,8 +137,10 @@ impl Calm {
         let server = &servers[step.node];
         if let (Some(leader), Some(_)) = (&self.leader, self.watched_until) {
             let is_deposed = step.node == leader.node && !server.leads();
-            return (is_deposed || server.term > leader.term)
-                .then(|| deposed(leader, step.node, server, names));
+            if is_deposed || server.term > leader.term {
+                return Some(deposed(leader, step.node, server, names));
+            }
+            return None;
         }
 
         if server.leads()
@@ -193,8 +195,10 @@ impl Calm {
     }
 
     pub fn at_deadline(&self, servers: &[Server], names: &[String]) -> End {
-        let lagging = self.lagging(servers).next();
-        let Some(node) = lagging.filter(|_| self.checks_progress) else {
+        if !self.checks_progress {
+            return End::Passed;
+        }
+        let Some(node) = self.lagging(servers).next() else {
             return End::Passed;
         };
 

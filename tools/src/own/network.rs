@@ -31,6 +31,14 @@ pub struct Route {
     pub fault: Option<FaultKind>,
 }
 
+/// A planned delay or copy, which applies to the next message on its link.
+struct PendingFault {
+    link: Link,
+    kind: FaultKind,
+    /// How late the message or its copy arrives.
+    span: u64,
+}
+
 pub struct Network {
     seed: u64,
     /// The time that the program needs to apply its first command without faults. Delays scale with
@@ -43,9 +51,7 @@ pub struct Network {
     last_arrival: [[u64; MAX_SERVERS]; MAX_SERVERS],
     cut_until: [[u64; MAX_SERVERS]; MAX_SERVERS],
     flaky_until: u64,
-    /// The planned delays and copies, each for the next message on its link, with how late it
-    /// arrives.
-    waiting: Vec<(Link, FaultKind, u64)>,
+    pending_faults: Vec<PendingFault>,
 }
 
 impl Network {
@@ -58,7 +64,7 @@ impl Network {
             last_arrival: Default::default(),
             cut_until: Default::default(),
             flaky_until: 0,
-            waiting: Vec::new(),
+            pending_faults: Vec::new(),
         }
     }
 
@@ -79,7 +85,7 @@ impl Network {
     /// Arranges for the next message on `link` to be delayed or copied.
     pub fn await_message(&mut self, link: Link, kind: FaultKind, span: u64) {
         if kind != FaultKind::Copy || self.expected == Expected::Any {
-            self.waiting.push((link, kind, span));
+            self.pending_faults.push(PendingFault { link, kind, span });
         }
     }
 
@@ -93,27 +99,36 @@ impl Network {
         let mut route = Route::default();
         let mut delay = None;
         let mut copy = None;
-        let waiting = self.waiting.iter().position(|(own, ..)| *own == link);
-        if let Some(place) = waiting.filter(|_| now < self.until) {
-            let (_, kind, span) = self.waiting.remove(place);
+        let pending = self
+            .pending_faults
+            .iter()
+            .position(|fault| fault.link == link);
+        if now < self.until
+            && let Some(index) = pending
+        {
+            let PendingFault { kind, span, .. } = self.pending_faults.remove(index);
             route.fault = Some(kind);
-            *(if kind == FaultKind::Copy {
-                &mut copy
+            if kind == FaultKind::Copy {
+                copy = Some(span);
             } else {
-                &mut delay
-            }) = Some(span);
+                delay = Some(span);
+            }
         } else if now < self.flaky_until {
             if rng.chance(LOST) {
                 return route;
             }
-            delay = rng.chance(DELAYED).then(|| self.flaky_delay(&mut rng));
-            copy = (rng.chance(COPIED) && self.expected == Expected::Any)
-                .then(|| self.flaky_delay(&mut rng));
+            if rng.chance(DELAYED) {
+                delay = Some(self.flaky_delay(&mut rng));
+            }
+            if rng.chance(COPIED) && self.expected == Expected::Any {
+                copy = Some(self.flaky_delay(&mut rng));
+            }
         }
 
         let is_ordered = self.expected == Expected::Ordered;
         let triggers = [None, Some(Trigger::Candidacy), Some(Trigger::Election)];
-        let or_after = triggers[rng.below(3) as usize].filter(|_| !is_ordered);
+        let trigger = triggers[rng.below(3) as usize];
+        let or_after = if is_ordered { None } else { trigger };
         let late = |span: u64| Arrival {
             at: (on_time + span).min(self.until).max(on_time),
             or_after,

@@ -159,12 +159,12 @@ impl Plan {
         };
         let mut faults = choices.faults.clone();
         faults.retain(|kind| *kind != FaultKind::Crash || choices.restarts);
-        let faults = draw.some(&faults);
-        let triggers = draw.some(&choices.triggers());
-        let triggered_percent = draw.one(&[20, 60, 90]);
+        let faults = draw.subset(&faults);
+        let triggers = draw.subset(&choices.triggers());
+        let triggered_percent = draw.choose(&[20, 60, 90]);
 
         let mut actions = Vec::new();
-        for _ in 0..draw.one(&[units / 3, units, 2 * units]) {
+        for _ in 0..draw.choose(&[units / 3, units, 2 * units]) {
             actions.push(draw.command(choices.fields.has(Field::Role)));
         }
         for _ in 0..if faults.is_empty() {
@@ -173,8 +173,8 @@ impl Plan {
             draw.rng.between(2, units)
         } {
             let is_triggered = !triggers.is_empty() && draw.rng.below(100) < triggered_percent;
-            let kind = draw.one(&faults);
-            let after = is_triggered.then(|| draw.one(&triggers));
+            let kind = draw.choose(&faults);
+            let after = is_triggered.then(|| draw.choose(&triggers));
             actions.push(draw.fault(kind, after));
         }
         // In a quarter of the runs, a minority crashes for good during the second half.
@@ -203,6 +203,7 @@ impl Plan {
     /// Parses and validates the plan in a trace's header, which a person may have edited.
     pub fn read(json: &str) -> Result<Plan> {
         let plan: Plan = serde_json::from_str(json)?;
+
         let longest = MAX_UNIT * MAX_UNITS;
         ensure!(
             (1..=MAX_SERVERS).contains(&plan.servers),
@@ -212,6 +213,7 @@ impl Plan {
             plan.unit.is_none_or(|unit| (1..=MAX_UNIT).contains(&unit)),
             "`unit` must be from 1 to {MAX_UNIT}"
         );
+
         let times = plan
             .actions
             .iter()
@@ -258,20 +260,25 @@ struct Draw {
 }
 
 impl Draw {
-    fn one<T: Copy>(&mut self, all: &[T]) -> T {
+    fn choose<T: Copy>(&mut self, all: &[T]) -> T {
         all[self.rng.below(all.len() as u64) as usize]
     }
 
     /// Draws a subset, which is empty only if `all` is.
-    fn some<T: Copy>(&mut self, all: &[T]) -> Vec<T> {
-        let mut some = Vec::from_iter(all.iter().copied().filter(|_| self.rng.below(5) < 2));
-        if some.is_empty() && !all.is_empty() {
-            some.push(self.one(all));
+    fn subset<T: Copy>(&mut self, all: &[T]) -> Vec<T> {
+        let mut chosen = Vec::new();
+        for item in all {
+            if self.rng.below(5) < 2 {
+                chosen.push(*item);
+            }
         }
-        some
+        if chosen.is_empty() && !all.is_empty() {
+            chosen.push(self.choose(all));
+        }
+        chosen
     }
 
-    fn other(&mut self) -> usize {
+    fn other_server(&mut self) -> usize {
         self.rng.between(1, self.servers as u64 - 1) as usize
     }
 
@@ -281,14 +288,14 @@ impl Draw {
         if self.rng.below(3) < 2 {
             0
         } else {
-            self.other()
+            self.other_server()
         }
     }
 
     fn minority(&mut self) -> Vec<usize> {
         let first = self.server();
         if self.servers > 3 && self.rng.below(2) == 0 {
-            vec![first, first + self.other()]
+            vec![first, first + self.other_server()]
         } else {
             vec![first]
         }
@@ -304,8 +311,13 @@ impl Draw {
     }
 
     fn command(&mut self, knows_leader: bool) -> Action {
-        let after = (knows_leader && self.rng.below(4) == 0).then_some(Trigger::Election);
-        let on = Vec::from_iter((self.rng.below(10) == 0).then(|| self.other()));
+        let follows_election = knows_leader && self.rng.below(4) == 0;
+        let after = follows_election.then_some(Trigger::Election);
+        let on = if self.rng.below(10) == 0 {
+            vec![self.other_server()]
+        } else {
+            Vec::new()
+        };
         Action {
             at: self.rng.below(self.until),
             kind: Kind::Command,
@@ -320,9 +332,9 @@ impl Draw {
             FaultKind::Crash if self.rng.below(8) == 0 => (0..self.servers).collect(),
             FaultKind::Crash | FaultKind::Partition => self.minority(),
             FaultKind::Cut | FaultKind::Delay | FaultKind::Copy if self.rng.below(2) == 0 => {
-                vec![0, self.other()]
+                vec![0, self.other_server()]
             }
-            FaultKind::Cut | FaultKind::Delay | FaultKind::Copy => vec![self.other(), 0],
+            FaultKind::Cut | FaultKind::Delay | FaultKind::Copy => vec![self.other_server(), 0],
             FaultKind::Clock => vec![self.rng.below(self.servers as u64) as usize],
             FaultKind::Flaky | FaultKind::Heal => Vec::new(),
         };

@@ -101,7 +101,8 @@ impl Program {
         let list = Arc::downgrade(&watched);
         thread::spawn(move || {
             while let Some(list) = list.upgrade() {
-                lock(&list).retain(|one| one.upgrade().inspect(|one| one.tick()).is_some());
+                lock(&list)
+                    .retain(|weak| weak.upgrade().inspect(|watched| watched.tick()).is_some());
                 thread::sleep(Duration::from_secs(1) / TICKS_PER_SECOND);
             }
         });
@@ -187,9 +188,15 @@ impl Process {
                 return Ok(Err(self.why_closed()));
             }
             left -= bytes.len();
+
             let line = String::from_utf8_lossy(&bytes);
             let line = line.trim_end();
-            match Answer::read(line, nodes).filter(|_| left > 0) {
+            let answer = if left > 0 {
+                Answer::read(line, nodes)
+            } else {
+                None
+            };
+            match answer {
                 Some(Ok(_)) if !bytes.ends_with(b"\n") && self.watched.has_hung.load(SeqCst) => {
                     bail!(
                         "it has no line end. Print a newline after each answer\n  answer: {}",

@@ -1,4 +1,4 @@
-//! What `test-raft` prints. The text must suffice without the page.
+//! What `test-raft` prints. The text must suffice without the playground.
 
 mod coverage;
 mod failure;
@@ -109,20 +109,12 @@ impl<'a> Report<'a> {
 
     /// Reports that two runs with the same seed differ, first in these two lines.
     pub fn difference(&self, [one, other]: &[String; 2], survey: &Survey) {
-        // Long lines are shown from shortly before their first difference.
         let same = one
             .chars()
             .zip(other.chars())
             .take_while(|(one, other)| one == other)
             .count();
-        let shown = |line: &str| match same.checked_sub(100) {
-            Some(_) => format!(
-                "{} {}",
-                shorten(line, 45),
-                shorten(&String::from_iter(line.chars().skip(same - 40)), 100)
-            ),
-            None => shorten(line, 150),
-        };
+
         let advice = survey.advice.difference.as_deref().unwrap_or(
             "Take time and randomness only from `now` and `random`, and reset everything at `start`.",
         );
@@ -130,8 +122,8 @@ impl<'a> Report<'a> {
             "The program is not repeatable: two runs with one seed first differ here.\n  {}\n  {}\n\
              Advice: {}\n\
              The search goes on, and a failure is true anyway.",
-            printable(&shown(one)),
-            printable(&shown(other)),
+            printable(&excerpt(one, same)),
+            printable(&excerpt(other, same)),
             printable(advice)
         ));
     }
@@ -201,7 +193,7 @@ impl<'a> Report<'a> {
         let without = String::from_iter(
             args.without
                 .iter()
-                .map(|one| format!(" --without {}", one.name())),
+                .map(|omitted| format!(" --without {}", omitted.name())),
         );
         let again = quoted(&path.to_string_lossy());
         let repeat = format!("{} --again {again}{without} -- {program}", own_name());
@@ -245,10 +237,19 @@ impl<'a> Report<'a> {
         json["actions_before"] = json!(shrunk.actions_before);
         json["actions"] = json!(plan.actions.len());
         json["faults"] = json!(plan.faults());
-        json["is_shrunk"] = json!(shrunk.is_finished == Some(true));
+        json["is_shrunk"] = json!(shrunk.is_finished.unwrap_or(false));
         json["repeats"] = json!(shrunk.repeats);
         Ok(json)
     }
+}
+
+/// Shortens a line so that the character at `column` stays visible.
+fn excerpt(line: &str, column: usize) -> String {
+    if column < 100 {
+        return shorten(line, 150);
+    }
+    let rest = String::from_iter(line.chars().skip(column - 40));
+    format!("{} {}", shorten(line, 45), shorten(&rest, 100))
 }
 
 /// Checks the trace of `--trace`, and prints the verdict. Returns false if a check fails.
@@ -260,7 +261,11 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
     );
     let on = trace.checks();
     let failure = trace.failure();
-    let doubt = trace.warnings().first_doubt().filter(|_| failure.is_none());
+    let doubt = if failure.is_none() {
+        trace.warnings().first_doubt()
+    } else {
+        None
+    };
     let warnings = trace
         .warnings()
         .iter()
@@ -352,6 +357,7 @@ fn shrinking(shrunk: &Shrunk) -> String {
     if plan.unit.is_none() {
         return "A run without faults fails.".into();
     }
+
     let mut text = format!("Run {} fails.", plan.run);
     if let Some(is_finished) = shrunk.is_finished {
         let faults = plan.faults();
@@ -373,6 +379,7 @@ fn shrinking(shrunk: &Shrunk) -> String {
             text += " --again shrinks it further.";
         }
     }
+
     if let Some(repeats) = shrunk.repeats.filter(|repeats| *repeats < REPEATS) {
         text += &format!(
             "\nWith new processes, it fails in {repeats} of {REPEATS} tries. So one passing run proves no mend."
@@ -381,7 +388,7 @@ fn shrinking(shrunk: &Shrunk) -> String {
     text
 }
 
-/// Returns instructions for watching the trace in the page.
+/// Returns instructions for watching the trace in the playground.
 fn watch(args: &TestRaftArgs, file: &Path, link: Option<&str>) -> String {
     let serve = if args.page == crate::address::LOCAL_PAGE {
         "Watch:  serve the page with `flotilla play` or `cargo xtask play`"
@@ -411,7 +418,10 @@ fn print(text: &str) {
 
 /// Prints the warnings. With `--json`, they are part of the one object instead.
 pub fn warn(args: &TestRaftArgs, warnings: &[String]) {
-    for warning in warnings.iter().filter(|_| !args.json) {
+    if args.json {
+        return;
+    }
+    for warning in warnings {
         output::warn(&printable(warning));
     }
 }

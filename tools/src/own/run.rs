@@ -77,7 +77,9 @@ impl Run {
             }
             trace::Event::Step(_) | trace::Event::Failed(_) => None,
         };
-        let missed = |kind: Kind| {
+
+        let mut missed = Vec::new();
+        for kind in Kind::all() {
             let planned = self
                 .plan
                 .actions
@@ -89,14 +91,14 @@ impl Run {
                 .iter()
                 .filter(|line| kind_of(line) == Some(kind))
                 .count();
-            (happened < planned).then(|| {
-                format!(
+            if happened < planned {
+                missed.push(format!(
                     "The repeated run has {happened} of the {planned} `{}` actions in its plan.",
                     kind.name()
-                )
-            })
-        };
-        Kind::all().filter_map(missed).collect()
+                ));
+            }
+        }
+        missed
     }
 }
 

@@ -18,7 +18,7 @@ use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::{Duration, Instant};
 
 /// The default duration of the search.
-const SECONDS: u32 = 60;
+const DEFAULT_SECONDS: u32 = 60;
 /// How often a shrunk failure is tried with new processes.
 pub const REPEATS: usize = 3;
 
@@ -121,25 +121,33 @@ impl Search<'_> {
         let args = self.args;
         let began = self.began;
         let bar = self.report.bar();
-        let seconds = args.seconds.or(args.runs.is_none().then_some(SECONDS));
-        let plan = |place: usize| {
-            let has_runs = args.runs.is_none_or(|runs| place < runs as usize);
+        let seconds = args
+            .seconds
+            .or(args.runs.is_none().then_some(DEFAULT_SECONDS));
+
+        let plan = |index: usize| {
+            let has_runs = args.runs.is_none_or(|runs| index < runs as usize);
             let has_time =
                 seconds.is_none_or(|seconds| began.elapsed() < Duration::from_secs(seconds.into()));
-            (has_runs && (has_time || place == 0))
-                .then(|| Plan::draw(u64::from(args.seed) + place as u64, choices))
+            if has_runs && (has_time || index == 0) {
+                Some(Plan::draw(u64::from(args.seed) + index as u64, choices))
+            } else {
+                None
+            }
         };
-        let made = AtomicU64::new(0);
+
+        let completed = AtomicU64::new(0);
         let fails = |run: &Result<Run>| {
             bar.set_message(format!(
                 "No failure in {} runs yet",
-                made.fetch_add(1, SeqCst) + 1
+                completed.fetch_add(1, SeqCst) + 1
             ));
             !run.as_ref().is_ok_and(|run| run.failed.is_none())
         };
+
         Ok(match self.workers.first(setup, plan, fails) {
-            Some((place, run)) => (place as u64 + 1, Some(run?)),
-            None => (made.into_inner(), None),
+            Some((index, run)) => (index as u64 + 1, Some(run?)),
+            None => (completed.into_inner(), None),
         })
     }
 
@@ -154,7 +162,9 @@ impl Search<'_> {
                 repeats: None,
             };
         }
+
         let (run, is_finished) = shrink(&mut self.workers, setup, self.report.bar(), run);
+
         self.report
             .bar()
             .set_message("Repeating the run with new processes");
@@ -163,6 +173,7 @@ impl Search<'_> {
             again.is_ok_and(|again| again.failed == run.failed)
         };
         let repeats = Some((0..REPEATS).filter(fails_again).count());
+
         Shrunk {
             run,
             actions_before,

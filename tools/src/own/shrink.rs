@@ -12,7 +12,7 @@ const TIME_LIMIT: Duration = Duration::from_secs(15);
 /// smaller plan may fail only with other timeouts.
 const OTHER_SEEDS: u64 = 12;
 
-struct Shrinking<'a, 'p> {
+struct Shrinker<'a, 'p> {
     workers: &'a mut Workers<'p>,
     setup: &'a Setup,
     bar: &'a ProgressBar,
@@ -23,17 +23,19 @@ struct Shrinking<'a, 'p> {
 /// Returns the smallest failing run that it finds, and whether shrinking finished in time.
 pub fn shrink(workers: &mut Workers, setup: &Setup, bar: &ProgressBar, failed: Run) -> (Run, bool) {
     let deadline = Instant::now() + TIME_LIMIT;
-    let mut shrinking = Shrinking {
+    let mut shrinker = Shrinker {
         workers,
         setup,
         bar,
         deadline,
         best: failed,
     };
-    shrinking.adopt(without_later_actions(&shrinking.best));
-    while shrinking.adopt(without_a_kind(&shrinking.best.plan)) {}
+
+    shrinker.adopt(without_later_actions(&shrinker.best));
+    while shrinker.adopt(without_a_kind(&shrinker.best.plan)) {}
+
     loop {
-        shrinking.remove_parts();
+        shrinker.remove_parts();
         let simplifications = [
             with_one_delay,
             with_fewer_servers,
@@ -42,17 +44,17 @@ pub fn shrink(workers: &mut Workers, setup: &Setup, bar: &ProgressBar, failed: R
         ];
         let mut is_smaller = false;
         for simplify in simplifications {
-            while shrinking.adopt(simplify(&shrinking.best.plan)) {
+            while shrinker.adopt(simplify(&shrinker.best.plan)) {
                 is_smaller = true;
             }
         }
         if !is_smaller {
-            return (shrinking.best, Instant::now() < deadline);
+            return (shrinker.best, Instant::now() < deadline);
         }
     }
 }
 
-impl Shrinking<'_, '_> {
+impl Shrinker<'_, '_> {
     /// Takes the first plan that still fails. Returns its place.
     fn adopt_first(&mut self, plans: &[Plan]) -> Option<usize> {
         let actions = self.best.plan.actions.len();
@@ -60,18 +62,18 @@ impl Shrinking<'_, '_> {
             .set_message(format!("Shrinking the run: {actions} actions"));
         let deadline = self.deadline;
         let failed = &self.best.failed;
-        let plan = |place: usize| {
-            plans
-                .get(place)
-                .filter(|_| Instant::now() < deadline)
-                .cloned()
+        let plan = |index: usize| {
+            if Instant::now() >= deadline {
+                return None;
+            }
+            plans.get(index).cloned()
         };
         let found = self.workers.first(self.setup, plan, |run| {
             run.as_ref().is_ok_and(|run| run.failed == *failed)
         });
-        let (place, run) = found?;
+        let (index, run) = found?;
         self.best = run.ok()?;
-        Some(place)
+        Some(index)
     }
 
     fn adopt(&mut self, plans: Vec<Plan>) -> bool {
@@ -87,10 +89,10 @@ impl Shrinking<'_, '_> {
             let plan = &self.best.plan;
             let starts = (first..plan.actions.len()).step_by(size);
             let plans = Vec::from_iter(
-                starts.map(|start| without(plan, |place| (start..start + size).contains(&place))),
+                starts.map(|start| without(plan, |index| (start..start + size).contains(&index))),
             );
             match self.adopt_first(&plans) {
-                Some(place) => (first, is_smaller) = (first + place * size, true),
+                Some(index) => (first, is_smaller) = (first + index * size, true),
                 None if size == 1 && !is_smaller => return,
                 None => (size, first, is_smaller) = (size.div_ceil(2), 0, false),
             }
@@ -103,7 +105,7 @@ fn without(plan: &Plan, is_removed: impl Fn(usize) -> bool) -> Plan {
         .actions
         .iter()
         .enumerate()
-        .filter(|(place, _)| !is_removed(*place));
+        .filter(|(index, _)| !is_removed(*index));
     let actions = kept.map(|(_, action)| action.clone()).collect();
     Plan {
         actions,
@@ -122,7 +124,7 @@ fn without_later_actions(run: &Run) -> Vec<Plan> {
     let plan = &run.plan;
     let end = run.lines.last().map_or(0, |line| line.at.0 / 1_000);
     let until = plan.until.min(end + 2 * plan.unit.unwrap_or(0));
-    let shorter = without(plan, |place| plan.actions[place].at > end);
+    let shorter = without(plan, |index| plan.actions[index].at > end);
     changed(plan, [Plan { until, ..shorter }])
 }
 
@@ -135,17 +137,21 @@ fn without_a_kind(plan: &Plan) -> Vec<Plan> {
     let plans = kinds
         .map(Kind::Fault)
         .chain([Kind::Command])
-        .map(|kind| without(plan, |place| plan.actions[place].kind == kind));
+        .map(|kind| without(plan, |index| plan.actions[index].kind == kind));
     changed(plan, plans)
 }
 
 /// Returns plans that each have one late message instead of a flaky network.
 fn with_one_delay(plan: &Plan) -> Vec<Plan> {
     let is_flaky = |action: &Action| action.kind == Kind::Fault(FaultKind::Flaky);
-    let (Some(place), Some(unit)) = (plan.actions.iter().position(is_flaky), plan.unit) else {
+    let Some(index) = plan.actions.iter().position(is_flaky) else {
         return Vec::new();
     };
-    let at = plan.actions[place].at;
+    let Some(unit) = plan.unit else {
+        return Vec::new();
+    };
+
+    let at = plan.actions[index].at;
     let mut plans = Vec::new();
     for after in [Trigger::Election, Trigger::Append, Trigger::Commit].map(Some) {
         // Try a short and a long delay, from the triggering server (offset 0) to the next one and
@@ -157,7 +163,7 @@ fn with_one_delay(plan: &Plan) -> Vec<Plan> {
             ([1, 0], unit),
         ] {
             let mut simpler = plan.clone();
-            simpler.actions[place] = Action {
+            simpler.actions[index] = Action {
                 at,
                 kind: Kind::Fault(FaultKind::Delay),
                 after,
@@ -180,14 +186,17 @@ fn with_fewer_servers(plan: &Plan) -> Vec<Plan> {
             ..plan.clone()
         }));
     }
-    for (place, action) in plan.actions.iter().enumerate() {
+    for (index, action) in plan.actions.iter().enumerate() {
         let is_group = matches!(
             action.kind,
             Kind::Fault(FaultKind::Crash | FaultKind::Partition)
         ) && action.on.len() > 1;
-        for member in (0..action.on.len()).filter(|_| is_group) {
+        if !is_group {
+            continue;
+        }
+        for member in 0..action.on.len() {
             let mut smaller = plan.clone();
-            smaller.actions[place].on.remove(member);
+            smaller.actions[index].on.remove(member);
             plans.push(smaller);
         }
     }
@@ -205,9 +214,9 @@ fn seeds(plan: &Plan) -> impl Iterator<Item = Plan> + use<> {
 /// Returns plans that each lack one fault, with several seeds.
 fn with_other_seeds(plan: &Plan) -> Vec<Plan> {
     let faults = (0..plan.actions.len())
-        .filter(|place| plan.faults() > 2 && plan.actions[*place].kind != Kind::Command);
+        .filter(|index| plan.faults() > 2 && plan.actions[*index].kind != Kind::Command);
     let mut plans =
-        Vec::from_iter(faults.flat_map(|fault| seeds(&without(plan, |place| place == fault))));
+        Vec::from_iter(faults.flat_map(|fault| seeds(&without(plan, |index| index == fault))));
     plans.sort_by_key(|plan| plan.seed);
     plans
 }
@@ -223,14 +232,14 @@ fn with_less_time(plan: &Plan) -> Vec<Plan> {
             .map(|action| action.at)
             .chain([plan.until]),
     );
-    for (place, at) in times.iter().enumerate() {
-        let wait = at.saturating_sub(place.checked_sub(1).map_or(0, |before| times[before]));
+    for (index, at) in times.iter().enumerate() {
+        let wait = at.saturating_sub(index.checked_sub(1).map_or(0, |before| times[before]));
         for saved in [wait, wait * 3 / 4, wait / 2, wait / 4]
             .into_iter()
             .filter(|saved| *saved > least)
         {
             let mut earlier = plan.clone();
-            for action in &mut earlier.actions[place..] {
+            for action in &mut earlier.actions[index..] {
                 action.at = action.at.saturating_sub(saved);
             }
             earlier.until = earlier.until.saturating_sub(saved);
@@ -238,10 +247,10 @@ fn with_less_time(plan: &Plan) -> Vec<Plan> {
         }
     }
 
-    for (place, action) in plan.actions.iter().enumerate() {
+    for (index, action) in plan.actions.iter().enumerate() {
         if let Some(span) = action.span.filter(|span| span / 2 > least) {
             let mut shorter = plan.clone();
-            shorter.actions[place].span = Some(span / 2);
+            shorter.actions[index].span = Some(span / 2);
             plans.push(shorter);
         }
     }

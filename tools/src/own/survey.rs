@@ -13,7 +13,7 @@ use flotilla_core::trace::internal::{
 
 const CALM_RUNS: u64 = 5;
 /// The shortest unit. A server may start an election at once, but faults must outlast its timeouts.
-const LEAST_UNIT: u64 = 100;
+const MIN_UNIT: u64 = 100;
 /// The unit for a program that reports neither commands nor leaders.
 const ASSUMED_UNIT: u64 = 500;
 
@@ -35,6 +35,7 @@ impl Survey {
         if !first.traits.has_answered {
             bail!("{}", report::no_answer(&first));
         }
+
         let mut survey = Survey::of(args, &first);
         if first.failed.as_deref() == Some(HANGS) {
             return Ok((survey, Some(first)));
@@ -44,6 +45,7 @@ impl Survey {
             "no check can run. Report `apply` in the answers, even while it is empty, or `term` and `role`: see {}",
             crate::address::protocol()
         );
+
         let mut applied = Vec::new();
         let mut elected = Vec::new();
         for number in 1..=CALM_RUNS {
@@ -54,7 +56,9 @@ impl Survey {
             applied.extend(run.first_applied);
             elected.extend(run.first_elected);
         }
-        (survey.applied_after, survey.elected_after) = (median(applied), median(elected));
+
+        survey.applied_after = median(applied);
+        survey.elected_after = median(elected);
         Ok((survey, None))
     }
 
@@ -67,6 +71,7 @@ impl Survey {
             traits.fields = traits.fields.with(Field::Apply);
         }
         traits.fields = traits.fields.with(Field::Command);
+
         let can_run =
             |check: &Check| !args.omits_check(*check) && check.lacks(traits.fields).count() == 0;
         let setup = Setup {
@@ -77,6 +82,7 @@ impl Survey {
             },
             restarts: traits.stores,
         };
+
         Survey {
             traits,
             is_complete: first.failed.is_none(),
@@ -101,7 +107,7 @@ impl Survey {
             .or(self.elected_after)
             .unwrap_or(ASSUMED_UNIT);
         Choices {
-            unit: unit.clamp(LEAST_UNIT, MAX_UNIT),
+            unit: unit.clamp(MIN_UNIT, MAX_UNIT),
             faults: fault_kinds().filter(is_possible).collect(),
             fields: self.traits.fields,
             restarts: self.setup.restarts,

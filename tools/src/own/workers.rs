@@ -52,14 +52,14 @@ impl<'a> Workers<'a> {
         let seen = Mutex::new(&mut self.seen);
         let work = |cluster: &mut Cluster| {
             while !is_found.load(SeqCst) {
-                let place = next.fetch_add(1, SeqCst);
-                let result = run::run(cluster, setup, plan(place)?);
+                let index = next.fetch_add(1, SeqCst);
+                let result = run::run(cluster, setup, plan(index)?);
                 if let Ok(run) = &result {
                     seen.lock().expect("a run does not panic").add(&run.seen);
                 }
                 if is_wanted(&result) {
                     is_found.store(true, SeqCst);
-                    return Some((place, result));
+                    return Some((index, result));
                 }
             }
             None
@@ -74,7 +74,7 @@ impl<'a> Workers<'a> {
             let found = threads
                 .into_iter()
                 .filter_map(|thread| thread.join().expect("a run does not panic"));
-            found.min_by_key(|(place, _)| *place)
+            found.min_by_key(|(index, _)| *index)
         })
     }
 }

@@ -1,4 +1,4 @@
-//! `cargo xtask grade` on the exercises of the page, and on files as students hand them in.
+//! `cargo xtask grade` on the exercises of the playground, and on files as students hand them in.
 
 use expect_test::expect;
 use std::fs;
@@ -252,9 +252,12 @@ fn a_students_text_stays_text() {
     ]);
     let csv = folder.path().join("grades.csv");
     let option = format!("--csv={}", csv.display());
+
     let (code, text) = grade(&exercise("predict-a-partition"), folder.path(), &[&option]);
+
     assert_eq!(code, Some(0), "{text}");
     assert!(!text.contains(['\u{1b}', '\r', '\u{202e}']), "{text:?}");
+
     let csv = fs::read_to_string(csv).expect("it is written");
     let csv = csv.strip_prefix('\u{feff}').expect("a mark for Excel");
     expect![[r#"
@@ -275,6 +278,7 @@ fn a_teachers_mistakes_are_named() {
         handout.split("right =").next().expect("a start"),
     )]);
     let scenario = folder.join("../../scenarios/leader-crash.toml");
+
     let mistakes = [
         (&*folder.join("right.toml"), &*folder, "name your own copy"),
         (&scenario, &folder, "without `[exercise]`"),
@@ -285,6 +289,7 @@ fn a_teachers_mistakes_are_named() {
         let (code, text) = grade(exercise, folder, &[]);
         assert!(code == Some(2) && text.contains(hint), "{hint}: {text}");
     }
+
     let (_, text) = grade(&other.path().join("answers.zip"), &folder, &[]);
     assert!(text.contains("is this the students' copy?"), "{text}");
 }

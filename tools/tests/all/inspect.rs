@@ -45,11 +45,13 @@ fn data() -> TempDir {
     };
     let fresh = recover(&disk, IDENTITY, &config).expect("it is empty");
     let mut wal = fresh.wal;
+
     let state = HardState {
         term: Term(4),
         vote: Some(NodeId(3)),
     };
     execute(&mut disk, &wal.append(&[Record::HardState(state)]));
+
     for index in 1..=12 {
         execute(&mut disk, &wal.append(&[entry(index)]));
         if index % 4 == 0 {
@@ -61,6 +63,7 @@ fn data() -> TempDir {
             execute(&mut disk, &wal.trim());
         }
     }
+
     for index in 13..=20 {
         execute(&mut disk, &wal.append(&[entry(index)]));
     }
@@ -126,11 +129,13 @@ fn sound_data_is_printed_and_unchanged() {
     let place = data();
     fs::remove_file(place.path().join("LOCK")).expect("no process has it open");
     let before = image(place.path());
+
     for options in [&[][..], &["--verify"], &["--json"], &["--json", "--verify"]] {
         let (code, printed) = text(place.path(), options);
         assert_eq!(code, 0, "{printed}");
         assert_eq!(image(place.path()), before, "{options:?} changed something");
     }
+
     let (_, printed) = text(place.path(), &["--verify"]);
     for part in [
         "n3 of cluster 00000000000000f1, incarnation 2",
@@ -151,10 +156,12 @@ fn json_has_the_same_content() {
     let place = data();
     let (_, output) = inspect(place.path(), &["--json", "--verify"]);
     let whole: Value = serde_json::from_slice(&output.stdout).expect("it is JSON");
+
     assert_eq!(whole["sound"], true);
     assert_eq!(whole["inUseBy"], Value::Null);
     assert_eq!(whole["owner"]["node"], 3);
     assert_eq!(whole["recovery"]["commit"], 20);
+
     let captions: Vec<&str> = whole["report"]
         .as_array()
         .expect("a list")
@@ -166,6 +173,7 @@ fn json_has_the_same_content() {
         captions.len() > 3 && captions.iter().all(|caption| printed.contains(caption)),
         "{captions:?}"
     );
+
     let segments = whole["segments"].as_array().expect("a list");
     let checks = whole["checks"].as_array().expect("a list");
     let snapshots = whole["snapshots"].as_array().expect("a list");
@@ -222,7 +230,9 @@ fn a_torn_tail_is_no_damage() {
     let segment = file(place.path(), "wal-", ".log");
     let bytes = fs::read(&segment).expect("it is there");
     fs::write(&segment, [&bytes[..], b"torn"].concat()).expect("room");
+
     let (code, printed) = text(place.path(), &["--verify"]);
+
     assert_eq!(code, 0, "{printed}");
     assert!(
         printed.contains("4 of them after the intact records"),
@@ -279,15 +289,18 @@ fn a_bad_snapshot_is_found_whether_it_is_needed_or_not() {
 fn other_directories_are_rejected() {
     let place = tempfile::tempdir().expect("a place for temporary files");
     fs::write(place.path().join("notes.txt"), "mine").expect("room");
+
     let (code, printed) = text(place.path(), &[]);
     assert_eq!(code, 2, "{printed}");
     assert!(
         printed.contains("is not a data directory of a Flotilla server"),
         "{printed}"
     );
+
     let (code, printed) = text(&place.path().join("notes.txt"), &[]);
     assert_eq!(code, 2, "{printed}");
     assert!(printed.contains("is not a directory"), "{printed}");
+
     let (code, printed) = text(&place.path().join("missing"), &["--json"]);
     assert_eq!(code, 2, "{printed}");
     assert!(printed.contains("missing: opening failed: "), "{printed}");
@@ -299,7 +312,9 @@ fn a_server_that_runs_is_named_and_not_disturbed() {
     let place = data();
     let mut server = Directory::open(place.path()).expect("no other process has it");
     let before = image(place.path());
+
     let (code, printed) = text(place.path(), &["--verify"]);
+
     assert_eq!(code, 0, "{printed}");
     // On Windows, the locked file with the number can't be read.
     let holder = if cfg!(windows) {
@@ -308,6 +323,7 @@ fn a_server_that_runs_is_named_and_not_disturbed() {
         format!("in use by process {}", std::process::id())
     };
     assert!(printed.contains(&holder), "{printed}");
+
     assert_eq!(image(place.path()), before);
     server
         .append("wal-99999999.log", b"")

@@ -105,15 +105,17 @@ fn an_estimate_keeps_the_kill_and_the_load_and_follows_the_election_timeout() {
             value: value.into(),
         })
     };
+
     for seed in 1..=3 {
         let [recorded, changed] = [&[][..], &timeouts("2s", "3s")]
-            .map(|it| session.estimate(0, it, seed).expect("it runs"));
+            .map(|changes| session.estimate(0, changes, seed).expect("it runs"));
         assert_eq!((recorded.elections, changed.elections), (1, 1));
         assert!(
             recorded.longest < 500_000 && changed.longest > 1_500_000,
             "{recorded:?} {changed:?}"
         );
     }
+
     let refusal = session
         .estimate(0, &timeouts("3s", "2s"), 1)
         .expect_err("they contradict each other");
@@ -138,9 +140,10 @@ fn the_example_of_home_replays_whole_and_has_a_pop_that_lost_its_reply() {
 #[test]
 fn the_reads_of_a_server_for_blocking_commands_are_not_shown_as_those_of_a_client() {
     let file = fs::read(EXAMPLE).expect("it is there");
-    assert!(file.windows(6).any(|it| it == b"EXISTS"));
+    assert!(file.windows(6).any(|window| window == b"EXISTS"));
     let recording = Recording::open(&file.into()).expect("it opens");
     let mut world = World::of_recording(Arc::new(recording.to_scenario()), Arc::new(recording));
+
     let mut asked = String::new();
     while let Some(step) = world.take_step() {
         for event in &step.events {
@@ -149,6 +152,7 @@ fn the_reads_of_a_server_for_blocking_commands_are_not_shown_as_those_of_a_clien
             }
         }
     }
+
     assert!(
         asked.contains("GET sent") && !asked.contains("EXISTS"),
         "{asked}"
@@ -167,13 +171,17 @@ fn a_recording_that_ends_during_a_script_names_it() {
         }
         at = next;
     };
-    (last.record, last.time) = (Record::End, Instant(last.time.0 + 2_000_000));
+
+    last.record = Record::End;
+    last.time = Instant(last.time.0 + 2_000_000);
     last.delays.clear();
     let mut file = whole[..at].to_vec();
     frame(&mut file, |out| encode(&last, out));
     let saved = tempfile::NamedTempFile::new().expect("a temporary file");
     fs::write(&saved, file).expect("writable");
+
     let text = summary(saved.path(), &[]);
+
     assert!(
         text.contains("A script may still be running")
             && text.contains("have `EVAL \"if redis.call"),

@@ -1,5 +1,5 @@
-//! `test-raft` keeps within the system's limits, and links to the page. `tests/own` tests what it
-//! finds.
+//! `test-raft` keeps within the system's limits, and links to the playground. `tests/own` tests
+//! what it finds.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -34,11 +34,13 @@ fn the_link_to_a_trace_keeps_a_line_in_doubt_and_the_omitted_checks() {
 # {"at":3,"server":"b","do":"wake"}
 "#;
     std::fs::write(folder.path().join("trace"), text).expect("writable");
+
     let output = Command::new(env!("CARGO_BIN_EXE_flotilla-tools"))
         .current_dir(&folder)
         .args(["test-raft", "--trace=trace", "--without=vote-is-kept"])
         .output()
         .expect("the program is built");
+
     let said = String::from_utf8_lossy(&output.stdout);
     let (_, packed) = said.split_once("#r1=").expect("it has a link");
     let packed = URL_SAFE_NO_PAD.decode(packed.trim()).expect("base64");

@@ -37,37 +37,41 @@ fn seeds(usual: u64) -> Result<std::ops::Range<u64>> {
 /// Runs a scenario with the playground's invariants and captions. Returns the kinds of the events
 /// from `since` on, and the names of the invariants that failed. A panic prints the scenario.
 fn play(scenario: &Scenario, since: Instant) -> BTreeSet<String> {
-    let run = || {
-        let mut world = World::of(Arc::new(scenario.clone()));
-        let mut checker = Checker::default();
-        let mut seen = BTreeSet::new();
-        let mut steps = 0;
-        while steps < MAX_STEPS
-            && world.next_time().is_some_and(|next| next <= scenario.end)
-            && let Some(step) = world.take_step()
-        {
-            checker.observe(&world, &step);
-            if step.time >= since {
-                steps += 1;
-                let replicas = world.nodes().iter().filter_map(|node| node.replica());
-                replicas.for_each(|replica| replica.check_invariants());
-                seen.extend(
-                    step.events
-                        .iter()
-                        .map(|event| explain(event).kind.to_string()),
-                );
-            }
-        }
-        seen.extend(
-            checker
-                .failed()
-                .iter()
-                .map(|failed| failed.check.name().to_string()),
-        );
-        seen
-    };
-    panic::catch_unwind(AssertUnwindSafe(run))
+    panic::catch_unwind(AssertUnwindSafe(|| observe(scenario, since)))
         .unwrap_or_else(|_| panic!("the core panicked in this run:\n{}", scenario.to_toml()))
+}
+
+/// Like `play`, but does not catch a panic.
+fn observe(scenario: &Scenario, since: Instant) -> BTreeSet<String> {
+    let mut world = World::of(Arc::new(scenario.clone()));
+    let mut checker = Checker::default();
+    let mut seen = BTreeSet::new();
+    let mut steps = 0;
+
+    while steps < MAX_STEPS
+        && world.next_time().is_some_and(|next| next <= scenario.end)
+        && let Some(step) = world.take_step()
+    {
+        checker.observe(&world, &step);
+        if step.time >= since {
+            steps += 1;
+            let replicas = world.nodes().iter().filter_map(|node| node.replica());
+            replicas.for_each(|replica| replica.check_invariants());
+            seen.extend(
+                step.events
+                    .iter()
+                    .map(|event| explain(event).kind.to_string()),
+            );
+        }
+    }
+
+    seen.extend(
+        checker
+            .failed()
+            .iter()
+            .map(|failed| failed.check.name().to_string()),
+    );
+    seen
 }
 
 /// Asserts that the runs had what makes the aftermath of a failure difficult.
@@ -120,8 +124,12 @@ fn a_run_goes_on_with_wrong_rules_and_with_several_bugs_at_once() -> Result<()> 
         for (rules, number) in WRONG_RULES.into_iter().zip(0..) {
             // Half of the runs have only the rules, because a bug turns further safeguards off.
             let mut rng = Rng::new(seed << 8 | number);
-            let names = KnownBug::ALL.iter().map(|bug| bug.name());
-            let bugs = Vec::from_iter(names.filter(|_| seed % 2 == 1 && rng.below(4) == 0));
+            let mut bugs = Vec::new();
+            for bug in KnownBug::ALL {
+                if seed % 2 == 1 && rng.below(4) == 0 {
+                    bugs.push(bug.name());
+                }
+            }
 
             let mut scenario = Scenario::parse(&format!(
                 "{HEADER}\nname = 'x'\nend = '1s'\nseed = {seed}\nnodes = 3\nmutants = {bugs:?}\n\

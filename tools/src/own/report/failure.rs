@@ -11,7 +11,8 @@ const NOTES: usize = 6;
 pub const NOTES_OF_EXIT: usize = 20;
 const MAX_CHARS: usize = 240;
 
-/// Returns the link to the passage that teaches `rule`, in the manual beside the page at `page`.
+/// Returns the link to the passage that teaches `rule`, in the manual beside the playground at
+/// `page`.
 fn passage(rule: Rule, page: &str) -> String {
     let path = page.split(['?', '#']).next().unwrap_or(page);
     let site = path.trim_end_matches("index.html").trim_end_matches('/');
@@ -58,9 +59,13 @@ fn details(trace: &Trace, failure: &Failure, line: usize) -> String {
     let mut text = String::new();
     let received = trace.received_in(line);
     // If progress failed, also show the server's reply, which is often a refusal.
-    let answer = (trace.messages().iter())
-        .find(|own| own.sent == line && received.is_some_and(|got| got.from == own.to))
-        .filter(|_| failure.check == Some(Check::Progress));
+    let answer = match received {
+        Some(request) if failure.check == Some(Check::Progress) => trace
+            .messages()
+            .iter()
+            .find(|reply| reply.sent == line && reply.to == request.from),
+        _ => None,
+    };
     for message in received.into_iter().chain(answer) {
         if let Some(body) = trace.content(message).body.as_ref().map(Json::text) {
             let label = trace.label(message);
@@ -68,24 +73,25 @@ fn details(trace: &Trace, failure: &Failure, line: usize) -> String {
             text += &format!("\nThe body of {}: {}", printable(&label), printable(&body));
         }
     }
+
     if let Some(step) = trace.lines()[line].step() {
         let heading = format!(
             "In that step, {} printed:",
             printable(&trace.header().nodes[step.node])
         );
-        let most = if failure.check.is_some() {
+        let limit = if failure.check.is_some() {
             NOTES
         } else {
             NOTES_OF_EXIT
         };
-        text += &notes(&heading, &step.notes, most);
+        text += &notes(&heading, &step.notes, limit);
     }
     text
 }
 
 /// Formats a step's output, and keeps both ends of a long output: Go and Java print the cause of a
 /// crash first, and Python last.
-pub fn notes(heading: &str, notes: &[String], most: usize) -> String {
+pub fn notes(heading: &str, notes: &[String], limit: usize) -> String {
     let mut lines = Vec::from_iter(
         notes
             .iter()
@@ -94,8 +100,8 @@ pub fn notes(heading: &str, notes: &[String], most: usize) -> String {
     if lines.is_empty() {
         return String::new();
     }
-    if lines.len() > most + 1 {
-        lines.splice(most / 2..notes.len() - most / 2, [LEFT_OUT.into()]);
+    if lines.len() > limit + 1 {
+        lines.splice(limit / 2..notes.len() - limit / 2, [LEFT_OUT.into()]);
     }
     format!("\n{heading}\n  {}", lines.join("\n  "))
 }

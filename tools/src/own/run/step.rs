@@ -54,9 +54,9 @@ impl Running<'_, '_> {
 
         let name = self.names[node].clone();
         let shown = || shorten(text.trim_end(), 300);
-        let unusable = |what: String| {
+        let unusable = |reason: String| {
             anyhow!(
-                "can't use an answer of {name}: {what}\n  input:  {}",
+                "can't use an answer of {name}: {reason}\n  input:  {}",
                 shown()
             )
         };
@@ -74,8 +74,8 @@ impl Running<'_, '_> {
         let mut answer = match reply.answer {
             Ok(answer) => answer,
             Err(silence) => {
-                let (failed, what) = explain(silence, seconds, &step.notes);
-                let says = format!("{name} {what} Its input was {}", shown());
+                let (failed, reason) = explain(silence, seconds, &step.notes);
+                let says = format!("{name} {reason} Its input was {}", shown());
                 self.record(trace::Event::Step(step))?;
                 return Err(self.fail(failed, node, says));
             }
@@ -135,6 +135,7 @@ impl Running<'_, '_> {
         let now = self.now + self.hosts[node].clock_ahead;
         let random = rng_for(self.plan.seed, &[self.now, node as u64]).below(1_000_000);
         let or_null = |json: &Option<Json>| json.as_ref().map_or("null", Json::text).to_owned();
+
         let (name, rest) = match request {
             Request::Start => {
                 let stored = or_null(&self.hosts[node].stored);
@@ -155,6 +156,7 @@ impl Running<'_, '_> {
             }
             Request::Propose(command) => ("propose", format!(r#","command":"{command}""#)),
         };
+
         format!("{{\"do\":\"{name}\",\"now\":{now},\"random\":0.{random:06}{rest}}}\n")
     }
 
@@ -174,7 +176,7 @@ impl Running<'_, '_> {
             traits.network = answer.network.unwrap_or_default();
             self.advice = answer.advice.take().unwrap_or_default();
             self.cluster
-                .set_reusable(node, answer.reusable == Some(true));
+                .set_reusable(node, answer.reusable.unwrap_or(false));
         }
         for (field, differs) in [
             (
@@ -254,7 +256,8 @@ impl Running<'_, '_> {
             }
             budget.first_with_notes += 1;
         }
-        let what = if budget.steps.max(budget.messages) > MAX_STEPS {
+
+        let reason = if budget.steps.max(budget.messages) > MAX_STEPS {
             format!("{MAX_STEPS} steps or messages")
         } else if budget.message_bytes > MAX_MESSAGE_BYTES {
             format!("{} MiB of messages", MAX_MESSAGE_BYTES >> 20)
@@ -262,7 +265,7 @@ impl Running<'_, '_> {
             return Ok(());
         };
         let says = format!(
-            "the run has more than {what} after {} ms. Does each message cause another, or does a loop send without a pause?",
+            "the run has more than {reason} after {} ms. Does each message cause another, or does a loop send without a pause?",
             self.now
         );
         Err(self.fail(NEVER_STOPS, node, says))
@@ -300,12 +303,12 @@ fn why_no_answer(seconds: u32, notes: &[String]) -> String {
     let Some(attempt) = notes.iter().rfind(|note| says_done(note)) else {
         return format!("gives no answer in {seconds} s. Is the output flushed? {FORM}");
     };
-    let slip = match attempt.trim_start().find('{') {
+    let mistake = match attempt.trim_start().find('{') {
         None => "its JSON takes several lines",
         Some(0) => "what it prints lacks \"done\":true",
         Some(_) => "it prints text before the JSON",
     };
     format!(
-        "gives no answer in {SECONDS_FOR_STEP} s: {slip}. {FORM} If that was only a log, is the output flushed?"
+        "gives no answer in {SECONDS_FOR_STEP} s: {mistake}. {FORM} If that was only a log, is the output flushed?"
     )
 }
