@@ -1,7 +1,7 @@
 //! `cargo xtask address`: sets the addresses at which the project is published.
 //!
-//! Packages, programs, the page and the manual read them from the workspace's manifest. Markdown on
-//! GitHub can't, so its links and commands are rewritten.
+//! Packages, programs, the playground and the manual read them from the workspace's manifest.
+//! Markdown on GitHub can't, so its links and commands are rewritten.
 
 use anyhow::{Context, Result, ensure};
 use xshell::Shell;
@@ -24,6 +24,7 @@ pub(crate) fn run(sh: &Shell, repository: &str, site: Option<&str>) -> Result<()
         repository: env!("CARGO_PKG_REPOSITORY").into(),
         site: env!("CARGO_PKG_HOMEPAGE").into(),
     };
+
     for file in files::below(&sh.current_dir())? {
         let is_history = file == "CHANGELOG.md" || file.starts_with("tests/released/");
         if file == "Cargo.toml" || (file.ends_with(".md") && !is_history) {
@@ -35,6 +36,7 @@ pub(crate) fn run(sh: &Shell, repository: &str, site: Option<&str>) -> Result<()
             }
         }
     }
+
     println!(
         "The site will be at {}. Run `cargo xtask bless`, and commit the changes.",
         new.site
@@ -93,7 +95,7 @@ impl Address {
 /// Markdown or a shell.
 fn checked(address: &str) -> Result<&str> {
     let trimmed = address.trim_end_matches('/');
-    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-._~/:".contains(it);
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._~/:".contains(c);
     ensure!(
         trimmed.starts_with("https://") && trimmed.chars().all(is_plain),
         "{address:?} must begin with https://, and have only letters, digits and - . _ ~ / :"
@@ -133,7 +135,9 @@ mod tests {
             ("https://example.org/a/b", None),
             ("git@github.com:a/b.git", None),
         ] {
-            let found = Address::parse(repository, None).map(|it| it.site).ok();
+            let found = Address::parse(repository, None)
+                .map(|address| address.site)
+                .ok();
             assert_eq!(found.as_deref(), site, "{repository}");
         }
     }
@@ -154,12 +158,14 @@ homepage = "https://example.com/"
 cargo install --locked --git https://example.org/b flotilla --features page
 cargo install --locked --git https://example.org/b flotilla-tools
 [Home](https://example.com/?home), served at http://localhost:7878/"#;
+
         let first = Address::parse("https://github.com/a/b", None)?;
         let second = Address::parse("https://example.org/b", Some("https://example.com"))?;
         let local = Address {
             repository: String::new(),
             site: "http://localhost:7878/".into(),
         };
+
         let text = first.replace(&local, unset);
         assert_eq!(second.replace(&first, &text), expected);
         Ok(())

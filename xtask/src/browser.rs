@@ -1,4 +1,4 @@
-//! Finds or gets the browser for the page's tests, and runs them in it.
+//! Finds or gets the browser for the playground's tests, and runs them in it.
 
 use std::env;
 use std::net::TcpListener;

@@ -24,7 +24,10 @@ fn all_comments_fit_into_100_columns() -> std::io::Result<()> {
     let mut wide = Vec::new();
     for name in names {
         let text = fs::read_to_string(root.join(&name))?;
-        let lines = text.lines().zip(1..).filter(|it| has_wide_comment(it.0));
+        let lines = text
+            .lines()
+            .zip(1..)
+            .filter(|(line, _)| has_wide_comment(line));
         wide.extend(lines.map(|(_, number)| format!("{name}:{number}")));
     }
     assert_eq!(wide, [""; 0], "wrap these comments");

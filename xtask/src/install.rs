@@ -64,7 +64,7 @@ pub(crate) fn npm_packages(sh: &Shell, packages: Packages) -> Result<()> {
     job::run("Installing the npm packages", install).map(drop)
 }
 
-/// Builds the program that writes the page's bindings, and returns it.
+/// Builds the program that writes the playground's bindings, and returns it.
 pub(crate) fn page_bindgen(sh: &Shell) -> Result<PathBuf> {
     let program = bindgen_programs(sh, &["page-bindgen"])?.join("page-bindgen");
     Ok(program.with_extension(env::consts::EXE_EXTENSION))

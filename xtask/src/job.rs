@@ -35,7 +35,11 @@ impl Job {
         let program = env::current_exe()?;
         // Use `nice` only on Unix. That of Git for Windows runs the command as its child, which
         // `drop` would not kill.
-        let nice = install::on_path(&["nice"]).filter(|_| cfg!(unix));
+        let nice = if cfg!(unix) {
+            install::on_path(&["nice"])
+        } else {
+            None
+        };
         let mut command = Command::new(nice.unwrap_or(program.clone()));
         if command.get_program() != program {
             command.arg(program);

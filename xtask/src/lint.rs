@@ -18,6 +18,7 @@ pub(crate) fn clippy(sh: &Shell) -> Result<()> {
     let wasm = format!("--target={WASM_TARGET}");
     // In this profile, it shares the compiled macros with the stage `wasm-node`.
     let profile = format!("--profile={}", Core::Unoptimized.profile());
+
     for (what, options) in [
         ("the native code", &["--all-targets", RAFT_RS][..]),
         ("the external tests", &["--test=external", RAFT_RS]),

@@ -9,7 +9,7 @@ use crate::files;
 const SCRIPTS: [&str; 4] = [".ts", ".js", ".mjs", ".svelte"];
 
 /// What Vite and TypeScript add to the name in an import.
-const ENDINGS: [&str; 8] = [
+const EXTENSIONS: [&str; 8] = [
     "",
     ".ts",
     ".d.ts",
@@ -22,34 +22,35 @@ const ENDINGS: [&str; 8] = [
 
 /// Lists the names and imports that would break on such a file system. `files` are names with their
 /// texts.
-fn faults(files: &[(&str, &str)]) -> Vec<String> {
-    let mut faults = Vec::new();
+fn problems(files: &[(&str, &str)]) -> Vec<String> {
+    let mut problems = Vec::new();
     let mut known = BTreeMap::new();
     for (file, _) in files {
         let folders = file.match_indices('/').map(|(end, _)| &file[..end]);
         for path in folders.chain([*file]) {
             match known.insert(path.to_lowercase(), path) {
-                Some(other) if other != path => faults.push(format!("{path} is also {other}")),
+                Some(other) if other != path => problems.push(format!("{path} is also {other}")),
                 _ => {}
             }
         }
         if file.split('/').any(is_refused_by_windows) {
-            faults.push(format!("Windows refuses the name {file}"));
+            problems.push(format!("Windows refuses the name {file}"));
         }
     }
+
     for (file, text) in files {
         for named in relative_paths(file, text) {
-            for tried in ENDINGS.map(|ending| format!("{named}{ending}")) {
+            for tried in EXTENSIONS.map(|ending| format!("{named}{ending}")) {
                 match known.get(&tried.to_lowercase()) {
                     Some(other) if *other != tried => {
-                        faults.push(format!("{file} names {named}, and may get {other}"));
+                        problems.push(format!("{file} names {named}, and may get {other}"));
                     }
                     _ => {}
                 }
             }
         }
     }
-    faults
+    problems
 }
 
 fn is_refused_by_windows(name: &str) -> bool {
@@ -63,21 +64,23 @@ fn is_refused_by_windows(name: &str) -> bool {
 
 /// Resolves the strings of a script that begin with `./` or `../` to paths from the project's root.
 fn relative_paths(file: &str, text: &str) -> Vec<String> {
-    let resolve = |relative: &str| {
-        let mut path = Vec::from_iter(file.split('/'));
-        path.pop();
-        for part in relative.split('/') {
-            match part {
-                "." => {}
-                ".." => drop(path.pop()),
-                name => path.push(name),
-            }
-        }
-        path.join("/")
-    };
     let strings = text.split(['\'', '"', '`', '?']);
-    let relative = strings.filter(|it| it.starts_with("./") || it.starts_with("../"));
-    relative.map(resolve).collect()
+    let relative = strings.filter(|string| string.starts_with("./") || string.starts_with("../"));
+    relative.map(|path| resolve(file, path)).collect()
+}
+
+/// Resolves a path relative to the directory of `file`.
+fn resolve(file: &str, relative: &str) -> String {
+    let mut path = Vec::from_iter(file.split('/'));
+    path.pop();
+    for part in relative.split('/') {
+        match part {
+            "." => {}
+            ".." => drop(path.pop()),
+            name => path.push(name),
+        }
+    }
+    path.join("/")
 }
 
 #[test]
@@ -92,12 +95,13 @@ fn no_name_or_import_of_the_project_depends_on_case() -> std::io::Result<()> {
         };
         all.push((name, text));
     }
+
     assert!(
         all.iter()
             .any(|(name, text)| !relative_paths(name, text).is_empty())
     );
     let all = Vec::from_iter(all.iter().map(|(name, text)| (&**name, &**text)));
-    assert_eq!(faults(&all), [""; 0]);
+    assert_eq!(problems(&all), [""; 0]);
     Ok(())
 }
 
@@ -120,5 +124,5 @@ fn each_kind_of_fault_is_found() {
         "ui/a.ts names app/panel.svelte, and may get app/Panel.svelte",
         "ui/a.ts names ui/B, and may get ui/b.ts",
     ];
-    assert_eq!(faults(&files), expected);
+    assert_eq!(problems(&files), expected);
 }

@@ -16,7 +16,7 @@ const SERVER: &str = "flotilla";
 /// other projects.
 const PUBLISHED: &str = "flotilla-server";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// The folder in which the server's build script looks for the page.
+/// The folder in which the server's build script looks for the playground.
 const PAGE: &str = "server/page";
 
 pub(crate) fn run(sh: &Shell) -> Result<()> {
@@ -165,6 +165,7 @@ fn install(sh: &Shell, names: &[String], target: &Path) -> Result<PathBuf> {
         }
     }
     sh.write_file(".cargo/config.toml", config)?;
+
     let server = format!("{PUBLISHED}-{VERSION}");
     // Enters the unpacked crates in the lock file. All other versions stay as they were packaged.
     cmd!(
@@ -172,6 +173,7 @@ fn install(sh: &Shell, names: &[String], target: &Path) -> Result<PathBuf> {
         "cargo update --workspace --manifest-path {server}/Cargo.toml"
     )
     .run()?;
+
     let flags = ["--locked", "--debug", "--root", ".", "--target-dir"];
     cmd!(sh, "cargo install --path {server} {flags...} {target}").run()?;
     Ok(sh.current_dir().join("bin").join(SERVER))

@@ -23,7 +23,7 @@ pub(crate) struct Plan {
     quick: bool,
     /// Names the stages to run, whatever the other options leave out.
     only: Vec<String>,
-    /// The part of the page's tests to run, like `1/2`.
+    /// The part of the playground's tests to run, like `1/2`.
     pub(crate) shard: Option<String>,
 }
 

@@ -1,4 +1,5 @@
-//! `cargo xtask play`: serves the page as soon as it can, and builds the published one behind it.
+//! `cargo xtask play`: serves the playground as soon as it can, and builds the published one behind
+//! it.
 
 use std::io::{self, BufRead, BufReader, Read};
 use std::net::TcpListener;
@@ -129,8 +130,8 @@ fn switch_to_published(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// Builds the site and the server, and runs three real servers that the page shows, until Ctrl-C.
-/// They read the site only at their start, so it can't be replaced later.
+/// Builds the site and the server, and runs three real servers that the playground shows, until
+/// Ctrl-C. They read the site only at their start, so it can't be replaced later.
 pub(crate) fn run_real(sh: &Shell, options: &Options) -> Result<()> {
     let folder = if options.fast {
         site::build_into(sh, Core::Unoptimized, SITE)?;

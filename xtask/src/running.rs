@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 
 /// How long the program may take to start or to answer on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A running `flotilla`, which is killed on drop. The servers of `flotilla dev` stop when it ends.
 pub(crate) struct Running {
@@ -38,7 +38,7 @@ impl Running {
         loop {
             let line = self
                 .lines
-                .recv_timeout(PATIENCE.saturating_sub(began.elapsed()));
+                .recv_timeout(TIMEOUT.saturating_sub(began.elapsed()));
             let line = line.with_context(|| format!("the program did not say \"{words}\""))?;
             if let Some((_, rest)) = line.split_once(words) {
                 return Ok(rest.to_owned());
@@ -57,7 +57,7 @@ impl Drop for Running {
 pub(crate) fn wait_until(what: &str, is_true: impl Fn() -> bool) -> Result<()> {
     let began = Instant::now();
     while !is_true() {
-        ensure!(began.elapsed() < PATIENCE, "timed out waiting until {what}");
+        ensure!(began.elapsed() < TIMEOUT, "timed out waiting until {what}");
         thread::sleep(Duration::from_millis(100));
     }
     Ok(())
@@ -79,7 +79,7 @@ pub(crate) fn ask_redis(port: u16, command: &str, expected: &str) -> Result<()> 
 
 pub(crate) fn ask(port: u16, request: &str, expected: &str) -> Result<()> {
     let mut socket = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
-    socket.set_read_timeout(Some(PATIENCE))?;
+    socket.set_read_timeout(Some(TIMEOUT))?;
     socket.write_all(request.as_bytes())?;
     let mut reply = String::new();
     socket.read_to_string(&mut reply)?;

@@ -7,7 +7,7 @@ use crate::files;
 
 /// The extensions of the files that are hashed. Editors and file managers leave files with other
 /// endings.
-const ENDINGS: [&str; 3] = [".rs", ".toml", ".txt"];
+const EXTENSIONS: [&str; 3] = [".rs", ".toml", ".txt"];
 
 /// A hash of the files below `folder`. It has 40 bits, since a scenario's seed has at most 53.
 pub(crate) fn of(folder: &Path) -> io::Result<u64> {
@@ -15,7 +15,7 @@ pub(crate) fn of(folder: &Path) -> io::Result<u64> {
     let mut hash: u64 = 0xcbf2_9ce4_8422_2325;
     for name in files::below(folder)? {
         let is_hidden = name.split('/').any(|part| part.starts_with('.'));
-        if !is_hidden && ENDINGS.iter().any(|ending| name.ends_with(ending)) {
+        if !is_hidden && EXTENSIONS.iter().any(|ending| name.ends_with(ending)) {
             let bytes = name.bytes().chain(fs::read(folder.join(&name))?);
             // On Windows, an editor may add a carriage return to each line.
             for byte in bytes.filter(|byte| *byte != b'\r') {

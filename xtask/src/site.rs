@@ -1,4 +1,4 @@
-//! Builds the page: the core as wasm, its JavaScript bindings, and the site around them.
+//! Builds the playground: the core as wasm, its JavaScript bindings, and the site around them.
 
 use std::env;
 use std::fs::File;
@@ -105,7 +105,11 @@ fn source_digest(sh: &Shell) -> Result<String> {
     for top in SOURCE {
         let path = sh.current_dir().join(top);
         if path.is_dir() {
-            names.extend(files::below(&path)?.iter().map(|it| format!("{top}/{it}")))
+            names.extend(
+                files::below(&path)?
+                    .iter()
+                    .map(|name| format!("{top}/{name}")),
+            )
         } else {
             names.push(top.to_owned())
         }
@@ -120,8 +124,8 @@ fn source_digest(sh: &Shell) -> Result<String> {
     Ok(hash.finish().to_string())
 }
 
-/// Compiles the core and puts its bindings where the page imports them. Returns a lock, which keeps
-/// other commands from replacing them.
+/// Compiles the core and puts its bindings where the playground imports them. Returns a lock, which
+/// keeps other commands from replacing them.
 pub(crate) fn bindings(sh: &Shell, core: Core) -> Result<File> {
     install::wasm_target(sh)?;
     let (compiled, bindgen) = thread::scope(|scope| {

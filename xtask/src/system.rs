@@ -110,10 +110,10 @@ pub(crate) const PROTOC: Need = Need {
     },
 };
 
-/// Debian's package with the fonts that the page's tests expect.
+/// Debian's package with the fonts that the playground's tests expect.
 pub(crate) const FONTS: &str = "fonts-liberation";
 
-/// The variable that names the browser for the page's tests.
+/// The variable that names the browser for the playground's tests.
 pub(crate) const CHROMIUM_PATH: &str = "CHROMIUM_PATH";
 
 pub(crate) const CHROMIUM: Need = Need {
@@ -191,7 +191,9 @@ fn application(file: &str) -> Option<PathBuf> {
     let windows = ["ProgramFiles", "ProgramFiles(x86)", "LOCALAPPDATA"];
     let windows = windows.map(|name| env::var_os(name).map(PathBuf::from));
     let folders = macos.into_iter().chain(windows).flatten();
-    folders.map(|it| it.join(file)).find(|it| it.is_file())
+    folders
+        .map(|folder| folder.join(file))
+        .find(|path| path.is_file())
 }
 
 pub(crate) fn chromedriver() -> Result<PathBuf> {
@@ -310,7 +312,7 @@ impl System {
     }
 }
 
-/// Tells whether this version of Node.js can build the page. The build loads ES modules with
+/// Tells whether this version of Node.js can build the playground. The build loads ES modules with
 /// `require`, which Node.js 21 and 22.0 to 22.11 can't.
 fn builds_the_page(node: &str) -> bool {
     is_at_least(node, [22, 12]) || (is_at_least(node, [20, 19]) && !is_at_least(node, [21, 0]))
@@ -319,7 +321,9 @@ fn builds_the_page(node: &str) -> bool {
 /// Compares a version like `v20.19.1` or `3.11.2` with a major and a minor number.
 fn is_at_least(version: &str, least: [u32; 2]) -> bool {
     let numbers = version.trim_start_matches('v').split('.');
-    numbers.map_while(|it| it.parse::<u32>().ok()).ge(least)
+    numbers
+        .map_while(|number| number.parse::<u32>().ok())
+        .ge(least)
 }
 
 #[cfg(test)]

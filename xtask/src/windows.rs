@@ -130,7 +130,7 @@ fn wait_for_data(port: u16) -> Result<()> {
 /// trials look for.
 fn try_dev(sh: &Shell) -> Result<()> {
     let port = free_port()?;
-    // An empty page is enough to make `dev` accept the requests of the page's buttons.
+    // An empty page is enough to make `dev` accept the requests of the playground's buttons.
     sh.write_file("page/index.html", "")?;
     let dev = Running::start(dev_command(sh, port)?.args(["--page", "page"]))?;
     let process = dev.wait_for("n2 | is process ")?;
@@ -154,8 +154,8 @@ fn try_dev(sh: &Shell) -> Result<()> {
     kill_dev(sh, dev, port)
 }
 
-/// Tries the page's buttons Pause and Resume, and leaves n1 paused. `page` is the end of the page's
-/// address, from its port on.
+/// Tries the playground's buttons Pause and Resume, and leaves n1 paused. `page` is the end of the
+/// playground's address, from its port on.
 fn try_pause(page: &str, port: u16) -> Result<()> {
     let (page, token) = page.split_once("/#live=").context("no token was printed")?;
     let click = |button| {
@@ -174,6 +174,7 @@ fn try_pause(page: &str, port: u16) -> Result<()> {
         click("pause")?;
         wait_until("n1 is paused", || is_silent().unwrap_or(false))
     };
+
     // Windows counts how often a process was paused, but one Resume must be enough.
     pause()?;
     pause()?;
@@ -217,7 +218,9 @@ fn try_server_that_cant_run(sh: &Shell) -> Result<()> {
 
 fn try_fingerprint(sh: &Shell, tests: &Path) -> Result<()> {
     let all = sh.read_file(tests.join("fingerprints.txt"))?;
-    let expected = all.lines().find_map(|it| it.strip_prefix("cache-aside "));
+    let expected = all
+        .lines()
+        .find_map(|line| line.strip_prefix("cache-aside "));
     let expected = expected.context("the scenario has no fingerprint")?;
     sh.copy_file(tests.join("scenarios/cache-aside.toml"), "scenario.toml")?;
     let run = cmd!(sh, "wine flotilla-tools run scenario.toml");
