@@ -186,6 +186,7 @@ mod processes {
             .stdout(Stdio::null())
             .spawn()
             .expect("it starts");
+
         let files = || {
             fs::read_dir(temporary.path(""))
                 .expect("it is there")
@@ -193,7 +194,9 @@ mod processes {
         };
         wait_until("the server hangs", || ids(&folder).len() == 2);
         assert_eq!(files(), 1);
+
         tool.kill().and_then(|()| tool.wait()).expect("it ends");
+
         wait_for_their_end(&folder);
         wait_until("its folder is removed", || files() == 0);
     }

@@ -92,11 +92,13 @@ fn a_starter_overwrites_nothing() {
 fn the_manual_has_every_name_that_can_be_left_out() {
     let ended = Folder::new().run("--without progres", &[SERVER]);
     ended.says(2, &["did you mean `progress`?"]);
+
     let lists = ended.text.lines().filter_map(|line| {
         line.strip_prefix("Checks: ")
             .or(line.strip_prefix("Faults: "))
     });
     let names = Vec::from_iter(lists.flat_map(|list| list.split(", ")));
+
     assert_eq!(names.len(), 15 + 7);
     for name in names {
         assert!(
@@ -123,6 +125,7 @@ fn a_trace_gets_no_verdict_in_doubt_and_cannot_forge_one() {
         );
         ended
     };
+
     let leads =
         r#"{"at":2,"node":"b@","do":"receive","id":1,"term":1,"role":"leader","notes":["@"]}"#;
     check(leads).says(1, &["A term has two leaders: "]);

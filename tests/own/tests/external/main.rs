@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const MISTAKE: &str = "        self.log = self.log[:prev] + entries\n";
-const MEND: &str = "        for index, entry in enumerate(entries, prev + 1):
+const FIX: &str = "        for index, entry in enumerate(entries, prev + 1):
             if index > len(self.log) or self.term_at(index) != entry[0]:
                 self.log[index - 1:] = [entry]
 ";
@@ -42,6 +42,7 @@ fn the_python_starter_fails_until_it_is_mended() {
     folder
         .run("--new python", &[])
         .says(0, &["python3 raft.py"]);
+
     let failure = folder.json("--runs 20", &program)["failure"].take();
     assert!(
         failure["rule"]
@@ -49,7 +50,8 @@ fn the_python_starter_fails_until_it_is_mended() {
             .is_some_and(|rule| rule.contains("only entries that conflict")),
         "{failure:#}"
     );
-    replace(&folder.path("raft.py"), MISTAKE, MEND);
+
+    replace(&folder.path("raft.py"), MISTAKE, FIX);
     let again = format!(
         "--again {} --runs 1",
         failure["file"].as_str().expect("it has a file")
@@ -83,12 +85,14 @@ fn the_harness_of_the_manual_prints_a_trace() {
         .and_then(|rest| rest.split("```").next());
     fs::write(folder.path("harness.py"), harness.expect("it is there")).expect("it can be written");
     folder.run("--new python", &[]).says(0, &[]);
+
     let output = Command::new("python3")
         .arg(folder.path("harness.py"))
         .output()
         .expect("there is Python");
     assert!(output.status.success(), "{output:?}");
     fs::write(folder.path("test.log"), output.stdout).expect("it can be written");
+
     folder
         .run("--trace test.log", &[])
         .says(1, &["13 of 15 checks", "only entries that conflict"]);
@@ -105,6 +109,7 @@ fn pysyncobj_forgets_its_term_until_release_0_3_17() {
             &["env", &path, "python3", &server.to_string_lossy()],
         )
     };
+
     test("0.3.15").says(1, &["restarts", "stores its term, its vote and its log"]);
     test("0.3.17").says(0, &["Survived 5 runs"]);
 }
@@ -114,7 +119,6 @@ fn a_raft_with_goroutines_runs_in_the_adapter() {
     let folder = Folder::new();
     folder.run("--new go-6.5840", &[]).says(0, &["go build"]);
     let module = folder.path("raft-6.5840");
-    let installed = in_project("target/tools/go/bin/go");
     for file in ["raft.go", "flotilla.go"] {
         fs::copy(
             in_project("tests/own/go").join(file),
@@ -122,26 +126,11 @@ fn a_raft_with_goroutines_runs_in_the_adapter() {
         )
         .expect("it is there");
     }
-    let build = || {
-        let mut go = Command::new(if installed.exists() {
-            &installed
-        } else {
-            Path::new("go")
-        });
-        let built = go
-            .args(["build", "-o", "server", "."])
-            .env("CGO_ENABLED", "0")
-            .current_dir(&module)
-            .output();
-        assert!(
-            built.as_ref().is_ok_and(|built| built.status.success()),
-            "it needs Go 1.25: {built:?}"
-        );
-    };
+
     // Go orders goroutines that wake at the same moment at random, so only the verdicts are
     // certain.
     let program = ["raft-6.5840/server"];
-    build();
+    go_build(&module);
     folder
         .run("--runs 5", &program)
         .says(0, &["All 15 checks can run", "Survived 5 runs"]);
@@ -174,16 +163,35 @@ fn a_raft_with_goroutines_runs_in_the_adapter() {
     ];
     for (right, wrong, code, parts) in cases {
         replace(&source, right, wrong);
-        build();
+        go_build(&module);
         folder.run("--runs 0", &program).says(code, parts);
         replace(&source, wrong, right);
     }
 
     let vote = "rf.votedFor, reply.Success = args.Candidate, true\n";
     replace(&source, &format!("{vote}\t\trf.persist()\n"), vote);
-    build();
+    go_build(&module);
     folder.run("--runs 200", &program).says(
         1,
         &["All 15 checks can run", "A vote is forgotten", "restarts"],
+    );
+}
+
+/// Builds the Go module as `server`, preferring the project's own Go toolchain.
+fn go_build(module: &Path) {
+    let installed = in_project("target/tools/go/bin/go");
+    let mut go = Command::new(if installed.exists() {
+        &installed
+    } else {
+        Path::new("go")
+    });
+    let built = go
+        .args(["build", "-o", "server", "."])
+        .env("CGO_ENABLED", "0")
+        .current_dir(module)
+        .output();
+    assert!(
+        built.as_ref().is_ok_and(|built| built.status.success()),
+        "it needs Go 1.25: {built:?}"
     );
 }

@@ -79,14 +79,16 @@ impl Host {
         let members = Arc::new(Membership::of_voters(&Vec::from_iter(
             start.nodes.iter().map(|name| id(name)),
         )));
+        let has_snapshot = disk.base != Position::ZERO;
         let restored = Restored {
             bootstrap: Membership::clone(&members),
             term: disk.term,
             vote: disk.vote,
-            snapshot: (disk.base != Position::ZERO).then(|| snapshot(disk.base, &members)),
+            snapshot: has_snapshot.then(|| snapshot(disk.base, &members)),
             entries: disk.entries.clone(),
             ..Restored::default()
         };
+
         let config = Config {
             trailing_entries: 2,
             snapshot_chunk_bytes: 8,
@@ -95,6 +97,7 @@ impl Host {
         let setup = (Arc::new(config), start.random.to_bits());
         let mut raft = Raft::new(id(&start.node), setup, restored, Instant(start.now * 1_000));
         raft.set_level(Level::NEWEST);
+
         let apply = vec![json!([disk.base.index])];
         Host {
             raft,
@@ -106,7 +109,7 @@ impl Host {
         }
     }
 
-    fn carry_out(&mut self, now: Instant, mut out: Output) {
+    fn handle_output(&mut self, now: Instant, mut out: Output) {
         loop {
             let mut next = Output::default();
             assert_eq!(out.conflict, None);
@@ -161,6 +164,10 @@ impl Host {
             Role::Leader(leader) => ("leader", &leader.progress[..]),
         };
         let entries = log.range(log.base().index, log.last().index);
+        let matched = progress
+            .iter()
+            .map(|peer| (peer.node.to_string(), peer.matched.0));
+
         json!({
             "send": std::mem::take(&mut self.send),
             "apply": std::mem::take(&mut self.apply),
@@ -171,7 +178,7 @@ impl Host {
             "commit": raft.commit(),
             "base": [log.base().index, log.base().term],
             "log": Value::from_iter(entries.map(|entry| json!([entry.position.term, command(entry)]))),
-            "match": Value::from_iter(progress.iter().map(|one| (one.node.to_string(), one.matched.0))),
+            "match": Value::from_iter(matched),
         })
     }
 }
@@ -181,6 +188,7 @@ impl Server for Host {
         let now = Instant(input.now * 1_000);
         let mut out = Output::default();
         let records = self.raft.records_issued();
+
         match input.action {
             Action::Start => {}
             Action::Wake => self.raft.handle_deadline(now, &mut out),
@@ -196,7 +204,8 @@ impl Server for Host {
                 &mut out,
             )),
         }
-        self.carry_out(now, out);
+        self.handle_output(now, out);
+
         let mut answer = self.answer();
         if self.raft.records_issued() > records {
             answer["store"] = json!(self.disk);

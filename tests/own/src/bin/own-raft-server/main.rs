@@ -90,7 +90,8 @@ fn main() -> io::Result<()> {
             .as_mut()
             .expect("the first input is a start")
             .step(&input);
-        (answer["done"], answer["reusable"]) = (true.into(), true.into());
+        answer["done"] = true.into();
+        answer["reusable"] = true.into();
         quirks
             .iter()
             .for_each(|quirk| quirk.after(&input, &mut answer));

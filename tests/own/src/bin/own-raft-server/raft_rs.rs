@@ -125,6 +125,7 @@ impl Host {
             self.node.tick();
             self.ticked_at += TICK_MILLIS;
         }
+
         // Errors are ignored: the crate refuses a proposal, also a forwarded one, if it knows no
         // leader.
         if input.action == Action::Propose {
@@ -133,20 +134,22 @@ impl Host {
             let bytes: Vec<u8> = serde_json::from_value(input.body["bytes"].clone())?;
             drop(self.node.step(Message::parse_from_bytes(&bytes)?));
         }
+
         while self.node.has_ready() {
-            self.carry_out()?;
+            self.handle_ready()?;
         }
         self.compact()?;
         self.answer()
     }
 
-    fn carry_out(&mut self) -> Result<()> {
+    fn handle_ready(&mut self) -> Result<()> {
         let mut ready = self.node.ready();
         let storage = self.node.store().clone();
         let mut messages = ready.take_messages();
         if !ready.snapshot().is_empty() {
             let covers = ready.snapshot().get_metadata();
-            (self.base, self.applied) = ((covers.index, covers.term), covers.index);
+            self.base = (covers.index, covers.term);
+            self.applied = covers.index;
             self.apply.push(json!([covers.index]));
             storage.wl().apply_snapshot(ready.snapshot().clone())?;
         }
@@ -210,6 +213,7 @@ impl Host {
         );
         let raft = &self.node.raft;
         let stored = self.node.store().rl().hard_state().clone();
+
         // The crate sends to its followers in the order of a hash table.
         self.send.sort_by_key(|sent| sent["to"].to_string());
         Ok(json!({

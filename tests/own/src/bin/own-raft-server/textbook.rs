@@ -133,7 +133,8 @@ impl Raft {
     fn start_election(&mut self) {
         self.state.term += 1;
         self.state.vote = Some(self.name.clone());
-        (self.role, self.votes) = (Role::Candidate, vec![self.name.clone()]);
+        self.role = Role::Candidate;
+        self.votes = vec![self.name.clone()];
         self.reset_election_timer();
         let last = self.last();
         let last_term = self.term_at(self.last()).unwrap_or(0);
@@ -147,7 +148,9 @@ impl Raft {
             if self.role == Role::Leader {
                 self.reset_election_timer();
             }
-            (self.state.term, self.state.vote, self.role) = (term, None, Role::Follower);
+            self.state.term = term;
+            self.state.vote = None;
+            self.role = Role::Follower;
         }
 
         let is_current = term == self.state.term;
@@ -169,7 +172,7 @@ impl Raft {
                 commit,
             } if follows => {
                 self.follow(entries.is_empty());
-                let response = self.on_append((prev, prev_term), entries, commit);
+                let response = self.on_append(prev, prev_term, entries, commit);
                 self.send(from, &response);
             }
             Body::Snapshot { base } if is_current => {
@@ -258,7 +261,8 @@ impl Raft {
 
     fn on_append(
         &mut self,
-        (prev, prev_term): (usize, u64),
+        prev: usize,
+        prev_term: u64,
         entries: Vec<Entry>,
         commit: usize,
     ) -> Body {
@@ -313,7 +317,9 @@ impl Raft {
         } else {
             self.state.log.clear()
         }
-        (self.state.base, self.commit, self.applied) = (base, base.0, base.0);
+        self.state.base = base;
+        self.commit = base.0;
+        self.applied = base.0;
         self.apply.push(json!([base.0]));
     }
 
@@ -351,6 +357,7 @@ impl Raft {
         if self.role != Role::Leader {
             return;
         }
+
         let known = self.matched[follower];
         if !success {
             if known < index && index < self.next[follower] && !self.has(Mistake::NeverGoesBack) {
@@ -360,6 +367,7 @@ impl Raft {
             }
             return;
         }
+
         let matched = if self.has(Mistake::MatchFromOwnLog) {
             self.last()
         } else {
@@ -367,6 +375,7 @@ impl Raft {
         };
         self.matched.insert(follower.into(), matched);
         self.next.insert(follower.into(), matched + 1);
+
         let mut stored = Vec::from_iter(self.matched.values().copied().chain([self.last()]));
         stored.sort_unstable();
         let index = stored
@@ -407,16 +416,19 @@ impl Raft {
                 && self.role != Role::Leader
                 && state.term == self.on_disk.term
         };
-        (state != self.on_disk && !is_skipped).then(|| {
-            self.on_disk = state;
-            &self.on_disk
-        })
+        if state == self.on_disk || is_skipped {
+            return None;
+        }
+
+        self.on_disk = state;
+        Some(&self.on_disk)
     }
 }
 
 impl Server for Raft {
     fn step(&mut self, input: &Input) -> Value {
-        (self.now, self.random) = (input.now, input.random);
+        self.now = input.now;
+        self.random = input.random;
         match (input.action, self.role) {
             (Action::Start, _) => self.reset_election_timer(),
             (Action::Wake, _) if self.now < self.wake => {}
@@ -448,8 +460,10 @@ impl Server for Raft {
         }
         answer["send"] = std::mem::take(&mut self.outbox).into();
         answer["apply"] = std::mem::take(&mut self.apply).into();
-        (answer["role"], answer["commit"]) = (json!(self.role), json!(self.commit));
-        (answer["wake"], answer["match"]) = (json!(self.wake), json!(self.matched));
+        answer["role"] = json!(self.role);
+        answer["commit"] = json!(self.commit);
+        answer["wake"] = json!(self.wake);
+        answer["match"] = json!(self.matched);
         answer
     }
 }
