@@ -22,7 +22,7 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
     if matches!(content, Content::Operations(_)) {
         flags.warn_if_given(
             &["failed_cas", "nil_read"],
-            "it is only for Jepsen's events",
+            "it applies only to Jepsen histories",
         );
         if let Some([line, next]) = history.overlap_of_one_client() {
             warn(&format!(
@@ -35,7 +35,7 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
     let found = match kv::check(&history.calls) {
         Ok(found) => found,
         Err(TooManyOrders) => bail!(
-            "undecided: too many operations have no answer, or overlap; check a shorter part of {name}"
+            "undecided: too many operations overlap or have no reply; check a shorter part of {name}"
         ),
     };
 
@@ -45,12 +45,12 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
             !kv::check(calls).is_ok_and(|other| other.is_some() == found.is_some())
         })
     {
-        bail!("the verdict depends on what {name} means: {}", doubt.why);
+        bail!("no verdict, because {name} is ambiguous: {}", doubt.why);
     }
 
     let verdict = match &found {
         None => format!(
-            "{} One order explains all answers: {}.\n",
+            "{} One order explains all replies: {}.\n",
             style("Linearizable.").green(),
             size(&history)
         ),
@@ -65,7 +65,7 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
         let verdict = match (kv::check(&other.calls), &found) {
             (Ok(None), Some(_)) => "it is linearizable",
             (Ok(Some(_)), None) => "it is not linearizable",
-            (Err(TooManyOrders), _) => "the search takes too long",
+            (Err(TooManyOrders), _) => "the search limit is reached",
             (Ok(_), _) => return None,
         };
         Some(format!("With `{reading}`, {verdict}. {why}\n"))
@@ -77,8 +77,8 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
 
 /// The readings of other checkers that could give the opposite verdict, each with what it assumes.
 fn other_readings(chosen: &Reading, found: Option<&Contradiction>) -> Vec<(Reading, String)> {
-    const CAS: &str = "For Jepsen, a failed cas only did not take place; for porcupine, it proves that the value differed.";
-    const NIL: &str = "For Knossos, a read of nil fits every value.";
+    const CAS: &str = "In Jepsen, a failed cas simply had no effect; in Porcupine, it proves that the value differed.";
+    const NIL: &str = "In Knossos, a read of nil matches any value.";
     const ZERO: &str = "Many tests start their registers at 0.";
 
     let with = |failed_cas, nil_read, initial: Option<&str>| Reading {
@@ -121,23 +121,23 @@ fn size(history: &History) -> String {
 fn explain(history: &History, found: &Contradiction) -> String {
     let key = found.calls.first().map(|place| &history.calls[*place].key);
     let key = key.filter(|key| !key.is_empty());
-    let key = key.map_or(String::new(), |key| format!(" about key {}", one_line(key)));
+    let key = key.map_or(String::new(), |key| format!(" for key {}", one_line(key)));
     let answers = match found.calls.len() {
-        1 => "this answer".into(),
-        count => format!("these {count} answers"),
+        1 => "this reply".into(),
+        count => format!("these {count} replies"),
     };
 
     let mut lines = vec![format!(
-        "{} No order explains {answers}{key}, whatever the other answers were:\n",
+        "{} No order explains {answers}{key}, regardless of the other replies:\n",
         style("Not linearizable.").red(),
     )];
     let omitted = found.calls.len().saturating_sub(MAX_ROWS);
     if omitted > 0 {
-        lines.push(format!("  {omitted} earlier answers, and"));
+        lines.push(format!("  {omitted} earlier replies, and"));
     }
     lines.extend(rows(history, &found.calls[omitted..]));
     lines.push(
-        "\nEach operation takes effect at one moment between its request (├) and its answer (┤).\n"
+        "\nEach operation takes effect atomically between its request (├) and its reply (┤).\n"
             .into(),
     );
     lines.join("\n")
@@ -235,7 +235,7 @@ fn describe_call(call: &Call, hidden: &str, quote: &str) -> String {
         Some(Answer::Changed(true)) => "changed".into(),
         Some(Answer::Changed(false)) => "not changed".into(),
         Some(Answer::Number(number)) => number.to_string(),
-        None => "no answer".into(),
+        None => "no reply".into(),
     };
     format!("{operation}: {answer}")
 }

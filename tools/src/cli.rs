@@ -14,12 +14,12 @@ use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::path::PathBuf;
 
-/// Simulate Flotilla's clusters, grade exercises, check a history, or test your own Raft
+/// Simulate Flotilla clusters, grade exercises, check a history, or test your own Raft
 #[derive(Debug, Parser)]
 #[command(
     version,
     max_term_width = 100,
-    after_help = "The program `flotilla` serves the page, and runs and operates real servers."
+    after_help = "Use `flotilla` to serve the playground, and to run and operate real servers."
 )]
 pub struct Cli {
     #[command(subcommand)]
@@ -28,68 +28,110 @@ pub struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Try random runs until a check fails, then shrink that run
+    /// Run randomized simulations until an invariant is violated, then shrink the failing run
     ///
-    /// Exit code 0: all passed. 1: a failure was found, or required coverage is missing. 2: wrong
-    /// command line.
+    /// Exit status: 0 if all runs passed, 1 if a run failed or required coverage is missing, 2 on a
+    /// usage error.
+    #[command(after_help = examples(&[
+        "sweep --seeds 0..100",
+        "sweep --seeds 0..1000 --mode flaky-network --shard 2/8",
+    ]))]
     Sweep(SweepArgs),
-    /// Try random runs with each injected bug until a check catches it
+    /// Verify that the invariants catch each injected bug (mutation testing)
     ///
-    /// Exit code 0: all were caught. 1: some were missed. 2: wrong command line.
+    /// Exit status: 0 if all bugs were caught, 1 if any was missed, 2 on a usage error.
+    #[command(after_help = examples(&["mutants votes-twice"]))]
     Mutants(MutantsArgs),
-    /// Run one cluster for days of simulated time, in constant memory
+    /// Soak-test one cluster for days of simulated time, in constant memory
     ///
-    /// Exit code 0: all checks passed, and the cluster became idle. 1: a failure. 2: wrong command
-    /// line.
+    /// Exit status: 0 if all invariants held and the cluster became idle, 1 on a failure, 2 on a
+    /// usage error.
+    #[command(after_help = examples(&["long --hours 1 --servers 3 --fault-every 10s"]))]
     Long(LongArgs),
-    /// Run one scenario file and print what happens
+    /// Simulate a scenario file and print its events
     ///
-    /// Exit code 0: all expectations are met, and no other check failed. 1: a failure. 2: the file
-    /// can't be read.
+    /// Exit status: 0 if all expectations are met and no invariant is violated unexpectedly, 1 on a
+    /// failure, 2 if the file can't be read.
+    #[command(after_help = examples(&["run leader-crash.toml --tell detail"]))]
     Run(RunArgs),
-    /// Print the incidents of a recording or a scenario, the worst first
+    /// List the incidents in a recording or a scenario, most severe first
     ///
-    /// Exit code 0: it was printed. 2: the file can't be read.
+    /// Exit status: 0 on success, 2 if the file can't be read.
+    #[command(after_help = examples(&["summary leader-crash.toml"]))]
     Summary(SummaryArgs),
-    /// Run a scenario or the incident of a recording in two variants, 20 seeds each, and print what
-    /// differs
+    /// Compare two variants (A and B) of a scenario or a recorded incident, over 20 seeds each
     ///
-    /// Exit code 0: it was printed. 2: the file can't be read, or a setting is wrong.
+    /// Exit status: 0 on success, 2 if the file can't be read or a setting is invalid.
+    #[command(after_help = examples(&[
+        "compare leader-crash.toml --both load=steady --set nodes=5",
+    ]))]
     Compare(CompareArgs),
-    /// Print what a server's data directory contains, without changing it
+    /// Show the contents of a server's data directory, without modifying it
     ///
-    /// Exit code 0: the data is sound. 1: it is damaged, or can't be trusted. 2: it can't be read,
-    /// or is no data directory.
+    /// Exit status: 0 if the data is intact, 1 if it is corrupt or can't be trusted, 2 if the path
+    /// can't be read or is not a data directory.
+    #[command(after_help = examples(&["inspect /var/lib/flotilla --verify"]))]
     Inspect(InspectArgs),
-    /// Say whether a history of any key-value store is linearizable
+    /// Check whether a history from any key-value store is linearizable
     ///
-    /// Exit code 0: it is. 1: some answers contradict each other. 2: the file can't be read, its
-    /// meaning is in doubt, or the search takes too long.
+    /// Exit status: 0 if it is linearizable, 1 if it is not, 2 if the file is unreadable or
+    /// ambiguous, or the search limit is reached.
+    #[command(after_help = examples(&[
+        "check-history operations.jsonl",
+        "check-history history.edn --initial 0",
+    ]))]
     CheckHistory(CheckHistoryArgs),
-    /// Say whether Raft can produce some logs, who can win, and which entries are safe
+    /// Analyze Raft logs: whether they can occur, who can win an election, and which entries are
+    /// safe
     ///
-    /// Exit code 0: the answers were printed, also for impossible logs. 2: the file can't be read,
-    /// or its meaning is in doubt.
+    /// Exit status: 0 on success, even if the logs are impossible, 2 if the file is unreadable or
+    /// ambiguous.
+    #[command(after_help = examples(&["logs logs.txt --json"]))]
     Logs(LogsArgs),
-    /// Replay the students' answers against your copy of an exercise, and print their points
+    /// Grade students' submissions by replaying them against your copy of an exercise
     ///
-    /// Exit code 0: every answer was graded, right or wrong. 1: some could not be graded. 2: the
-    /// exercise or the folder can't be read.
+    /// Exit status: 0 if every submission was graded, whether right or wrong, 1 if some could not
+    /// be graded, 2 if the exercise or the directory can't be read.
+    #[command(after_help = examples(&["grade homework.toml answers --csv grades.csv"]))]
     Grade(GradeArgs),
-    /// Run your own Raft, in any language, as a cluster with faults, and shrink its first failure
+    /// Test your own Raft, in any language, under injected faults, and shrink its first failure
     ///
-    /// Exit code 0: it survived. 1: it failed. 2: the program or the file can't be used.
+    /// Exit status: 0 if no failure was found, 1 on a failure, 2 if the program or the file can't
+    /// be used.
+    #[command(after_help = examples(&[
+        "test-raft --new python",
+        "test-raft --runs 100 -- python3 raft.py",
+        "test-raft --trace test.log",
+    ]) + &protocol_hint())]
     TestRaft(TestRaftArgs),
-    /// Print the script with which a shell completes commands and flags
+    /// Print a shell completion script
+    #[command(after_help = examples(&["completions bash"]))]
     Completions {
         /// The shell that will load the script
         shell: Shell,
     },
     /// Write a man page for each command
+    #[command(after_help = examples(&["man ~/.local/share/man/man1"]))]
     Man {
-        /// The folder for the pages, like ~/.local/share/man/man1
+        /// The output directory
         dir: PathBuf,
     },
+}
+
+/// Formats the examples that end a subcommand's help. Each is given without the program's name.
+fn examples(commands: &[&str]) -> String {
+    let mut text = String::from("Examples:");
+    for command in commands {
+        text += &format!("\n  flotilla-tools {command}");
+    }
+    text
+}
+
+fn protocol_hint() -> String {
+    format!(
+        "\n\nThe protocol is described in {}.",
+        crate::address::protocol()
+    )
 }
 
 /// The parsed command line, which knows whether a flag was typed or has its default.
@@ -114,97 +156,96 @@ impl Flags {
 
 #[derive(Debug, Args)]
 pub struct GradeArgs {
-    /// Your own copy of the exercise, with the right answers
+    /// Your own copy of the exercise, with the correct answers
     pub exercise: PathBuf,
-    /// The students' .toml files, also in folders within it
+    /// The directory of the students' .toml files, searched recursively
     pub folder: PathBuf,
-    /// Also write the table to this file, for a spreadsheet
+    /// Also write the grades to this CSV file
     #[arg(long, value_name = "FILE")]
     pub csv: Option<PathBuf>,
-    /// A run that takes more steps misses the goals
+    /// The step limit per run. A submission that exceeds it fails the goals
     #[arg(long, value_name = "N", default_value_t = 200_000)]
     pub max_steps: u64,
-    /// How many random runs a student's rule has to survive
+    /// The number of randomized runs that a student's rule must pass
     #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..))]
     pub rule_runs: u64,
 }
 
 #[derive(Debug, Args)]
 pub struct SweepArgs {
-    /// The seeds, from A to B-1
+    /// The range of seeds, from A to B-1
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     pub seeds: Range<u64>,
-    /// Only this kind of faults; repeat for several
+    /// Use only this fault mode (repeatable)
     #[arg(long, value_name = "MODE", value_parser = mode())]
     pub mode: Vec<RunMode>,
-    /// The highest level of the clusters of --seeds. Without it, two of three seeds have the
-    /// newest, and the others an older one
+    /// The highest feature level for the runs of --seeds. By default, two seeds in three use the
+    /// newest level, and the rest an older one
     #[arg(long, value_parser = crate::pool::read_level)]
     pub level: Option<Level>,
-    /// Also the runs in this file, which has a mode, a seed and maybe a level in each line; repeat
-    /// for several
+    /// Add the runs listed in this file, one `MODE SEED [LEVEL]` per line (repeatable)
     #[arg(long, value_name = "FILE")]
     pub also: Vec<PathBuf>,
-    /// Fail if one of the counted situations came up in no run
+    /// Fail unless every situation in the coverage report occurred at least once
     #[arg(long)]
     pub require_coverage: bool,
-    /// Only part I of N equal parts, counted from 1
+    /// Run only shard I of N, counting from 1
     #[arg(long, value_name = "I/N", value_parser = shard, default_value = "1/1")]
     pub shard: Shard,
-    /// Runs at the same time [default: one for each processor]
+    /// The number of parallel runs [default: one per CPU]
     #[arg(long, value_name = "J")]
     pub jobs: Option<NonZeroUsize>,
-    /// Print only one JSON object at the end
+    /// Print the result as a single JSON object
     #[arg(long)]
     pub json: bool,
-    /// An injected bug that all servers have; repeat for several
+    /// Inject this bug into every server (repeatable)
     #[arg(long, value_name = "NAME")]
     pub mutant: Vec<String>,
-    /// Where to write the shrunk scenario
+    /// The output directory for the shrunk scenario
     #[arg(long, value_name = "DIR", default_value = "failures")]
     pub out: PathBuf,
-    /// The page's address, for the link to the failure
+    /// The playground's URL, used in the link to the failure
     #[arg(long, value_name = "URL", default_value = crate::address::page())]
     pub page: String,
 }
 
 #[derive(Debug, Args)]
 pub struct MutantsArgs {
-    /// Only these injected bugs [default: all]
+    /// The injected bugs to test [default: all]
     #[arg(value_name = "NAME", value_parser = known_bug)]
     pub names: Vec<KnownBug>,
-    /// Seeds to try with each kind of faults
+    /// The number of seeds to try in each fault mode
     #[arg(long, value_name = "N", default_value_t = crate::mutants::SEEDS)]
     pub seeds: u64,
-    /// Runs at the same time [default: one for each processor]
+    /// The number of parallel runs [default: one per CPU]
     #[arg(long, value_name = "J")]
     pub jobs: Option<NonZeroUsize>,
-    /// Print only one JSON object at the end
+    /// Print the result as a single JSON object
     #[arg(long)]
     pub json: bool,
 }
 
 #[derive(Debug, Args)]
 pub struct LongArgs {
-    /// Simulated days
+    /// The duration in simulated days
     #[arg(long, value_name = "N", default_value_t = 7, value_parser = clap::value_parser!(u64).range(1..=7))]
     pub days: u64,
-    /// Simulated hours, instead of days
+    /// The duration in simulated hours, instead of --days
     #[arg(long, value_name = "N", conflicts_with = "days", value_parser = clap::value_parser!(u64).range(1..=168))]
     pub hours: Option<u64>,
-    /// Servers
+    /// The number of servers
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..=9))]
     pub servers: u32,
     /// Requests per second from each of the four clients
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=100))]
     pub rate: u64,
-    /// The average time between two faults, in milliseconds or with a unit
+    /// The mean time between faults, in milliseconds or with a unit
     #[arg(long, value_name = "MS", default_value_t = 5_000, value_parser = fault_every)]
     pub fault_every: u64,
-    /// The seed of all randomness
+    /// The random seed
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    /// Print only one JSON object at the end
+    /// Print the result as a single JSON object
     #[arg(long)]
     pub json: bool,
 }
@@ -213,7 +254,7 @@ fn fault_every(text: &str) -> Result<u64, &'static str> {
     let millis = units::time(&units::with_unit(text, "ms")).map(|time| time.as_micros() / 1_000);
     millis
         .filter(|millis| *millis >= 10)
-        .ok_or("write a time of at least 10ms, such as 5s")
+        .ok_or("expected a duration of at least 10ms, such as 5s")
 }
 
 impl LongArgs {
@@ -232,39 +273,40 @@ impl LongArgs {
 
 #[derive(Debug, Args)]
 pub struct SummaryArgs {
-    /// A file of `flotilla record save`, or a scenario file; `-` reads standard input
+    /// A recording from `flotilla record save`, or a scenario file; `-` reads standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// Also list the commands whose arguments or replies have this text
+    /// Also list the commands whose arguments or replies contain this string
     #[arg(long, value_name = "TEXT")]
     pub find: Option<String>,
 }
 
 #[derive(Debug, Args)]
 pub struct CompareArgs {
-    /// A scenario file, or a file of `flotilla record save`; `-` reads standard input
+    /// A scenario file, or a recording from `flotilla record save`; `-` reads standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// What B has, such as raft.election_timeout=500ms, nodes=5, reads=lease or link.n1-n2.loss=5%;
-    /// repeat for several
+    /// Change a setting in variant B, such as raft.election_timeout=500ms, nodes=5, reads=lease or
+    /// link.n1-n2.loss=5% (repeatable)
     #[arg(long, value_name = "PATH=VALUE", value_parser = setting, required_unless_present = "with")]
     pub set: Vec<SettingChange>,
-    /// What A and B both have, such as load=steady or fault=crash-leader; --set overrides it for B
+    /// Change a setting in both variants, such as load=steady or fault=crash-leader; --set
+    /// overrides it for B
     #[arg(long, value_name = "PATH=VALUE", value_parser = setting)]
     pub both: Vec<SettingChange>,
-    /// Another scenario file as B
+    /// Use this scenario file as variant B
     #[arg(long, value_name = "FILE")]
     pub with: Option<PathBuf>,
-    /// Also print the range of each measure that shows no large difference
+    /// Also print the ranges of metrics that show no large difference
     #[arg(long)]
     pub all: bool,
-    /// The incident of a recording, by its number in `summary` [default: 1]
+    /// The recorded incident to compare, as numbered by `summary` [default: 1]
     #[arg(long, value_name = "N")]
     pub incident: Option<NonZeroUsize>,
-    /// Runs at the same time [default: one for each processor]
+    /// The number of parallel runs [default: one per CPU]
     #[arg(long, value_name = "J")]
     pub jobs: Option<NonZeroUsize>,
-    /// The page's address, for the link to the comparison
+    /// The playground's URL, used in the link to the comparison
     #[arg(long, value_name = "URL", default_value = crate::address::page())]
     pub page: String,
 }
@@ -287,7 +329,7 @@ pub struct InspectArgs {
     /// Print JSON
     #[arg(long)]
     pub json: bool,
-    /// Also list the result of each file's check
+    /// Also list the verification result for each file
     #[arg(long)]
     pub verify: bool,
 }
@@ -304,8 +346,8 @@ pub struct CheckHistoryArgs {
 
 #[derive(Debug, Args)]
 pub struct LogsArgs {
-    /// A line for each server with the term of each entry, such as `S1: 1 1 2` or `S2: 1 down`, and
-    /// maybe the present term, as `term 7`; `-` reads standard input
+    /// One line per server with the term of each entry, such as `S1: 1 1 2` or `S2: 1 down`, and
+    /// optionally the current term, as `term 7`; `-` reads standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// Print only JSON: `possible` (null if undecided), `can_win` (the names of running servers)
@@ -346,13 +388,13 @@ fn mode() -> impl TypedValueParser<Value = RunMode> {
 }
 
 fn seeds(text: &str) -> Result<Range<u64>, String> {
-    let wrong = || format!("`{text}` is not a range of seeds: write A..B, for example 0..1000");
+    let wrong = || format!("`{text}` is not a range of seeds: expected A..B, for example 0..1000");
     let (from, upto) = text.split_once("..").ok_or_else(wrong)?;
     let number = |text: &str| text.parse::<u64>().map_err(|_| wrong());
     let seeds = number(from)?..number(upto)?;
     if seeds.is_empty() {
         return Err(format!(
-            "{text} contains no seed: the second number must be larger"
+            "{text} is an empty range: the second number must be larger"
         ));
     }
     if seeds.end > bounds::SEED {
@@ -362,7 +404,8 @@ fn seeds(text: &str) -> Result<Range<u64>, String> {
 }
 
 fn shard(text: &str) -> Result<Shard, String> {
-    let wrong = || format!("`{text}` is not a part: write I/N with I from 1 to N, for example 2/8");
+    let wrong =
+        || format!("`{text}` is not a shard: expected I/N with I from 1 to N, for example 2/8");
     let (number, of) = text.split_once('/').ok_or_else(wrong)?;
     let number: u64 = number.parse().map_err(|_| wrong())?;
     let of: u64 = of.parse().map_err(|_| wrong())?;
@@ -374,7 +417,7 @@ fn shard(text: &str) -> Result<Shard, String> {
 }
 
 fn setting(text: &str) -> Result<SettingChange, String> {
-    let wrong = "write PATH=VALUE, for example raft.election_timeout=500ms";
+    let wrong = "expected PATH=VALUE, for example raft.election_timeout=500ms";
     let (path, value) = text.rsplit_once('=').ok_or(wrong)?;
     let path = path.trim().into();
     let value = value.into();
@@ -385,7 +428,7 @@ fn known_bug(name: &str) -> Result<KnownBug, String> {
     KnownBug::named(name).ok_or_else(|| {
         let all: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
         format!(
-            "there is no injected bug `{name}`; choose from {}",
+            "unknown injected bug `{name}`; choose from {}",
             all.join(", ")
         )
     })
@@ -406,6 +449,28 @@ mod tests {
                     "{command} {}",
                     argument.get_id()
                 );
+            }
+        }
+    }
+
+    #[test]
+    fn every_subcommand_has_examples_that_parse() {
+        for command in Cli::command().get_subcommands() {
+            let help = command
+                .get_after_help()
+                .map(ToString::to_string)
+                .unwrap_or_default();
+            let examples = Vec::from_iter(
+                help.lines()
+                    .filter(|line| line.starts_with("  flotilla-tools ")),
+            );
+            assert!(!examples.is_empty(), "{command} has no example");
+
+            for example in examples {
+                let matches = Cli::command()
+                    .try_get_matches_from(example.split_whitespace())
+                    .expect(example);
+                assert_eq!(matches.subcommand_name(), Some(command.get_name()));
             }
         }
     }

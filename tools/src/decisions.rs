@@ -53,7 +53,7 @@ impl fmt::Display for Decisions {
         let limit = MAX_UNDECIDED_PPM as f64 / 10_000.0;
         write!(
             f,
-            "linearizability stays undecided for {undecided} of {answers} answers: {percent:.3}%, and the limit is {limit}% of at least {MIN_ANSWERS}"
+            "linearizability is undecided for {undecided} of {answers} replies: {percent:.3}%, and the limit is {limit}% of at least {MIN_ANSWERS}"
         )
     }
 }

@@ -21,11 +21,11 @@ pub fn run(args: &GradeArgs, flags: &Flags) -> Result<bool> {
     let found = folder::find(&args.folder, &args.exercise)?;
     ensure!(
         !found.answers.is_empty(),
-        "{} has no .toml files of students; unpack archives first",
+        "{} contains no submissions (.toml files); unpack archives first",
         args.folder.display()
     );
     if teacher.exercise.exercise.rule_kind().is_none() {
-        flags.warn_if_given(&["rule_runs"], "the exercise asks for no rule");
+        flags.warn_if_given(&["rule_runs"], "the exercise does not ask for a rule");
     }
 
     pool::capture_panics();

@@ -42,7 +42,7 @@ fn packed(text: &str) -> Result<String> {
 
 fn joined(page: &str, fragment: &str) -> Result<String> {
     if fragment.len() > MAX_CHARS {
-        bail!("the scenario is too long for a link; open the file in the page instead");
+        bail!("the scenario is too long for a link; open the file in the playground instead");
     }
     Ok(format!("{page}{fragment}"))
 }

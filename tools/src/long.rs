@@ -115,7 +115,7 @@ fn print(endurance: &Endurance, result: &LongRun) {
         Some(peak) => {
             let in_use: Vec<String> = result.in_use.iter().copied().map(megabytes).collect();
             println!(
-                "peak memory: {} MB; in use after each tenth: {}",
+                "peak memory: {} MB; in use after each tenth of the run: {}",
                 megabytes(peak),
                 in_use.join(", ")
             );
@@ -154,7 +154,7 @@ fn bar(lasting: u64, quiet: bool) -> ProgressBar {
     }
     let bar = ProgressBar::new(lasting / SECOND);
     let style = ProgressStyle::with_template(
-        "{bar:30} {pos}/{len} simulated seconds, {per_sec}, {eta} to go",
+        "{bar:30} {pos}/{len} simulated seconds, {per_sec}, ETA {eta}",
     );
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
     bar

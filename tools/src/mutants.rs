@@ -159,7 +159,7 @@ fn print(bug: KnownBug, caught: Option<&Caught>, tried: usize) {
                     caption,
                     steps_before,
                 }) => println!("    {steps_before} steps before: {caption}"),
-                None => println!("{}", style("    no event names it").red()),
+                None => println!("{}", style("    no event identifies the bug").red()),
             }
         }
         None => println!(

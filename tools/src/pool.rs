@@ -55,7 +55,7 @@ pub fn read_level(text: &str) -> Result<Level, String> {
     let level = text.trim().parse().ok().and_then(Level::new);
     let wrong = || {
         format!(
-            "the level of a run is 2 to {}, and not `{text}`",
+            "the feature level must be from 2 to {}, but is `{text}`",
             Level::NEWEST
         )
     };
@@ -67,7 +67,7 @@ impl FromStr for Job {
 
     fn from_str(text: &str) -> Result<Job, Error> {
         let wrong =
-            || format!("`{text}` is not a run: write a mode and a seed, for example storm 17");
+            || format!("`{text}` is not a run: expected a mode and a seed, for example storm 17");
         let (mode, seed) = text.split_once(' ').with_context(wrong)?;
         let mode = RunMode::named(mode).map_err(Error::msg)?;
         let (seed, level) = seed
@@ -278,7 +278,7 @@ pub fn bar(runs: u64, quiet: bool) -> ProgressBar {
     }
     let bar = ProgressBar::new(runs);
     let style =
-        ProgressStyle::with_template("{bar:30} {pos}/{len} runs, {per_sec}, {eta} to go {msg}");
+        ProgressStyle::with_template("{bar:30} {pos}/{len} runs, {per_sec}, ETA {eta} {msg}");
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
     bar
 }

@@ -42,12 +42,15 @@ pub fn sweep(
 
     match found {
         None if tally.decisions.are_too_few() => {
-            println!("{}", style("Too many answers stay undecided.").red())
+            println!(
+                "{}",
+                style("Linearizability is undecided for too many replies.").red()
+            )
         }
         None if missing.is_empty() => passed(),
         None => {
             let line = format!(
-                "Not tested, because no run had them: {}.",
+                "Missing coverage, not reached by any run: {}.",
                 missing.join("; ")
             );
             println!("{}", style(line).red());
@@ -71,7 +74,7 @@ pub fn coverage(coverage: &Coverage) {
 /// Prints the share of simulated time that each liveness invariant has judged, if the runs had any.
 fn judged(tally: &Tally) {
     if tally.judged.percentages().next().is_some() {
-        println!("simulated time judged, in the runs that have each liveness invariant:");
+        println!("share of simulated time checked by each liveness invariant, where enabled:");
     }
     for (name, percent) in tally.judged.percentages() {
         println!("  {percent:>9.1}%  {name}");
@@ -88,7 +91,7 @@ fn print_rare(tally: &Tally) {
 }
 
 pub fn passed() {
-    println!("{}", style("All checks passed.").green());
+    println!("{}", style("All invariants held.").green());
 }
 
 pub fn counts(coverage: &Coverage) -> Map<String, Value> {
@@ -113,10 +116,10 @@ fn print_failure(found: &ShrunkFailure) {
             "; it may shrink further"
         }
     );
-    println!("it shows: {}", found.shows);
+    println!("failure: {}", found.shows);
     println!("scenario: {}", found.file.display());
     match &found.link {
-        Ok(link) => println!("open it in the page: {link}"),
+        Ok(link) => println!("open it in the playground: {link}"),
         Err(error) => println!("no link: {error:#}"),
     }
 }

@@ -68,7 +68,7 @@ pub fn run(args: &SummaryArgs) -> Result<bool> {
         }
     }
     if summary.more > 0 {
-        println!("\nSmaller incidents that are left out: {}.", summary.more);
+        println!("\nMinor incidents not shown: {}.", summary.more);
     }
 
     if let Some(text) = &args.find {

@@ -42,7 +42,7 @@ pub fn run(args: &SweepArgs) -> Result<bool> {
     let jobs = jobs(args)?;
     if jobs.is_empty() {
         crate::output::warn(
-            "this --shard has no run, so nothing is checked: use more seeds or fewer parts",
+            "this --shard has no runs, so nothing is checked: use more seeds or fewer shards",
         );
     }
 
@@ -173,9 +173,9 @@ fn failure_moment(outcome: &pool::Outcome) -> Option<(Instant, u64)> {
 }
 
 fn write(folder: &Path, job: &Job, suffix: &str, toml: &str) -> Result<PathBuf> {
-    fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
+    fs::create_dir_all(folder).with_context(|| format!("can't create {}", folder.display()))?;
     let file = folder.join(format!("{}-{}{suffix}.toml", job.mode.name(), job.seed));
     file::write(&file, FileKind::Scenario, toml)
-        .with_context(|| format!("writing {}", file.display()))?;
+        .with_context(|| format!("can't write {}", file.display()))?;
     Ok(file)
 }

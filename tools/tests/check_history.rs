@@ -45,7 +45,7 @@ const STALE: &str = r#"
 fn a_stale_read_contradicts_two_writes() {
     let parts = [
         "Not linearizable",
-        "these 3 answers about key x",
+        "these 3 replies for key x",
         r#"line 4  client 1  put "c": done"#,
         r#"line 5  client 2  get: "a""#,
     ];
@@ -69,7 +69,7 @@ fn one_answer_alone_can_be_wrong() {
     check(
         unwritten,
         CONTRADICTION,
-        &["No order explains this answer about key x"],
+        &["No order explains this reply for key x"],
     );
 }
 
@@ -105,7 +105,7 @@ fn encodings_and_line_ends_make_no_difference() {
 fn operations_may_stand_in_an_array() {
     let operations: Vec<&str> = STALE.trim().lines().collect();
     let in_one_line = format!("[{}]", operations.join(","));
-    check(in_one_line, CONTRADICTION, &["these 3 answers"]);
+    check(in_one_line, CONTRADICTION, &["these 3 replies"]);
 
     let spread = format!("[\n{}\n]", operations.join(",\n").replace(", ", ",\n"));
     check(&spread, CONTRADICTION, &[r#"line 14  client 1  put "c""#]);
@@ -262,7 +262,7 @@ INFO  jepsen.util - retrying
 ";
     let notes = "2 operations on one key.
 Failed, so it had no effect: line 8.
-No answer, so it may take effect later or never: line 4.
+No reply, so it may take effect later or never: line 4.
 Skipped, from the nemesis: line 5.
 Skipped, not an operation: lines 1-3, 7, 12, 14.
 ";
@@ -289,7 +289,10 @@ fn only_the_nemesis_is_no_client() {
         :admin :info :join nil
         :b :invoke :read nil
         :b :ok :read 2"#;
-    let notes = ["from the nemesis: line 2.", "answers no request: line 4."];
+    let notes = [
+        "from the nemesis: line 2.",
+        "without a pending request: line 4.",
+    ];
     check(maps(events).join("\n"), CONTRADICTION, &notes);
 }
 
@@ -303,13 +306,13 @@ fn values_may_name_their_keys() {
     check(
         then(("read", "[7 nil]", "[7 2]")),
         CONTRADICTION,
-        &["about key 7"],
+        &["for key 7"],
     );
     check(then(("cas", "[7 [1 3]]", "[7 [1 3]]")), OK, &["on 2 keys"]);
     check(
         then(("read", "[7 nil]", "[8 2]")),
         UNREADABLE,
-        &["line 6: the answer [8 2] does not fit"],
+        &["line 6: the reply [8 2] does not match"],
     );
     check(
         then(("read", "[7 nil]", "1")),
@@ -348,7 +351,7 @@ fn an_empty_text_is_an_absent_key_for_porcupine() {
 {:process 1, :type :invoke, :f :get, :key "k", :value nil}
 {:process 1, :type :ok, :f :get, :key "k", :value ""}
 "#;
-    check(maps, CONTRADICTION, &[r#"about key "k""#, "get: nothing"]);
+    check(maps, CONTRADICTION, &[r#"for key "k""#, "get: nothing"]);
     check(maps.replace(r#":value """#, r#":value "a""#), OK, &[]);
     check(maps.replace(r#":value "a""#, r#":value """#), OK, &[]);
 }
@@ -387,7 +390,7 @@ fn the_meaning_of_a_failed_cas_is_an_option() {
         &porcupine,
         STALE,
         UNREADABLE,
-        &["is only for Jepsen's events"],
+        &["applies only to Jepsen histories"],
     );
 }
 
@@ -447,27 +450,27 @@ fn tests_of_other_data_types_get_no_verdict() {
         ),
         (
             &[("acquire", "nil", "nil")],
-            "line 1: there is no operation `acquire`",
+            "line 1: unknown operation `acquire`",
         ),
         (
             &[("add", "1", "1"), ("read", "nil", "#{1}")],
-            "line 4: add works only on whole numbers",
+            "line 4: add works only on integers",
         ),
         (
             &[("append", "1", "1"), ("read", "nil", "[1]")],
-            "line 1: append works only on texts",
+            "line 1: append works only on strings",
         ),
         (
             &[("read", "{:key 1}", "{:key 1 :value 2}")],
-            "line 2: the answer",
+            "line 2: the reply",
         ),
         (
             &[("write", "[nil 3]", "[1 3]")],
-            "line 2: the answer [1 3] does not fit",
+            "line 2: the reply [1 3] does not match",
         ),
         (
             &[("cas", "[nil 3]", "false")],
-            "line 2: the answer false does not fit",
+            "line 2: the reply false does not match",
         ),
     ];
 
@@ -481,19 +484,19 @@ fn tests_of_other_data_types_get_no_verdict() {
 fn a_damaged_event_is_refused() {
     for (last, reason) in [
         ("1\t:o", "line 6: an event has a process, a type"),
-        ("1\t:okay\t:read\t1", "line 6: `okay` is not a type"),
+        ("1\t:okay\t:read\t1", "line 6: `okay` is not an event type"),
         ("1\t:ok\t:read\t1,5", "line 6: `1,5` is not one value"),
         (
             "1\t:ok\t:write\t1",
-            "answer to write, but asked for read in line 5",
+            "reply to write, but invoked read in line 5",
         ),
         (
             "2\t:ok\t:read\t1",
-            "line 6: client 2 gets an answer, but has not asked",
+            "line 6: client 2 gets a reply, but has no pending request",
         ),
         (
             "1\t:invoke\t:read\tnil",
-            "client 1 has no answer to its request in line 5",
+            "client 1 has no reply to its request in line 5",
         ),
     ] {
         check(
@@ -511,11 +514,11 @@ fn a_damaged_event_is_refused() {
         ),
         (
             "{:process 1, :type :ok]",
-            "line 2, column 23: `]` closes nothing",
+            "line 2, column 23: `]` has no matching opening bracket",
         ),
         (
             ":process 1, :type :ok, :f :read}",
-            "line 2: an event is a map",
+            "line 2: an event must be a map",
         ),
         ("{:type :ok, :f :read}", "line 2: `process` is missing"),
         (
@@ -533,7 +536,7 @@ fn a_damaged_event_is_refused() {
     check(
         ":nemesis\t:info\t:start\tnil",
         UNREADABLE,
-        &["no operation of a client"],
+        &["no client operations"],
     );
 }
 
@@ -552,14 +555,11 @@ fn wrong_input_gets_a_reason_and_an_example() {
     check(line, OK, &["One order explains"]);
 
     let cases = [
-        (
-            "",
-            "it contains no operation; write one in each line, like {",
-        ),
+        ("", "it contains no operations; write one per line, like {"),
         ("a,b,c\n1,2,3", "it contains no operation"),
         (
             &line.replace("put", "pt"),
-            "line 1: there is no operation `pt`; use get, put",
+            "line 1: unknown operation `pt`; use get, put",
         ),
         (
             &line.replace("value", "vaule"),
@@ -637,7 +637,7 @@ fn there_is_no_verdict_if_it_depends_on_a_field_that_may_be_misnamed() {
     let numbered = STALE
         .replace(r#", "end": 20"#, "")
         .replace('{', r#"{"id": 12, "#);
-    check(numbered, OK, &["No answer"]);
+    check(numbered, OK, &["No reply"]);
     check(
         events.replace('{', "{:node 1, :time 5, "),
         CONTRADICTION,
@@ -674,8 +674,8 @@ fn times_may_be_dates_of_one_form() {
     check(
         later.replace("1Z", "1"),
         UNREADABLE,
-        &["line 2", "write all times alike"],
+        &["line 2", "use one format for all timestamps"],
     );
     check(with("5"), UNREADABLE, &["line 2: 5 is a number"]);
-    check(with(r#""01/02/2026""#), UNREADABLE, &["is no time"]);
+    check(with(r#""01/02/2026""#), UNREADABLE, &["is not a timestamp"]);
 }

@@ -30,7 +30,7 @@ pub fn find(folder: &Path, exercise: &Path) -> Result<Found> {
 fn walk(folder: &Path, prefix: &str, exercise: Option<&Path>, found: &mut Found) -> Result<()> {
     let entries = fs::read_dir(folder).and_then(Iterator::collect::<Result<Vec<_>, _>>);
     let mut entries =
-        entries.with_context(|| format!("can't read the folder {}", folder.display()))?;
+        entries.with_context(|| format!("can't read the directory {}", folder.display()))?;
     entries.sort_by_key(fs::DirEntry::file_name);
 
     for entry in entries {

@@ -57,7 +57,7 @@ impl Teacher {
         let scenario = file.scenario.clone();
         ensure!(
             exercise.answer == Default::default(),
-            "it has a student's `[answer]`: name your own copy of the exercise first, then the folder"
+            "it has a student's `[answer]`: name your own copy of the exercise first, then the directory"
         );
 
         let task = &exercise.exercise;

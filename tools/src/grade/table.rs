@@ -53,9 +53,7 @@ pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
     let full = graded().filter(|marks| points(marks) == max_points).count();
     let graded = graded().count();
     let all = rows.len();
-    lines.push(format!(
-        "\nGraded: {graded} of {all}. With all points: {full}."
-    ));
+    lines.push(format!("\nGraded: {graded} of {all}. Full marks: {full}."));
 
     for (question, number) in teacher.exercise.questions.iter().zip(1..) {
         if question.right.is_none() {
@@ -65,7 +63,7 @@ pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
                 "is this the students' copy?"
             };
             lines.push(format!(
-                "Question {number} has no `right` answer, so it gives no point: {why}"
+                "Question {number} has no `right` answer, so it is not scored: {why}"
             ));
         }
     }

@@ -37,7 +37,7 @@ pub fn read(text: &str) -> Result<Content<'_>> {
             let is_malformed = skipped.contains(['{', '}']) || skipped.contains(":process");
             ensure!(
                 !is_malformed,
-                "line {line}: an event is a map, like {EXAMPLE}"
+                "line {line}: an event must be a map, such as {EXAMPLE}"
             );
             notes.add(NO_OPERATION, line);
             continue;
@@ -67,7 +67,7 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
         map => map,
     };
     let Edn::Map(fields) = map else {
-        bail!("an event is a map, like {EXAMPLE}");
+        bail!("an event must be a map, such as {EXAMPLE}");
     };
 
     let nil = Edn::Nil;
@@ -76,7 +76,7 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
         let value = field(wanted);
         ensure!(
             *value != Edn::Nil,
-            "`{wanted}` is missing; an event is like {EXAMPLE}"
+            "`{wanted}` is missing; expected an event such as {EXAMPLE}"
         );
         Ok(name(value))
     };
@@ -133,7 +133,10 @@ pub fn first(text: &str) -> Result<(Edn<'_>, &str)> {
 /// Refuses a value that is nested more than `left` deep. The EDN library parses any depth, but
 /// copies and prints values by recursion.
 fn check_depth(value: &Edn, left: usize) -> Result<()> {
-    ensure!(left > 0, "a value is nested more than {MAX_DEPTH} deep");
+    ensure!(
+        left > 0,
+        "a value is nested more than {MAX_DEPTH} levels deep"
+    );
     let check = |inner| check_depth(inner, left - 1);
     match value {
         Edn::Vector(all) | Edn::List(all) => all.iter().try_for_each(check),
@@ -147,12 +150,14 @@ fn check_depth(value: &Edn, left: usize) -> Result<()> {
 fn reason(error: &Error) -> String {
     match error.code {
         Code::UnexpectedEOF => "a value, a closing bracket or a closing quote is missing".into(),
-        Code::UnmatchedDelimiter(bracket) => format!("`{bracket}` closes nothing that is open"),
-        Code::HashMapDuplicateKey => "a map has the same key twice".into(),
-        Code::SetDuplicateKey => "a set has the same element twice".into(),
-        Code::InvalidEscape => r#"this escape is none of \t, \r, \n, \\ and \""#.into(),
+        Code::UnmatchedDelimiter(bracket) => format!("`{bracket}` has no matching opening bracket"),
+        Code::HashMapDuplicateKey => "duplicate key in a map".into(),
+        Code::SetDuplicateKey => "duplicate element in a set".into(),
+        Code::InvalidEscape => {
+            r#"invalid escape sequence; expected one of \t, \r, \n, \\ and \""#.into()
+        }
         Code::InvalidNumber | Code::InvalidRadix(_) => {
-            "this begins like a number but is none; a text needs quotes".into()
+            "invalid number; strings must be quoted".into()
         }
         _ => "this is not valid EDN".into(),
     }

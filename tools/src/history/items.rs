@@ -49,7 +49,7 @@ impl<'a> Items<'a> {
         match self.open_bracket {
             Some(OpenBracket { closing, line }) if self.rest.is_empty() => {
                 bail!(
-                    "line {line}: the `{closing}` for this bracket is missing; is the file cut off?"
+                    "line {line}: the `{closing}` for this bracket is missing; is the file truncated?"
                 )
             }
             Some(OpenBracket { closing, .. }) if self.rest.starts_with(closing) => {
@@ -57,7 +57,9 @@ impl<'a> Items<'a> {
                 self.skip_blanks();
                 if !self.rest.is_empty() {
                     let place = self.place(0);
-                    bail!("{place}: text follows the closing `{closing}`; a file has one history");
+                    bail!(
+                        "{place}: text follows the closing `{closing}`; a file must contain only one history"
+                    );
                 }
                 Ok(None)
             }

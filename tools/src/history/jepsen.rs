@@ -51,7 +51,7 @@ pub struct Pair<'e> {
 
 pub fn history(events: &[Event], reading: &Reading, mut notes: Notes) -> Result<History> {
     let pairs = pairs(events, &mut notes)?;
-    ensure!(!pairs.is_empty(), "it contains no operation of a client");
+    ensure!(!pairs.is_empty(), "it contains no client operations");
     let values = Values::of(&pairs, &mut notes);
     let mut history = History {
         has_edn_values: !values.are_strings,
@@ -74,7 +74,7 @@ pub fn history(events: &[Event], reading: &Reading, mut notes: Notes) -> Result<
                 if !with_value.has_value && pair.function != Function::Delete {
                     ensure!(
                         event.value == Edn::Nil,
-                        "{}: `value` is missing, but the answer in {} has one; write it in both",
+                        "{}: `value` is missing, but the reply in {} has one; write it in both",
                         at(request),
                         at(event)
                     );
@@ -170,12 +170,12 @@ fn pairs<'e>(events: &'e [Event<'e>], notes: &mut Notes) -> Result<Vec<Pair<'e>>
         let Event { line, client, .. } = event;
         ensure!(
             event.index.is_none() || event.index >= index,
-            "line {line}: its index is lower than the one before; a file has one history, in its order"
+            "line {line}: its index is lower than the one before; a file must contain one history, in order"
         );
         index = event.index.or(index);
         if event.time.is_some() && event.time < written_time {
             notes.add(
-                "Its `time` goes back, but only the order of the events counts",
+                "Its `time` decreases, but only the order of the events counts",
                 *line,
             );
         }
@@ -194,26 +194,26 @@ fn pairs<'e>(events: &'e [Event<'e>], notes: &mut Notes) -> Result<Vec<Pair<'e>>
             ("invoke", Some(place)) => {
                 let before = pairs[place].request.1.line;
                 bail!(
-                    "line {line}: client {client} has no answer to its request in line {before} yet"
+                    "line {line}: client {client} has no reply to its request in line {before} yet"
                 )
             }
             ("ok" | "fail" | "info", Some(place)) => {
                 let (_, request) = pairs[place].request;
                 ensure!(
                     request.function == event.function,
-                    "line {line}: client {client} gets an answer to {}, but asked for {} in line {}",
+                    "line {line}: client {client} gets a reply to {}, but invoked {} in line {}",
                     event.function,
                     request.function,
                     request.line
                 );
                 pairs[place].answer = Some((time, event));
             }
-            ("info", None) => notes.add("Skipped, an info that answers no request", *line),
+            ("info", None) => notes.add("Skipped, an info event without a pending request", *line),
             ("ok" | "fail", None) => {
-                bail!("line {line}: client {client} gets an answer, but has not asked anything")
+                bail!("line {line}: client {client} gets a reply, but has no pending request")
             }
             (other, _) => {
-                bail!("line {line}: `{other}` is not a type; use invoke, ok, fail or info")
+                bail!("line {line}: `{other}` is not an event type; use invoke, ok, fail or info")
             }
         }
     }

@@ -160,7 +160,7 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
                 if fields.end.is_none() && has_result && !has_outcome =>
             {
                 doubt(
-                    "it has a `result` but no `end`; add its end, or null if it got no answer"
+                    "it has a `result` but no `end`; add its end, or null if it got no reply"
                         .into(),
                 );
                 call.ended = Some((i128::MAX, reported));
@@ -228,7 +228,7 @@ fn next<T: DeserializeOwned>(items: &mut Items) -> Result<Option<(usize, T)>> {
         let reason = error.to_string();
         let reason = reason.split(" at line ").next().unwrap_or_default();
         anyhow!(
-            "{}: {reason}; an operation is like {EXAMPLE}",
+            "{}: {reason}; expected an operation such as {EXAMPLE}",
             items.place(ahead)
         )
     })?;
@@ -259,7 +259,7 @@ fn call(fields: &Fields, line: usize, first_start: &Value, notes: &mut Notes) ->
         let time = Time::of(value)?;
         ensure!(
             time.form == form,
-            "{value} is {}, but the first `start` is {form}; write all times alike",
+            "{value} is {}, but the first `start` is {form}; use one format for all timestamps",
             time.form
         );
         Ok(time.billionths)
@@ -365,7 +365,7 @@ fn operation(name: &str, value: &Value) -> Result<Operation> {
         Function::Put => Operation::Put(text()?),
         Function::Append => Operation::Append(text()?),
         Function::Delete => Operation::Delete,
-        Function::Add => Operation::Add(value.as_i64().context("add needs a whole number")?),
+        Function::Add => Operation::Add(value.as_i64().context("add needs an integer")?),
         Function::Cas => match value.as_array().map(Vec::as_slice) {
             Some([from, to]) if !to.is_null() => Operation::CompareAndSet {
                 from: optional_text(from),
@@ -386,7 +386,7 @@ fn answer(operation: &Operation, result: Option<&Value>) -> Result<Answer> {
         (Operation::CompareAndSet { .. }, _) => bail!("cas needs a `result`: true or false"),
         (Operation::Append(_) | Operation::Add(_), Some(Value::Number(number))) => {
             let number = number.as_i64();
-            Answer::Number(number.context("`result` must be a whole number")?)
+            Answer::Number(number.context("`result` must be an integer")?)
         }
         _ => Answer::Done,
     })

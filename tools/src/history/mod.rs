@@ -84,7 +84,7 @@ impl History {
                 && let Some((line, _)) = source.lines
             {
                 self.notes.add(
-                    "No key, so checked apart from the operations that have one",
+                    "No key, so checked separately from the operations that have one",
                     line,
                 );
             }
@@ -119,7 +119,7 @@ impl<'a> Content<'a> {
             json::read(text)
         } else {
             bail!(
-                "it contains no operation; write one in each line, like {}, or give Jepsen's \
+                "it contains no operations; write one per line, like {}, or give Jepsen's \
                  history.edn, history.txt or jepsen.log",
                 json::EXAMPLE
             )
@@ -135,7 +135,7 @@ impl<'a> Content<'a> {
             Content::Operations(history) => {
                 ensure!(
                     *reading == Reading::default(),
-                    "it has whole operations, and `{reading}` is only for Jepsen's events"
+                    "it lists complete operations, but `{reading}` applies only to Jepsen histories"
                 );
                 Ok(history.clone())
             }
@@ -165,7 +165,7 @@ impl Function {
             "add" => Function::Add,
             "txn" => bail!("transactions can't be checked here, only operations on one key"),
             _ => bail!(
-                "there is no operation `{name}`; use get, put, append, cas, delete or add \
+                "unknown operation `{name}`; use get, put, append, cas, delete or add \
                  (or read, write, set and del)"
             ),
         })

@@ -13,7 +13,7 @@ pub struct Notes(BTreeMap<String, BTreeSet<usize>>);
 
 pub const NO_OPERATION: &str = "Skipped, not an operation";
 pub const NEMESIS: &str = "Skipped, from the nemesis";
-pub const NO_ANSWER: &str = "No answer, so it may take effect later or never";
+pub const NO_ANSWER: &str = "No reply, so it may take effect later or never";
 
 impl Notes {
     pub fn ignored(&mut self, field: &str, line: usize) {

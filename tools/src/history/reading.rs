@@ -4,34 +4,34 @@ use clap::{Args, ValueEnum};
 use std::fmt;
 
 #[derive(Args, Clone, Debug, Default, PartialEq, Eq)]
-#[command(next_help_heading = "For Jepsen's events")]
+#[command(next_help_heading = "Jepsen histories")]
 pub struct Reading {
-    /// What a cas means that failed without an error
+    /// How to interpret a cas that failed without an error
     #[arg(long, value_enum, value_name = "MEANING", default_value_t)]
     pub failed_cas: FailedCas,
-    /// What a read means that returns nil
+    /// How to interpret a read that returns nil
     #[arg(long, value_enum, value_name = "MEANING", default_value_t)]
     pub nil_read: NilRead,
-    /// The value of each key at the start, in EDN [default: none]
+    /// The initial value of every key, in EDN [default: none]
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     pub initial: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum FailedCas {
-    /// It did not take place, as for Jepsen and Knossos
+    /// The cas had no effect, as in Jepsen and Knossos
     #[default]
     NoEffect,
-    /// The key had another value, as for porcupine
+    /// The key had a different value, as in Porcupine
     Mismatch,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum NilRead {
-    /// The key was absent, as for porcupine
+    /// The key was absent, as in Porcupine
     #[default]
     Absent,
-    /// The key had any value, as for Knossos
+    /// The key may have had any value, as in Knossos
     Any,
 }
 

@@ -33,7 +33,7 @@ impl Time {
             (date, "a date without a time zone")
         } else {
             bail!(
-                r#"{value} is no time; write a number, or a date like "2026-01-31T12:00:00.250Z""#
+                r#"{value} is not a timestamp; expected a number, or a date like "2026-01-31T12:00:00.250Z""#
             );
         };
         Ok(Time { billionths, form })

@@ -63,9 +63,9 @@ impl Values {
             Edn::Nil => Ok(None),
             Edn::Str(text) if text.is_empty() && self.empty_is_absent => Ok(None),
             Edn::Str(text) if self.are_strings => Ok(Some(text.to_string())),
-            _ if self.are_strings => bail!("append works only on texts, and {value} is none"),
+            _ if self.are_strings => bail!("append works only on strings, but got {value}"),
             _ if self.are_numbers && !is_number => {
-                bail!("add works only on whole numbers, and {value} is none")
+                bail!("add works only on integers, but got {value}")
             }
             _ => Ok(Some(printed(value))),
         }
@@ -80,7 +80,7 @@ impl Values {
             Function::Delete => Operation::Delete,
             Function::Add => {
                 let number = printed(value).parse().ok();
-                Operation::Add(number.context("add needs a whole number")?)
+                Operation::Add(number.context("add needs an integer")?)
             }
             Function::Cas => {
                 let wrong =
@@ -102,7 +102,7 @@ impl Values {
         let got = &event.value;
         let mismatch = || {
             format!(
-                "the answer {got} does not fit the request {sent} in line {}",
+                "the reply {got} does not match the request {sent} in line {}",
                 request.line
             )
         };

@@ -12,25 +12,25 @@ use std::path::PathBuf;
 const OUT: &str = "failures";
 
 #[derive(Debug, Args)]
-#[command(after_help = format!("Begin with `--new python`. The protocol is in {}.", crate::address::protocol()))]
 pub struct TestRaftArgs {
     /// The command that starts one server, like `-- python3 raft.py`
     #[arg(value_name = "PROGRAM", trailing_var_arg = true, required_unless_present_any = ["new", "trace"])]
     pub program: Vec<OsString>,
-    /// Write files to start from into the current folder
+    /// Write starter code into the current directory
     #[arg(long, value_name = "STARTER", exclusive = true)]
     pub new: Option<Starter>,
-    /// First repeat the run in this file. If it still fails, shrink it further
+    /// First replay the run in this file. If it still fails, shrink it further
     #[arg(long, value_name = "FILE")]
     pub again: Option<PathBuf>,
-    /// Check a trace that a test has printed, and run no program; `-` reads standard input
+    /// Check a trace printed by your own test, instead of running a program; `-` reads standard
+    /// input
     #[arg(long, value_name = "FILE", conflicts_with_all = ["program", "again", "runs", "seconds", "seed", "jobs"])]
     pub trace: Option<PathBuf>,
-    /// Leave out a check or a fault, like `progress` or `crash`. Repeat it for several. A wrong
-    /// name lists them all
+    /// Disable an invariant or a fault, such as `progress` or `crash` (repeatable). An unknown name
+    /// lists all valid names
     #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = Omitted::named)]
     pub without: Vec<Omitted>,
-    /// Begin no run after this many seconds [default: 60, or no limit with --runs]
+    /// Stop starting new runs after this many seconds [default: 60, or no limit with --runs]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub seconds: Option<u32>,
     /// Stop after this many runs
@@ -39,16 +39,16 @@ pub struct TestRaftArgs {
     /// The number of the first run, which is also its seed
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u32,
-    /// Runs at the same time [default: one for each processor]
+    /// The number of parallel runs [default: one per CPU]
     #[arg(long, value_name = "J")]
     pub jobs: Option<NonZeroUsize>,
-    /// Print only one JSON object at the end
+    /// Print the result as a single JSON object
     #[arg(long)]
     pub json: bool,
-    /// Where to write the trace of a failure
+    /// The output directory for the trace of a failure
     #[arg(long, value_name = "DIR", default_value = OUT)]
     pub out: PathBuf,
-    /// The page's address, for the link to the failure
+    /// The playground's URL, used in the link to the failure
     #[arg(long, value_name = "URL", default_value = crate::address::page())]
     pub page: String,
 }
@@ -144,10 +144,10 @@ impl Omitted {
         let name = given.trim().to_lowercase().replace([' ', '_'], "-");
         all().find(|omitted| omitted.name() == name).ok_or_else(|| {
             format!(
-                "{}\nChecks: {}\nFaults: {}",
+                "{}\nInvariants: {}\nFaults: {}",
                 match similar(&name, all().map(Omitted::name)) {
                     Some(name) => format!("did you mean `{name}`?"),
-                    None => "it is no check and no fault".into(),
+                    None => "unknown invariant or fault".into(),
                 },
                 checks.map(Omitted::name).join(", "),
                 Vec::from_iter(fault_kinds().map(FaultKind::name)).join(", "),

@@ -57,7 +57,7 @@ impl<'a> Cluster<'a> {
                 self.folders_made += 1;
                 let folder = self.root.join(self.folders_made.to_string());
                 fs::create_dir_all(&folder)
-                    .with_context(|| format!("can't make {}", folder.display()))?;
+                    .with_context(|| format!("can't create {}", folder.display()))?;
                 slot.folder = Some(folder);
             }
             self.revive(node)?;

@@ -220,7 +220,7 @@ impl Plan {
             .flat_map(|action| [action.at, action.span.unwrap_or(0)]);
         ensure!(
             times.chain([plan.until]).all(|time| time <= longest),
-            "no time may be above {longest}"
+            "times must not exceed {longest}"
         );
         ensure!(
             plan.actions.len() <= 1_000,

@@ -199,7 +199,7 @@ impl Process {
             match answer {
                 Some(Ok(_)) if !bytes.ends_with(b"\n") && self.watched.has_hung.load(SeqCst) => {
                     bail!(
-                        "it has no line end. Print a newline after each answer\n  answer: {}",
+                        "it has no trailing newline. Print a newline after each answer\n  answer: {}",
                         shorten(line, 600)
                     )
                 }

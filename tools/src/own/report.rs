@@ -98,7 +98,7 @@ impl<'a> Report<'a> {
             self.say("No server is restarted, because the program uses neither `store` nor its `folder`.");
         }
         if survey.traits.past_wakes > USUAL_PAST_WAKES {
-            self.say("`wake` is often in the past, so the server is called every millisecond. It is a time on the clock of `now`, not a delay.");
+            self.say("`wake` is often in the past, so the server is called every millisecond. It is an absolute time, like `now`, not a delay.");
         }
         if survey.traits.has_entry_zero {
             self.say(
@@ -119,9 +119,9 @@ impl<'a> Report<'a> {
             "Take time and randomness only from `now` and `random`, and reset everything at `start`.",
         );
         self.say(&format!(
-            "The program is not repeatable: two runs with one seed first differ here.\n  {}\n  {}\n\
+            "The program is not deterministic: two runs with the same seed first differ here.\n  {}\n  {}\n\
              Advice: {}\n\
-             The search goes on, and a failure is true anyway.",
+             The search continues, and any failure that it finds is still real.",
             printable(&excerpt(one, same)),
             printable(&excerpt(other, same)),
             printable(advice)
@@ -161,7 +161,7 @@ impl<'a> Report<'a> {
         match &outcome.failure {
             Some(shrunk) => json["failure"] = self.failure(survey, shrunk)?,
             None => self.say(&format!(
-                "Survived {} in {} s, which is no proof.{}",
+                "Survived {} in {} s, which does not prove correctness.{}",
                 if outcome.passes_now {
                     format!("{} more", outcome.runs)
                 } else {
@@ -216,7 +216,7 @@ impl<'a> Report<'a> {
             fs::create_dir_all(&args.out).and_then(|()| file::write(&path, FileKind::Trace, &text));
         written.with_context(|| {
             format!(
-                "can't write {}. Choose another folder with --out",
+                "can't write {}. Choose another directory with --out",
                 path.display()
             )
         })?;
@@ -225,7 +225,7 @@ impl<'a> Report<'a> {
             watch(args, &path, link.as_deref())
         } else {
             format!(
-                "The page and --trace can't open this trace, because it has more than {} MiB.",
+                "The playground and --trace can't open this trace, because it exceeds {} MiB.",
                 MAX_BYTES >> 20
             )
         };
@@ -286,7 +286,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
     };
     ensure!(
         failure.is_some() || !on.is_empty(),
-        "no check can run on {}. Its steps need `apply`, or `term` and `role`: see {}",
+        "no invariant can be checked on {}. Its steps need `apply`, or `term` and `role`: see {}",
         path.display(),
         crate::address::protocol()
     );
@@ -306,9 +306,10 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
         let lines = count_in_digits(trace.lines().len() as u64, "line");
         let servers = count_in_digits(trace.header().nodes.len() as u64, "server");
         let tell = |failure: &Failure| failure::text(&trace, failure, &args.page);
-        let verdict = failure
-            .as_ref()
-            .map_or_else(|| format!("No check fails.{}", coverage::text(&gaps)), tell);
+        let verdict = failure.as_ref().map_or_else(
+            || format!("No invariant is violated.{}", coverage::text(&gaps)),
+            tell,
+        );
         let checks = checks(args, &on, trace.fields());
         let watch = watch(args, path, link.as_deref());
         print(&format!(
@@ -382,7 +383,7 @@ fn shrinking(shrunk: &Shrunk) -> String {
 
     if let Some(repeats) = shrunk.repeats.filter(|repeats| *repeats < REPEATS) {
         text += &format!(
-            "\nWith new processes, it fails in {repeats} of {REPEATS} tries. So one passing run proves no mend."
+            "\nWith new processes, it fails in {repeats} of {REPEATS} attempts, so one passing run does not prove a fix."
         );
     }
     text
@@ -391,7 +392,7 @@ fn shrinking(shrunk: &Shrunk) -> String {
 /// Returns instructions for watching the trace in the playground.
 fn watch(args: &TestRaftArgs, file: &Path, link: Option<&str>) -> String {
     let serve = if args.page == crate::address::LOCAL_PAGE {
-        "Watch:  serve the page with `flotilla play` or `cargo xtask play`"
+        "Watch:  serve the playground with `flotilla play` or `cargo xtask play`"
     } else {
         "Watch:  start a browser"
     };

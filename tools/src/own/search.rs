@@ -37,7 +37,7 @@ pub fn run(args: &TestRaftArgs) -> Result<bool> {
         .as_deref()
         .map(|path| plan_in(path, args, &mut outcome))
         .transpose()?;
-    let folder = Folder::new().context("can't make a temporary folder")?;
+    let folder = Folder::new().context("can't create a temporary directory")?;
     let program = Program::new(&args.program);
     let mut search = Search {
         args,

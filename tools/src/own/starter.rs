@@ -17,7 +17,7 @@ macro_rules! files {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Starter {
-    /// A small Raft with one mistake
+    /// A small Raft implementation with one bug to find
     Python,
     /// An adapter for your raft.go from MIT's course 6.5840
     #[value(name = "go-6.5840")]
@@ -38,14 +38,14 @@ impl Starter {
         let command = own_name();
         match self {
             Starter::Python => format!(
-                "Wrote raft.py, a small Raft with one mistake. Find it with\n  {command} -- {} raft.py",
+                "Wrote raft.py, a small Raft with one bug. Find it with\n  {command} -- {} raft.py",
                 if cfg!(windows) { "python" } else { "python3" }
             ),
             Starter::Go => format!(
                 "Wrote raft-6.5840, an adapter that needs Go 1.25 or later.\n\
                  Copy your raft.go, and the files that it needs such as util.go, into raft-6.5840/raft.\n\
                  If you have changed raftapi.go, copy that into raft-6.5840/raftapi.\n\
-                 Your imports must be like \"6.5840/labrpc\". Then run\n  \
+                 Your imports must have the form \"6.5840/labrpc\". Then run\n  \
                  cd raft-6.5840\n  go build -o server{0} .\n  {command} -- ./server{0}",
                 std::env::consts::EXE_SUFFIX
             ),
@@ -57,7 +57,7 @@ impl Starter {
             let exists = Path::new(name).symlink_metadata().is_ok();
             ensure!(
                 !exists,
-                "{name} exists already, so nothing was written. Move it, or use another folder"
+                "{name} already exists, so nothing was written. Move it, or use another directory"
             );
         }
         for (name, text) in self.files() {

@@ -42,7 +42,7 @@ impl Survey {
         }
         ensure!(
             first.failed.is_some() || !survey.checks().is_empty(),
-            "no check can run. Report `apply` in the answers, even while it is empty, or `term` and `role`: see {}",
+            "no invariant can be checked. Report `apply` in the answers, even while it is empty, or `term` and `role`: see {}",
             crate::address::protocol()
         );
 

@@ -171,7 +171,7 @@ fn what_never_happens_in_the_file_of_b_is_named() {
 #[test]
 fn a_wrong_setting_or_incident_is_refused() {
     for (options, says) in [
-        (&["--set", "500ms"][..], "write PATH=VALUE"),
+        (&["--set", "500ms"][..], "expected PATH=VALUE"),
         (&["--set", "cache.maxmemory=much"], "such as 64mb"),
         (&["--set", "link.n1-n2.loss=1"], "fixed by the recording"),
         (&["--set", "a=1", "--incident", "2"], "has 1"),

@@ -58,7 +58,7 @@ fn each_exercise_has_a_solution_that_passes_and_an_answer_that_fails() {
         };
         let results = (code, fails("right.toml"), fails("wrong.toml"));
         assert_eq!(results, (Some(0), false, true), "{text}");
-        let warning = "warning: --rule-runs has no effect: the exercise asks for no rule\n";
+        let warning = "warning: --rule-runs has no effect: the exercise does not ask for a rule\n";
         assert_ne!(text.contains(warning), text.contains(" rule  "), "{text}");
         tables += &format!("{}\n", text.replace(warning, ""));
     }
@@ -69,7 +69,7 @@ fn each_exercise_has_a_solution_that_passes_and_an_answer_that_fails() {
         right.toml  Ada      pass   pass  2 of 2
         wrong.toml  Ben      fail   fail  0 of 2  not met: a check fails (found: all pass); names the bug votes-twice
 
-        Graded: 2 of 2. With all points: 1.
+        Graded: 2 of 2. Full marks: 1.
 
         Predict a partition
 
@@ -77,7 +77,7 @@ fn each_exercise_has_a_solution_that_passes_and_an_answer_that_fails() {
         right.toml  Ada      pass        pass        pass        3 of 3
         wrong.toml  Ben      fail        fail        pass        1 of 3
 
-        Graded: 2 of 2. With all points: 1.
+        Graded: 2 of 2. Full marks: 1.
 
         Reorder two writes
 
@@ -85,7 +85,7 @@ fn each_exercise_has_a_solution_that_passes_and_an_answer_that_fails() {
         right.toml  Ada      pass        pass   2 of 2
         wrong.toml  Ben      fail        fail   0 of 2  not met: color = red on every running member (found: n1: blue, n2: blue, n3: blue)
 
-        Graded: 2 of 2. With all points: 1.
+        Graded: 2 of 2. Full marks: 1.
 
         Repair the vote rule
 
@@ -93,7 +93,7 @@ fn each_exercise_has_a_solution_that_passes_and_an_answer_that_fails() {
         right.toml  Ada      pass       1 of 1
         wrong.toml  Ben      fail       0 of 1  Leader Completeness fails in run 2
 
-        Graded: 2 of 2. With all points: 1.
+        Graded: 2 of 2. Full marks: 1.
 
         Cause a stale read
 
@@ -101,7 +101,7 @@ fn each_exercise_has_a_solution_that_passes_and_an_answer_that_fails() {
         right.toml  Ada      pass        pass   2 of 2
         wrong.toml  Ben      fail        fail   0 of 2  not met: the same cache on every member (found: different, or not all members run)
 
-        Graded: 2 of 2. With all points: 1.
+        Graded: 2 of 2. Full marks: 1.
 
     "#]].assert_eq(&tables);
 }
@@ -155,7 +155,7 @@ fn a_student_changes_nothing_but_the_answer() {
         removed.toml  removed  fail        fail   0 of 2  changes ignored: given actions; not met: 1 read that found nothing (found: 0)
         seed.toml     seed     pass        pass   2 of 2  changes ignored: seed, known bugs
 
-        Graded: 8 of 8. With all points: 2.
+        Graded: 8 of 8. Full marks: 2.
     "#]].assert_eq(&text);
 }
 
@@ -181,7 +181,7 @@ fn the_given_rule_a_missing_one_and_one_that_never_votes_fail() {
         missing.toml           fail       0 of 1  changes ignored: rules; has no vote rule
         never.toml             fail       0 of 1  the rule blocks progress
 
-        Graded: 3 of 3. With all points: 0.
+        Graded: 3 of 3. Full marks: 0.
     "#]]
     .assert_eq(&text);
 }
@@ -236,7 +236,7 @@ fn files_are_read_as_people_save_them() {
         other.toml                           Ada      -           -      -       not graded: it answers another exercise, "Name the bug"; 3 files have this name
         unanswered.toml                               fail        fail   0 of 2  no answer to question 1; not met: 1 read that found nothing (found: 0)
 
-        Graded: 3 of 8. With all points: 2.
+        Graded: 3 of 8. Full marks: 2.
         Skipped, not a .toml file: report.pdf
     "#]].assert_eq(&text);
 }
@@ -283,7 +283,7 @@ fn a_teachers_mistakes_are_named() {
         (&*folder.join("right.toml"), &*folder, "name your own copy"),
         (&scenario, &folder, "without `[exercise]`"),
         (&teachers, other.path(), "unpack archives first"),
-        (&teachers, &teachers, "can't read the folder"),
+        (&teachers, &teachers, "can't read the directory"),
     ];
     for (exercise, folder, hint) in mistakes {
         let (code, text) = grade(exercise, folder, &[]);

@@ -30,7 +30,7 @@ fn a_situation_that_never_came_up_fails_if_coverage_is_required() {
     assert_eq!(code, Some(0), "{text}");
     let (code, text) = sweep("", &["--require-coverage"]);
     assert_eq!(code, Some(1), "{text}");
-    let (_, missing) = text.split_once("Not tested").expect("a list");
+    let (_, missing) = text.split_once("Missing coverage").expect("a list");
     assert!(missing.contains("disks wiped"), "{text}");
     assert!(!missing.contains("leaders elected"), "{text}");
 }

@@ -74,7 +74,7 @@ fn other_lines_are_notes_that_do_not_control_the_terminal() {
 #[test]
 fn a_program_that_is_not_repeatable_is_told_so_and_still_tested() {
     let ended = Folder::new().run("--runs 3", &[SERVER, "own-randomness"]);
-    ended.says(0, &["not repeatable", "\n  {\"at\":", "Survived 3 runs"]);
+    ended.says(0, &["not deterministic", "\n  {\"at\":", "Survived 3 runs"]);
 }
 
 #[cfg(unix)]
@@ -91,7 +91,7 @@ mod scripts {
     fn an_answer_in_a_wrong_form_gets_its_cause() {
         std::thread::scope(|scope| {
             for (output, cause) in [
-                (r#"{"done":true}"#, "it has no line end"),
+                (r#"{"done":true}"#, "it has no trailing newline"),
                 (r#"out: {"done":true}\n"#, "text before the JSON"),
                 (r#"{\n  "done": true\n}\n"#, "takes several lines"),
             ] {

@@ -45,7 +45,7 @@ fn a_failure_can_be_checked_repeated_and_opened() {
     );
     folder
         .run(&format!("--trace {file} --without vote-is-kept"), &[])
-        .says(0, &["Left out: vote-is-kept"]);
+        .says(0, &["Disabled: vote-is-kept"]);
 }
 
 #[test]
@@ -55,7 +55,11 @@ fn a_file_that_is_no_trace_or_has_no_plan_is_refused() {
     let plan = r#","plan":{"run":1,"seed":1,"servers":0,"unit":1,"until":1,"actions":[]}"#;
     for (text, options, error) in [
         ("PASS".into(), "--trace", "it has no line like"),
-        (format!("{header}}}"), "--trace", "no check can run"),
+        (
+            format!("{header}}}"),
+            "--trace",
+            "no invariant can be checked",
+        ),
         (format!("{header}}}"), "--again", "it has no plan"),
         (
             format!("{header}{plan}}}"),
@@ -80,7 +84,7 @@ fn a_starter_overwrites_nothing() {
         fs::write(folder.path(file), "mine").expect("it can be written");
         folder
             .run(&option, &[])
-            .says(2, &["exists already, so nothing was written"]);
+            .says(2, &["already exists, so nothing was written"]);
         assert_eq!(
             fs::read_to_string(folder.path(file)).expect("it is there"),
             "mine"
@@ -94,7 +98,7 @@ fn the_manual_has_every_name_that_can_be_left_out() {
     ended.says(2, &["did you mean `progress`?"]);
 
     let lists = ended.text.lines().filter_map(|line| {
-        line.strip_prefix("Checks: ")
+        line.strip_prefix("Invariants: ")
             .or(line.strip_prefix("Faults: "))
     });
     let names = Vec::from_iter(lists.flat_map(|list| list.split(", ")));
@@ -136,7 +140,7 @@ fn a_trace_gets_no_verdict_in_doubt_and_cannot_forge_one() {
     check("").says(
         0,
         &[
-            "No check fails.\nNot covered:",
+            "No invariant is violated.\nNot covered:",
             "--out has no effect",
             "--without crash has no effect",
         ],

@@ -21,7 +21,7 @@ fn a_program_is_told_what_is_not_tested() {
     ended.says(
         0,
         &[
-            "4 of 15 checks can run",
+            "4 of 15 invariants can be checked",
             "Without `log`: log-matching,",
             "No server is restarted",
         ],
@@ -53,7 +53,7 @@ fn a_failure_is_told_in_a_few_lines_and_passes_after_a_mend() {
     let ended = folder.run("", &[SERVER, "vote-not-stored"]);
     let (story, _) = ended.text.split_once("Repeat: ").expect("it fails");
     expect![[r#"
-        Without faults, a command is applied after 190 ms. All 15 checks can run.
+        Without faults, a command is applied after 190 ms. All 15 invariants can be checked.
         Run 1 fails. Shrunk from 18 actions to 1: 1 fault and 0 commands.
 
         A vote is forgotten: n2 forgets its vote for n2 in term 1, so it could vote again.
@@ -63,7 +63,7 @@ fn a_failure_is_told_in_a_few_lines_and_passes_after_a_mend() {
           191 ms  n3 votes for n2 in term 1
           240 ms  n2 crashes
           266 ms  n2 restarts, and has no vote
-        Check: vote-is-kept
+        Invariant: vote-is-kept
         Rule: A server stores its term, its vote and its log before it answers, and reads them at its start. (Raft paper, figure 2: persistent state)
         Read: http://localhost:7878/docs/how/yourself.html#stage-3-restarts
 

@@ -95,7 +95,7 @@ fn the_harness_of_the_manual_prints_a_trace() {
 
     folder
         .run("--trace test.log", &[])
-        .says(1, &["13 of 15 checks", "only entries that conflict"]);
+        .says(1, &["13 of 15 invariants", "only entries that conflict"]);
 }
 
 #[test]
@@ -133,7 +133,7 @@ fn a_raft_with_goroutines_runs_in_the_adapter() {
     go_build(&module);
     folder
         .run("--runs 5", &program)
-        .says(0, &["All 15 checks can run", "Survived 5 runs"]);
+        .says(0, &["All 15 invariants can be checked", "Survived 5 runs"]);
 
     fs::remove_file(module.join("raft/flotilla.go")).expect("it is there");
     let source = module.join("raft/raft.go");
@@ -173,7 +173,11 @@ fn a_raft_with_goroutines_runs_in_the_adapter() {
     go_build(&module);
     folder.run("--runs 200", &program).says(
         1,
-        &["All 15 checks can run", "A vote is forgotten", "restarts"],
+        &[
+            "All 15 invariants can be checked",
+            "A vote is forgotten",
+            "restarts",
+        ],
     );
 }
 

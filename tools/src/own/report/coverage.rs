@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub fn checks(args: &TestRaftArgs, on: &[Check], fields: Fields) -> String {
     let all = Check::ALL.len();
     if on.len() == all {
-        return format!("All {all} checks can run.");
+        return format!("All {all} invariants can be checked.");
     }
     let mut off = BTreeMap::<String, Vec<&str>>::new();
     for check in Check::ALL.into_iter().filter(|check| !on.contains(check)) {
@@ -22,7 +22,7 @@ pub fn checks(args: &TestRaftArgs, on: &[Check], fields: Fields) -> String {
                 "Only for a running program".into()
             }
             Some(field) if !args.omits_check(check) => format!("Without `{}`", field.name()),
-            _ => "Left out".into(),
+            _ => "Disabled".into(),
         };
         off.entry(why).or_default().push(check.id());
     }
@@ -30,7 +30,10 @@ pub fn checks(args: &TestRaftArgs, on: &[Check], fields: Fields) -> String {
         off.iter()
             .map(|(why, ids)| format!("\n  {why}: {}", ids.join(", "))),
     );
-    format!("{} of {all} checks can run. These are off:{off}", on.len())
+    format!(
+        "{} of {all} invariants can be checked. Not checked:{off}",
+        on.len()
+    )
 }
 
 pub fn summary(on: &[Check], fields: Fields, has_failed: bool) -> Value {

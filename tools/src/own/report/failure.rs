@@ -45,7 +45,7 @@ pub fn text(trace: &Trace, failure: &Failure, page: &str) -> String {
         }
     }
     if let Some(check) = failure.check {
-        text += &format!("\nCheck: {}", check.id());
+        text += &format!("\nInvariant: {}", check.id());
     }
     if let Some(rule) = failure.rule {
         text += &format!("\nRule: {} ({})", rule.says, rule.source);
