@@ -22,7 +22,7 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
     if matches!(content, Content::Operations(_)) {
         flags.warn_if_given(
             &["failed_cas", "nil_read"],
-            "it is only for Jepsen's events",
+            "it applies only to Jepsen histories",
         );
         if let Some([line, next]) = history.overlap_of_one_client() {
             warn(&format!(
@@ -35,7 +35,7 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
     let found = match kv::check(&history.calls) {
         Ok(found) => found,
         Err(TooManyOrders) => bail!(
-            "undecided: too many operations have no answer, or overlap; check a shorter part of {name}"
+            "undecided: too many operations overlap or have no reply; check a shorter part of {name}"
         ),
     };
 
@@ -45,12 +45,12 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
             !kv::check(calls).is_ok_and(|other| other.is_some() == found.is_some())
         })
     {
-        bail!("the verdict depends on what {name} means: {}", doubt.why);
+        bail!("no verdict, because {name} is ambiguous: {}", doubt.why);
     }
 
     let verdict = match &found {
         None => format!(
-            "{} One order explains all answers: {}.\n",
+            "{} One order explains all replies: {}.\n",
             style("Linearizable.").green(),
             size(&history)
         ),
@@ -65,7 +65,7 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
         let verdict = match (kv::check(&other.calls), &found) {
             (Ok(None), Some(_)) => "it is linearizable",
             (Ok(Some(_)), None) => "it is not linearizable",
-            (Err(TooManyOrders), _) => "the search takes too long",
+            (Err(TooManyOrders), _) => "the search limit is reached",
             (Ok(_), _) => return None,
         };
         Some(format!("With `{reading}`, {verdict}. {why}\n"))
@@ -77,9 +77,10 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
 
 /// The readings of other checkers that could give the opposite verdict, each with what it assumes.
 fn other_readings(chosen: &Reading, found: Option<&Contradiction>) -> Vec<(Reading, String)> {
-    const CAS: &str = "For Jepsen, a failed cas only did not take place; for porcupine, it proves that the value differed.";
-    const NIL: &str = "For Knossos, a read of nil fits every value.";
+    const CAS: &str = "In Jepsen, a failed cas simply had no effect; in Porcupine, it proves that the value differed.";
+    const NIL: &str = "In Knossos, a read of nil matches any value.";
     const ZERO: &str = "Many tests start their registers at 0.";
+
     let with = |failed_cas, nil_read, initial: Option<&str>| Reading {
         failed_cas,
         nil_read,
@@ -89,6 +90,7 @@ fn other_readings(chosen: &Reading, found: Option<&Contradiction>) -> Vec<(Readi
     let nil = chosen.nil_read;
     let initial = chosen.initial.as_deref();
     let zero = initial.or(Some("0"));
+
     let mut others = match found {
         None => vec![(with(FailedCas::Mismatch, nil, initial), CAS.into())],
         Some(_) => vec![
@@ -119,22 +121,23 @@ fn size(history: &History) -> String {
 fn explain(history: &History, found: &Contradiction) -> String {
     let key = found.calls.first().map(|place| &history.calls[*place].key);
     let key = key.filter(|key| !key.is_empty());
-    let key = key.map_or(String::new(), |key| format!(" about key {}", one_line(key)));
+    let key = key.map_or(String::new(), |key| format!(" for key {}", one_line(key)));
     let answers = match found.calls.len() {
-        1 => "this answer".into(),
-        count => format!("these {count} answers"),
+        1 => "this reply".into(),
+        count => format!("these {count} replies"),
     };
+
     let mut lines = vec![format!(
-        "{} No order explains {answers}{key}, whatever the other answers were:\n",
+        "{} No order explains {answers}{key}, regardless of the other replies:\n",
         style("Not linearizable.").red(),
     )];
-    let left_out = found.calls.len().saturating_sub(MAX_ROWS);
-    if left_out > 0 {
-        lines.push(format!("  {left_out} earlier answers, and"));
+    let omitted = found.calls.len().saturating_sub(MAX_ROWS);
+    if omitted > 0 {
+        lines.push(format!("  {omitted} earlier replies, and"));
     }
-    lines.extend(rows(history, &found.calls[left_out..]));
+    lines.extend(rows(history, &found.calls[omitted..]));
     lines.push(
-        "\nEach operation takes effect at one moment between its request (├) and its answer (┤).\n"
+        "\nEach operation takes effect atomically between its request (├) and its reply (┤).\n"
             .into(),
     );
     lines.join("\n")
@@ -152,7 +155,7 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
     let times: BTreeSet<(i128, bool)> = times.collect();
     let column = |time| times.range(..time).count() * 2;
 
-    let hidden = common_start(calls());
+    let hidden = common_prefix(calls());
     let quote = if history.has_edn_values { "" } else { "\"" };
     let rows: Vec<[String; 4]> = places
         .iter()
@@ -171,7 +174,7 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
             let from = column((call.began, false));
             let to = column((ended(call), true));
             let bar = format!("{}├{}┤", " ".repeat(from), "─".repeat(to - from - 1));
-            [lines, client, says(call, &hidden, quote), bar].map(|cell| one_line(&cell))
+            [lines, client, describe_call(call, &hidden, quote), bar].map(|cell| one_line(&cell))
         })
         .collect();
 
@@ -182,19 +185,21 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
     let first = width(0);
     let second = width(1);
     let third = width(2);
-    let draw = |[lines, client, says, bar]: &[String; 4]| {
-        format!("  {lines:first$}  {client:second$}  {says:third$}  {bar}")
+    let draw = |[lines, client, describe_call, bar]: &[String; 4]| {
+        format!("  {lines:first$}  {client:second$}  {describe_call:third$}  {bar}")
     };
     rows.iter().map(draw).collect()
 }
 
 /// The most characters of a value that are printed.
-const LONG: usize = 40;
+const MAX_VALUE_CHARS: usize = 40;
 
 /// Returns the common prefix of all long values that were read, which the drawing hides.
-fn common_start<'a>(calls: impl Iterator<Item = &'a Call>) -> String {
+fn common_prefix<'a>(calls: impl Iterator<Item = &'a Call>) -> String {
     let found = calls.filter_map(|call| match &call.ended {
-        Some((_, Answer::Found(Some(text)))) if text.chars().count() > LONG => Some(text.as_str()),
+        Some((_, Answer::Found(Some(text)))) if text.chars().count() > MAX_VALUE_CHARS => {
+            Some(text.as_str())
+        }
         _ => None,
     });
     let common = found.reduce(|one, other| {
@@ -205,25 +210,15 @@ fn common_start<'a>(calls: impl Iterator<Item = &'a Call>) -> String {
         &one[..same.map(|(letter, _)| letter.len_utf8()).sum()]
     });
     // Keep a few characters before the first difference, as context.
-    let end = common.and_then(|common| common.char_indices().nth_back(LONG / 4));
+    let end = common.and_then(|common| common.char_indices().nth_back(MAX_VALUE_CHARS / 4));
     end.map_or(String::new(), |(end, _)| {
         common.unwrap_or_default()[..end].into()
     })
 }
 
 /// Formats a call and its answer, with an ellipsis in place of the prefix `hidden`.
-fn says(call: &Call, hidden: &str, quote: &str) -> String {
-    let text = |text: &str| {
-        let (before, rest) = match text.strip_prefix(hidden) {
-            Some(rest) if !hidden.is_empty() => ("…", rest),
-            _ => ("", text),
-        };
-        let end = rest.char_indices().nth(LONG).map(|(end, _)| end);
-        match end {
-            Some(end) => format!("{quote}{before}{}…{quote}", &rest[..end]),
-            None => format!("{quote}{before}{rest}{quote}"),
-        }
-    };
+fn describe_call(call: &Call, hidden: &str, quote: &str) -> String {
+    let text = |text: &str| abbreviate(text, hidden, quote);
     let value = |value: &Value| value.as_deref().map_or("nothing".into(), text);
     let operation = match &call.operation {
         Operation::Get => "get".into(),
@@ -233,13 +228,27 @@ fn says(call: &Call, hidden: &str, quote: &str) -> String {
         Operation::Delete => "delete".into(),
         Operation::Add(by) => format!("add {by}"),
     };
+
     let answer = match call.ended.as_ref().map(|(_, answer)| answer) {
         Some(Answer::Done) => "done".into(),
         Some(Answer::Found(found)) => value(found),
         Some(Answer::Changed(true)) => "changed".into(),
         Some(Answer::Changed(false)) => "not changed".into(),
         Some(Answer::Number(number)) => number.to_string(),
-        None => "no answer".into(),
+        None => "no reply".into(),
     };
     format!("{operation}: {answer}")
+}
+
+/// Quotes a value, and replaces the prefix `hidden` and an overlong end with ellipses.
+fn abbreviate(text: &str, hidden: &str, quote: &str) -> String {
+    let (before, rest) = match text.strip_prefix(hidden) {
+        Some(rest) if !hidden.is_empty() => ("…", rest),
+        _ => ("", text),
+    };
+    let end = rest.char_indices().nth(MAX_VALUE_CHARS).map(|(end, _)| end);
+    match end {
+        Some(end) => format!("{quote}{before}{}…{quote}", &rest[..end]),
+        None => format!("{quote}{before}{rest}{quote}"),
+    }
 }

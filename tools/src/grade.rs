@@ -21,16 +21,18 @@ pub fn run(args: &GradeArgs, flags: &Flags) -> Result<bool> {
     let found = folder::find(&args.folder, &args.exercise)?;
     ensure!(
         !found.answers.is_empty(),
-        "{} has no .toml files of students; unpack archives first",
+        "{} contains no submissions (.toml files); unpack archives first",
         args.folder.display()
     );
     if teacher.exercise.exercise.rule_kind().is_none() {
-        flags.warn_if_given(&["rule_runs"], "the exercise asks for no rule");
+        flags.warn_if_given(&["rule_runs"], "the exercise does not ask for a rule");
     }
+
     pool::capture_panics();
     let grade = |file: &folder::File| teacher.grade(file);
     let mut rows: Vec<marks::Row> = found.answers.iter().map(grade).collect();
     marks::note_same_names(&mut rows);
+
     // `head` closes the pipe early, which is not an error.
     let text = table::text(&teacher, &rows, &found.others);
     io::stdout().write_all(text.as_bytes()).ok();

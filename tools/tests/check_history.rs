@@ -45,7 +45,7 @@ const STALE: &str = r#"
 fn a_stale_read_contradicts_two_writes() {
     let parts = [
         "Not linearizable",
-        "these 3 answers about key x",
+        "these 3 replies for key x",
         r#"line 4  client 1  put "c": done"#,
         r#"line 5  client 2  get: "a""#,
     ];
@@ -69,7 +69,7 @@ fn one_answer_alone_can_be_wrong() {
     check(
         unwritten,
         CONTRADICTION,
-        &["No order explains this answer about key x"],
+        &["No order explains this reply for key x"],
     );
 }
 
@@ -91,6 +91,7 @@ fn encodings_and_line_ends_make_no_difference() {
             assert_eq!(check(file, CONTRADICTION, &[]), plain);
         }
     }
+
     check(b"\n\"caf\xe9\"", UNREADABLE, &["line 2 is not in UTF-8"]);
     check(b"{\0}\0", UNREADABLE, &["it has zero bytes"]);
     check(
@@ -104,9 +105,11 @@ fn encodings_and_line_ends_make_no_difference() {
 fn operations_may_stand_in_an_array() {
     let operations: Vec<&str> = STALE.trim().lines().collect();
     let in_one_line = format!("[{}]", operations.join(","));
-    check(in_one_line, CONTRADICTION, &["these 3 answers"]);
+    check(in_one_line, CONTRADICTION, &["these 3 replies"]);
+
     let spread = format!("[\n{}\n]", operations.join(",\n").replace(", ", ",\n"));
     check(&spread, CONTRADICTION, &[r#"line 14  client 1  put "c""#]);
+
     let cut = spread.replace(']', "");
     check(
         cut,
@@ -130,6 +133,7 @@ fn further_fields_are_named_and_refused_if_they_could_change_the_verdict() {
         CONTRADICTION,
         &["field `result`: line 4"],
     );
+
     for fine in [
         r#""error": null"#,
         r#""ok": true"#,
@@ -138,6 +142,7 @@ fn further_fields_are_named_and_refused_if_they_could_change_the_verdict() {
     ] {
         check(with(fine), CONTRADICTION, &["Ignored the field"]);
     }
+
     for failed in [
         r#""error": "refused""#,
         r#""ok": false"#,
@@ -145,6 +150,7 @@ fn further_fields_are_named_and_refused_if_they_could_change_the_verdict() {
     ] {
         check(with(failed), UNREADABLE, &["line 4", "leave out `end`"]);
     }
+
     for (right, wrong) in [("end", "ned"), ("end", "end_time"), ("key", "Key")] {
         let reason = format!("line 2: it has `{wrong}` but no `{right}`");
         check(STALE.replace(right, wrong), UNREADABLE, &[&reason]);
@@ -189,6 +195,7 @@ fn every_form_of_jepsens_events_gives_the_same_verdict() {
     };
     let stale = STALE_EVENTS.to_string();
     let fresh = stale.replace(":read\t1", ":read\t2");
+
     for (events, code, part) in [
         (stale, CONTRADICTION, "cas 1 to 2: changed"),
         (fresh, OK, "3 operations on one key"),
@@ -205,6 +212,7 @@ fn every_form_of_jepsens_events_gives_the_same_verdict() {
             });
             map.replace("nil", "null").replace("1 2", "1, 2")
         });
+
         let forms = [
             events.clone(),
             events.replace('\t', "  "),
@@ -228,6 +236,7 @@ fn every_form_of_jepsens_events_gives_the_same_verdict() {
             ),
             format!("[{}]", json.collect::<Vec<_>>().join(",\n")),
         ];
+
         for form in forms {
             check(form, code, &[part]);
         }
@@ -253,7 +262,7 @@ INFO  jepsen.util - retrying
 ";
     let notes = "2 operations on one key.
 Failed, so it had no effect: line 8.
-No answer, so it may take effect later or never: line 4.
+No reply, so it may take effect later or never: line 4.
 Skipped, from the nemesis: line 5.
 Skipped, not an operation: lines 1-3, 7, 12, 14.
 ";
@@ -280,7 +289,10 @@ fn only_the_nemesis_is_no_client() {
         :admin :info :join nil
         :b :invoke :read nil
         :b :ok :read 2"#;
-    let notes = ["from the nemesis: line 2.", "answers no request: line 4."];
+    let notes = [
+        "from the nemesis: line 2.",
+        "without a pending request: line 4.",
+    ];
     check(maps(events).join("\n"), CONTRADICTION, &notes);
 }
 
@@ -289,23 +301,25 @@ fn values_may_name_their_keys() {
     let writes = [("write", "[7 1]", "[7 1]"), ("write", "[8 2]", "[8 2]")];
     let then = |last| in_turn(&[writes[0], writes[1], last]);
     let note = "read as [key value], like this one: line 5.";
+
     check(then(("read", "[7 nil]", "[7 1]")), OK, &["on 2 keys", note]);
     check(
         then(("read", "[7 nil]", "[7 2]")),
         CONTRADICTION,
-        &["about key 7"],
+        &["for key 7"],
     );
     check(then(("cas", "[7 [1 3]]", "[7 [1 3]]")), OK, &["on 2 keys"]);
     check(
         then(("read", "[7 nil]", "[8 2]")),
         UNREADABLE,
-        &["line 6: the answer [8 2] does not fit"],
+        &["line 6: the reply [8 2] does not match"],
     );
     check(
         then(("read", "[7 nil]", "1")),
         UNREADABLE,
         &["line 6: other values are [key value]"],
     );
+
     // One register that holds pairs.
     check(then(("read", "nil", "(8 2)")), OK, &["on one key"]);
     check(then(("read", "nil", "[7 1]")), CONTRADICTION, &[]);
@@ -337,7 +351,7 @@ fn an_empty_text_is_an_absent_key_for_porcupine() {
 {:process 1, :type :invoke, :f :get, :key "k", :value nil}
 {:process 1, :type :ok, :f :get, :key "k", :value ""}
 "#;
-    check(maps, CONTRADICTION, &[r#"about key "k""#, "get: nothing"]);
+    check(maps, CONTRADICTION, &[r#"for key "k""#, "get: nothing"]);
     check(maps.replace(r#":value """#, r#":value "a""#), OK, &[]);
     check(maps.replace(r#":value "a""#, r#":value """#), OK, &[]);
 }
@@ -347,6 +361,7 @@ fn the_meaning_of_a_failed_cas_is_an_option() {
     let events = in_turn(&[("write", "1", "1"), ("cas", "[1 2]", "[1 2]")]);
     let events = events.replace(":ok\t:cas", ":fail\t:cas");
     let porcupine = ["--failed-cas", "mismatch"];
+
     check(
         &events,
         OK,
@@ -357,6 +372,7 @@ fn the_meaning_of_a_failed_cas_is_an_option() {
         "With `--failed-cas no-effect`, it is linearizable",
     ];
     check_with(&porcupine, &events, CONTRADICTION, &parts);
+
     let in_map = maps(&events)
         .join("\n")
         .replace(":fail", ":fail, :error :refused");
@@ -369,11 +385,12 @@ fn the_meaning_of_a_failed_cas_is_an_option() {
         assert!(!check(&agreed, OK, &[]).contains("With"));
         check_with(&porcupine, &agreed, OK, &[]);
     }
+
     check_with(
         &porcupine,
         STALE,
         UNREADABLE,
-        &["is only for Jepsen's events"],
+        &["applies only to Jepsen histories"],
     );
 }
 
@@ -386,6 +403,7 @@ fn what_knossos_assumes_is_an_option() {
         &["With `--nil-read any`, it is linearizable"],
     );
     check_with(&["--nil-read", "any"], &lost, OK, &[]);
+
     let zero = in_turn(&[("read", "[7 nil]", "[7 0]"), ("read", "[8 nil]", "[8 0]")]);
     check(
         &zero,
@@ -400,6 +418,7 @@ fn what_knossos_assumes_is_an_option() {
         UNREADABLE,
         &["more than one value"],
     );
+
     let both = in_turn(&[("read", "nil", "nil"), ("read", "nil", "0")]);
     check(
         &both,
@@ -412,6 +431,7 @@ fn what_knossos_assumes_is_an_option() {
         CONTRADICTION,
         &["--initial  ", "put 0: done"],
     );
+
     assert!(!check(STALE_EVENTS, CONTRADICTION, &[]).contains("With"));
 }
 
@@ -430,29 +450,30 @@ fn tests_of_other_data_types_get_no_verdict() {
         ),
         (
             &[("acquire", "nil", "nil")],
-            "line 1: there is no operation `acquire`",
+            "line 1: unknown operation `acquire`",
         ),
         (
             &[("add", "1", "1"), ("read", "nil", "#{1}")],
-            "line 4: add works only on whole numbers",
+            "line 4: add works only on integers",
         ),
         (
             &[("append", "1", "1"), ("read", "nil", "[1]")],
-            "line 1: append works only on texts",
+            "line 1: append works only on strings",
         ),
         (
             &[("read", "{:key 1}", "{:key 1 :value 2}")],
-            "line 2: the answer",
+            "line 2: the reply",
         ),
         (
             &[("write", "[nil 3]", "[1 3]")],
-            "line 2: the answer [1 3] does not fit",
+            "line 2: the reply [1 3] does not match",
         ),
         (
             &[("cas", "[nil 3]", "false")],
-            "line 2: the answer false does not fit",
+            "line 2: the reply false does not match",
         ),
     ];
+
     for (operations, reason) in cases {
         check(in_turn(operations), UNREADABLE, &[reason]);
     }
@@ -463,19 +484,19 @@ fn tests_of_other_data_types_get_no_verdict() {
 fn a_damaged_event_is_refused() {
     for (last, reason) in [
         ("1\t:o", "line 6: an event has a process, a type"),
-        ("1\t:okay\t:read\t1", "line 6: `okay` is not a type"),
+        ("1\t:okay\t:read\t1", "line 6: `okay` is not an event type"),
         ("1\t:ok\t:read\t1,5", "line 6: `1,5` is not one value"),
         (
             "1\t:ok\t:write\t1",
-            "answer to write, but asked for read in line 5",
+            "reply to write, but invoked read in line 5",
         ),
         (
             "2\t:ok\t:read\t1",
-            "line 6: client 2 gets an answer, but has not asked",
+            "line 6: client 2 gets a reply, but has no pending request",
         ),
         (
             "1\t:invoke\t:read\tnil",
-            "client 1 has no answer to its request in line 5",
+            "client 1 has no reply to its request in line 5",
         ),
     ] {
         check(
@@ -484,6 +505,7 @@ fn a_damaged_event_is_refused() {
             &[reason],
         );
     }
+
     let first = "{:index 5, :process 1, :type :invoke, :f :read}";
     for (second, reason) in [
         (
@@ -492,11 +514,11 @@ fn a_damaged_event_is_refused() {
         ),
         (
             "{:process 1, :type :ok]",
-            "line 2, column 23: `]` closes nothing",
+            "line 2, column 23: `]` has no matching opening bracket",
         ),
         (
             ":process 1, :type :ok, :f :read}",
-            "line 2: an event is a map",
+            "line 2: an event must be a map",
         ),
         ("{:type :ok, :f :read}", "line 2: `process` is missing"),
         (
@@ -510,10 +532,11 @@ fn a_damaged_event_is_refused() {
     ] {
         check(format!("{first}\n{second}"), UNREADABLE, &[reason]);
     }
+
     check(
         ":nemesis\t:info\t:start\tnil",
         UNREADABLE,
-        &["no operation of a client"],
+        &["no client operations"],
     );
 }
 
@@ -530,15 +553,13 @@ fn a_deeply_nested_value_is_refused() {
 fn wrong_input_gets_a_reason_and_an_example() {
     let line = r#"{"client": 1, "op": "put", "value": 1, "start": 0, "end": 10}"#;
     check(line, OK, &["One order explains"]);
+
     let cases = [
-        (
-            "",
-            "it contains no operation; write one in each line, like {",
-        ),
+        ("", "it contains no operations; write one per line, like {"),
         ("a,b,c\n1,2,3", "it contains no operation"),
         (
             &line.replace("put", "pt"),
-            "line 1: there is no operation `pt`; use get, put",
+            "line 1: unknown operation `pt`; use get, put",
         ),
         (
             &line.replace("value", "vaule"),
@@ -559,6 +580,7 @@ fn wrong_input_gets_a_reason_and_an_example() {
             "line 2, column 39: expected `,` or `}`",
         ),
     ];
+
     for (text, reason) in cases {
         check(text, UNREADABLE, &[reason]);
     }
@@ -569,6 +591,7 @@ fn there_is_no_verdict_if_it_depends_on_a_field_that_may_be_misnamed() {
     let events = maps(STALE_EVENTS).join("\n");
     let fresh = STALE.replace(r#""result": "a""#, r#""result": "c""#);
     let delete = |more: &str| format!(r#"{{"op": "del", "start": 0, "end": 1, {more}}}"#);
+
     for (text, reason) in [
         (
             STALE.replace("end", "finish"),
@@ -604,15 +627,17 @@ fn there_is_no_verdict_if_it_depends_on_a_field_that_may_be_misnamed() {
     ] {
         check(text, UNREADABLE, &[reason]);
     }
+
     check(
         fresh.replace("end", "finish"),
         OK,
         &["Ignored the field `finish`"],
     );
+
     let numbered = STALE
         .replace(r#", "end": 20"#, "")
         .replace('{', r#"{"id": 12, "#);
-    check(numbered, OK, &["No answer"]);
+    check(numbered, OK, &["No reply"]);
     check(
         events.replace('{', "{:node 1, :time 5, "),
         CONTRADICTION,
@@ -640,15 +665,17 @@ fn times_may_be_dates_of_one_form() {
         {{"op": "get", "result": null, "start": {start}, "end": "2026-02-01 00:00:00Z"}}"#
         )
     };
+
     check(with(r#""2026-01-31T13:00:00.4+01:00""#), OK, &[]);
     check(with(r#""2026-01-31T11:00:00,6-0100""#), CONTRADICTION, &[]);
+
     let later = with(r#""2026-01-31T12:00:00.500000001Z""#);
     check(later.replace('Z', ""), CONTRADICTION, &[]);
     check(
         later.replace("1Z", "1"),
         UNREADABLE,
-        &["line 2", "write all times alike"],
+        &["line 2", "use one format for all timestamps"],
     );
     check(with("5"), UNREADABLE, &["line 2: 5 is a number"]);
-    check(with(r#""01/02/2026""#), UNREADABLE, &["is no time"]);
+    check(with(r#""01/02/2026""#), UNREADABLE, &["is not a timestamp"]);
 }

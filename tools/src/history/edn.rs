@@ -4,7 +4,7 @@
 use super::Content;
 use super::fields::resembles;
 use super::items::Items;
-use super::jepsen::{Event, Meant};
+use super::jepsen::{Event, MisnamedField};
 use super::notes::{NO_OPERATION, Notes};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clojure_reader::edn::{self, Edn};
@@ -34,19 +34,24 @@ pub fn read(text: &str) -> Result<Content<'_>> {
         let line = items.line;
         if !is_map(rest) {
             let skipped = items.take_line();
-            let is_damaged = skipped.contains(['{', '}']) || skipped.contains(":process");
+            let is_malformed = skipped.contains(['{', '}']) || skipped.contains(":process");
             ensure!(
-                !is_damaged,
-                "line {line}: an event is a map, like {EXAMPLE}"
+                !is_malformed,
+                "line {line}: an event must be a map, such as {EXAMPLE}"
             );
             notes.add(NO_OPERATION, line);
             continue;
         }
+
         let (map, after) = edn::read(rest).map_err(|error| {
             // The parser notices a missing bracket only at the end of the file, so point at the
             // start of the map in that case.
-            let ahead = error.ptr.filter(|_| error.code != Code::UnexpectedEOF);
-            let place = items.place(ahead.unwrap_or(0));
+            let ahead = if error.code == Code::UnexpectedEOF {
+                0
+            } else {
+                error.ptr.unwrap_or(0)
+            };
+            let place = items.place(ahead);
             anyhow!("{place}: {}, in the map from line {line}", reason(&error))
         })?;
         items.take(rest.len() - after.len());
@@ -62,16 +67,16 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
         map => map,
     };
     let Edn::Map(fields) = map else {
-        bail!("an event is a map, like {EXAMPLE}");
+        bail!("an event must be a map, such as {EXAMPLE}");
     };
 
     let nil = Edn::Nil;
     let field = |name: &'static str| fields.get(&Edn::Key(name.into())).unwrap_or(&nil);
-    let needed = |wanted: &'static str| {
+    let required = |wanted: &'static str| {
         let value = field(wanted);
         ensure!(
             *value != Edn::Nil,
-            "`{wanted}` is missing; an event is like {EXAMPLE}"
+            "`{wanted}` is missing; expected an event such as {EXAMPLE}"
         );
         Ok(name(value))
     };
@@ -81,19 +86,21 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
     };
     let has = |name: &'static str| fields.contains_key(&Edn::Key(name.into()));
 
-    let client = needed("process")?;
+    let client = required("process")?;
     // Collect unknown fields that may be misnamed. The events of the nemesis, Jepsen's fault
     // injector, are skipped later, so their fields don't matter.
-    let mut meant = Vec::new();
+    let mut misnamed_fields = Vec::new();
     for (key, value) in fields {
         if client == "nemesis" || matches!(key, Edn::Key(key) if FIELDS.contains(&&**key)) {
             continue;
         }
         let written = name(key);
         notes.ignored(&written, line);
-        let mut missing = ["key", "value", "error"].into_iter().filter(|it| !has(it));
-        if let Some(missing) = missing.find(|it| resembles(&written, it)) {
-            meant.push(Meant {
+        let mut missing = ["key", "value", "error"]
+            .into_iter()
+            .filter(|known| !has(known));
+        if let Some(missing) = missing.find(|known| resembles(&written, known)) {
+            misnamed_fields.push(MisnamedField {
                 written,
                 missing,
                 value: value.clone(),
@@ -106,10 +113,10 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
         index: number("index"),
         time: number("time"),
         has_value: has("value"),
-        meant,
+        misnamed_fields,
         client,
-        kind: needed("type")?,
-        function: needed("f")?,
+        kind: required("type")?,
+        function: required("f")?,
         key: field("key").clone(),
         value: field("value").clone(),
         has_error: *field("error") != Edn::Nil,
@@ -126,7 +133,10 @@ pub fn first(text: &str) -> Result<(Edn<'_>, &str)> {
 /// Refuses a value that is nested more than `left` deep. The EDN library parses any depth, but
 /// copies and prints values by recursion.
 fn check_depth(value: &Edn, left: usize) -> Result<()> {
-    ensure!(left > 0, "a value is nested more than {MAX_DEPTH} deep");
+    ensure!(
+        left > 0,
+        "a value is nested more than {MAX_DEPTH} levels deep"
+    );
     let check = |inner| check_depth(inner, left - 1);
     match value {
         Edn::Vector(all) | Edn::List(all) => all.iter().try_for_each(check),
@@ -140,12 +150,14 @@ fn check_depth(value: &Edn, left: usize) -> Result<()> {
 fn reason(error: &Error) -> String {
     match error.code {
         Code::UnexpectedEOF => "a value, a closing bracket or a closing quote is missing".into(),
-        Code::UnmatchedDelimiter(bracket) => format!("`{bracket}` closes nothing that is open"),
-        Code::HashMapDuplicateKey => "a map has the same key twice".into(),
-        Code::SetDuplicateKey => "a set has the same element twice".into(),
-        Code::InvalidEscape => r#"this escape is none of \t, \r, \n, \\ and \""#.into(),
+        Code::UnmatchedDelimiter(bracket) => format!("`{bracket}` has no matching opening bracket"),
+        Code::HashMapDuplicateKey => "duplicate key in a map".into(),
+        Code::SetDuplicateKey => "duplicate element in a set".into(),
+        Code::InvalidEscape => {
+            r#"invalid escape sequence; expected one of \t, \r, \n, \\ and \""#.into()
+        }
         Code::InvalidNumber | Code::InvalidRadix(_) => {
-            "this begins like a number but is none; a text needs quotes".into()
+            "invalid number; strings must be quoted".into()
         }
         _ => "this is not valid EDN".into(),
     }

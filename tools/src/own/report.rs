@@ -1,4 +1,4 @@
-//! What `test-raft` prints. The text must suffice without the page.
+//! What `test-raft` prints. The text must suffice without the playground.
 
 mod coverage;
 mod failure;
@@ -98,7 +98,7 @@ impl<'a> Report<'a> {
             self.say("No server is restarted, because the program uses neither `store` nor its `folder`.");
         }
         if survey.traits.past_wakes > USUAL_PAST_WAKES {
-            self.say("`wake` is often in the past, so the server is called every millisecond. It is a time on the clock of `now`, not a delay.");
+            self.say("`wake` is often in the past, so the server is called every millisecond. It is an absolute time, like `now`, not a delay.");
         }
         if survey.traits.has_entry_zero {
             self.say(
@@ -109,29 +109,21 @@ impl<'a> Report<'a> {
 
     /// Reports that two runs with the same seed differ, first in these two lines.
     pub fn difference(&self, [one, other]: &[String; 2], survey: &Survey) {
-        // Long lines are shown from shortly before their first difference.
         let same = one
             .chars()
             .zip(other.chars())
             .take_while(|(one, other)| one == other)
             .count();
-        let shown = |line: &str| match same.checked_sub(100) {
-            Some(_) => format!(
-                "{} {}",
-                shorten(line, 45),
-                shorten(&String::from_iter(line.chars().skip(same - 40)), 100)
-            ),
-            None => shorten(line, 150),
-        };
+
         let advice = survey.advice.difference.as_deref().unwrap_or(
             "Take time and randomness only from `now` and `random`, and reset everything at `start`.",
         );
         self.say(&format!(
-            "The program is not repeatable: two runs with one seed first differ here.\n  {}\n  {}\n\
+            "The program is not deterministic: two runs with the same seed first differ here.\n  {}\n  {}\n\
              Advice: {}\n\
-             The search goes on, and a failure is true anyway.",
-            printable(&shown(one)),
-            printable(&shown(other)),
+             The search continues, and any failure that it finds is still real.",
+            printable(&excerpt(one, same)),
+            printable(&excerpt(other, same)),
             printable(advice)
         ));
     }
@@ -169,7 +161,7 @@ impl<'a> Report<'a> {
         match &outcome.failure {
             Some(shrunk) => json["failure"] = self.failure(survey, shrunk)?,
             None => self.say(&format!(
-                "Survived {} in {} s, which is no proof.{}",
+                "Survived {} in {} s, which does not prove correctness.{}",
                 if outcome.passes_now {
                     format!("{} more", outcome.runs)
                 } else {
@@ -201,7 +193,7 @@ impl<'a> Report<'a> {
         let without = String::from_iter(
             args.without
                 .iter()
-                .map(|one| format!(" --without {}", one.name())),
+                .map(|omitted| format!(" --without {}", omitted.name())),
         );
         let again = quoted(&path.to_string_lossy());
         let repeat = format!("{} --again {again}{without} -- {program}", own_name());
@@ -224,7 +216,7 @@ impl<'a> Report<'a> {
             fs::create_dir_all(&args.out).and_then(|()| file::write(&path, FileKind::Trace, &text));
         written.with_context(|| {
             format!(
-                "can't write {}. Choose another folder with --out",
+                "can't write {}. Choose another directory with --out",
                 path.display()
             )
         })?;
@@ -233,7 +225,7 @@ impl<'a> Report<'a> {
             watch(args, &path, link.as_deref())
         } else {
             format!(
-                "The page and --trace can't open this trace, because it has more than {} MiB.",
+                "The playground and --trace can't open this trace, because it exceeds {} MiB.",
                 MAX_BYTES >> 20
             )
         };
@@ -245,10 +237,19 @@ impl<'a> Report<'a> {
         json["actions_before"] = json!(shrunk.actions_before);
         json["actions"] = json!(plan.actions.len());
         json["faults"] = json!(plan.faults());
-        json["is_shrunk"] = json!(shrunk.is_finished == Some(true));
+        json["is_shrunk"] = json!(shrunk.is_finished.unwrap_or(false));
         json["repeats"] = json!(shrunk.repeats);
         Ok(json)
     }
+}
+
+/// Shortens a line so that the character at `column` stays visible.
+fn excerpt(line: &str, column: usize) -> String {
+    if column < 100 {
+        return shorten(line, 150);
+    }
+    let rest = String::from_iter(line.chars().skip(column - 40));
+    format!("{} {}", shorten(line, 45), shorten(&rest, 100))
 }
 
 /// Checks the trace of `--trace`, and prints the verdict. Returns false if a check fails.
@@ -260,7 +261,11 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
     );
     let on = trace.checks();
     let failure = trace.failure();
-    let doubt = trace.warnings().first_doubt().filter(|_| failure.is_none());
+    let doubt = if failure.is_none() {
+        trace.warnings().first_doubt()
+    } else {
+        None
+    };
     let warnings = trace
         .warnings()
         .iter()
@@ -281,7 +286,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
     };
     ensure!(
         failure.is_some() || !on.is_empty(),
-        "no check can run on {}. Its steps need `apply`, or `term` and `role`: see {}",
+        "no invariant can be checked on {}. Its steps need `apply`, or `term` and `role`: see {}",
         path.display(),
         crate::address::protocol()
     );
@@ -301,9 +306,10 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
         let lines = count_in_digits(trace.lines().len() as u64, "line");
         let servers = count_in_digits(trace.header().nodes.len() as u64, "server");
         let tell = |failure: &Failure| failure::text(&trace, failure, &args.page);
-        let verdict = failure
-            .as_ref()
-            .map_or_else(|| format!("No check fails.{}", coverage::text(&gaps)), tell);
+        let verdict = failure.as_ref().map_or_else(
+            || format!("No invariant is violated.{}", coverage::text(&gaps)),
+            tell,
+        );
         let checks = checks(args, &on, trace.fields());
         let watch = watch(args, path, link.as_deref());
         print(&format!(
@@ -352,6 +358,7 @@ fn shrinking(shrunk: &Shrunk) -> String {
     if plan.unit.is_none() {
         return "A run without faults fails.".into();
     }
+
     let mut text = format!("Run {} fails.", plan.run);
     if let Some(is_finished) = shrunk.is_finished {
         let faults = plan.faults();
@@ -373,18 +380,19 @@ fn shrinking(shrunk: &Shrunk) -> String {
             text += " --again shrinks it further.";
         }
     }
+
     if let Some(repeats) = shrunk.repeats.filter(|repeats| *repeats < REPEATS) {
         text += &format!(
-            "\nWith new processes, it fails in {repeats} of {REPEATS} tries. So one passing run proves no mend."
+            "\nWith new processes, it fails in {repeats} of {REPEATS} attempts, so one passing run does not prove a fix."
         );
     }
     text
 }
 
-/// Returns instructions for watching the trace in the page.
+/// Returns instructions for watching the trace in the playground.
 fn watch(args: &TestRaftArgs, file: &Path, link: Option<&str>) -> String {
     let serve = if args.page == crate::address::LOCAL_PAGE {
-        "Watch:  serve the page with `flotilla play` or `cargo xtask play`"
+        "Watch:  serve the playground with `flotilla play` or `cargo xtask play`"
     } else {
         "Watch:  start a browser"
     };
@@ -411,7 +419,10 @@ fn print(text: &str) {
 
 /// Prints the warnings. With `--json`, they are part of the one object instead.
 pub fn warn(args: &TestRaftArgs, warnings: &[String]) {
-    for warning in warnings.iter().filter(|_| !args.json) {
+    if args.json {
+        return;
+    }
+    for warning in warnings {
         output::warn(&printable(warning));
     }
 }
