@@ -81,7 +81,10 @@ impl Answer {
         let line = line.trim_start_matches('\u{feff}').trim();
         let (_, after) = line.strip_prefix('{')?.split_once("\"done\"")?;
         match Object::parse(line) {
-            Ok(object) => (object.raw("done")?.get() == "true").then(|| Answer::of(&object, nodes)),
+            Ok(object) => {
+                let is_done = object.raw("done")?.get() == "true";
+                is_done.then(|| Answer::of(&object, nodes))
+            }
             Err(error) => {
                 // Invalid JSON is an error only if `"done":true` shows that it was meant as an
                 // answer.
@@ -98,6 +101,7 @@ impl Answer {
         if send.iter().any(|(sent, _)| sent.id.is_some()) {
             warnings.warn("`id` in `send` has no effect, because test-raft numbers the messages");
         }
+
         let answer = Answer {
             send,
             apply: applied(object)?,
@@ -111,6 +115,7 @@ impl Answer {
             hangs: object.get("hangs", "a sentence")?,
             warnings,
         };
+
         match answer.warnings.first_doubt() {
             Some(doubt) => Err(doubt.what.clone()),
             None => Ok(answer),
@@ -163,35 +168,44 @@ pub fn sends(
     warnings: &mut Warnings,
 ) -> Result<Vec<(Sent, Option<Json>)>, String> {
     let all: Option<Vec<Object>> = object.get("send", r#"a list like [{"to":"n2","body":…}]"#)?;
-    let one = |sent: &Object| {
-        sent.only(&[&["to", "body", "kind", "id", "show"]])?;
-        warnings.add_all(&sent.doubled);
-        let body: Option<Json> = sent.get("body", "any JSON")?;
-        let kind = sent.choice("kind", &KINDS, |(name, _)| name)?;
-        let shown = Sent {
-            id: sent.get("id", WHOLE)?.map(|Whole(id)| id),
-            to: server_in(sent, "to", nodes)?.ok_or("a message in `send` lacks `to`")?,
-            kind: kind.map(|(name, _)| name),
-            body: sent.get("show", "any JSON")?.or_else(|| body.clone()),
-        };
-        Ok((shown, body))
+    all.iter()
+        .flatten()
+        .map(|sent| read_message(sent, nodes, warnings))
+        .collect()
+}
+
+/// Reads one item of `send`. Returns the message as the trace shows it, and its body.
+fn read_message(
+    sent: &Object,
+    nodes: &[String],
+    warnings: &mut Warnings,
+) -> Result<(Sent, Option<Json>), String> {
+    sent.only(&[&["to", "body", "kind", "id", "show"]])?;
+    warnings.add_all(&sent.doubled);
+    let body: Option<Json> = sent.get("body", "any JSON")?;
+    let kind = sent.choice("kind", &KINDS, |(name, _)| name)?;
+    let shown = Sent {
+        id: sent.get("id", WHOLE)?.map(|Whole(id)| id),
+        to: server_in(sent, "to", nodes)?.ok_or("a message in `send` lacks `to`")?,
+        kind: kind.map(|(name, _)| name),
+        body: sent.get("show", "any JSON")?.or_else(|| body.clone()),
     };
-    all.iter().flatten().map(one).collect()
+    Ok((shown, body))
 }
 
 pub fn applied(object: &Object) -> Result<Vec<Applied>, String> {
-    const RIGHT: &str = "a list of [index, command], or [index] for a snapshot";
-    let one = |raw: &RawValue| {
+    const EXPECTED: &str = "a list of [index, command], or [index] for a snapshot";
+    let read_applied = |raw: &RawValue| {
         if let Ok((Whole(index),)) = serde_json::from_str(raw.get()) {
             return Ok(Applied::Snapshot(Index(index)));
         }
-        match json::parse("apply", raw, RIGHT)? {
+        match json::parse("apply", raw, EXPECTED)? {
             (Whole(0), _) => Err("`apply` has an entry 0, but the first index is 1".into()),
             (Whole(index), value) => Ok(Applied::Entry(Index(index), command(value))),
         }
     };
-    let all: Option<Vec<&RawValue>> = object.get("apply", RIGHT)?;
-    all.into_iter().flatten().map(one).collect()
+    let all: Option<Vec<&RawValue>> = object.get("apply", EXPECTED)?;
+    all.into_iter().flatten().map(read_applied).collect()
 }
 
 pub fn change(
@@ -233,12 +247,12 @@ fn matched(
     warnings: &mut Warnings,
 ) -> Result<Option<Vec<(usize, Index)>>, String> {
     let all: Option<Object> = object.get("match", r#"an object like {"n2":3,"n3":0}"#)?;
-    let one = |(name, raw)| {
+    let read_match = |(name, raw)| {
         let Whole(index) = json::parse("match", raw, WHOLE)?;
         Ok((server(name, "match", nodes)?, Index(index)))
     };
     all.as_ref()
         .inspect(|all| warnings.add_all(&all.doubled))
-        .map(|all| all.iter().map(one).collect())
+        .map(|all| all.iter().map(read_match).collect())
         .transpose()
 }

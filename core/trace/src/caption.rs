@@ -1,4 +1,4 @@
-//! Describes a line of a trace in a sentence, for reports and the page.
+//! Describes a line of a trace in a sentence, for reports and the playground.
 
 use crate::json::{Object, shorten};
 use crate::line::{Applied, Command, Event, Fault, FaultKind, Input, KINDS, Step};
@@ -120,6 +120,7 @@ impl Trace {
         let before = self.before(step.node, line);
         let after = self.after(step.node, line);
         let names = &self.header().nodes;
+
         let mut parts = Vec::from_iter(self.input(line, step).map(|part| (Topic::Input, part)));
         parts.extend(election(step, before, after, names));
         parts.extend(
@@ -127,6 +128,7 @@ impl Trace {
                 .into_iter()
                 .map(|part| (Topic::Log, part)),
         );
+
         for (node, index) in &after.matched {
             if *node != step.node && index.0 > 0 && !before.matched.contains(&(*node, *index)) {
                 parts.push((
@@ -135,6 +137,7 @@ impl Trace {
                 ));
             }
         }
+
         if after.commit > before.commit {
             parts.push((
                 Topic::Commit,
@@ -216,10 +219,12 @@ fn election(
     if after.is_elected_since(before) {
         return vec![(Topic::Leader, format!("leads term {term}"))];
     }
+
     let mut parts = Vec::new();
     if before.leads() && !after.leads() && step.input != Input::Start {
         parts.push((Topic::Leader, "steps down".into()));
     }
+
     let part = match after.vote {
         _ if after.term < before.term => format!("is back in term {term}"),
         _ if after.is_candidate_since(before, step.node) => {
@@ -237,7 +242,10 @@ fn election(
 }
 
 fn log(before: &Server, after: &Server) -> Vec<String> {
-    let (old, new, mut parts) = (&before.log, &after.log, Vec::new());
+    let old = &before.log;
+    let new = &after.log;
+    let mut parts = Vec::new();
+
     if new.base.index > old.base.index {
         let verb = if old.has(new.base) {
             "takes"

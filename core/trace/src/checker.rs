@@ -51,7 +51,7 @@ impl<'a> Moment<'a> {
     }
 
     /// The names of the servers that pass a test.
-    fn those(&self, test: impl Fn(&Server) -> bool) -> Vec<&'a str> {
+    fn names_where(&self, test: impl Fn(&Server) -> bool) -> Vec<&'a str> {
         let all = self.servers.iter().zip(self.names);
         all.filter(|(server, _)| test(server))
             .map(|(_, name)| name.as_str())

@@ -128,6 +128,7 @@ fn resembles(object: &Object) -> bool {
     if object.has("random") {
         return false;
     }
+
     let faults = FaultKind::ALL.map(FaultKind::name);
     // `says_what` is strong evidence: a known fault, or a failure. `hints` is weaker, so it needs
     // more than half of the fields to be a trace's.
@@ -146,6 +147,7 @@ fn resembles(object: &Object) -> bool {
             _ => hints |= INPUTS.into_iter().any(is),
         }
     }
+
     let known = || {
         object
             .iter()
@@ -165,6 +167,7 @@ fn resembles_text(text: &str) -> bool {
     let mut says_what = false;
     let is_step = text.contains("node") && !text.contains("random");
     let parts = || text.split([':', '=']);
+
     for (before, value) in parts().zip(parts().skip(1)) {
         let field = before.rsplit(['{', ',']).next().unwrap_or_default().trim();
         let is_number = value.trim_start().starts_with(|c: char| c.is_ascii_digit());

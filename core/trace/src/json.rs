@@ -41,9 +41,10 @@ impl TryFrom<u64> for Whole {
     type Error = &'static str;
 
     fn try_from(number: u64) -> Result<Whole, Self::Error> {
-        (number <= MAX_NUMBER)
-            .then_some(Whole(number))
-            .ok_or("too large")
+        if number > MAX_NUMBER {
+            return Err("too large");
+        }
+        Ok(Whole(number))
     }
 }
 
@@ -138,10 +139,10 @@ impl<'a> Object<'a> {
 
     /// Reads a field of milliseconds, and returns microseconds.
     pub fn millis(&self, field: &str) -> Result<Option<u64>, String> {
-        const RIGHT: &str = "a number of milliseconds from 0 to 9e12";
-        match self.get::<f64>(field, RIGHT)? {
+        const EXPECTED: &str = "a number of milliseconds from 0 to 9e12";
+        match self.get::<f64>(field, EXPECTED)? {
             Some(millis) if !(0.0..=9e12).contains(&millis) => {
-                Err(format!("`{field}` is {millis:e}, but must be {RIGHT}"))
+                Err(format!("`{field}` is {millis:e}, but must be {EXPECTED}"))
             }
             millis => Ok(millis.map(|millis| (millis * 1e3).round() as u64)),
         }
@@ -158,8 +159,8 @@ impl<'a> Object<'a> {
             return Ok(None);
         };
         let given = text(raw);
-        let found = all.iter().copied().find(|one| name(*one) == given);
-        let names = || Vec::from_iter(all.iter().map(|one| name(*one)));
+        let found = all.iter().copied().find(|choice| name(*choice) == given);
+        let names = || Vec::from_iter(all.iter().map(|choice| name(*choice)));
         found
             .map(Some)
             .ok_or_else(|| unknown_among(&format!("`{field}`"), &given, &names()))

@@ -106,15 +106,16 @@ impl Reader {
         for (line, number) in text.lines().zip(1..) {
             let before = self.trace.as_ref().map_or(0, |trace| trace.lines().len());
             let mut warnings = Warnings::default();
-            if self
-                .take(line, &mut warnings)
-                .map_err(|what| self.error(number, what))?
-            {
+            let is_trace_line = self
+                .read_line(line, &mut warnings)
+                .map_err(|problem| self.error(number, problem))?;
+            if is_trace_line {
                 kept.push(line);
             } else if self.trace.is_some() && !line.trim().is_empty() {
                 self.source.skipped += 1;
                 self.source.first_skipped.get_or_insert(number);
             }
+
             if warnings.first_doubt().is_some() {
                 self.source.certain_lines.get_or_insert(before);
             }
@@ -125,6 +126,7 @@ impl Reader {
                 break;
             }
         }
+
         let mut trace = self.trace.ok_or(ReadError::NoHeader)?;
         self.source.text = self.source.certain_lines.map(|_| kept.join("\n") + "\n");
         trace.source = self.source;
@@ -139,7 +141,7 @@ impl Reader {
     }
 
     /// Reads one line. Returns false for other output.
-    fn take(&mut self, line: &str, warnings: &mut Warnings) -> Result<bool, String> {
+    fn read_line(&mut self, line: &str, warnings: &mut Warnings) -> Result<bool, String> {
         let mut doubt = |what| {
             warnings.doubt(format!("it looks like a line of the trace, but {what}"));
             Ok(true)
@@ -150,6 +152,7 @@ impl Reader {
             Found::Other => return self.indented.take(line).or_else(doubt),
         };
         warnings.add_all(&object.doubled);
+
         let is_comment = ["#", "//"].contains(&prefix.trim());
         match (&mut self.trace, object.has("raft_trace")) {
             (None, true) => {
@@ -162,6 +165,7 @@ impl Reader {
                 .doubt("it comes before the line with `raft_trace`, which must be the first"),
             (Some(trace), false) => push(trace, &object, &mut self.terms, warnings)?,
         }
+
         if is_comment && !self.has_header_in_comment {
             warnings
                 .doubt("a trace has no comments. Remove the line, or what stands before its JSON");

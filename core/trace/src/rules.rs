@@ -15,7 +15,7 @@ pub struct RuleText {
 }
 
 impl RuleText {
-    /// Returns the address of the passage that teaches the rule, relative to the page.
+    /// Returns the address of the passage that teaches the rule, relative to the playground.
     #[must_use]
     pub fn passage(&self) -> String {
         format!("docs/{}.html#{}", self.chapter, self.anchor)

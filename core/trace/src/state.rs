@@ -107,8 +107,10 @@ impl Server {
         if self.starts_with(step) {
             next.is_down = false;
             next.role = self.role.map(|_| Role::Follower);
-            (next.commit, next.applied) = (Index::ZERO, Index::ZERO);
+            next.commit = Index::ZERO;
+            next.applied = Index::ZERO;
         }
+
         next.term = change.term.unwrap_or(self.term);
         if next.term != self.term {
             next.vote = None;
@@ -118,10 +120,12 @@ impl Server {
         next.vote = change.vote.unwrap_or(next.vote);
         next.commit = change.commit.unwrap_or(next.commit);
         next.applied = step.apply.last().map_or(next.applied, |last| last.index());
+
         next.log.base = change.base.unwrap_or(self.log.base);
         if let Some(entries) = &change.log {
             next.log.entries = Arc::clone(entries);
         }
+
         if !next.leads() {
             next.matched.clear();
         } else if let Some(matched) = &change.matched {
@@ -137,7 +141,7 @@ impl Server {
         let term = change.term.filter(|term| *term != self.term);
         let base = change.base.filter(|base| *base != self.log.base);
         let leads = change.role.or(self.role) == Some(Role::Leader);
-        let vote = self.vote.filter(|_| term.is_none());
+        let vote = if term.is_none() { self.vote } else { None };
         Change {
             term,
             role: change.role.filter(|role| Some(*role) != self.role),

@@ -57,7 +57,7 @@ impl Trace {
         let certain = self.source.certain_lines.unwrap_or(usize::MAX);
         for (number, line) in self.lines().iter().enumerate().take(certain) {
             if let Err(violation) = checker.take(line) {
-                return Some(self.violated(violation, number));
+                return Some(self.failure_of_violation(violation, number));
             }
             if let Event::Failed(verdict) = &line.event {
                 let is_off = self
@@ -65,13 +65,13 @@ impl Trace {
                     .without
                     .iter()
                     .any(|check| check.id() == verdict.failed);
-                return (!is_off).then(|| self.judged(verdict, number));
+                return (!is_off).then(|| self.failure_of_verdict(verdict, number));
             }
         }
         None
     }
 
-    fn violated(&self, violation: Violation, line: usize) -> Failure {
+    fn failure_of_violation(&self, violation: Violation, line: usize) -> Failure {
         let Violation { check, entry, .. } = violation;
         let topics: &[Topic] = match check {
             Check::MatchedIsStored => &[Topic::Log, Topic::Match],
@@ -89,7 +89,7 @@ impl Trace {
             }
             None => lines.extend(self.votes_before(line)),
         }
-        let mut story = self.story(lines, (line, Some(line)), topics);
+        let mut story = self.story(lines, line, Some(line), topics);
         if let (Check::CommittedIsDurable | Check::MatchedIsStored, Some(index)) = (check, entry) {
             story.extend(self.answer_without(line, index));
         }
@@ -125,7 +125,7 @@ impl Trace {
     }
 
     /// Builds the failure for a verdict that the trace's writer has given.
-    fn judged(&self, verdict: &Verdict, line: usize) -> Failure {
+    fn failure_of_verdict(&self, verdict: &Verdict, line: usize) -> Failure {
         let check = Check::with_id(&verdict.failed);
         let (title, rule) = match (check, verdict.failed.as_str()) {
             (Some(Check::Progress), _) => (
@@ -174,7 +174,7 @@ impl Trace {
             line,
             step,
             entry: None,
-            story: in_steps(self.story(Vec::new(), (line, step), &[Topic::Term, Topic::Log])),
+            story: in_steps(self.story(Vec::new(), line, step, &[Topic::Term, Topic::Log])),
         }
     }
 
@@ -203,13 +203,15 @@ impl Trace {
         let leader = Some(self.after(message.to, end)).filter(|server| server.leads())?;
         let term = leader.log.term_at(index)?;
         let follower = self.after(message.from, message.sent);
-        (!follower.log.has(Position { index, term })).then(|| {
-            let matters = |topic| matches!(topic, Topic::Input | Topic::Log);
-            let does = self.caption_about(message.sent, matters);
-            let answer = self.label(message);
-            let text = format!("{does}. It lacks entry {index} when it sends {answer}");
-            (message.sent, text)
-        })
+        if follower.log.has(Position { index, term }) {
+            return None;
+        }
+
+        let matters = |topic| matches!(topic, Topic::Input | Topic::Log);
+        let does = self.caption_about(message.sent, matters);
+        let answer = self.label(message);
+        let text = format!("{does}. It lacks entry {index} when it sends {answer}");
+        Some((message.sent, text))
     }
 
     /// The votes in the term of the server that fails at `end`.
@@ -293,7 +295,8 @@ impl Trace {
     fn story(
         &self,
         mut lines: Vec<usize>,
-        (end, last): (usize, Option<usize>),
+        end: usize,
+        last: Option<usize>,
         topics: &[Topic],
     ) -> BTreeMap<usize, String> {
         let step = |line: usize| self.lines()[line].step();
@@ -324,7 +327,9 @@ impl Trace {
             let message = self
                 .received_in(line)
                 .filter(|message| message.fault.is_none());
-            if let Some(message) = message.filter(|_| is_late) {
+            if let Some(message) = message
+                && is_late
+            {
                 text += &format!(" (it was sent at {})", time(self.lines()[message.sent].at));
             }
             story.insert(line, text);

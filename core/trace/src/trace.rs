@@ -62,13 +62,16 @@ impl Trace {
             }
             line.at = line.at.max(last.at);
         }
+
         match &line.event {
             Event::Step(step) => self.push_step(step)?,
             Event::Fault(fault) => {
-                for node in fault.on.iter().filter(|_| fault.kind == FaultKind::Crash) {
-                    let mut server = self.before(*node, number).clone();
-                    server.is_down = true;
-                    self.states[*node].push((number, server));
+                if fault.kind == FaultKind::Crash {
+                    for node in &fault.on {
+                        let mut server = self.before(*node, number).clone();
+                        server.is_down = true;
+                        self.states[*node].push((number, server));
+                    }
                 }
                 if let Some(id) = fault.id {
                     self.sent_earlier(id)?.fault = Some(number);
@@ -76,6 +79,7 @@ impl Trace {
             }
             Event::Failed(_) => {}
         }
+
         self.lines.push(line);
         Ok(())
     }

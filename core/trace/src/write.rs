@@ -107,7 +107,7 @@ fn step(out: &mut Writer, step: &Step, nodes: &[String]) {
         }
         Applied::Snapshot(index) => format!("[{index}]"),
     });
-    out.unless_empty("send", &step.send, |one| sent(one, nodes));
+    out.unless_empty("send", &step.send, |message| sent(message, nodes));
     out.unless_empty("notes", &step.notes, |note| quoted(note));
 }
 
@@ -127,6 +127,7 @@ fn change(out: &mut Writer, change: &Change, nodes: &[String]) {
         out.put("vote", quoted_or_null(vote.map(|node| &*nodes[node])));
     }
     out.maybe("commit", change.commit);
+
     if let Some(base) = change.base {
         out.put("base", format_args!("[{},{}]", base.index, base.term.0));
     }
@@ -140,6 +141,7 @@ fn change(out: &mut Writer, change: &Change, nodes: &[String]) {
         });
         out.put("log", entries);
     }
+
     if let Some(matched) = &change.matched {
         let mut all = Writer::default();
         for (node, index) in matched {

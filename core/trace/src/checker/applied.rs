@@ -13,7 +13,7 @@ use flotilla_types::Index;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The step that first applied a command at an index.
-struct First {
+struct FirstApplied {
     command: Command,
     node: usize,
     line: usize,
@@ -21,7 +21,7 @@ struct First {
 
 pub struct StateMachines {
     proposed: BTreeSet<Command>,
-    commands: BTreeMap<Index, First>,
+    commands: BTreeMap<Index, FirstApplied>,
     /// For each server, the ranges of indexes at which it applied no command. Each maps its first
     /// index to its last index and the trace line that skipped it.
     gaps: Vec<BTreeMap<Index, (Index, usize)>>,
@@ -114,7 +114,7 @@ impl StateMachines {
             return Ok(());
         }
         if let Some((index, applied)) = self.commands.range(first..=last).next() {
-            return Err(skipped(now, now.step.node, (*index, applied), applied.line));
+            return Err(skipped(now, now.step.node, *index, applied, applied.line));
         }
         self.gaps[now.step.node].insert(first, (last, now.line));
         Ok(())
@@ -137,7 +137,7 @@ impl StateMachines {
             });
         }
 
-        let first = self.commands.entry(index).or_insert_with(|| First {
+        let first = self.commands.entry(index).or_insert_with(|| FirstApplied {
             command: given.clone(),
             node: now.step.node,
             line: now.line,
@@ -163,7 +163,7 @@ impl StateMachines {
             if let Some((_, (last, line))) = gaps.range(..=index).next_back()
                 && index <= *last
             {
-                return Err(skipped(now, node, (index, first), *line));
+                return Err(skipped(now, node, index, first, *line));
             }
         }
         Ok(())
@@ -173,7 +173,8 @@ impl StateMachines {
 fn skipped(
     now: &Moment,
     node: usize,
-    (index, first): (Index, &First),
+    index: Index,
+    first: &FirstApplied,
     earlier: usize,
 ) -> Violation {
     Violation {

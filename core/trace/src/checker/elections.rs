@@ -34,12 +34,12 @@ impl Elections {
     }
 
     pub(super) fn check(&mut self, now: &Moment) -> Result<(), Violation> {
-        self.term(now)?;
-        self.vote(now)?;
-        self.leader(now)
+        self.check_term(now)?;
+        self.check_vote(now)?;
+        self.check_leader(now)
     }
 
-    fn term(&mut self, now: &Moment) -> Result<(), Violation> {
+    fn check_term(&mut self, now: &Moment) -> Result<(), Violation> {
         let term = now.after.term;
         let (bound, line) = self.terms[now.step.node];
         if term < bound && now.checks(Check::TermOnlyGrows) {
@@ -61,18 +61,22 @@ impl Elections {
                 earlier: Some(line),
             });
         }
+
         if term > bound && !now.step.send.is_empty() {
             self.terms[now.step.node] = (term, now.line);
         }
         Ok(())
     }
 
-    fn vote(&mut self, now: &Moment) -> Result<(), Violation> {
+    fn check_vote(&mut self, now: &Moment) -> Result<(), Violation> {
         let term = now.after.term;
         let sends = !now.step.send.is_empty();
         let leader = self.leaders.get(&term).map(|(leader, _)| *leader);
         let Some(&(first, line)) = self.votes.get(&(now.step.node, term)) else {
-            if let Some(vote) = now.after.vote.filter(|_| sends && leader.is_none()) {
+            if let Some(vote) = now.after.vote
+                && sends
+                && leader.is_none()
+            {
                 self.votes.insert((now.step.node, term), (vote, now.line));
             }
             return Ok(());
@@ -122,23 +126,26 @@ impl Elections {
         })
     }
 
-    fn leader(&mut self, now: &Moment) -> Result<(), Violation> {
+    fn check_leader(&mut self, now: &Moment) -> Result<(), Violation> {
         if !now.after.leads() {
             return Ok(());
         }
+
         let node = now.step.node;
         let term = now.after.term;
         let (first, line) = *self.leaders.entry(term).or_insert((node, now.line));
         if !now.checks(Check::ElectionSafety) {
             return Ok(());
         }
+
         if first == node {
             return if line == now.line {
-                votes_for_leader(now)
+                check_votes_for_leader(now)
             } else {
                 Ok(())
             };
         }
+
         Err(Violation {
             check: Check::ElectionSafety,
             title: "A term has two leaders",
@@ -157,18 +164,21 @@ impl Elections {
 
 /// Fails only if it is certain that no majority has voted for the new leader. That takes a trace
 /// with terms, votes and messages: one without them may leave out the voters' steps.
-fn votes_for_leader(now: &Moment) -> Result<(), Violation> {
+fn check_votes_for_leader(now: &Moment) -> Result<(), Violation> {
     let has_votes = now.checks(Check::OneVotePerTerm) && now.checks(Check::TermOnlyGrows);
     if !has_votes || !matches!(now.step.input, Input::Receive(Some(_))) {
         return Ok(());
     }
+
     let term = now.after.term;
     let votes_for_other = |server: &Server| server.vote.is_some_and(|vote| vote != now.step.node);
-    let others =
-        now.those(|server| server.term < term || (server.term == term && votes_for_other(server)));
+    let others = now.names_where(|server| {
+        server.term < term || (server.term == term && votes_for_other(server))
+    });
     if now.servers.len() - others.len() >= now.majority() {
         return Ok(());
     }
+
     Err(Violation {
         check: Check::ElectionSafety,
         title: "A leader has no majority",

@@ -69,30 +69,36 @@ impl Logs {
     pub(super) fn check(&mut self, now: &Moment) -> Result<(), Violation> {
         let removed = now.before.log.first_not_in(&now.after.log);
         if let Some(index) = removed {
-            append_only(now, index)?;
+            check_append_only(now, index)?;
             let compared = &mut self.compared[now.step.node];
             *compared = Index(index.0 - 1).min(*compared);
         }
-        self.matching(now)?;
-        self.snapshot(now)?;
-        self.commit(now)?;
-        self.completeness(now)?;
+
+        self.check_log_matching(now)?;
+        self.check_snapshot(now)?;
+        self.check_commit(now)?;
+        self.check_leader_completeness(now)?;
+
         if removed.is_some() || now.after.log.base.index < now.before.log.base.index {
             let log = now.before.log.clone();
             let term = now.after.term;
             let rule = rule_of_loss(now);
             self.losses[now.step.node] = Some(Loss { log, term, rule });
         }
-        if !std::mem::replace(&mut self.has_stepped[now.step.node], true) && now.is_start() {
+
+        let is_first_step = !self.has_stepped[now.step.node];
+        self.has_stepped[now.step.node] = true;
+        if is_first_step && now.is_start() {
             self.initial = self.initial.max(now.after.commit);
         }
+
         // A server's log is unknown until its first step, so it would seem to lack the initial
         // entries. Wait until all have stepped, or a later entry is committed.
         if self.last_committed() > self.initial || !self.has_stepped.contains(&false) {
-            self.durable(now)?;
-            self.safe(now)?;
+            self.check_durable(now)?;
+            self.check_safe(now)?;
         }
-        self.matches(now)
+        self.check_match_indexes(now)
     }
 
     /// The rule that `node` broke, if it had this entry and lost it in the step's term. The leader
@@ -124,15 +130,21 @@ impl Logs {
         counted.map(|(node, _)| *node).find(|node| !had(*node))
     }
 
-    fn matching(&mut self, now: &Moment) -> Result<(), Violation> {
+    fn check_log_matching(&mut self, now: &Moment) -> Result<(), Violation> {
         let log = &now.after.log;
-        let first = log.first_not_in(&now.before.log);
-        let Some(first) = first.filter(|_| now.checks(Check::LogMatching)) else {
+        let Some(first) = log.first_not_in(&now.before.log) else {
             return Ok(());
         };
+        if !now.checks(Check::LogMatching) {
+            return Ok(());
+        }
 
         for (index, entry) in entries(log, first, log.last().index) {
-            let previous = log.term_at(Index(index.0 - 1)).filter(|_| index.0 > 1);
+            let previous = if index.0 > 1 {
+                log.term_at(Index(index.0 - 1))
+            } else {
+                None
+            };
             let known = self.entries.entry((index, entry.term));
             let (seen, theirs) = known.or_insert_with(|| (seen(now, entry), previous));
             let name = now.name();
@@ -174,12 +186,13 @@ impl Logs {
         Ok(())
     }
 
-    fn snapshot(&mut self, now: &Moment) -> Result<(), Violation> {
+    fn check_snapshot(&mut self, now: &Moment) -> Result<(), Violation> {
         let Position { index, term } = now.after.log.base;
         let is_new = index > Index::ZERO && now.after.log.base != now.before.log.base;
         if !is_new || !now.checks(Check::StateMachineSafety) {
             return Ok(());
         }
+
         let command = None;
         let own = || seen(now, &Entry { term, command });
         let first_snapshot = &*self.snapshots.entry(index).or_insert_with(own);
@@ -187,6 +200,7 @@ impl Logs {
         if first.entry.term == term {
             return Ok(());
         }
+
         Err(Violation {
             check: Check::StateMachineSafety,
             title: "A snapshot has the wrong term",
@@ -203,12 +217,13 @@ impl Logs {
         })
     }
 
-    fn commit(&mut self, now: &Moment) -> Result<(), Violation> {
+    fn check_commit(&mut self, now: &Moment) -> Result<(), Violation> {
         let log = &now.after.log;
         let compared = &mut self.compared[now.step.node];
         let last = now.after.commit.min(log.last().index);
         let first = compared.next();
         *compared = last.max(*compared);
+
         for (index, entry) in entries(log, first, last) {
             let first = self.committed.entry(index).or_insert_with(|| {
                 self.committed_in.insert(now.after.term, index);
@@ -264,15 +279,17 @@ impl Logs {
             .unwrap_or_default()
     }
 
-    fn completeness(&self, now: &Moment) -> Result<(), Violation> {
+    fn check_leader_completeness(&self, now: &Moment) -> Result<(), Violation> {
         if !now.after.is_elected_since(now.before) || !now.checks(Check::LeaderCompleteness) {
             return Ok(());
         }
+
         let last = self.committed_in.range(..now.after.term).next_back();
         let lacks = |position| !now.after.log.has(position);
         let Some((position, seen)) = last.and_then(|(_, last)| self.first_bad(*last, lacks)) else {
             return Ok(());
         };
+
         Err(Violation {
             check: Check::LeaderCompleteness,
             title: "A leader lacks a committed entry",
@@ -289,11 +306,11 @@ impl Logs {
     }
 
     /// Checks that a majority has every committed entry.
-    fn durable(&self, now: &Moment) -> Result<(), Violation> {
+    fn check_durable(&self, now: &Moment) -> Result<(), Violation> {
         if !now.checks(Check::CommittedIsDurable) {
             return Ok(());
         }
-        let lacking = |position| now.those(|server| !server.log.has(position));
+        let lacking = |position| now.names_where(|server| !server.log.has(position));
         let is_rare = |position| now.servers.len() - lacking(position).len() < now.majority();
         let Some((position, seen)) = self.first_bad(self.last_committed(), is_rare) else {
             return Ok(());
@@ -330,10 +347,11 @@ impl Logs {
     }
 
     /// Checks that no server that lacks a committed entry could win an election.
-    fn safe(&self, now: &Moment) -> Result<(), Violation> {
+    fn check_safe(&self, now: &Moment) -> Result<(), Violation> {
         if !now.checks(Check::CommittedIsSafe) {
             return Ok(());
         }
+
         for (server, name) in now.servers.iter().zip(now.names) {
             let voters = voters(now, server);
             if voters.len() < now.majority() {
@@ -343,6 +361,7 @@ impl Logs {
             let Some((position, seen)) = self.first_bad(self.last_committed(), lacks) else {
                 continue;
             };
+
             let others = Vec::from_iter(voters.into_iter().filter(|voter| voter != name));
             return Err(Violation {
                 check: Check::CommittedIsSafe,
@@ -363,7 +382,7 @@ impl Logs {
     }
 
     /// Checks that each follower has the entry at its leader's match index.
-    fn matches(&self, now: &Moment) -> Result<(), Violation> {
+    fn check_match_indexes(&self, now: &Moment) -> Result<(), Violation> {
         if !now.checks(Check::MatchedIsStored) {
             return Ok(());
         }
@@ -424,7 +443,7 @@ fn entries(log: &Log, first: Index, last: Index) -> impl Iterator<Item = (Index,
 /// The servers whose logs are not more up to date than the candidate's (Raft paper, section 5.4.1).
 fn voters<'a>(now: &Moment<'a>, candidate: &Server) -> Vec<&'a str> {
     let rank = |server: &Server| (server.log.last().term, server.log.last().index);
-    now.those(|server| rank(server) <= rank(candidate))
+    now.names_where(|server| rank(server) <= rank(candidate))
 }
 
 fn rule_of_loss(now: &Moment) -> Rule {
@@ -448,7 +467,7 @@ fn rule_of_commit(now: &Moment) -> Rule {
     }
 }
 
-fn append_only(now: &Moment, removed: Index) -> Result<(), Violation> {
+fn check_append_only(now: &Moment, removed: Index) -> Result<(), Violation> {
     let keeps_leading = now.after.leads() && !now.after.is_elected_since(now.before);
     if !keeps_leading || !now.checks(Check::LeaderAppendOnly) {
         return Ok(());

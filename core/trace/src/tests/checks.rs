@@ -96,6 +96,7 @@ fn a_vote_binds_unless_another_server_has_won() {
 fn logs_match() {
     let sentence = "Log Matching: entry 1 of term 1 is a on n1, but b on n2.";
     fails(&[LEADS, "n2 'log':[[1,'b']]"], sentence, rules::CONSISTENCY);
+
     let sentence = "Log Matching: entry 2 of term 3 follows an entry of term 1 on n1, but one of term 2 on n2.";
     let first = "n1 'log':[[1,'a'],[3,null]]";
     fails(
@@ -103,6 +104,7 @@ fn logs_match() {
         sentence,
         rules::CONSISTENCY,
     );
+
     passes(&[
         first,
         "n2 'base':[1,1],'log':[[3,null]]",
@@ -169,6 +171,7 @@ fn a_majority_keeps_what_is_committed() {
         sentence,
         rules::STORE,
     );
+
     passes(&[
         LEADS,
         FOLLOWS,
@@ -228,6 +231,7 @@ fn no_server_could_be_elected_without_a_committed_entry() {
         sentence,
         rules::COMMIT_OWN_TERM,
     );
+
     let log = "'log':[[1,'a'],[3,null]]";
     passes(&[
         LEADS,
@@ -318,6 +322,7 @@ fn a_story_has_the_lines_that_matter() {
         COMMITS,
         "n2 'do':'receive','id':9,'log':[]",
     ]);
+
     let failure = trace.failure().expect("it fails");
     assert_eq!(failure.title, "A committed entry is lost");
     assert_eq!(
@@ -416,7 +421,9 @@ fn a_story_names_the_votes_of_an_earlier_term() {
 /// as lasting if the first two lines set them.
 fn rule_of_stall([first, second, third]: [&str; 3]) -> Rule {
     let failure = trace(&[first, second, third, "'failed':'progress'"]).failure();
-    failure.and_then(|it| it.rule).expect("it names a rule")
+    failure
+        .and_then(|failure| failure.rule)
+        .expect("it names a rule")
 }
 
 #[test]

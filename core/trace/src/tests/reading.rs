@@ -23,6 +23,7 @@ fn a_trace_is_written_as_it_was_read() {
 #[test]
 fn it_knows_each_server_at_each_line_and_the_fate_of_each_message() {
     let trace = trace(&EVERYTHING);
+
     assert_eq!(
         [3, 4].map(|line| trace.after(1, line).term),
         [Term(0), Term(1)]
@@ -32,6 +33,7 @@ fn it_knows_each_server_at_each_line_and_the_fate_of_each_message() {
         [true, false]
     );
     assert_eq!(trace.after(0, 7).log.last().index, Index(2));
+
     let fates = trace
         .messages()
         .iter()
@@ -131,6 +133,7 @@ fn an_error_names_the_line_and_what_would_be_right() {
         ),
         ("PASS".into(), "it has no line like"),
     ];
+
     for (text, expected) in cases
         .iter()
         .map(|(lines, expected)| (text(lines), *expected))

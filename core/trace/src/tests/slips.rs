@@ -40,6 +40,7 @@ fn slips(object: &Value, rng: &mut Rng) -> Vec<String> {
         "failed",
         "to",
     ];
+
     let fields = object.as_object().unwrap();
     let mut all = Vec::new();
     for (field, value) in fields {
@@ -51,6 +52,7 @@ fn slips(object: &Value, rng: &mut Rng) -> Vec<String> {
                 Vec::from_iter(others.chain(own.iter().cloned())).join(",")
             )
         };
+
         all.extend((0..4).map(|_| with(&[format!("{:?}:{value}", misspelled(field, rng))])));
         all.extend(
             ["null", "7"]
@@ -59,6 +61,7 @@ fn slips(object: &Value, rng: &mut Rng) -> Vec<String> {
         if required.contains(&&**field) && !(field == "node" && fields.contains_key("failed")) {
             all.push(with(&[]));
         }
+
         let inner = match &**field {
             "send" => value.get(0),
             "match" => Some(value),
@@ -85,6 +88,7 @@ fn a_misspelled_doubled_or_dropped_field_is_named_or_changes_nothing() {
         ]),
         include_str!("../../../../www/src/state/share/examples/example.jsonl").into(),
     ];
+
     let mut rng = Rng::new(1);
     let mut doubts = 0;
     for sample in samples {
@@ -102,6 +106,7 @@ fn a_misspelled_doubled_or_dropped_field_is_named_or_changes_nothing() {
             }
         }
     }
+
     assert!(doubts > 100, "{doubts}");
 }
 
@@ -149,6 +154,7 @@ fn a_line_in_doubt_ends_the_checks_also_in_a_copy() {
                 .is_some()
         );
     }
+
     let early = Trace::read(&format!("{SECOND}\n{HEADER}")).unwrap();
     assert_eq!(early.warnings().first_doubt().unwrap().place, "line 1");
     assert!(matches!(
