@@ -1,5 +1,5 @@
-//! Builds the page's views of a server's cache, and of the model service, which a leader can ask
-//! which keys to evict.
+//! Builds the playground's views of a server's cache, and of the model service, which a leader can
+//! ask which keys to evict.
 
 mod collection;
 
@@ -62,7 +62,7 @@ pub(super) fn find(cache: &Cache, part: &str, max: usize) -> FoundKeys {
         id: id.0,
         database: held.database(),
         key: KeyName::new(held.database(), held.key()),
-        entry: entry(cache, (id, held), &victims),
+        entry: entry(cache, id, held, &victims),
         collection: held.collection().map(collection::view),
     };
     let matches =
@@ -81,7 +81,7 @@ pub(super) fn value_text(entry: &Entry) -> String {
         .map_or_else(|| text(entry.value()), collection::line)
 }
 
-fn entry(cache: &Cache, (id, entry): (EntryId, &Entry), victims: &[EntryId]) -> CacheEntryView {
+fn entry(cache: &Cache, id: EntryId, entry: &Entry, victims: &[EntryId]) -> CacheEntryView {
     let expires = entry.expires.map(|expires| expires.since(cache.time()));
     let (uses, place) = cache.usage(id).unwrap_or_default();
     CacheEntryView {
@@ -91,7 +91,10 @@ fn entry(cache: &Cache, (id, entry): (EntryId, &Entry), victims: &[EntryId]) -> 
         size: entry.size(),
         uses,
         place,
-        eviction_rank: victims.iter().position(|it| *it == id).map(|at| at + 1),
+        eviction_rank: victims
+            .iter()
+            .position(|victim| *victim == id)
+            .map(|at| at + 1),
         expires_in: expires.map(|expires| expires.as_micros()),
     }
 }

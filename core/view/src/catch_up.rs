@@ -1,5 +1,5 @@
-//! Measures how long servers take to catch up with the leader. The page's drawing, the summary and
-//! comparisons all take their times from here.
+//! Measures how long servers take to catch up with the leader. The playground's drawing, the
+//! summary and comparisons all take their times from here.
 //!
 //! A catch-up begins when a server can take part again and lacks committed entries, or when it
 //! begins to receive a snapshot. It goes in rounds, as in section 4.2.1 of the dissertation: each
@@ -50,13 +50,20 @@ pub(crate) struct CatchUp {
 
 /// Returns the server to catch up with: the leader, or in a recording that lacks it, the follower
 /// with the highest commit index.
-fn foremost(world: &World) -> Option<&Replica> {
-    let recorded = world.nodes().iter().filter(|_| world.is_replay());
-    let followers = (recorded.filter_map(Node::replica)).filter(|it| it.raft().leader().is_some());
-    match world.leader() {
-        Some(leader) => world.node(leader).replica(),
-        None => followers.max_by_key(|it| it.raft().commit()),
+fn reference_replica(world: &World) -> Option<&Replica> {
+    if let Some(leader) = world.leader() {
+        return world.node(leader).replica();
     }
+    if !world.is_replay() {
+        return None;
+    }
+
+    world
+        .nodes()
+        .iter()
+        .filter_map(Node::replica)
+        .filter(|replica| replica.raft().leader().is_some())
+        .max_by_key(|replica| replica.raft().commit())
 }
 
 /// Returns the size of the snapshot that `node` begins to receive in this step, if any.
@@ -82,36 +89,41 @@ impl CatchUps {
         };
         self.0.resize(world.nodes().len(), added);
 
-        let leader = foremost(world);
+        let leader = reference_replica(world);
         for (node, server) in world.nodes().iter().zip(&mut self.0) {
             let is_served = |leader: &Replica| {
                 leader.raft().membership().standing(node.id()) != Standing::NonMember
                     && are_linked(world, leader.id(), node.id())
             };
-            let own = working(node).filter(|_| leader.is_none_or(is_served));
-            match (own, leader) {
-                (Some(own), Some(leader)) => server.follow(own, leader.raft().commit(), step),
+            match (working(node), leader) {
+                (Some(own), Some(leader)) if is_served(leader) => {
+                    server.follow(own, leader.raft().commit(), step);
+                }
                 (Some(_), None) => {}
-                (None, _) => server.drop_out(step.time),
+                _ => server.drop_out(step.time),
             }
         }
     }
 
     /// Returns the latest catch-up of each server.
     pub fn all(&self) -> impl Iterator<Item = (NodeId, &CatchUp)> {
-        (self.0.iter().zip(1..)).filter_map(|(it, id)| Some((NodeId(id), it.latest.as_ref()?)))
+        (self.0.iter().zip(1..))
+            .filter_map(|(server, id)| Some((NodeId(id), server.latest.as_ref()?)))
     }
 }
 
 impl Server {
     fn open(&mut self) -> Option<&mut CatchUp> {
-        self.latest.as_mut().filter(|it| it.ended.is_none())
+        self.latest
+            .as_mut()
+            .filter(|catch_up| catch_up.ended.is_none())
     }
 
     fn drop_out(&mut self, now: Instant) {
         self.is_out = true;
         if let Some(open) = self.open() {
-            (open.ended, open.was_interrupted) = (Some(now), true);
+            open.ended = Some(now);
+            open.was_interrupted = true;
         }
     }
 
@@ -135,7 +147,8 @@ impl Server {
 
         let Some(open) = self.open() else { return };
         if let Some(bytes) = snapshot {
-            (open.snapshots, open.snapshot_bytes) = (open.snapshots + 1, bytes);
+            open.snapshots += 1;
+            open.snapshot_bytes = bytes;
         } else if applied < open.round_ends {
             return;
         } else if applied >= commit
@@ -143,7 +156,8 @@ impl Server {
         {
             open.ended = Some(now);
         }
-        (open.round_began, open.round_ends) = (now, commit);
+        open.round_began = now;
+        open.round_ends = commit;
     }
 }
 

@@ -1,4 +1,4 @@
-//! A server's disk as the page draws it.
+//! A server's disk as the playground draws it.
 
 use super::explain::faults::name_change;
 use super::explain::recovery;
@@ -18,6 +18,7 @@ pub(super) fn disk(node: &Node) -> DiskView {
     let disk = node.device().disk();
     let unsynced = disk.unsynced();
     let appends = unsynced.appends.iter().zip(1..);
+
     DiskView {
         powered: node.is_powered(),
         used: disk.used(),
@@ -134,7 +135,8 @@ fn files(node: &Node) -> Vec<FileView> {
         } = state;
 
         let kind = kind(&info.name);
-        let segment = wal.and_then(|wal| wal.segments().find(|one| one.file() == info.name));
+        let segment =
+            wal.and_then(|wal| wal.segments().find(|segment| segment.file() == info.name));
         let entries = match (kind, segment) {
             (FileKind::Segment, Some(segment)) => segment.entries,
             (FileKind::Segment, None) => indexes(disk, &info.name),
@@ -157,7 +159,10 @@ fn files(node: &Node) -> Vec<FileView> {
             bytes: info.len,
             synced,
             named,
-            stretches: stretches.into_iter().map(stretch).collect(),
+            stretches: stretches
+                .into_iter()
+                .map(|(state, bytes)| stretch(state, bytes))
+                .collect(),
             entries: entries.map(|(first, last)| [first.0, last.0]),
             in_use: in_use(node, &info.name),
             // A torn segment no longer counts as damaged once a restarted server has accepted its
@@ -180,7 +185,7 @@ fn in_use(node: &Node, name: &str) -> bool {
     })
 }
 
-fn stretch((state, bytes): (PieceState, u64)) -> StretchView {
+fn stretch(state: PieceState, bytes: u64) -> StretchView {
     StretchView {
         state: match state {
             PieceState::Durable => StretchState::Synced,
@@ -262,7 +267,7 @@ mod tests {
             (FileKind::Segment, true, true)
         );
         assert!(waiting > 5 && log.synced + waiting == log.bytes);
-        let states: Vec<_> = log.stretches.iter().map(|one| one.state).collect();
+        let states: Vec<_> = log.stretches.iter().map(|stretch| stretch.state).collect();
         assert_eq!(states, [StretchState::Synced, StretchState::Unsynced]);
         let [first, last] = log.entries.expect("it has entries");
         assert_eq!(before.unsynced_appends[0].bytes, waiting);
@@ -302,9 +307,10 @@ mod tests {
         );
         let mut session = Session::parse(text).expect("a scenario");
         session.run_until(Instant(4_000_000), u64::MAX);
+
         let steps = session.details(usize::MAX).swap_remove(2).recovery;
         let kinds: Vec<String> = steps.into_iter().map(|step| step.kind).collect();
-        let place = |kind: &str| kinds.iter().position(|one| one == kind);
+        let place = |kind: &str| kinds.iter().position(|other| other == kind);
         let [old, renewed] = ["recovered", "superseded"].map(place);
         assert!(old.is_some() && old < renewed, "{kinds:?}");
     }
@@ -329,6 +335,7 @@ mod tests {
             let damaged = files.filter(|file| file.damaged);
             damaged.map(|file| file.name).collect::<Vec<_>>()
         };
+
         let log = ["wal-00000001.log"];
         assert!(damaged(2_050).is_empty());
         assert_eq!(damaged(2_150), log, "it is cut off");

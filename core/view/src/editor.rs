@@ -14,7 +14,7 @@ impl Offsets {
     fn new(text: &str) -> Offsets {
         let units = text
             .char_indices()
-            .flat_map(|(at, it)| core::iter::repeat_n(at, it.len_utf16()));
+            .flat_map(|(at, letter)| core::iter::repeat_n(at, letter.len_utf16()));
         Offsets(units.chain([text.len()]).collect())
     }
 
@@ -29,12 +29,20 @@ impl Offsets {
     }
 }
 
-/// Formats a file's warnings for the notice that the page shows on opening it. There is room for
-/// only one in full.
+/// Formats a file's warnings for the notice that the playground shows on opening it. There is room
+/// for only one in full.
 pub(crate) fn notice(warnings: &[Warning]) -> String {
-    let sentence = |it: &Warning| {
-        let stop = if it.message.ends_with('?') { "" } else { "." };
-        format!("Line {}: {}{stop}", it.line, it.message.replace('`', ""))
+    let sentence = |warning: &Warning| {
+        let stop = if warning.message.ends_with('?') {
+            ""
+        } else {
+            "."
+        };
+        format!(
+            "Line {}: {}{stop}",
+            warning.line,
+            warning.message.replace('`', "")
+        )
     };
     let [first, others @ ..] = warnings else {
         return String::new();
@@ -69,7 +77,7 @@ pub fn check_text(text: &str) -> CheckedText {
                 warnings: file
                     .warnings()
                     .iter()
-                    .map(|it| offsets.mark(it.message.clone(), &it.span))
+                    .map(|warning| offsets.mark(warning.message.clone(), &warning.span))
                     .collect(),
                 actions: places.collect(),
             }
@@ -90,10 +98,10 @@ pub fn check_text(text: &str) -> CheckedText {
 pub fn complete_text(text: &str, at: usize) -> Vec<CompletionView> {
     let offsets = Offsets::new(text);
     let (word, all) = editing::complete(text, offsets.0.get(at).copied().unwrap_or(text.len()));
-    let view = |it: editing::Completion| CompletionView {
-        name: it.name,
-        about: it.about,
-        replacement: offsets.mark(it.text, &word),
+    let view = |completion: editing::Completion| CompletionView {
+        name: completion.name,
+        about: completion.about,
+        replacement: offsets.mark(completion.text, &word),
     };
     all.into_iter().map(view).collect()
 }
@@ -108,18 +116,21 @@ pub fn text_with_step(text: &str, time: u64, caption: &str) -> Result<MarkedText
         let steps = Session::parse(text)?
             .story()
             .into_iter()
-            .flat_map(|it| it.steps);
-        Ok(Vec::from_iter(steps.map(|it| it.time)))
+            .flat_map(|story| story.steps);
+        Ok(Vec::from_iter(steps.map(|step| step.time)))
     };
     let message = |text: &str, error: ScenarioError| editing::locate(text, &error).1;
+
     let scenario = Scenario::parse(text).map_err(|error| message(text, error))?;
     let mut wanted = moments(text).map_err(|error| message(text, error))?;
+
     // A story step can't be at time 0, so use the first microsecond.
     let time = time.max(1);
-    let before = wanted.partition_point(|it| it.is_some_and(|moment| moment < time));
+    let before = wanted.partition_point(|step_time| step_time.is_some_and(|moment| moment < time));
     let step = StoryStep::at_moment(Duration::micros(time), "A new step", caption);
     let (text, title) = editing::with_step(text, &scenario, before, &step);
     wanted.insert(before, Some(time));
+
     // A step's moment can depend on the step before it, so check that none has moved.
     if moments(&text).map_err(|error| message(&text, error))? != wanted {
         let number = before + 1;
@@ -167,11 +178,12 @@ mod tests {
             assert_eq!(part(&added.text, added.from, added.to), "A new step");
             text = added.text;
         }
+
         let story = Session::parse(&text)
             .expect("it opens")
             .story()
             .expect("it has steps");
-        let times = Vec::from_iter(story.steps.iter().filter_map(|it| it.time));
+        let times = Vec::from_iter(story.steps.iter().filter_map(|step| step.time));
         assert_eq!(times, [1, 1_005_000, 1_500_000, 3_000_001]);
         assert!(
             text.contains("# The crash\n[[steps]]\ntitle = \"Down\""),

@@ -167,6 +167,7 @@ mod tests {
             .lines()
             .map(|line| serde_json::from_str(line).expect("JSON"))
             .collect();
+
         assert_eq!(lines.len(), sim_events.len());
         for (line, sim_event) in lines.iter().zip(&sim_events) {
             assert_eq!(line["place"], sim_event.place.to_string());
@@ -185,6 +186,7 @@ mod tests {
                 assert_eq!(line["message"]["id"], message.0);
             }
         }
+
         let leader = lines.iter().find(|line| line["kind"] == "leader");
         let leader = leader.expect("one is elected");
         assert_eq!(leader["rule"]["source"], "Raft paper, section 5.2");
@@ -201,11 +203,13 @@ mod tests {
         let scenario = Scenario::parse(scenario).expect("well-formed");
         let mut timeline = Timeline::new(scenario, RunObserver::default());
         timeline.run_until(Instant(180_000_000), u64::MAX, &mut |_, _| {});
+
         let mut parts = vec![json_lines(&timeline, (0, u64::MAX))];
         while let Some(next) = parts.last().expect("one at least").next {
             parts.push(json_lines(&timeline, (next, u64::MAX)));
         }
         assert!(parts.len() > 1, "{} steps", timeline.head_step());
+
         let mut steps = Vec::new();
         for part in &parts {
             assert!(part.text.lines().count() < MAX_EVENTS + 1_000);
@@ -215,6 +219,7 @@ mod tests {
             }
         }
         assert!(steps.is_sorted());
+
         let explanation: BTreeSet<u64> = steps.into_iter().collect();
         let mut happened = BTreeSet::new();
         timeline.replay(0, u64::MAX, &mut |_, step| {

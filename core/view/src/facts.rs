@@ -1,4 +1,4 @@
-//! Extracts the facts of an event that the page's lessons test, such as the value that a read
+//! Extracts the facts of an event that the playground's lessons test, such as the value that a read
 //! found.
 
 use super::model::Facts;

@@ -1,6 +1,6 @@
 //! Runs random clusters with random faults until a check fails, and shrinks the failed run.
 //!
-//! The page does this in workers. A call to [`FailureSearch::work`] is short, so a worker can
+//! The playground does this in workers. A call to [`FailureSearch::work`] is short, so a worker can
 //! report progress between two of them.
 
 pub(crate) mod harm;
@@ -81,7 +81,8 @@ pub struct FailureSearch {
     number: u64,
     run: Option<CheckedRun>,
     /// The steps and time of the current run that earlier reports have counted.
-    reported: (u64, Instant),
+    reported_steps: u64,
+    reported_time: Instant,
 }
 
 impl FailureSearch {
@@ -121,7 +122,8 @@ impl FailureSearch {
             shard,
             number: u64::from(shard.index),
             run: None,
-            reported: (0, Instant::ZERO),
+            reported_steps: 0,
+            reported_time: Instant::ZERO,
         })
     }
 
@@ -151,7 +153,8 @@ impl FailureSearch {
         }
         report.coverage = coverage.iter().map(|(_, count)| count).collect();
         let (mode, seed) = self.job();
-        (report.mode, report.seed) = (mode.name().into(), seed);
+        report.mode = mode.name().into();
+        report.seed = seed;
         report
     }
 
@@ -165,9 +168,10 @@ impl FailureSearch {
         let verdict = run.take_steps(max_steps);
         let steps = run.world().steps();
         let now = run.world().now();
-        report.steps += steps - self.reported.0;
-        report.simulated += now.since(self.reported.1).as_micros();
-        self.reported = (steps, now);
+        report.steps += steps - self.reported_steps;
+        report.simulated += now.since(self.reported_time).as_micros();
+        self.reported_steps = steps;
+        self.reported_time = now;
 
         let Some(verdict) = verdict else {
             self.run = Some(run);
@@ -178,9 +182,10 @@ impl FailureSearch {
         coverage.add(run.coverage());
         if let Verdict::Failed(failure) = verdict {
             let scenario = Scenario::clone(run.world().current_scenario());
-            report.found = Some(failure_view((mode, seed), &failure, scenario));
+            report.found = Some(failure_view(mode, seed, &failure, scenario));
         }
-        self.reported = (0, Instant::ZERO);
+        self.reported_steps = 0;
+        self.reported_time = Instant::ZERO;
         self.number += u64::from(self.shard.count);
     }
 }
@@ -194,7 +199,8 @@ fn named(name: &str) -> Result<RunMode, ConfigError> {
 
 /// Describes a failed run. Its scenario expects the failure, so that it can serve as a test.
 fn failure_view(
-    (mode, seed): (RunMode, u64),
+    mode: RunMode,
+    seed: u64,
     failure: &Failure,
     mut scenario: Scenario,
 ) -> FailureView {
@@ -204,10 +210,13 @@ fn failure_view(
         other => other.to_string(),
     };
     scenario.about = format!("{} {seed}: {description}", mode.name());
+
     if failure.step().is_some() {
         scenario.expect.broken = vec![failure.name().into()];
-        (scenario.expect.leader, scenario.expect.equal) = (false, false);
+        scenario.expect.leader = false;
+        scenario.expect.equal = false;
     }
+
     FailureView {
         mode: mode.name().into(),
         seed,
@@ -271,7 +280,7 @@ fn shrink_with(
         None => (scenario, false),
     };
     let found = match failure(&small, mode) {
-        Some(failure) => failure_view((mode, whole.seed), &failure, small),
+        Some(failure) => failure_view(mode, whole.seed, &failure, small),
         None => whole.clone(),
     };
     Ok(ShrunkView {
@@ -365,14 +374,17 @@ mod tests {
         let mut steps = 0;
         let mut simulated = 0;
         let mut elected = 0;
+
         while runs < 4 {
             let report = search.work(1_000);
             assert_eq!(report.found, None);
             assert!(report.steps <= 1_000);
-            (runs, steps) = (runs + report.runs, steps + report.steps);
+            runs += report.runs;
+            steps += report.steps;
             simulated += report.simulated;
             elected += report.coverage[0];
         }
+
         assert!(steps > 4_000 && simulated > 40_000_000 && elected >= 4);
     }
 
@@ -390,11 +402,13 @@ mod tests {
                 (0..2).map(next).collect()
             })
             .collect();
+
         let mut all: Vec<_> = jobs.concat();
         all.sort_unstable();
         all.dedup();
         assert_eq!(all.len(), 6);
         assert!(all.iter().all(|(_, seed)| *seed < 3));
+
         assert!(FailureSearch::new(&["storm".into()], &[], 0, shard(3)).is_err());
         assert!(FailureSearch::new(&["drizzle".into()], &[], 0, ONLY).is_err());
         assert!(FailureSearch::new(&[], &[], 0, ONLY).is_err());
@@ -405,9 +419,11 @@ mod tests {
         let whole = first_failure("votes-twice");
         let mut reports = Vec::new();
         let small = shrink(&whole, 60, |progress| reports.push(progress)).expect("a scenario");
+
         assert_eq!(reports.len() as u64, small.runs);
         assert!(small.runs <= 60 && small.found.size.actions < whole.size.actions);
         assert_eq!(small.found.check, whole.check);
+
         let scenario = Scenario::parse(&small.found.toml).expect("it can be read");
         assert_eq!(scenario.mutants.bugs().count(), 1);
         let mut run = ScenarioRun::new(&small.found.toml).expect("it can be read");
@@ -430,7 +446,7 @@ mod tests {
                 at: Instant(2_000_000),
                 seen: "two workers got job 7".into(),
             };
-            let found = failure_view((mode, 1), &failure, scenario.clone());
+            let found = failure_view(mode, 1, &failure, scenario.clone());
             assert!(
                 found
                     .description

@@ -25,8 +25,15 @@ pub(crate) struct Journal {
     progress: SmallMap<NodeId, Vec<Progress>>,
     /// When an operator began a new cluster, whose indexes start again.
     recreated: Vec<Instant>,
-    ends: Vec<(Instant, NodeId, End)>,
+    exits: Vec<ProcessExit>,
     reader: Reader,
+}
+
+#[derive(Debug)]
+struct ProcessExit {
+    time: Instant,
+    node: NodeId,
+    end: End,
 }
 
 /// How a server's process has ended.
@@ -79,10 +86,16 @@ impl Journal {
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.reader
             .read(world, step, |record| push(&mut self.records, record));
+
         for event in &step.events {
             if let (Place::Node(node), Some(end)) = (event.place, End::of(&event.kind)) {
-                self.ends.push((step.time, node, end));
+                self.exits.push(ProcessExit {
+                    time: step.time,
+                    node,
+                    end,
+                });
             }
+
             let (index, command) = match &event.kind {
                 SimEventKind::Replica(Event::Applied { index, command, .. }) => {
                     (*index, Some(command))
@@ -96,12 +109,13 @@ impl Journal {
                 }
                 _ => continue,
             };
+
             let progress = Progress {
                 time: step.time,
                 index,
                 by_snapshot: command.is_none(),
                 request: match command {
-                    Some(LogCommand::Apply(it)) => Some((it.session, it.sequence)),
+                    Some(LogCommand::Apply(apply)) => Some((apply.session, apply.sequence)),
                     _ => None,
                 },
             };
@@ -113,15 +127,15 @@ impl Journal {
 
     /// Forgets everything after `step`, which happened at `time`.
     pub fn forget_after(&mut self, step: u64, time: Instant) {
-        self.records.retain(|it| it.step() <= step);
+        self.records.retain(|record| record.step() <= step);
         self.recreated.retain(|at| *at <= time);
-        self.ends.retain(|it| it.0 <= time);
+        self.exits.retain(|exit| exit.time <= time);
         for all in self.progress.values_mut() {
-            all.retain(|it| it.time <= time);
+            all.retain(|progress| progress.time <= time);
         }
         // The reader continues after the newest remaining entry of the current cluster.
         let all = self.records.iter().rev();
-        let mut of_cluster = all.take_while(|it| Some(&it.time) > self.recreated.last());
+        let mut of_cluster = all.take_while(|record| Some(&record.time) > self.recreated.last());
         let newest = of_cluster.find_map(Record::index);
         self.reader
             .forget_after(step, newest.unwrap_or(Index::ZERO));
@@ -129,10 +143,10 @@ impl Journal {
 
     /// Returns the servers that are down in this state, each with the word for how it last ended.
     pub fn down(&self, world: &World) -> Vec<(u32, &'static str)> {
-        let past = &self.ends[..self.ends.partition_point(|it| it.0 <= world.now())];
-        let down = world.nodes().iter().filter(|it| it.replica().is_none());
-        down.filter_map(|node| past.iter().rfind(|it| it.1 == node.id()))
-            .map(|(_, node, end)| (node.0, end.word()))
+        let past = &self.exits[..self.exits.partition_point(|exit| exit.time <= world.now())];
+        let down = world.nodes().iter().filter(|node| node.replica().is_none());
+        down.filter_map(|node| past.iter().rfind(|exit| exit.node == node.id()))
+            .map(|exit| (exit.node.0, exit.end.word()))
             .collect()
     }
 
@@ -144,18 +158,19 @@ impl Journal {
             .progress
             .keys()
             .filter_map(|id| self.reached_index(*id, entry));
-        let first = all.min_by_key(|it| it.time)?;
+        let first = all.min_by_key(|progress| progress.time)?;
         (own.by_snapshot || own.request == first.request).then_some(own)
     }
 
     /// Finds when a server applied this index, or installed a snapshot that covers it, before the
     /// next new cluster began.
-    fn reached_index(&self, node: NodeId, (index, applied): AppliedEntry) -> Option<Progress> {
+    fn reached_index(&self, node: NodeId, entry: AppliedEntry) -> Option<Progress> {
+        let (index, applied) = entry;
         let all = self.progress.get(&node)?;
         let end = self.recreated.iter().find(|at| **at > applied);
-        let later = all[all.partition_point(|it| it.time < applied)..].iter();
-        let mut later = later.take_while(|it| end.is_none_or(|end| it.time < *end));
-        let first = later.find(|it| it.index >= index)?;
+        let later = all[all.partition_point(|progress| progress.time < applied)..].iter();
+        let mut later = later.take_while(|progress| end.is_none_or(|end| progress.time < *end));
+        let first = later.find(|progress| progress.index >= index)?;
         (first.by_snapshot || first.index == index).then_some(*first)
     }
 }

@@ -13,8 +13,8 @@ pub(crate) struct Key {
 }
 
 impl KeyName {
-    /// Names a key for the page. The name is quoted and escaped if the key is not UTF-8 or begins
-    /// with a quote, so that `Key::named` can restore the bytes.
+    /// Names a key for the playground. The name is quoted and escaped if the key is not UTF-8 or
+    /// begins with a quote, so that `Key::named` can restore the bytes.
     #[must_use]
     pub fn new(database: u8, key: &[u8]) -> KeyName {
         let name = match core::str::from_utf8(key) {
@@ -35,8 +35,11 @@ impl Key {
     }
 
     pub fn named(KeyName { database, name }: &KeyName) -> Key {
-        let words = split_line(name.as_bytes()).filter(|_| name.starts_with('"'));
-        let unquoted = words.and_then(|mut words| words.pop());
+        let unquoted = if name.starts_with('"') {
+            split_line(name.as_bytes()).and_then(|mut words| words.pop())
+        } else {
+            None
+        };
         Key {
             database: *database,
             bytes: unquoted.unwrap_or_else(|| name.clone().into()),
@@ -70,13 +73,15 @@ impl Key {
     /// Tells whether the operation names this key, or flushes its database.
     pub fn is_in(&self, operation: &Operation) -> bool {
         match operation {
-            Operation::Batch(all) | Operation::Series(all) => all.iter().any(|one| self.is_in(one)),
+            Operation::Batch(all) | Operation::Series(all) => {
+                all.iter().any(|operation| self.is_in(operation))
+            }
             Operation::Redis(command) if !command.words.contains(&self.bytes) => {
                 let is = |name: &[u8]| {
                     command
                         .words
                         .first()
-                        .is_some_and(|it| it.eq_ignore_ascii_case(name))
+                        .is_some_and(|word| word.eq_ignore_ascii_case(name))
                 };
                 is(b"flushall") || is(b"flushdb") && command.database == self.database
             }

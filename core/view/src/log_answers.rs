@@ -1,5 +1,6 @@
 //! Says in words whether Raft can produce the logs that a person has typed (a [`LogTable`]), who
-//! can win an election, and which entries are safe. The page and `flotilla-tools logs` show it.
+//! can win an election, and which entries are safe. The playground and `flotilla-tools logs` show
+//! it.
 
 #[cfg(test)]
 mod tests;
@@ -12,7 +13,7 @@ use flotilla_types::words::{self, list, number, sentence};
 use flotilla_types::{Index, NodeId, Position, Term};
 use std::fmt;
 
-/// Reads a table and answers for the page, where the servers are n1, n2 and so on.
+/// Reads a table and answers for the playground, where the servers are n1, n2 and so on.
 #[must_use]
 pub fn log_answers(text: &str) -> LogAnswers {
     match text.parse() {
@@ -39,6 +40,7 @@ pub fn table_answers(typed: &TypedTable, name: &dyn Fn(NodeId) -> String) -> Log
     let lost = loss
         .as_ref()
         .map(|loss| Position::new(loss.term, loss.index));
+    let playable_loss = if history.is_ok() { loss } else { None };
 
     let mut answers = LogAnswers {
         error: None,
@@ -62,7 +64,7 @@ pub fn table_answers(typed: &TypedTable, name: &dyn Fn(NodeId) -> String) -> Log
             .collect(),
         safe_through: table.safe_entries().len() as u64,
         entries: words.fates(lost),
-        loss: loss.filter(|_| history.is_ok()).map(|loss| LogLoss {
+        loss: playable_loss.map(|loss| LogLoss {
             index: loss.index.0,
             term: loss.term.0,
             winner: loss.winner.0,
@@ -118,7 +120,7 @@ fn warning(assumption: &Assumption) -> String {
 /// Writes the answers as plain text, with a paragraph for each question.
 impl fmt::Display for LogAnswers {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let whole = |it: &LogClaim| format!("{} {}", it.claim, it.reason);
+        let whole = |claim: &LogClaim| format!("{} {}", claim.claim, claim.reason);
         for warning in &self.warnings {
             writeln!(f, "{warning}\n")?;
         }
@@ -197,7 +199,7 @@ impl Words<'_> {
 
         let running = table.running_voters(node);
         if !table.is_majority(&running) {
-            let down = Vec::from_iter(voters.into_iter().filter(|&it| table.row(it).is_down));
+            let down = Vec::from_iter(voters.into_iter().filter(|&voter| table.row(voter).is_down));
             let are = if down.len() == 1 { "is" } else { "are" };
             return format!("can't win while {} {are} down", self.names(&down));
         }

@@ -40,7 +40,7 @@ pub(super) fn new_labels(
         | SimEventKind::MessageDuplicated { copy: message, .. } => world.network().get(message),
         _ => None,
     });
-    sent.map(|it| labeled(world, it))
+    sent.map(|message| labeled(world, message))
 }
 
 pub(super) fn labeled(world: &World, message: &InFlight) -> (MessageId, Arc<str>) {
@@ -149,7 +149,7 @@ fn outcome(outcome: &Outcome) -> String {
 fn score_text(scores: &[Scored]) -> String {
     const MOST: usize = 4;
     let explanation = scores.iter().take(MOST);
-    let explanation = explanation.map(|one| format!("{} {:.2}", one.entry, one.score.0));
+    let explanation = explanation.map(|scored| format!("{} {:.2}", scored.entry, scored.score.0));
     let more = if scores.len() > MOST { ", …" } else { "" };
     format!("{}{more}", explanation.collect::<Vec<_>>().join(", "))
 }
@@ -166,14 +166,18 @@ fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
     let to = sent.to;
     let mut fields = vec![field("term", message.term())];
     let sentence = match message {
-        Message::PreVoteRequest(m) => {
-            fields.push(field("last entry", m.last));
-            let term = m.term.next();
+        Message::PreVoteRequest(request) => {
+            fields.push(field("last entry", request.last));
+            let term = request.term.next();
             format!("{from} asks {to} for a pre-vote for term {term}.")
         }
-        Message::PreVoteResponse(m) => {
-            fields.push(field("granted", m.granted));
-            let verb = if m.granted { "would" } else { "would not" };
+        Message::PreVoteResponse(response) => {
+            fields.push(field("granted", response.granted));
+            let verb = if response.granted {
+                "would"
+            } else {
+                "would not"
+            };
             format!("{from} tells {to} that it {verb} vote for it.")
         }
         Message::StatusRequest(_) => format!(
@@ -185,44 +189,44 @@ fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
         Message::TimeoutNow(_) => {
             format!("{from}, the leader, tells {to} to start an election now.")
         }
-        Message::VoteRequest(m) => {
-            fields.push(field("last entry", m.last));
-            let log = ends(m.last);
+        Message::VoteRequest(request) => {
+            fields.push(field("last entry", request.last));
+            let log = ends(request.last);
             format!(
                 "{from} asks {to} for its vote in term {}. {from}'s log {log}.",
-                m.term
+                request.term
             )
         }
-        Message::VoteResponse(m) => {
-            fields.push(field("granted", m.granted));
-            let verb = if m.granted {
+        Message::VoteResponse(response) => {
+            fields.push(field("granted", response.granted));
+            let verb = if response.granted {
                 "votes"
             } else {
                 "refuses to vote"
             };
             format!("{from} {verb} for {to}.")
         }
-        Message::AppendRequest(m) => {
-            fields.push(field("previous entry", m.previous));
-            fields.push(field("entries", m.entries.len()));
-            fields.push(field("commit", m.commit));
-            fields.push(field("round", m.round));
-            match m.entries.as_slice() {
+        Message::AppendRequest(request) => {
+            fields.push(field("previous entry", request.previous));
+            fields.push(field("entries", request.entries.len()));
+            fields.push(field("commit", request.commit));
+            fields.push(field("round", request.round));
+            match request.entries.as_slice() {
                 [] => format!(
                     "{from} tells {to} that it leads. The message follows entry {} of its log.",
-                    m.previous.index
+                    request.previous.index
                 ),
                 [first, ..] => {
                     let first = first.position.index;
-                    let last = first.plus(m.entries.len() as u64 - 1);
+                    let last = first.plus(request.entries.len() as u64 - 1);
                     format!("{from} sends {to} {}.", entries(first, last))
                 }
             }
         }
-        Message::AppendResponse(m) => {
-            fields.push(field("round", m.round));
-            fields.push(field("own clock", m.clock));
-            match &m.outcome {
+        Message::AppendResponse(response) => {
+            fields.push(field("round", response.round));
+            fields.push(field("own clock", response.clock));
+            match &response.outcome {
                 AppendOutcome::Accepted { matched } => {
                     fields.push(field("matched", matched));
                     format!(
@@ -242,19 +246,22 @@ fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
                 }
             }
         }
-        Message::SnapshotRequest(m) => {
-            fields.push(field("covers", m.covers));
-            fields.push(field("offset", m.offset));
-            fields.push(field("checksum", format!("{:08x}", m.checksum)));
-            fields.push(field("bytes", format!("{} of {}", m.data.len(), m.total)));
+        Message::SnapshotRequest(request) => {
+            fields.push(field("covers", request.covers));
+            fields.push(field("offset", request.offset));
+            fields.push(field("checksum", format!("{:08x}", request.checksum)));
+            fields.push(field(
+                "bytes",
+                format!("{} of {}", request.data.len(), request.total),
+            ));
             format!(
                 "{from} sends {to} a part of the snapshot that ends at {}.",
-                entry(m.covers)
+                entry(request.covers)
             )
         }
-        Message::SnapshotResponse(m) => {
-            fields.push(field("covers", m.covers));
-            match m.outcome {
+        Message::SnapshotResponse(response) => {
+            fields.push(field("covers", response.covers));
+            match response.outcome {
                 SnapshotOutcome::Received { bytes } => {
                     format!("{from} tells {to} that it has {bytes} bytes of the snapshot.")
                 }
@@ -263,13 +270,13 @@ fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
                 }
             }
         }
-        Message::ReadIndexRequest(m) => {
-            fields.push(field("read", m.read.number));
+        Message::ReadIndexRequest(request) => {
+            fields.push(field("read", request.read.number));
             format!("{from} asks {to} which entry it must apply before it answers a read.")
         }
-        Message::ReadIndexResponse(m) => {
-            fields.push(field("read", m.read.number));
-            match m.index {
+        Message::ReadIndexResponse(response) => {
+            fields.push(field("read", response.read.number));
+            match response.index {
                 Some(index) => format!("{from} tells {to} to answer the read after entry {index}."),
                 None => format!("{from} tells {to} that it doesn't lead."),
             }

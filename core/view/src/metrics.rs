@@ -6,31 +6,36 @@ use super::reach::NoWinner;
 use flotilla_replica::Metrics;
 use flotilla_replica::internal::AlertKind;
 use flotilla_replica::metric::{GROUPS, Metric, OF_FOLLOWER, Value};
+use flotilla_sim::internal::RaisedAlert;
 use flotilla_sim::{Node, World};
 
 /// Returns a server's raised alerts, worst first.
 pub(super) fn alerts(world: &World, node: &Node) -> Vec<AlertView> {
     let mut raised: Vec<_> = node.raised_alerts().iter().collect();
     raised.sort_by_key(|raised| core::cmp::Reverse(raised.alert.key().kind.severity()));
-    let view = |raised: &flotilla_sim::internal::RaisedAlert| {
-        let key = raised.alert.key();
-        let (caption, mut reason) = explain(node.id(), &raised.alert);
-        if key.kind == AlertKind::NoLeader
-            && let Some(why) = NoWinner::find(world)
-        {
-            reason = format!("{} {reason}", why.reason());
-        }
-        AlertView {
-            name: key.kind.name().into(),
-            title: key.kind.title().into(),
-            follower: key.follower.map(|id| id.0),
-            severity: key.kind.severity(),
-            since: raised.at.0,
-            caption,
-            reason,
-        }
-    };
-    raised.into_iter().map(view).collect()
+    raised
+        .into_iter()
+        .map(|alert| alert_view(world, node, alert))
+        .collect()
+}
+
+fn alert_view(world: &World, node: &Node, raised: &RaisedAlert) -> AlertView {
+    let key = raised.alert.key();
+    let (caption, mut reason) = explain(node.id(), &raised.alert);
+    if key.kind == AlertKind::NoLeader
+        && let Some(why) = NoWinner::find(world)
+    {
+        reason = format!("{} {reason}", why.reason());
+    }
+    AlertView {
+        name: key.kind.name().into(),
+        title: key.kind.title().into(),
+        follower: key.follower.map(|id| id.0),
+        severity: key.kind.severity(),
+        since: raised.at.0,
+        caption,
+        reason,
+    }
 }
 
 /// Returns the metrics of a server and, if it leads, of its followers.
@@ -104,17 +109,20 @@ mod tests {
     fn a_frame_has_the_alerts_of_its_moment() {
         let (mut session, healthy) = shown(900);
         assert!(healthy.nodes.iter().all(|node| node.alerts.is_empty()));
+
         session.seek(Instant(2_900_000), u64::MAX);
         let one_down = session.frame();
         assert_eq!(
             alerts(&one_down, Severity::Warning),
             ["quorum-at-risk", "follower-silent"]
         );
+
         session.seek(Instant(5_000_000), u64::MAX);
         let two_down = session.frame();
         assert_eq!(alerts(&two_down, Severity::Critical), ["no-leader"]);
         let marks = session.frame().markers;
         assert!(marks.is_empty(), "they were sent already");
+
         session.seek(Instant(900_000), u64::MAX);
         assert!(alerts(&session.frame(), Severity::Critical).is_empty());
     }
@@ -138,6 +146,7 @@ mod tests {
             panic!("there are three");
         };
         assert!(one.metrics.is_empty());
+
         let names = |opened: &NodeDetail| -> Vec<String> {
             let groups = opened.metrics.iter();
             groups.map(|group| group.name.clone()).collect()
@@ -148,6 +157,7 @@ mod tests {
         let leads = if two.len() > three.len() { two } else { three };
         let expected = ["Leadership", "Log", "Cache", "Disk", "Follower n1"];
         assert_eq!(leads[..5], expected);
+
         let row = |name: &str| {
             let row = leadership.rows.iter().find(|row| row.name == name);
             row.map(|row| row.value.clone())

@@ -19,21 +19,25 @@ pub(crate) fn are_linked(world: &World, one: NodeId, other: NodeId) -> bool {
 pub(crate) fn working(node: &Node) -> Option<&Replica> {
     let queue = node.input_queue();
     let runs = !queue.is_paused() || queue.is_paused_by_throttle();
+    if !runs || node.device().hangs_in(DiskPart::Log) {
+        return None;
+    }
     node.replica()
-        .filter(|_| runs && !node.device().hangs_in(DiskPart::Log))
 }
 
 /// Returns the working voters that this server reaches, by the members in its own log.
 fn reached<'w>(world: &'w World, own: &Replica) -> Vec<&'w Replica> {
     let members = own.raft().membership();
     let all = world.nodes().iter().filter_map(working);
-    all.filter(|it| members.is_voter(it.id()) && are_linked(world, own.id(), it.id()))
-        .collect()
+    all.filter(|replica| {
+        members.is_voter(replica.id()) && are_linked(world, own.id(), replica.id())
+    })
+    .collect()
 }
 
 fn is_majority(own: &Replica, voters: &[&Replica]) -> bool {
     let quorum = own.raft().membership().quorum();
-    quorum.is_quorum(|node| voters.iter().any(|it| it.id() == node))
+    quorum.is_quorum(|node| voters.iter().any(|voter| voter.id() == node))
 }
 
 /// Tells whether a working leader reaches a majority.
@@ -41,7 +45,7 @@ pub(crate) fn has_leader(world: &World) -> bool {
     let leader = world.leader().and_then(|id| working(world.node(id)));
     leader.is_some_and(|leader| {
         leader.raft().membership().quorum().is_quorum(|voter| {
-            let node = world.nodes().iter().find(|it| it.id() == voter);
+            let node = world.nodes().iter().find(|node| node.id() == voter);
             node.and_then(working).is_some() && are_linked(world, leader.id(), voter)
         })
     })
@@ -72,13 +76,15 @@ impl NoWinner {
                 continue;
             }
             found.candidates.push(id);
-            for voter in voters.extract_if(.., |it| it.raft().is_vote_on_hold()) {
+            for voter in voters.extract_if(.., |voter| voter.raft().is_vote_on_hold()) {
                 found.on_hold.insert(voter.id());
             }
             if raft.is_vote_on_hold() {
                 continue;
             }
-            for voter in voters.extract_if(.., |it| it.raft().log().last() > raft.log().last()) {
+            for voter in
+                voters.extract_if(.., |voter| voter.raft().log().last() > raft.log().last())
+            {
                 found.with_newer_logs.insert(voter.id());
             }
             if is_majority(candidate, &voters) {
@@ -88,8 +94,10 @@ impl NoWinner {
 
         // Report nothing while all logs are empty: it is normal that the servers of a new cluster
         // wait for each other.
-        let is_founded = running.iter().any(|it| it.raft().log().last().index.0 > 0);
-        (is_founded && !found.candidates.is_empty()).then_some(found)
+        let is_bootstrapped = running
+            .iter()
+            .any(|replica| replica.raft().log().last().index.0 > 0);
+        (is_bootstrapped && !found.candidates.is_empty()).then_some(found)
     }
 
     /// Explains why no server can win, in words that suit both the present and the past.

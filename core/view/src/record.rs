@@ -341,6 +341,7 @@ mod tests {
         let client = |event| (Place::Client(ClientId(2)), SimEventKind::Client(event));
         let at = |term, index| Position::new(Term(term), Index(index));
         let waited = Duration::millis(150);
+
         let table = [
             (
                 raft(flotilla_raft::internal::Event::BecameCandidate {
@@ -416,6 +417,7 @@ mod tests {
                 "c2 asks do=put key=\"a b\" value=xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx…",
             ),
         ];
+
         for ((place, what), line) in table {
             assert_eq!(super::line(&SimEvent { place, kind: what }), line);
         }

@@ -48,7 +48,7 @@ impl Session {
     pub fn commands_on(&self, key: &str, max: usize) -> Vec<CommandView> {
         let view = |request: &Operation, step: u64, time: Instant| {
             let time = time.0;
-            let is_on_key = redis_keys(request).iter().any(|it| it == key);
+            let is_on_key = redis_keys(request).iter().any(|named| named == key);
             is_on_key.then(|| CommandView {
                 step,
                 time,
@@ -73,8 +73,8 @@ impl Session {
         if found.len() < max {
             self.timeline().replay(0, oldest, &mut |_, step| {
                 older.extend(step.events.iter().filter_map(|event| match &event.kind {
-                    SimEventKind::Client(ClientEvent::Invoked(it)) => {
-                        view(it, step.number, step.time)
+                    SimEventKind::Client(ClientEvent::Invoked(request)) => {
+                        view(request, step.number, step.time)
                     }
                     _ => None,
                 }));

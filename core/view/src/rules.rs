@@ -141,21 +141,26 @@ fn failure(example: Counterexample) -> RuleFailureView {
 /// notices lost entries only at a restart, and its own text blames the restart, although these runs
 /// damage no disk.
 fn stale_leader(check: Check, decided: Option<&Decided>) -> Option<String> {
-    let Decided { node, decision, .. } =
-        decided.filter(|_| check == Check::AcknowledgedSurvives)?;
+    if check != Check::AcknowledgedSurvives {
+        return None;
+    }
+    let Decided { node, decision, .. } = decided?;
     let RuleQuestion::Append { leader } = decision.question else {
         return None;
     };
-    let term = |name| {
-        values(decision)
-            .find(|it| it.0 == name)?
-            .1
-            .parse::<u64>()
-            .ok()
+
+    let term = |wanted| {
+        let (_, value) = values(decision).find(|(name, _)| *name == wanted)?;
+        value.parse::<u64>().ok()
     };
     let stale = term("leader_term")?;
     let own = term("my_term")?;
-    (stale < own).then(|| format!("{node} was in term {own}, but obeyed {leader}, the stale leader of term {stale}. Entries that were acknowledged to a newer leader are gone"))
+    if stale >= own {
+        return None;
+    }
+    Some(format!(
+        "{node} was in term {own}, but obeyed {leader}, the stale leader of term {stale}. Entries that were acknowledged to a newer leader are gone"
+    ))
 }
 
 fn decision_view(decided: &Decided) -> RuleDecisionView {

@@ -11,16 +11,20 @@ use std::sync::Arc;
 /// The step limit of a saved test, which keeps it quick to run.
 const MAX_STEPS: u64 = 200_000;
 
-/// Turns a scenario into a test. The test runs at least until `shown`. With an injected bug, it expects
-/// the checks that fail to fail. Without one, a failed check is a bug of Flotilla, and the test
-/// fails until it is fixed.
+/// Turns a scenario into a test. The test runs at least until `shown`. With an injected bug, it
+/// expects the checks that fail to fail. Without one, a failed check is a bug of Flotilla, and the
+/// test fails until it is fixed.
 ///
 /// # Errors
 /// The end is too far away for a test.
 pub(super) fn as_test(scenario: &Scenario, shown: Instant) -> Result<SavedTest, ConfigError> {
     let mut scenario = scenario.clone();
-    let last = scenario.actions.last().map_or(Instant::ZERO, |one| one.at);
+    let last = scenario
+        .actions
+        .last()
+        .map_or(Instant::ZERO, |timed| timed.at);
     scenario.end = scenario.end.max(whole_millisecond(shown.max(last)));
+
     let (world, checker) = run(&scenario)?;
     let broken = failed_checks(&checker);
     scenario.expect = observed_expectations(&world);
@@ -29,6 +33,7 @@ pub(super) fn as_test(scenario: &Scenario, shown: Instant) -> Result<SavedTest, 
     if has_bugs {
         scenario.expect.broken.clone_from(&broken);
     }
+
     let (world, checker) = run(&scenario)?;
     let expectations = flotilla_check::expectations(&world, &checker);
     Ok(SavedTest {
@@ -106,7 +111,7 @@ mod tests {
         assert_eq!(expect.values.get("a").map(String::as_str), Some("1"));
         assert_eq!(expect.elections, expect.elections_at_most);
         assert!(saved.expectations.len() >= 7, "{:?}", saved.expectations);
-        assert!(saved.expectations.iter().all(|one| one.met));
+        assert!(saved.expectations.iter().all(|expectation| expectation.met));
     }
 
     #[test]

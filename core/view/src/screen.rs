@@ -1,4 +1,5 @@
-//! Makes the data that the page draws from the simulated world. It remembers nothing between calls.
+//! Makes the data that the playground draws from the simulated world. It remembers nothing between
+//! calls.
 
 use super::causes::OpenCauses;
 use super::explain::cache::command_text;
@@ -81,6 +82,7 @@ fn down(node: &Node, failure: Option<String>) -> NodeView {
     let covers = stored.snapshot.unwrap_or(Position::ZERO);
     let hidden = stored.entries.len().saturating_sub(RECENT_TERMS as usize);
     let recent = stored.entries[hidden..].iter();
+
     NodeView {
         status: match failure {
             Some(_) => NodeStatus::Failed,
@@ -108,7 +110,13 @@ fn running(world: &World, node: &Node, replica: &Replica) -> NodeView {
     // A server's timers are readings of its own clock. Convert them to simulated time.
     let shown_at = |reading: Instant| node.clock().when(reading).0;
     let is_timer_running = !world.are_timers_held() || node.is_timeout_ordered();
+    let timer = if is_timer_running {
+        raft.election_timer()
+    } else {
+        None
+    };
     let last = raft.log().last();
+
     NodeView {
         id: node.id().0,
         status: NodeStatus::Up,
@@ -129,13 +137,10 @@ fn running(world: &World, node: &Node, replica: &Replica) -> NodeView {
         commit: raft.commit().0,
         applied: replica.applied().index.0,
         snapshot: raft.snapshot().map(|snapshot| position(snapshot.covers)),
-        timer: raft
-            .election_timer()
-            .filter(|_| is_timer_running)
-            .map(|timer| TimerView {
-                set_at: shown_at(timer.set_at),
-                fires_at: shown_at(timer.fires_at),
-            }),
+        timer: timer.map(|timer| TimerView {
+            set_at: shown_at(timer.set_at),
+            fires_at: shown_at(timer.fires_at),
+        }),
         votes: votes(raft),
         lease: raft.lease_until().map(|until| LeaseView {
             until: shown_at(until),
@@ -166,7 +171,7 @@ pub(super) fn stored_last(raft: &Raft) -> Index {
     }
 }
 
-/// The page compares logs side by side over this many entries.
+/// The playground compares logs side by side over this many entries.
 const RECENT_TERMS: u64 = 48;
 
 fn recent_terms(raft: &Raft) -> Vec<u64> {
@@ -193,7 +198,9 @@ fn votes(raft: &Raft) -> Option<VotesView> {
     };
     let own = (raft.id(), true);
     // Show the server's own vote at once, although Raft counts it only after it is stored.
-    let own = (!votes.iter().any(|(node, _)| *node == own.0)).then_some(&own);
+    let is_counted = votes.iter().any(|(node, _)| *node == raft.id());
+    let own = (!is_counted).then_some(&own);
+
     let voters = |answer: bool| {
         let votes = votes.iter().chain(own);
         let votes = votes.filter(|(_, granted)| *granted == answer);
@@ -233,34 +240,32 @@ fn progress(raft: &Raft) -> Vec<ProgressView> {
     let Role::Leader(leader) = raft.role() else {
         return Vec::new();
     };
-    let one = |progress: &Progress| {
-        let (state, snapshot) = match &progress.state {
-            ProgressState::Probe { .. } => ("probe", None),
-            ProgressState::Replicate { .. } => ("replicate", None),
-            ProgressState::Snapshot(transfer) => {
-                let acknowledged = transfer.acknowledged;
-                let sent = transfer.sent;
-                let total = transfer.total;
-                let view = SnapshotProgressView {
-                    acknowledged,
-                    sent,
-                    total,
-                };
-                ("snapshot", Some(view))
-            }
-        };
-        ProgressView {
-            node: progress.node.0,
-            state: state.into(),
-            answered: progress.has_answered(),
-            matched: progress.matched.0,
-            next: progress.next.0,
-            inflight: progress.inflight() as u64,
-            departing: progress.removed_at.is_some(),
-            snapshot,
+    leader.progress.iter().map(progress_view).collect()
+}
+
+fn progress_view(progress: &Progress) -> ProgressView {
+    let (state, snapshot) = match &progress.state {
+        ProgressState::Probe { .. } => ("probe", None),
+        ProgressState::Replicate { .. } => ("replicate", None),
+        ProgressState::Snapshot(transfer) => {
+            let view = SnapshotProgressView {
+                acknowledged: transfer.acknowledged,
+                sent: transfer.sent,
+                total: transfer.total,
+            };
+            ("snapshot", Some(view))
         }
     };
-    leader.progress.iter().map(one).collect()
+    ProgressView {
+        node: progress.node.0,
+        state: state.into(),
+        answered: progress.has_answered(),
+        matched: progress.matched.0,
+        next: progress.next.0,
+        inflight: progress.inflight() as u64,
+        departing: progress.removed_at.is_some(),
+        snapshot,
+    }
 }
 
 /// Describes a client. `asked` is the server that it asked last.
@@ -305,7 +310,10 @@ pub(super) fn cuts(world: &World) -> Vec<CutView> {
 }
 
 pub(super) fn node_detail(world: &World, node: &Node, now: Instant) -> NodeDetail {
-    let (log, log_hidden) = node.replica().map(|it| log(world, it)).unwrap_or_default();
+    let (log, log_hidden) = node
+        .replica()
+        .map(|replica| log(world, replica))
+        .unwrap_or_default();
     NodeDetail {
         id: node.id().0,
         log,
@@ -325,6 +333,7 @@ fn log(world: &World, replica: &Replica) -> (Vec<EntryView>, u64) {
     let raft = replica.raft();
     let last = raft.log().last().index;
     let after = Index(last.0.saturating_sub(MAX_ENTRIES as u64)).max(raft.log().base().index);
+
     let entries = raft.log().range(after, last).map(|entry| {
         let index = entry.position.index;
         EntryView {
@@ -368,7 +377,7 @@ mod tests {
         ]\n"
     );
 
-    /// Returns what is on disk as the page gets it.
+    /// Returns what is on disk as the playground gets it.
     fn log(world: &mut World, ms: u64) -> (NodeView, [u64; 6], Vec<u64>) {
         while world
             .next_time()
@@ -415,6 +424,7 @@ mod tests {
         let mut world = World::of(Arc::new(scenario));
         let (running, log_in_memory, terms) = log(&mut world, 2_900);
         assert_eq!(log_in_memory, [1, 1, 4, 1, 4, 4]);
+
         // The commit index is stored with the next write, or after some idle time.
         let stored = [1, 1, 4, 1, 4, 3];
         for ms in [3_100, 4_100] {
@@ -424,6 +434,7 @@ mod tests {
             assert_eq!((down.applied, down.keys), (0, 0), "it was in memory");
             assert!(matches!(down.status, NodeStatus::Down));
         }
+
         let (_, wiped, terms) = log(&mut world, 5_100);
         assert_eq!((wiped, terms.len()), ([0, 1, 0, 0, 0, 0], 0));
     }

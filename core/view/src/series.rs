@@ -33,8 +33,15 @@ pub(super) struct Series {
     rows: List<Arc<[Span]>>,
     /// Each server's counts in the current span.
     counts: Vec<Counts>,
-    /// Disk writes that are not stored yet, and when they began.
-    writing: Vec<(NodeId, WriteId, Instant)>,
+    pending_writes: Vec<PendingWrite>,
+}
+
+/// A disk write that is not durable yet.
+#[derive(Clone, Debug)]
+struct PendingWrite {
+    node: NodeId,
+    id: WriteId,
+    began: Instant,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -117,12 +124,18 @@ impl Series {
                 }
                 (Place::Node(node), SimEventKind::WriteIssued { write, .. }) => {
                     self.of(node).disk_writes += 1;
-                    self.writing.push((node, *write, step.time));
+                    self.pending_writes.push(PendingWrite {
+                        node,
+                        id: *write,
+                        began: step.time,
+                    });
                 }
                 (Place::Node(node), SimEventKind::WriteDurable { write }) => {
-                    let mut open = self.writing.iter();
-                    if let Some(place) = open.position(|one| (one.0, one.1) == (node, *write)) {
-                        let (.., began) = self.writing.swap_remove(place);
+                    let mut open = self.pending_writes.iter();
+                    if let Some(place) =
+                        open.position(|pending| pending.node == node && pending.id == *write)
+                    {
+                        let began = self.pending_writes.swap_remove(place).began;
                         let counts = self.of(node);
                         counts.stored += 1;
                         counts.disk_time += step.time.since(began).0;
@@ -131,7 +144,7 @@ impl Series {
                 // Forget the unfinished writes of a restarted server, because it will reuse their
                 // ids.
                 (Place::Node(node), SimEventKind::Started { .. }) => {
-                    self.writing.retain(|one| one.0 != node)
+                    self.pending_writes.retain(|pending| pending.node != node)
                 }
                 _ => {}
             }
@@ -203,16 +216,16 @@ impl Span {
 
 impl Sum for Counts {
     fn sum<I: Iterator<Item = Counts>>(all: I) -> Counts {
-        all.fold(Counts::default(), |sum, one| Counts {
-            sent: sum.sent + one.sent,
-            received: sum.received + one.received,
-            answers: sum.answers + one.answers,
-            waited: sum.waited.max(one.waited),
-            hits: sum.hits + one.hits,
-            misses: sum.misses + one.misses,
-            disk_writes: sum.disk_writes + one.disk_writes,
-            stored: sum.stored + one.stored,
-            disk_time: sum.disk_time + one.disk_time,
+        all.fold(Counts::default(), |sum, counts| Counts {
+            sent: sum.sent + counts.sent,
+            received: sum.received + counts.received,
+            answers: sum.answers + counts.answers,
+            waited: sum.waited.max(counts.waited),
+            hits: sum.hits + counts.hits,
+            misses: sum.misses + counts.misses,
+            disk_writes: sum.disk_writes + counts.disk_writes,
+            stored: sum.stored + counts.stored,
+            disk_time: sum.disk_time + counts.disk_time,
         })
     }
 }

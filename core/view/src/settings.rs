@@ -1,4 +1,4 @@
-//! A scenario's settings, for the page to offer, and their values as people type them.
+//! A scenario's settings, for the playground to offer, and their values as people type them.
 
 use super::model::{SettingChange, SettingRefusal, SettingView, SettingsTable};
 use crate::compare::ELECTION_TIMEOUT;
@@ -63,13 +63,17 @@ pub(crate) fn changed(
     scenario: &Scenario,
     changes: &[SettingChange],
 ) -> Result<Scenario, ConfigError> {
-    let times = all(scenario).filter(|it| {
+    let times = all(scenario).filter(|named| {
         matches!(
-            it.setting.kind,
+            named.setting.kind,
             SettingKind::Duration | SettingKind::Latency
         )
     });
-    let times = Vec::from_iter(times.map(|it| it.path).chain([ELECTION_TIMEOUT.into()]));
+    let times = Vec::from_iter(
+        times
+            .map(|named| named.path)
+            .chain([ELECTION_TIMEOUT.into()]),
+    );
     let with_units = |SettingChange { path, value }: &SettingChange| {
         if times.contains(path) {
             Vec::from_iter(value.split(" to ").map(|end| units::with_unit(end, "ms"))).join(" to ")
@@ -77,6 +81,7 @@ pub(crate) fn changed(
             value.clone()
         }
     };
+
     let values = Vec::from_iter(changes.iter().map(with_units));
     let paths = changes.iter().map(|change| change.path.as_str());
     scenario.with_settings(paths.zip(values.iter().map(String::as_str)))

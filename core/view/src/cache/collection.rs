@@ -18,7 +18,7 @@ pub(super) fn view(collection: &Collection) -> CollectionView {
     CollectionView {
         kind: kind.name(),
         len: collection.len() as u64,
-        items: first.map(|one| item(kind, one)).collect(),
+        items: first.map(|member| item(kind, member)).collect(),
         groups: if kind == Kind::Stream {
             groups(collection)
         } else {
@@ -33,7 +33,7 @@ pub(super) fn line(collection: &Collection) -> String {
     let members = collection
         .read_all()
         .take(IN_A_LINE)
-        .map(|one| match item(kind, one) {
+        .map(|member| match item(kind, member) {
             ItemView {
                 label: Some(label),
                 text,
@@ -59,17 +59,15 @@ fn item(kind: Kind, item: ItemRef<'_>) -> ItemView {
 }
 
 fn groups(stream: &Collection) -> Vec<ItemView> {
+    let mut items = Vec::from_iter(stream.groups().take(MAX_GROUPS).map(group));
     let more = stream.groups().len().saturating_sub(MAX_GROUPS);
-    let more = (more > 0).then(|| ItemView {
-        label: None,
-        text: format!("{more} more"),
-    });
-    stream
-        .groups()
-        .take(MAX_GROUPS)
-        .map(group)
-        .chain(more)
-        .collect()
+    if more > 0 {
+        items.push(ItemView {
+            label: None,
+            text: format!("{more} more"),
+        });
+    }
+    items
 }
 
 /// Summarizes a consumer group: `2 new, 1 pending: 5-0 with ann`.
@@ -83,7 +81,7 @@ fn group(group: Group<'_>) -> ItemView {
     let more = (pending.len() > IN_A_LINE).then(|| "…".into());
     let first = pending
         .take(IN_A_LINE)
-        .map(|it| format!("{} with {}", it.id, text(it.consumer())));
+        .map(|delivery| format!("{} with {}", delivery.id, text(delivery.consumer())));
     let first = Vec::from_iter(first.chain(more)).join(", ");
     ItemView {
         label: Some(format!("group {}", text(group.name))),

@@ -17,18 +17,18 @@ const FOLLOWER: NodeId = NodeId(2);
 const SLOWNESS: u32 = 20;
 
 /// The actions that begin and end a fault of a server.
-type Ends = fn(NodeId) -> [Action; 2];
+type BeginAndEnd = fn(NodeId) -> [Action; 2];
 
-const CRASH: Ends = |node| [Action::crash(node), Action::Restart { node }];
-const SHUT_DOWN: Ends = |node| [Action::ShutDown { node }, Action::Restart { node }];
-const ISOLATE: Ends = |node| [Action::Isolate { node }, Action::Heal {}];
-const PAUSE: Ends = |node| [Action::Pause { node }, Action::Resume { node }];
-const SLOW_DISK: Ends = |node| [SLOWNESS, 1].map(|factor| Action::SlowDisk { node, factor });
+const CRASH: BeginAndEnd = |node| [Action::crash(node), Action::Restart { node }];
+const SHUT_DOWN: BeginAndEnd = |node| [Action::ShutDown { node }, Action::Restart { node }];
+const ISOLATE: BeginAndEnd = |node| [Action::Isolate { node }, Action::Heal {}];
+const PAUSE: BeginAndEnd = |node| [Action::Pause { node }, Action::Resume { node }];
+const SLOW_DISK: BeginAndEnd = |node| [SLOWNESS, 1].map(|factor| Action::SlowDisk { node, factor });
 
 /// Each fault's name, label, affected servers and actions. `NONE` affects no server, so its actions
 /// are unused.
 #[rustfmt::skip]
-const FAULTS: [(&str, &str, &[NodeId], Ends); 10] = [
+const FAULTS: [(&str, &str, &[NodeId], BeginAndEnd); 10] = [
     (NONE, "no fault", &[], CRASH),
     ("crash-leader", "a crash of the leader", &[LEADER], CRASH),
     ("crash-follower", "a crash of a follower", &[FOLLOWER], CRASH),
@@ -55,29 +55,36 @@ pub(super) fn is_fault(action: &Action) -> bool {
 }
 
 pub(super) fn field(plan: &Plan) -> CompareField {
-    let own = plan
-        .actions()
-        .any(is_fault)
-        .then_some((SCENARIO, "the scenario's faults"));
-    let value = plan.fault.unwrap_or(own.map_or(NONE, |it| it.0));
+    let has_faults = plan.actions().any(is_fault);
+    let own = has_faults.then_some((SCENARIO, "the scenario's faults"));
+    let value = plan
+        .fault
+        .unwrap_or(if has_faults { SCENARIO } else { NONE });
     let about =
         format!("It replaces the scenario's faults. A slow disk takes {SLOWNESS} times as long.");
-    CompareField::new(FAULT, "Fault", &about, value)
-        .with_choices(own.into_iter().chain(FAULTS.map(|it| (it.0, it.1))))
+    CompareField::new(FAULT, "Fault", &about, value).with_choices(
+        own.into_iter()
+            .chain(FAULTS.map(|(name, label, ..)| (name, label))),
+    )
 }
 
 pub(super) fn note(plan: &Plan) -> Option<String> {
+    if plan.fault? == NONE {
+        return None;
+    }
     let [begins, lasts] = [BEGINS, LASTS].map(span);
-    let has_fault = plan.fault.is_some_and(|it| it != NONE);
-    has_fault
-        .then(|| format!("The fault begins {begins} after the first request, and lasts {lasts}."))
+    Some(format!(
+        "The fault begins {begins} after the first request, and lasts {lasts}."
+    ))
 }
 
 /// Replaces the plan's faults with the one named `typed`. `voters` is the number of voters at the
 /// start.
 pub(super) fn replace(plan: &mut Plan, typed: &str, voters: u32) -> Result<(), ConfigError> {
-    let Some((name, _, servers, ends)) = FAULTS.into_iter().find(|it| it.0 == typed) else {
-        let names = FAULTS.map(|it| it.0).join(", ");
+    let Some((name, _, servers, begin_and_end)) =
+        FAULTS.into_iter().find(|(name, ..)| *name == typed)
+    else {
+        let names = FAULTS.map(|(name, ..)| name).join(", ");
         return Err(ConfigError::unread(
             FAULT,
             typed,
@@ -98,10 +105,10 @@ pub(super) fn replace(plan: &mut Plan, typed: &str, voters: u32) -> Result<(), C
     plan.fault = Some(name);
     plan.retain(|action| !is_fault(action));
 
-    let first = plan.later.iter().find(|it| is_load(&it.action));
-    let begins = first.map_or(Duration::ZERO, |it| it.after) + BEGINS;
+    let first = plan.later.iter().find(|planned| is_load(&planned.action));
+    let begins = first.map_or(Duration::ZERO, |planned| planned.after) + BEGINS;
     for node in servers {
-        let [begin, end] = ends(*node);
+        let [begin, end] = begin_and_end(*node);
         plan.add(begins, begin, Some(LEADER));
         plan.add(begins + LASTS, end, None);
     }

@@ -90,18 +90,23 @@ fn of_settings(scenario: &Scenario) -> impl Iterator<Item = CompareField> + use<
         ),
     );
 
-    let others = settings::all(scenario).filter(|it| !it.path.starts_with(ELECTION_TIMEOUT));
-    let others = others.map(|it| {
-        let value = units::typed(it.setting.kind, &it.setting.given);
+    let others = settings::all(scenario).filter(|named| !named.path.starts_with(ELECTION_TIMEOUT));
+    let others = others.map(|named| {
+        let value = units::typed(named.setting.kind, &named.setting.given);
         CompareField {
-            choices: match it.setting.kind {
+            choices: match named.setting.kind {
                 SettingKind::Switch => vec!["true".into(), "false".into()],
-                _ => it.setting.choices.iter().map(|it| (*it).into()).collect(),
+                _ => named
+                    .setting
+                    .choices
+                    .iter()
+                    .map(|choice| (*choice).into())
+                    .collect(),
             },
             ..CompareField::new(
-                &it.path,
-                &settings::name(&it.path),
-                &it.setting.about,
+                &named.path,
+                &settings::name(&named.path),
+                &named.setting.about,
                 value,
             )
         }
@@ -136,7 +141,9 @@ fn of_servers(scenario: &Scenario) -> [CompareField; 2] {
 }
 
 pub(super) fn is_open_in_incidents(path: &str) -> bool {
-    OPEN_IN_INCIDENTS.iter().any(|it| path.starts_with(it))
+    OPEN_IN_INCIDENTS
+        .iter()
+        .any(|prefix| path.starts_with(prefix))
 }
 
 /// Lists all fields that can be changed. `plan` is `None` for a recorded incident.
@@ -144,7 +151,7 @@ pub(super) fn all(scenario: &Scenario, plan: Option<&Plan>) -> Vec<CompareField>
     let settings = of_settings(scenario);
     let Some(plan) = plan else {
         return settings
-            .filter(|it| is_open_in_incidents(&it.path))
+            .filter(|field| is_open_in_incidents(&field.path))
             .collect();
     };
     let mut all = Vec::from(of_servers(scenario));

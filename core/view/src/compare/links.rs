@@ -64,6 +64,7 @@ impl Quality {
             Route::Link(from, to) => format!("{from} and {to}"),
             Route::Connection(from, to) => format!("{from} and {to}"),
         };
+
         let (about, value) = match self {
             Quality::Delay => (
                 "How long a message takes, such as 45ms or 40ms to 50ms.",
@@ -71,7 +72,7 @@ impl Quality {
             ),
             Quality::Bandwidth => (
                 "Such as 8 Mbit/s, or unlimited.",
-                (limits.bandwidth).map_or(UNLIMITED.into(), |it| it.to_string()),
+                (limits.bandwidth).map_or(UNLIMITED.into(), |bandwidth| bandwidth.to_string()),
             ),
             Quality::Loss => {
                 let ppm = limits.loss_ppm.unwrap_or(usual.loss_ppm).to_string();
@@ -79,6 +80,7 @@ impl Quality {
                 ("The share of messages that are lost, such as 5%.", value)
             }
         };
+
         let name = format!("{} between {ends}", settings::capitalized(self.name()));
         CompareField::new(&path, &name, about, value)
     }
@@ -98,6 +100,7 @@ impl Quality {
             ),
             Quality::Loss => ("%", "0% to 100%"),
         };
+
         let field = self.name();
         let value = units::with_unit(typed, unit);
         // Parse the value as part of a `set_link` action between two dummy servers, to reuse that
@@ -166,7 +169,7 @@ impl Network {
 
         for route in connections.chain(links) {
             let mut directions = [route.clone(), route.reversed()].into_iter();
-            let own = directions.find(|it| network.limited_routes().contains_key(it));
+            let own = directions.find(|direction| network.limited_routes().contains_key(direction));
             let limits = match own.as_ref().unwrap_or(&route) {
                 Route::Link(from, to) => network.limits(*from, *to),
                 shared => network
@@ -187,7 +190,11 @@ impl Network {
 
     /// Tells whether a link runs between two sites whose connection has a limited bandwidth.
     fn shares_bandwidth(&self, route: &Route) -> bool {
-        let has = |site: &String, node| self.sites.get(site).is_some_and(|it| it.contains(node));
+        let has = |site: &String, node| {
+            self.sites
+                .get(site)
+                .is_some_and(|nodes| nodes.contains(node))
+        };
         self.limits
             .iter()
             .any(|(other, limits)| match (route, other) {
@@ -206,7 +213,9 @@ pub(super) fn is_path(path: &str) -> bool {
 pub(super) fn fields(scenario: &Scenario, network: &Network) -> Vec<CompareField> {
     let routes = network.limits.iter();
     routes
-        .flat_map(|(route, limits)| Quality::ALL.map(|it| it.field(route, limits, scenario)))
+        .flat_map(|(route, limits)| {
+            Quality::ALL.map(|quality| quality.field(route, limits, scenario))
+        })
         .collect()
 }
 
@@ -218,7 +227,9 @@ pub(super) fn set(
     value: &str,
 ) -> Result<(), ConfigError> {
     let named = plan.network.limits.keys().find_map(|route| {
-        let is_named = |it: &Quality| it.path(route) == path || it.path(&route.reversed()) == path;
+        let is_named = |quality: &Quality| {
+            quality.path(route) == path || quality.path(&route.reversed()) == path
+        };
         Some((route.clone(), Quality::ALL.into_iter().find(is_named)?))
     });
     let accepted = "the delay, bandwidth or loss between two servers or sites of the scenario, such as link.n1-n2.delay or connection.east-west.loss";

@@ -79,34 +79,31 @@ fn reads_field(plan: &Plan) -> CompareField {
         ReadPath::Stale => "stale reads",
         ReadPath::Log => "reads through the log",
     };
+
     let first = read_paths(plan).next().unwrap_or_default();
-    let mixed = read_paths(plan)
-        .any(|it| it != first)
-        .then_some((SCENARIO, "several kinds of reads"));
+    let is_mixed = read_paths(plan).any(|path| path != first);
+    let value = if is_mixed { SCENARIO } else { first.name() };
+    let mixed = is_mixed.then_some((SCENARIO, "several kinds of reads"));
+
     let about = "The leader asks a majority, or answers alone while its lease lasts. A stale read is answered by the server that the client asks, which is mostly the leader.";
-    CompareField::new(
-        READS,
-        "Kind of read",
-        about,
-        mixed.map_or(first.name(), |it| it.0),
-    )
-    .with_choices(
+    CompareField::new(READS, "Kind of read", about, value).with_choices(
         mixed
             .into_iter()
-            .chain(ReadPath::ALL.iter().map(|it| (it.name(), label(it)))),
+            .chain(ReadPath::ALL.iter().map(|path| (path.name(), label(path)))),
     )
 }
 
 pub(super) fn fields(plan: &Plan) -> [CompareField; 9] {
-    let it = steady(plan);
+    let workload = steady(plan);
     let field = |path, name, about, value: String| {
         CompareField::new(&format!("{WORKLOAD}{path}"), name, about, value)
     };
-    let mut sizes = vec![it.value_least, it.value_most];
+    let mut sizes = vec![workload.value_least, workload.value_most];
     sizes.dedup();
     let sizes = sizes
         .iter()
-        .map(|it| units::typed(SettingKind::Bytes, &it.to_string()));
+        .map(|size| units::typed(SettingKind::Bytes, &size.to_string()));
+
     let about = "In a steady workload, all clients send requests for the whole run.";
     [
         CompareField::new(
@@ -124,19 +121,19 @@ pub(super) fn fields(plan: &Plan) -> [CompareField; 9] {
             "rate",
             "Requests per second",
             "Of each client, at most: it waits for answers, as its window says.",
-            it.rate.to_string(),
+            workload.rate.to_string(),
         ),
         field(
             "reads_percent",
             "Share of reads",
             "The other requests write.",
-            format!("{}%", it.reads_percent),
+            format!("{}%", workload.reads_percent),
         ),
         field(
             "keys",
             "Number of keys",
             "How many keys the clients choose from.",
-            it.keys.to_string(),
+            workload.keys.to_string(),
         ),
         field(
             VALUE_BYTES,
@@ -148,13 +145,13 @@ pub(super) fn fields(plan: &Plan) -> [CompareField; 9] {
             "ttl",
             "Expiry (TTL)",
             "When written keys expire, such as 2s.",
-            it.ttl.map_or(NONE.into(), |it| it.to_string()),
+            workload.ttl.map_or(NONE.into(), |ttl| ttl.to_string()),
         ),
         field(
             "distribution",
             "Popularity of keys",
             "How clients choose a key.",
-            <&str>::from(it.distribution).into(),
+            <&str>::from(workload.distribution).into(),
         )
         .with_choices([
             ("zipf", "few popular keys"),
@@ -166,7 +163,7 @@ pub(super) fn fields(plan: &Plan) -> [CompareField; 9] {
             "read_through",
             "Missing keys",
             "Whether a client sets a key that it did not find.",
-            it.read_through.to_string(),
+            workload.read_through.to_string(),
         )
         .with_choices([
             ("true", "a write after each miss"),
@@ -176,8 +173,12 @@ pub(super) fn fields(plan: &Plan) -> [CompareField; 9] {
 }
 
 pub(super) fn note(plan: &Plan) -> Option<String> {
-    let it = workload(plan).filter(|_| plan.is_steady)?;
-    let misses = if it.read_through {
+    if !plan.is_steady {
+        return None;
+    }
+
+    let workload = workload(plan)?;
+    let misses = if workload.read_through {
         ", and sets the keys that it misses"
     } else {
         ""
@@ -185,9 +186,9 @@ pub(super) fn note(plan: &Plan) -> Option<String> {
     Some(format!(
         "For {}, each client sends up to {} requests a second for {} keys, {}% of them reads{misses}. It sends fewer if answers are slow.",
         span(plan.length),
-        it.rate,
-        it.keys,
-        it.reads_percent
+        workload.rate,
+        workload.keys,
+        workload.reads_percent
     ))
 }
 
@@ -208,10 +209,11 @@ pub(super) fn replace(plan: &mut Plan, typed: &str) -> Result<(), ConfigError> {
             format!("{SCENARIO} or {STEADY}"),
         ));
     }
+
     let workload = steady(plan);
     for action in plan.actions_mut() {
         if let Action::Send { lines, .. } = action {
-            lines.retain(|it| is_config_set(it));
+            lines.retain(|line| is_config_set(line));
         }
     }
     plan.retain(|action| match action {
@@ -219,16 +221,18 @@ pub(super) fn replace(plan: &mut Plan, typed: &str) -> Result<(), ConfigError> {
         Action::Ask { operation, .. } => configures(operation),
         _ => !is_of_client(action),
     });
-    (plan.is_steady, plan.length) = (true, STEADY_FOR);
+
+    plan.is_steady = true;
+    plan.length = STEADY_FOR;
     plan.add(Duration::ZERO, Action::Workload(workload), None);
     Ok(())
 }
 
 pub(super) fn set_reads(plan: &mut Plan, typed: &str) -> Result<(), ConfigError> {
-    let names = Vec::from_iter(ReadPath::ALL.iter().map(|it| it.name())).join(", ");
+    let names = Vec::from_iter(ReadPath::ALL.iter().map(|path| path.name())).join(", ");
     let wanted = ReadPath::ALL
         .iter()
-        .find(|it| it.name().eq_ignore_ascii_case(typed));
+        .find(|path| path.name().eq_ignore_ascii_case(typed));
     let wanted =
         wanted.ok_or_else(|| ConfigError::unread(READS, typed, format!("one of {names}")))?;
     for path in plan.actions_mut().filter_map(read_path) {
@@ -245,7 +249,7 @@ pub(super) fn set_in_workloads(
     typed: &str,
 ) -> Result<(), ConfigError> {
     let path = format!("{WORKLOAD}{name}");
-    let known = fields(plan).map(|it| it.path);
+    let known = fields(plan).map(|field| field.path);
     if !known.contains(&path) {
         return Err(ConfigError::unknown(
             &path,
@@ -263,7 +267,7 @@ pub(super) fn set_in_workloads(
 
     for action in plan
         .actions_mut()
-        .filter(|it| matches!(it, Action::Workload(_)))
+        .filter(|action| matches!(action, Action::Workload(_)))
     {
         let Ok(Value::Object(mut row)) = serde_json::to_value(&*action) else {
             continue;

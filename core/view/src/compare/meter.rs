@@ -93,21 +93,25 @@ pub(crate) fn of_commands<'a>(
     let counted = Vec::from_iter(commands);
     let timed = counted
         .iter()
-        .filter(|it| !it.blocks && reaches_cluster(it));
+        .filter(|command| !command.blocks && reaches_cluster(command));
     let mut timed = Vec::from_iter(timed.copied());
-    timed.sort_by_key(|it| it.took(now));
+    timed.sort_by_key(|command| command.took(now));
 
-    let wait = |it: &&Command| Measured::at(it.sent, it.took(now).0);
+    let wait = |command: &&Command| Measured::at(command.sent, command.took(now).0);
     let median = |all: &[&Command]| all.get(all.len() / 2).map(wait);
-    let (writes, reads): (Vec<&Command>, Vec<&Command>) = timed.iter().partition(|it| it.writes);
+    let (writes, reads): (Vec<&Command>, Vec<&Command>) =
+        timed.iter().partition(|command| command.writes);
     let answered = timed
         .iter()
-        .filter(|it| it.reply.is_some() && !has_failed(it))
+        .filter(|command| command.reply.is_some() && !has_failed(command))
         .count();
-    let from = timed.iter().map(|it| it.sent).min();
-    let until = timed.iter().map(|it| it.ended.unwrap_or(now)).max();
+    let from = timed.iter().map(|command| command.sent).min();
+    let until = timed
+        .iter()
+        .map(|command| command.ended.unwrap_or(now))
+        .max();
 
-    let failed = Vec::from_iter(counted.iter().filter(|it| has_failed(it)));
+    let failed = Vec::from_iter(counted.iter().filter(|command| has_failed(command)));
     let first = failed.first().copied().or(counted.first());
     Measures {
         longest_wait: timed.last().map(wait),
@@ -130,15 +134,23 @@ pub(super) struct Meter {
     /// The safety checks. They need every step of a run, so the simulation of a recorded incident,
     /// whose first steps are not observed, has none.
     checker: Option<Checker>,
-    /// The time of the first observed step, and the number of elections until then.
-    began: Option<(Instant, u64)>,
+    /// The time of the first observed step.
+    began: Option<Instant>,
+    /// The number of elections until the first observed step.
+    elections_before: Option<u64>,
     elections: Option<Measured>,
     catch_ups: CatchUps,
     catch_up: Option<Measured>,
-    /// Set when the measured period ends: the number of commands until then, and the indexes of
-    /// those that still await an answer.
-    closed: Option<(usize, Vec<usize>)>,
+    /// Set when the measured period ends.
+    closed: Option<ClosedPeriod>,
     remarks: SmallSet<String>,
+}
+
+#[derive(Debug)]
+struct ClosedPeriod {
+    command_count: usize,
+    /// The indexes of the commands that still await a reply.
+    open: Vec<usize>,
 }
 
 impl Meter {
@@ -146,12 +158,15 @@ impl Meter {
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.follow_commands(world, step);
         self.tally.observe(world, step);
-        if let Some((_, open)) = &mut self.closed {
-            open.retain(|id| self.commands.all[*id].ended.is_none());
+        if let Some(closed) = &mut self.closed {
+            closed
+                .open
+                .retain(|id| self.commands.all[*id].ended.is_none());
             return;
         }
 
-        let (_, before) = *self.began.get_or_insert((step.time, world.elections()));
+        self.began.get_or_insert(step.time);
+        let before = *self.elections_before.get_or_insert(world.elections());
         let elections = world.elections() - before;
         // The measure's moment is that of the first new election. Later ones only raise the count.
         match &mut self.elections {
@@ -159,18 +174,23 @@ impl Meter {
             _ => self.elections = Some(Measured::at(step.time, elections)),
         }
         self.catch_ups.observe(world, step);
-        let times =
-            (self.catch_ups.all()).map(|(_, it)| Measured::at(it.began, it.took(step.time).0));
-        self.catch_up = times.chain(self.catch_up).max_by_key(|it| it.value);
+        let times = (self.catch_ups.all())
+            .map(|(_, catch_up)| Measured::at(catch_up.began, catch_up.took(step.time).0));
+        self.catch_up = times
+            .chain(self.catch_up)
+            .max_by_key(|measured| measured.value);
     }
 
     fn follow_commands(&mut self, world: &World, step: &Step) {
         for event in &step.events {
-            let (Place::Client(client), SimEventKind::Client(what)) = (event.place, &event.kind)
-            else {
+            let Place::Client(client) = event.place else {
                 continue;
             };
-            match what {
+            let SimEventKind::Client(client_event) = &event.kind else {
+                continue;
+            };
+
+            match client_event {
                 ClientEvent::Invoked(request) => {
                     // `on_step` below counts a Redis connection's commands, so don't count the
                     // request that carries them too.
@@ -199,6 +219,7 @@ impl Meter {
                 _ => {}
             }
         }
+
         self.commands.on_step(step);
     }
 
@@ -210,7 +231,12 @@ impl Meter {
 
     fn failed_checks(&mut self) -> Option<Measured> {
         let checker = self.checker.take()?;
-        let names = SmallSet::from_iter(checker.failed().iter().map(|it| it.check.name()));
+        let names = SmallSet::from_iter(
+            checker
+                .failed()
+                .iter()
+                .map(|violation| violation.check.name()),
+        );
         for name in names.iter() {
             self.remark(format!("the check \"{name}\" failed"));
         }
@@ -218,7 +244,7 @@ impl Meter {
             .failed()
             .iter()
             .next()
-            .map_or(Instant::ZERO, |it| it.time);
+            .map_or(Instant::ZERO, |violation| violation.time);
         Some(Measured::at(first, names.len() as u64))
     }
 
@@ -229,28 +255,40 @@ impl Meter {
     /// Ends the measured period. From now on, only the answers to earlier commands count.
     pub fn close(&mut self) {
         let all = self.commands.all.iter().enumerate();
-        let open = all.filter(|(_, it)| it.ended.is_none() && !it.blocks);
+        let open = all.filter(|(_, command)| command.ended.is_none() && !command.blocks);
         let open = open.map(|(id, _)| id).collect();
-        self.closed = Some((self.commands.all.len(), open));
+        self.closed = Some(ClosedPeriod {
+            command_count: self.commands.all.len(),
+            open,
+        });
     }
 
     pub fn awaits_answers(&self) -> bool {
-        self.closed.as_ref().is_some_and(|it| !it.1.is_empty())
+        self.closed
+            .as_ref()
+            .is_some_and(|closed| !closed.open.is_empty())
     }
 
     /// Returns the measures and the remarks. A command that is still open counts as failed.
     pub fn finish(mut self, world: &World) -> (Measures, Vec<String>) {
         let now = world.now();
-        let counted = self.closed.as_ref().map_or(usize::MAX, |it| it.0);
+        let counted = self
+            .closed
+            .as_ref()
+            .map_or(usize::MAX, |closed| closed.command_count);
         self.commands.all.truncate(counted);
         for command in &mut self.commands.all {
             command.ended.get_or_insert(now);
         }
-        if self.catch_ups.all().any(|(_, it)| it.ended.is_none()) {
+        if self
+            .catch_ups
+            .all()
+            .any(|(_, catch_up)| catch_up.ended.is_none())
+        {
             self.remark(STILL_BEHIND.into());
         }
 
-        let none = self.began.map(|(time, _)| Measured::at(time, 0));
+        let none = self.began.map(|time| Measured::at(time, 0));
         let mut measures = Measures {
             elections: self.elections,
             catch_up: self.catch_up.or(none),

@@ -144,7 +144,7 @@ pub(crate) fn subject(
 /// whole text of `to` under `name`.
 pub(crate) fn changes_to(from: &Scenario, to: &Scenario, name: &str) -> Vec<SettingChange> {
     let settings = differences(from, to);
-    if crate::settings::changed(from, &settings).is_ok_and(|it| it == *to) {
+    if crate::settings::changed(from, &settings).is_ok_and(|result| result == *to) {
         return settings;
     }
     let named = Scenario {
@@ -190,14 +190,18 @@ impl Experiment {
         };
         if let Some(incident) = &incident {
             setup.incident = Some(incident.title.clone());
-            (setup.real, setup.notes) = (incident.real.clone(), incident.limits.clone());
+            setup.real = incident.real.clone();
+            setup.notes = incident.limits.clone();
         }
 
-        if variants.iter().any(|it| it.scenario.network.loss_ppm > 0) {
+        if variants
+            .iter()
+            .any(|variant| variant.scenario.network.loss_ppm > 0)
+        {
             setup.notes.push(LOSS.into());
         }
         setup.notes.extend(length_note);
-        let plans = variants.iter().filter_map(|it| it.plan.as_ref());
+        let plans = variants.iter().filter_map(|variant| variant.plan.as_ref());
         for note in plans.flat_map(|plan| {
             plan.notes()
                 .cloned()
@@ -251,6 +255,7 @@ impl Experiment {
             seed: seed.into(),
             ..self.variants[side].scenario.clone()
         };
+
         let mut meter = Meter::default();
         let world = match (&self.variants[side].plan, &self.incident) {
             (Some(plan), _) => plan.play(scenario, &mut meter),

@@ -22,9 +22,9 @@ const AFTER_LAST_ACTION: [Duration; 2] = [Duration::secs(2), Duration::secs(60)]
 /// How long open commands may take to be answered after the end.
 const LAST_ANSWERS: Duration = Duration::secs(5);
 /// How long an action waits for a leader, in maximum election timeouts.
-const PATIENCE: u64 = 20;
+const LEADER_WAIT_TIMEOUTS: u64 = 20;
 /// The servers of a site that fail within this time fail as a site.
-const TOGETHER: Duration = Duration::millis(100);
+const SITE_FAULT_WINDOW: Duration = Duration::millis(100);
 /// Requests per second, for a scenario without any.
 const ADDED_RATE: u64 = 50;
 /// How many omitted actions a note names.
@@ -70,13 +70,18 @@ pub(super) struct Planned {
 /// What the scenario's own run shows.
 struct OwnRun {
     elected: Option<(Instant, NodeId)>,
-    /// For each action until `end`: who led, and whether it was refused.
-    actions: Vec<(Option<NodeId>, bool)>,
+    /// One for each action until `end`.
+    actions: Vec<PlayedAction>,
     end: Instant,
     network: Network,
 }
 
-fn refusal(step: &Step) -> bool {
+struct PlayedAction {
+    leader: Option<NodeId>,
+    was_refused: bool,
+}
+
+fn has_refusal(step: &Step) -> bool {
     let mut events = step.events.iter();
     events.any(|event| matches!(event.kind, SimEventKind::ActionRefused { .. }))
 }
@@ -119,9 +124,9 @@ fn is_of_site(timed: &TimedAction, all: &[TimedAction], sites: &Sites) -> bool {
             groups.iter().filter(has).count() <= 1
         }),
         action => {
-            let first = all.partition_point(|other| other.at + TOGETHER < timed.at);
+            let first = all.partition_point(|other| other.at + SITE_FAULT_WINDOW < timed.at);
             let near = all[first..].iter();
-            let near = near.take_while(|other| other.at <= timed.at + TOGETHER);
+            let near = near.take_while(|other| other.at <= timed.at + SITE_FAULT_WINDOW);
             let alike = near.filter(|other| other.action.verb() == action.verb());
             let hit = Vec::from_iter(alike.flat_map(|other| servers(&other.action)));
             sites.values().any(|site| {
@@ -135,7 +140,10 @@ fn is_of_site(timed: &TimedAction, all: &[TimedAction], sites: &Sites) -> bool {
 
 impl OwnRun {
     fn of(scenario: &Scenario) -> OwnRun {
-        let last = scenario.actions.last().map_or(Instant::ZERO, |it| it.at);
+        let last = scenario
+            .actions
+            .last()
+            .map_or(Instant::ZERO, |timed| timed.at);
         let [soonest, latest] = AFTER_LAST_ACTION.map(|after| last + after);
         let mut run = OwnRun {
             elected: None,
@@ -152,12 +160,15 @@ impl OwnRun {
                 break;
             }
             let next = scenario.actions.get(world.actions_done());
-            let due = next.filter(|next| next.at <= time);
-            let leader = due.and_then(|_| working_leader(&world));
+            let is_due = next.is_some_and(|next| next.at <= time);
+            let leader = if is_due { working_leader(&world) } else { None };
+
             let step = world.take_step();
             if world.actions_done() > run.actions.len() {
-                run.actions
-                    .push((leader, step.as_ref().is_some_and(refusal)));
+                run.actions.push(PlayedAction {
+                    leader,
+                    was_refused: step.as_ref().is_some_and(has_refusal),
+                });
                 run.network.observe(&world);
             }
             run.elected = run.elected.or_else(|| Some((time, world.leader()?)));
@@ -173,8 +184,11 @@ impl Plan {
         // fault of all the site's servers wouldn't be recognized as a fault of the site.
         let mut sites = own.network.sites.clone();
         let is_placed = |node: &NodeId| {
-            let mut all = scenario.actions.iter();
-            node.0 <= scenario.nodes || all.any(|it| matches!(&it.action, Action::SetSite { nodes, .. } if nodes.contains(node)))
+            node.0 <= scenario.nodes
+                || scenario.actions.iter().any(|timed| match &timed.action {
+                    Action::SetSite { nodes, .. } => nodes.contains(node),
+                    _ => false,
+                })
         };
         sites.values_mut().for_each(|site| site.retain(is_placed));
 
@@ -193,7 +207,7 @@ impl Plan {
         };
 
         let mut left_out = Vec::new();
-        for (timed, (leader, was_refused)) in scenario.actions.iter().zip(own.actions) {
+        for (timed, played) in scenario.actions.iter().zip(own.actions) {
             if names_a_message(&timed.action) {
                 left_out.push(label(&timed.action));
             } else if timed.at < zero && !is_of_client(&timed.action) {
@@ -202,22 +216,25 @@ impl Plan {
                 plan.later.push(Planned {
                     after: timed.at.max(zero).since(zero),
                     action: timed.action.clone(),
-                    leader,
-                    was_refused,
+                    leader: played.leader,
+                    was_refused: played.was_refused,
                     is_of_site: is_of_site(timed, &scenario.actions, &sites),
                 });
             }
         }
         plan.note_left_out("each run has other messages", &left_out);
 
-        if !plan.later.iter().any(|it| is_load(&it.action)) {
+        if !plan.later.iter().any(|planned| is_load(&planned.action)) {
             plan.add_load();
             plan.load_notes.push(format!(
                 "The scenario has no requests, so c1 sends {ADDED_RATE} a second in each run, half of them writes."
             ));
         }
 
-        let last = scenario.actions.last().map_or(Instant::ZERO, |it| it.at);
+        let last = scenario
+            .actions
+            .last()
+            .map_or(Instant::ZERO, |timed| timed.at);
         if own.end < scenario.end.max(last) {
             let compared = span(own.end.since(Instant::ZERO));
             plan.load_notes.push(format!(
@@ -228,7 +245,12 @@ impl Plan {
     }
 
     pub fn note_left_out(&mut self, reason: &str, labels: &[String]) {
-        let mut named = Vec::from_iter(labels.iter().take(MAX_NAMED).map(|it| format!("\"{it}\"")));
+        let mut named = Vec::from_iter(
+            labels
+                .iter()
+                .take(MAX_NAMED)
+                .map(|label| format!("\"{label}\"")),
+        );
         let more = labels.len() - named.len();
         named.extend((more > 0).then(|| format!("{more} more")));
         if !named.is_empty() {
@@ -239,30 +261,33 @@ impl Plan {
 
     /// Returns sentences about what differs from the scenario.
     pub fn notes(&self) -> impl Iterator<Item = &String> {
-        self.notes
-            .iter()
-            .chain(self.load_notes.iter().filter(|_| !self.is_steady))
+        let load_notes: &[String] = if self.is_steady {
+            &[]
+        } else {
+            &self.load_notes
+        };
+        self.notes.iter().chain(load_notes)
     }
 
     pub fn actions(&self) -> impl Iterator<Item = &Action> {
-        let early = self.early.iter().map(|it| &it.action);
-        early.chain(self.later.iter().map(|it| &it.action))
+        let early = self.early.iter().map(|timed| &timed.action);
+        early.chain(self.later.iter().map(|planned| &planned.action))
     }
 
     pub fn actions_mut(&mut self) -> impl Iterator<Item = &mut Action> {
-        let early = self.early.iter_mut().map(|it| &mut it.action);
-        early.chain(self.later.iter_mut().map(|it| &mut it.action))
+        let early = self.early.iter_mut().map(|timed| &mut timed.action);
+        early.chain(self.later.iter_mut().map(|planned| &mut planned.action))
     }
 
     pub fn retain(&mut self, stays: impl Fn(&Action) -> bool) {
-        self.early.retain(|it| stays(&it.action));
-        self.later.retain(|it| stays(&it.action));
+        self.early.retain(|timed| stays(&timed.action));
+        self.later.retain(|planned| stays(&planned.action));
     }
 
     /// Inserts an action at `after`, and lengthens the run if needed. In `action`, the server
     /// `leader` stands for the one that leads then.
     pub fn add(&mut self, after: Duration, action: Action, leader: Option<NodeId>) {
-        let place = self.later.partition_point(|it| it.after <= after);
+        let place = self.later.partition_point(|planned| planned.after <= after);
         self.later.insert(
             place,
             Planned {
@@ -273,14 +298,15 @@ impl Plan {
                 is_of_site: false,
             },
         );
-        let last = self.later.last().map_or(after, |it| it.after);
+        let last = self.later.last().map_or(after, |planned| planned.after);
         self.length = self.length.max(last + AFTER_LAST_ACTION[0]);
     }
 
     /// Lets c1 read and write 100 keys from the first election on.
     fn add_load(&mut self) {
         let mut workload = Workload::new(ADDED_RATE, 100);
-        (workload.client, workload.reads_percent) = (Some(ClientId(1)), 50);
+        workload.client = Some(ClientId(1));
+        workload.reads_percent = 50;
         self.add_first(Action::Workload(workload));
     }
 
@@ -316,14 +342,17 @@ impl Plan {
         let (early, later) = match route {
             Route::Link(_, last) => {
                 let all = self.later.iter().enumerate();
-                let mut added = all.filter(|(_, it)| matches!(it.action, Action::AddServer { .. }));
+                let mut added =
+                    all.filter(|(_, planned)| matches!(planned.action, Action::AddServer { .. }));
                 let number = last.0.checked_sub(self.nodes + 1);
                 let added = number.and_then(|number| added.nth(number as usize));
                 (None, added.map(|(place, _)| place))
             }
             Route::Connection(..) => (
-                self.early.iter().rposition(|it| is_site(&it.action)),
-                self.later.iter().rposition(|it| is_site(&it.action)),
+                self.early.iter().rposition(|timed| is_site(&timed.action)),
+                self.later
+                    .iter()
+                    .rposition(|planned| is_site(&planned.action)),
             ),
         };
 
@@ -335,7 +364,9 @@ impl Plan {
             };
             self.later.insert(place + 1, planned);
         } else if has_sites {
-            let (place, at) = early.map_or((0, Instant::ZERO), |it| (it + 1, self.early[it].at));
+            let (place, at) = early.map_or((0, Instant::ZERO), |place| {
+                (place + 1, self.early[place].at)
+            });
             self.early.insert(place, TimedAction { at, action });
         } else {
             // Without sites, links differ only by the roles of their ends. So set the limits after
@@ -350,10 +381,10 @@ impl Plan {
         let mut roles = Roles::default();
         scenario.actions.clone_from(&self.early);
         for timed in &self.early {
-            roles.carry(&timed.action);
+            roles.translate(&timed.action);
         }
         let mut run = Run {
-            patience: Duration(PATIENCE * scenario.server.raft.election_timeout_max.0),
+            max_wait: Duration(LEADER_WAIT_TIMEOUTS * scenario.server.raft.election_timeout_max.0),
             world: World::of(Arc::new(scenario)),
             meter,
             is_measured: false,
@@ -380,7 +411,11 @@ impl Plan {
             } else if let Some((led, leads)) = planned.leader.zip(working_leader(&run.world)) {
                 roles.follow_leader(led, leads);
             }
-            run.act(zero + planned.after, roles.carry(&planned.action), planned);
+            run.act(
+                zero + planned.after,
+                roles.translate(&planned.action),
+                planned,
+            );
         }
 
         // Run to the end, and then let the open commands finish.
@@ -425,7 +460,7 @@ struct Run<'a> {
     meter: &'a mut Meter,
     /// Whether steps are measured, which they are from the first election on.
     is_measured: bool,
-    patience: Duration,
+    max_wait: Duration,
 }
 
 fn next_step(world: &mut World, until: Instant) -> Option<Step> {
@@ -448,13 +483,13 @@ impl Run<'_> {
         while !is_done(&self.world) && self.step(time).is_some() {}
     }
 
-    /// Runs until `is_done` holds, for at most `patience`. Returns the time at which the wait
+    /// Runs until `is_done` holds, for at most `max_wait`. Returns the time at which the wait
     /// ended.
     fn wait(&mut self, from: Instant, is_done: impl Fn(&World) -> bool) -> Instant {
         if is_done(&self.world) {
             return from;
         }
-        self.until(from + self.patience, is_done);
+        self.until(from + self.max_wait, is_done);
         self.world.now().max(from)
     }
 
@@ -464,7 +499,7 @@ impl Run<'_> {
         while self.world.actions_done() == done
             && let Some(step) = self.step(Instant(u64::MAX))
         {
-            if refusal(&step) && !planned.was_refused {
+            if has_refusal(&step) && !planned.was_refused {
                 self.meter
                     .remark(format!("\"{}\" was not possible", label(&planned.action)));
             }

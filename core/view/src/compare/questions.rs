@@ -18,26 +18,32 @@ const QUESTIONS: [(&str, &str, &str); 8] = [
 ];
 
 fn changes(text: &str) -> impl Iterator<Item = SettingChange> {
-    let pairs = text.split(' ').filter_map(|it| it.split_once('='));
+    let pairs = text.split(' ').filter_map(|pair| pair.split_once('='));
     pairs.map(|(path, value)| change(path, value))
 }
 
 /// Returns the questions that apply to this scenario.
 pub(super) fn of(base: &Variant, fields: &[CompareField]) -> Vec<CompareQuestion> {
-    let is_new = |it: &SettingChange| {
+    let is_new = |change: &SettingChange| {
         !fields
             .iter()
-            .any(|own| own.path == it.path && own.value == it.value)
+            .any(|own| own.path == change.path && own.value == change.value)
     };
-    let question = |(text, a, b): (&str, &str, &str)| {
+
+    let mut questions = Vec::new();
+    for (text, a, b) in QUESTIONS {
         let shared = changes("load=steady").chain(changes(a)).filter(is_new);
-        let shared = shared.map(|it| change(&format!("{BOTH}{}", it.path), &it.value));
+        let shared =
+            shared.map(|setting| change(&format!("{BOTH}{}", setting.path), &setting.value));
         let changes = Vec::from_iter(shared.chain(changes(b)));
-        let [a, b] = Pair::new(base, &changes).ok()?.variants;
-        (a != b).then(|| CompareQuestion {
-            text: text.into(),
-            changes,
-        })
-    };
-    QUESTIONS.into_iter().filter_map(question).collect()
+        if let Ok(pair) = Pair::new(base, &changes)
+            && pair.variants[0] != pair.variants[1]
+        {
+            questions.push(CompareQuestion {
+                text: text.into(),
+                changes,
+            });
+        }
+    }
+    questions
 }

@@ -3,7 +3,9 @@
 use super::fields::lower;
 use super::measure::{Measure, Unit};
 use super::verdict::Verdict;
-use crate::model::{CompareReport, CompareSetup, MeasureLine, MeasureRow, RunDot, RunOutcome};
+use crate::model::{
+    CompareReport, CompareSetup, MeasureLine, MeasureRow, Measured, RunDot, RunOutcome,
+};
 use flotilla_types::SmallMap;
 use std::cmp::Ordering;
 
@@ -13,7 +15,7 @@ const MAX_IN_HEADLINE: usize = 44;
 /// The number of equal parts of an axis.
 const PARTS: u64 = 4;
 /// The measures that clients notice. The headline prefers the earlier ones.
-const BY_WEIGHT: [Measure; 10] = [
+const PRIMARY_MEASURES: [Measure; 10] = [
     Measure::FailedChecks,
     Measure::Failed,
     Measure::OutdatedReads,
@@ -26,7 +28,7 @@ const BY_WEIGHT: [Measure; 10] = [
     Measure::Answers,
 ];
 /// The measures that the headline names only if clients see no clear difference.
-const LESSER: [Measure; 4] = [
+const SECONDARY_MEASURES: [Measure; 4] = [
     Measure::CatchUp,
     Measure::UsualWait,
     Measure::Messages,
@@ -34,7 +36,7 @@ const LESSER: [Measure; 4] = [
 ];
 /// The measures in which a simulation must match a recorded incident. The others depend on the
 /// machines.
-const OF_INCIDENTS: [Measure; 4] = [
+const INCIDENT_MEASURES: [Measure; 4] = [
     Measure::Failed,
     Measure::LongestWait,
     Measure::Elections,
@@ -77,8 +79,9 @@ impl Measure {
             Unit::Micros if most == 0 => 100_000,
             Unit::Micros | Unit::PerSecond => 100,
         };
-        let powers = std::iter::successors(Some(least), |it: &u64| it.checked_mul(10));
-        let mut round = powers.flat_map(|it| [1, 2, 3, 5].map(|times| it.saturating_mul(times)));
+        let powers = std::iter::successors(Some(least), |power: &u64| power.checked_mul(10));
+        let mut round =
+            powers.flat_map(|power| [1, 2, 3, 5].map(|times| power.saturating_mul(times)));
         let needed = most.div_ceil(PARTS);
         round.find(|tick| *tick >= needed).unwrap_or(needed)
     }
@@ -111,7 +114,10 @@ pub fn compare_report(setup: &CompareSetup, outcomes: &[RunOutcome]) -> CompareR
         },
         mismatch: comparison.mismatch(),
         advice: comparison.advice(),
-        rows: Measure::ALL.iter().map(|it| comparison.row(*it)).collect(),
+        rows: Measure::ALL
+            .iter()
+            .map(|measure| comparison.row(*measure))
+            .collect(),
         notes: (setup.notes.iter().cloned().chain(comparison.remarks())).collect(),
     }
 }
@@ -123,8 +129,12 @@ impl Comparison<'_> {
     }
 
     /// Returns the real value and the typical simulated one, if they are not alike.
-    fn unlike(&self, measure: Measure) -> Option<[f64; 2]> {
-        let real = measure.of(&self.setup.real).filter(|_| self.is_done(0))?;
+    fn deviation_from_real(&self, measure: Measure) -> Option<[f64; 2]> {
+        if !self.is_done(0) {
+            return None;
+        }
+
+        let real = measure.of(&self.setup.real)?;
         let runs = measure.runs(self.outcomes, 0);
         let values = [real.value as f64, measure.typical(&runs)?];
         (!measure.is_like(real.value, &runs)).then_some(values)
@@ -132,12 +142,15 @@ impl Comparison<'_> {
 
     /// Tells whether A, which has the recorded settings, fails to reproduce the real incident.
     fn misses_incident(&self) -> bool {
-        OF_INCIDENTS.iter().any(|it| self.unlike(*it).is_some())
+        INCIDENT_MEASURES
+            .iter()
+            .any(|measure| self.deviation_from_real(*measure).is_some())
     }
 
     /// Tells whether each seed has given A and B the same values.
     fn is_same(&self) -> bool {
-        let is_same = |it: &Measure| it.runs(self.outcomes, 0) == it.runs(self.outcomes, 1);
+        let is_same =
+            |measure: &Measure| measure.runs(self.outcomes, 0) == measure.runs(self.outcomes, 1);
         self.is_done(0) && self.is_done(1) && Measure::ALL.iter().all(is_same)
     }
 
@@ -160,8 +173,10 @@ impl Comparison<'_> {
     }
 
     fn mismatch(&self) -> Option<String> {
-        let each = OF_INCIDENTS.into_iter().filter_map(|measure| {
-            let [real, simulated] = self.unlike(measure)?.map(|value| measure.text(value));
+        let each = INCIDENT_MEASURES.into_iter().filter_map(|measure| {
+            let [real, simulated] = self
+                .deviation_from_real(measure)?
+                .map(|value| measure.text(value));
             let (name, _) = measure.name_and_meaning();
             Some(format!(
                 "{name}: {real} in the recording, {simulated} in A."
@@ -173,8 +188,12 @@ impl Comparison<'_> {
     }
 
     fn verdict(&self, measure: Measure) -> Option<Verdict> {
-        let is_known = self.is_done(0) && self.is_done(1) && self.unlike(measure).is_none();
-        measure.verdict(self.outcomes).filter(|_| is_known)
+        let is_known =
+            self.is_done(0) && self.is_done(1) && self.deviation_from_real(measure).is_none();
+        if !is_known {
+            return None;
+        }
+        measure.verdict(self.outcomes)
     }
 
     fn headline(&self) -> String {
@@ -202,34 +221,33 @@ impl Comparison<'_> {
     /// Describes the most important gain and loss, or else a lesser difference.
     fn claims(&self) -> Option<String> {
         let differing = |measure| {
-            Some((
-                measure,
-                self.verdict(measure).filter(|it| it.difference().is_ne())?,
-            ))
+            let verdict = self.verdict(measure)?;
+            verdict.difference().is_ne().then_some((measure, verdict))
         };
         let claim = |(measure, verdict): (Measure, Verdict)| measure.claim(verdict.typical);
-        let mut noticed = Vec::from_iter(BY_WEIGHT.into_iter().filter_map(differing));
+        let mut noticed = Vec::from_iter(PRIMARY_MEASURES.into_iter().filter_map(differing));
         noticed.retain(|(measure, _)| *measure != Measure::HitRate || !self.is_one_warmer());
 
         // In a short run, most commands may wait for one election. So ignore a median wait that is
         // at least half the time without a leader: it only repeats that outage.
         if let Some(outage) = self.verdict(Measure::Leaderless).filter(Verdict::is_large) {
-            let longer = |it: &Verdict| it.typical[0].max(it.typical[1]);
-            noticed.retain(|(measure, it)| {
+            let longer = |verdict: &Verdict| verdict.typical[0].max(verdict.typical[1]);
+            noticed.retain(|(measure, verdict)| {
                 !matches!(measure, Measure::ReadWait | Measure::WriteWait)
-                    || 2.0 * longer(it) < longer(&outage)
+                    || 2.0 * longer(verdict) < longer(&outage)
             });
         }
 
         // Move the less telling measures to the end: the answer rate, and times that change by a
         // factor below 1.5, or below a fifth of the factor of the longest wait.
-        let ratio = |Verdict {
-                         typical: [a, b], ..
-                     }: &Verdict| a.max(*b) / a.min(*b);
-        let longest = differing(Measure::LongestWait).map_or(0.0, |(_, it)| ratio(&it));
-        noticed.sort_by_key(|(measure, it)| {
+        let ratio = |verdict: &Verdict| {
+            let [a, b] = verdict.typical;
+            a.max(b) / a.min(b)
+        };
+        let longest = differing(Measure::LongestWait).map_or(0.0, |(_, verdict)| ratio(&verdict));
+        noticed.sort_by_key(|(measure, verdict)| {
             *measure == Measure::Answers
-                || (it.unit == Unit::Micros && ratio(it) < (longest / 5.0).max(1.5))
+                || (verdict.unit == Unit::Micros && ratio(verdict) < (longest / 5.0).max(1.5))
         });
 
         let [better, worse] = [true, false].map(|is_better| {
@@ -250,11 +268,12 @@ impl Comparison<'_> {
             (None, None) => {
                 let all = noticed
                     .into_iter()
-                    .chain(LESSER.into_iter().filter_map(differing));
-                let visible = all.filter(|(measure, it)| measure.is_visible(*it));
+                    .chain(SECONDARY_MEASURES.into_iter().filter_map(differing));
+                let visible = all.filter(|(measure, verdict)| measure.is_visible(*verdict));
                 // Prefer a large difference in catching up (`false` sorts first).
-                let found = visible
-                    .min_by_key(|(measure, it)| *measure != Measure::CatchUp || !it.is_large())?;
+                let found = visible.min_by_key(|(measure, verdict)| {
+                    *measure != Measure::CatchUp || !verdict.is_large()
+                })?;
                 Some(match found.0 {
                     Measure::Messages | Measure::Cached => {
                         format!("clients notice nothing, but {}", claim(found))
@@ -267,37 +286,31 @@ impl Comparison<'_> {
 
     /// Tells whether a measure's row is shown unfolded. The longest wait always is, so that there
     /// are runs to open. So are failures, even if both sides have them.
-    fn says_something(&self, measure: Measure, most: u64) -> bool {
+    fn is_informative(&self, measure: Measure, most: u64) -> bool {
         let verdict = self.verdict(measure);
         match measure {
             Measure::LongestWait => true,
             Measure::UsualWait | Measure::SlowWait | Measure::Cached => false,
             Measure::Failed | Measure::FailedChecks | Measure::OutdatedReads => most > 0,
-            _ if OF_INCIDENTS.contains(&measure) && self.unlike(measure).is_some() => true,
-            Measure::HitRate | Measure::ReadWait | Measure::WriteWait => {
-                verdict.is_some_and(|it| measure.is_visible(it))
+            _ if INCIDENT_MEASURES.contains(&measure)
+                && self.deviation_from_real(measure).is_some() =>
+            {
+                true
             }
-            _ => verdict.is_some_and(|it| it.is_large()),
+            Measure::HitRate | Measure::ReadWait | Measure::WriteWait => {
+                verdict.is_some_and(|verdict| measure.is_visible(verdict))
+            }
+            _ => verdict.is_some_and(|verdict| verdict.is_large()),
         }
     }
 
     fn row(&self, measure: Measure) -> MeasureRow {
         let real = measure
             .of(&self.setup.real)
-            .map(|real| (None, vec![(0, real)]));
-        let sides = [0, 1].map(|side| (Some(side), measure.runs(self.outcomes, side)));
-        let line = |(side, runs): (Option<usize>, Vec<_>)| MeasureLine {
-            label: side.map_or("Real", |side| LABELS[side]).into(),
-            side,
-            typical: (measure.typical(&runs)).map_or(String::new(), |it| measure.text(it)),
-            dots: Vec::from_iter(runs.into_iter().map(|(seed, measured)| RunDot {
-                seed,
-                value: measured.value,
-                text: measure.text(measured.value as f64),
-                moment: measured.moment,
-            })),
-        };
-        let lines = Vec::from_iter(real.into_iter().chain(sides).map(line));
+            .map(|real| Self::line(measure, None, vec![(0, real)]));
+        let sides =
+            [0, 1].map(|side| Self::line(measure, Some(side), measure.runs(self.outcomes, side)));
+        let lines = Vec::from_iter(real.into_iter().chain(sides));
 
         let most = lines
             .iter()
@@ -307,12 +320,16 @@ impl Comparison<'_> {
         let tick = measure.tick(most);
 
         let (name, about) = measure.name_and_meaning();
-        let verdict = self.verdict(measure).filter(|_| !self.misses_incident());
+        let verdict = if self.misses_incident() {
+            None
+        } else {
+            self.verdict(measure)
+        };
         let runs_with_any = |side| {
             measure
                 .runs(self.outcomes, side)
                 .iter()
-                .filter(|(_, it)| it.value > 0)
+                .filter(|(_, measured)| measured.value > 0)
                 .count()
         };
         let caveat = match measure {
@@ -331,17 +348,33 @@ impl Comparison<'_> {
         MeasureRow {
             name: name.into(),
             about: about.into(),
-            verdict: match self.unlike(measure) {
+            verdict: match self.deviation_from_real(measure) {
                 Some(_) => "A is unlike the recording".into(),
-                None => verdict.map_or(String::new(), |it| {
-                    measure.verdict_text(it) + caveat.as_str()
+                None => verdict.map_or(String::new(), |verdict| {
+                    measure.verdict_text(verdict) + caveat.as_str()
                 }),
             },
-            differs: verdict.is_some_and(|it| it.is_large()),
-            is_folded: !self.says_something(measure, most),
+            differs: verdict.is_some_and(|verdict| verdict.is_large()),
+            is_folded: !self.is_informative(measure, most),
             scale: tick.saturating_mul(PARTS),
             ticks: Vec::from_iter((0..=PARTS).map(|part| measure.text(part as f64 * tick as f64))),
             lines,
+        }
+    }
+
+    /// Builds the line of one side, or of the real incident if `side` is `None`.
+    fn line(measure: Measure, side: Option<usize>, runs: Vec<(u32, Measured)>) -> MeasureLine {
+        MeasureLine {
+            label: side.map_or("Real", |side| LABELS[side]).into(),
+            side,
+            typical: (measure.typical(&runs))
+                .map_or(String::new(), |typical| measure.text(typical)),
+            dots: Vec::from_iter(runs.into_iter().map(|(seed, measured)| RunDot {
+                seed,
+                value: measured.value,
+                text: measure.text(measured.value as f64),
+                moment: measured.moment,
+            })),
         }
     }
 

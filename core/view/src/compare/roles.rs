@@ -47,7 +47,7 @@ pub(super) struct Roles {
 }
 
 /// Returns the kind of lasting fault that the action concerns, and whether it ends it.
-fn lasting(action: &Action) -> Option<(Kind, bool)> {
+fn lasting_fault(action: &Action) -> Option<(Kind, bool)> {
     Some(match action {
         Action::Crash { .. } | Action::Kill { .. } | Action::ShutDown { .. } => (Kind::Down, false),
         Action::Restart { .. } => (Kind::Down, true),
@@ -80,12 +80,12 @@ fn lasting(action: &Action) -> Option<(Kind, bool)> {
 }
 
 pub(super) fn ends_a_fault(action: &Action) -> bool {
-    lasting(action).is_some_and(|(_, ends)| ends)
+    lasting_fault(action).is_some_and(|(_, ends)| ends)
 }
 
 pub(super) fn servers(action: &Action) -> Vec<NodeId> {
     let mut action = action.clone();
-    action.servers_mut().into_iter().map(|it| *it).collect()
+    action.servers_mut().into_iter().map(|node| *node).collect()
 }
 
 /// Returns the leader, unless it is paused or reaches no majority, and so is about to be replaced.
@@ -96,7 +96,7 @@ pub(super) fn working_leader(world: &World) -> Option<NodeId> {
     let node = world.node(leader);
     let voters = &node.replica()?.raft().membership().voters;
     let is_reached = |other: &&NodeId| {
-        let runs = |it: &flotilla_sim::Node| it.id() == **other && it.replica().is_some();
+        let runs = |node: &flotilla_sim::Node| node.id() == **other && node.replica().is_some();
         world.nodes().iter().any(runs) && are_linked(world, leader, **other)
     };
     let has_majority = 2 * voters.iter().filter(is_reached).count() > voters.len();
@@ -130,18 +130,18 @@ impl Roles {
     }
 
     /// Translates an action to the servers of this run, and remembers any lasting fault.
-    pub fn carry(&mut self, action: &Action) -> Action {
+    pub fn translate(&mut self, action: &Action) -> Action {
         let named = servers(action);
         let mut places = self.places;
-        if let Some((kind, ends)) = lasting(action) {
-            // Mending one link belongs to any open cut that shares a server with it. Other actions
+        if let Some((kind, ends)) = lasting_fault(action) {
+            // Healing one link belongs to any open cut that shares a server with it. Other actions
             // belong to a fault that affects all of their servers.
             let is_same = |fault: &&Fault| {
-                let mut shared = named.iter().map(|node| fault.servers.contains(node));
+                let is_affected = |node| fault.servers.contains(node);
                 fault.kind == kind
                     && match kind {
-                        Kind::Cut => ends && !fault.is_over && shared.any(|it| it),
-                        _ => shared.all(|it| it),
+                        Kind::Cut => ends && !fault.is_over && named.iter().any(is_affected),
+                        _ => named.iter().all(is_affected),
                     }
             };
             let known = self.faults.iter().rfind(is_same);

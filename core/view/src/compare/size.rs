@@ -26,7 +26,7 @@ impl Origins {
         let mut groups = Vec::from_iter(plan.network.sites.values().cloned());
         let partition = plan
             .actions()
-            .find(|it| matches!(it, Action::Partition { .. }));
+            .find(|action| matches!(action, Action::Partition { .. }));
         if groups.is_empty()
             && let Some(Action::Partition { groups: sides }) = partition
         {
@@ -36,7 +36,7 @@ impl Origins {
         groups.push(
             all.iter()
                 .copied()
-                .filter(|it| !placed.contains(it))
+                .filter(|node| !placed.contains(node))
                 .collect(),
         );
         groups.retain(|group| !group.is_empty());
@@ -45,8 +45,11 @@ impl Origins {
         let named = Vec::from_iter(plan.actions().flat_map(servers));
         for group in &mut groups {
             group.sort_by_cached_key(|node| {
-                let leads = plan.later.iter().any(|it| it.leader == Some(*node));
-                Reverse((named.iter().filter(|it| *it == node).count(), leads))
+                let leads = plan
+                    .later
+                    .iter()
+                    .any(|planned| planned.leader == Some(*node));
+                Reverse((named.iter().filter(|other| *other == node).count(), leads))
             });
         }
 
@@ -55,7 +58,7 @@ impl Origins {
         for _ in count..plan.nodes {
             let removed = groups
                 .iter_mut()
-                .max_by_key(|it| it.len())
+                .max_by_key(|group| group.len())
                 .and_then(Vec::pop);
             all.retain(|node| Some(*node) != removed);
         }
@@ -65,7 +68,7 @@ impl Origins {
     /// Returns the servers of the new cluster that stand for any of `origins`.
     fn standing_for(&self, origins: &[NodeId]) -> Vec<NodeId> {
         let all = self.all.iter().zip(1..);
-        all.filter(|(it, _)| origins.contains(it))
+        all.filter(|(origin, _)| origins.contains(origin))
             .map(|(_, id)| NodeId(id))
             .collect()
     }
@@ -83,9 +86,9 @@ impl Origins {
             Vec::from_iter(starts.flat_map(|from| ends.iter().map(move |to| [from, *to])))
         };
         let mut links = pairs(from, to);
-        if self.groups.iter().any(|it| it.ends_with(&[from, to])) {
+        if self.groups.iter().any(|group| group.ends_with(&[from, to])) {
             links.extend(pairs(to, to).into_iter().filter(|[a, b]| a < b));
-        } else if self.groups.iter().any(|it| it.ends_with(&[to, from])) {
+        } else if self.groups.iter().any(|group| group.ends_with(&[to, from])) {
             links.extend(pairs(from, from).into_iter().filter(|[a, b]| a > b));
         }
         links
@@ -93,7 +96,7 @@ impl Origins {
 
     /// Translates an action to the new cluster. The result is empty if its server was removed. The
     /// fault of a site also hits the site's new servers.
-    fn carry(&self, former: &Action, is_of_site: bool) -> Vec<Action> {
+    fn translate(&self, former: &Action, is_of_site: bool) -> Vec<Action> {
         let mut action = former.clone();
         let with = |nodes: &[NodeId]| {
             let mut action = former.clone();
@@ -102,12 +105,22 @@ impl Origins {
             }
             action
         };
+
         match (&mut action, &servers(former)[..]) {
             (Action::SetSite { nodes, .. }, _) => *nodes = self.standing_for(nodes),
             (Action::Partition { groups }, _) => {
-                *groups = groups.iter().map(|it| self.standing_for(it)).collect();
+                *groups = groups
+                    .iter()
+                    .map(|group| self.standing_for(group))
+                    .collect();
             }
-            (_, [from, to]) => return self.links(*from, *to).iter().map(|it| with(it)).collect(),
+            (_, [from, to]) => {
+                return self
+                    .links(*from, *to)
+                    .iter()
+                    .map(|link| with(link))
+                    .collect();
+            }
             (_, named @ [_]) if is_of_site => {
                 return self.standing_for(named).chunks(1).map(with).collect();
             }
@@ -130,18 +143,11 @@ pub(super) fn resize(
     scenario: &mut Scenario,
     count: u32,
 ) -> Result<(), ConfigError> {
-    let names_members = |action: &Action| {
-        matches!(
-            action,
-            Action::AddServer { .. }
-                | Action::ChangeMembership { .. }
-                | Action::OrderMembers { .. }
-                | Action::RecreateCluster { .. }
-        )
-    };
     if count == plan.nodes {
         return Ok(());
-    } else if scenario.voters.is_some_and(|it| it < plan.nodes) || plan.actions().any(names_members)
+    }
+    if scenario.voters.is_some_and(|voters| voters < plan.nodes)
+        || plan.actions().any(names_members)
     {
         let accepted = format!(
             "{}, because the scenario names its members: compare with an edited text instead",
@@ -153,21 +159,21 @@ pub(super) fn resize(
     let origins = Origins::of(plan, count);
     let lost = plan
         .actions()
-        .filter(|it| origins.carry(it, false).is_empty());
+        .filter(|action| origins.translate(action, false).is_empty());
     let lost = Vec::from_iter(lost.map(label));
     plan.note_left_out("the smaller cluster lacks that server", &lost);
 
     for TimedAction { at, action } in std::mem::take(&mut plan.early) {
-        let carried = origins.carry(&action, false).into_iter();
+        let translated = origins.translate(&action, false).into_iter();
         plan.early
-            .extend(carried.map(|action| TimedAction { at, action }));
+            .extend(translated.map(|action| TimedAction { at, action }));
     }
     if let Some((_, leader)) = &mut plan.elected {
         *leader = origins.first(*leader).unwrap_or(NodeId(1));
     }
     for planned in std::mem::take(&mut plan.later) {
-        let leader = planned.leader.and_then(|it| origins.first(it));
-        for action in origins.carry(&planned.action, planned.is_of_site) {
+        let leader = planned.leader.and_then(|leader| origins.first(leader));
+        for action in origins.translate(&planned.action, planned.is_of_site) {
             plan.later.push(Planned {
                 action,
                 leader,
@@ -177,9 +183,9 @@ pub(super) fn resize(
     }
 
     for sites in [&mut scenario.sites, &mut plan.network.sites] {
-        sites
-            .values_mut()
-            .for_each(|site| *site = origins.standing_for(site));
+        for site in sites.values_mut() {
+            *site = origins.standing_for(site);
+        }
         sites.retain(|_, site| !site.is_empty());
     }
     for (route, limits) in std::mem::take(&mut plan.network.limits).iter() {
@@ -195,6 +201,18 @@ pub(super) fn resize(
             plan.network.limits.insert(route, limits.clone());
         }
     }
-    (plan.nodes, scenario.nodes, scenario.voters) = (count, count, None);
+    plan.nodes = count;
+    scenario.nodes = count;
+    scenario.voters = None;
     Ok(())
+}
+
+fn names_members(action: &Action) -> bool {
+    matches!(
+        action,
+        Action::AddServer { .. }
+            | Action::ChangeMembership { .. }
+            | Action::OrderMembers { .. }
+            | Action::RecreateCluster { .. }
+    )
 }

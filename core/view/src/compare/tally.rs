@@ -16,13 +16,19 @@ pub(super) struct Tally {
     hits: u64,
     misses: u64,
     messages: u64,
-    /// For each key, its acknowledged writes in order: the time of the acknowledgement, and the
-    /// highest log index acknowledged for the key so far.
-    written: BTreeMap<String, Vec<(Instant, u64)>>,
+    /// For each key, its acknowledged writes in order.
+    written: BTreeMap<String, Vec<AcknowledgedWrite>>,
     /// The number of reads that missed an acknowledged write, and when the latest was sent.
     outdated: Option<Measured>,
     leaderless_since: Option<Instant>,
     leaderless: Option<Measured>,
+}
+
+#[derive(Debug)]
+struct AcknowledgedWrite {
+    time: Instant,
+    /// The highest log index acknowledged for the key so far.
+    highest_index: u64,
 }
 
 impl Tally {
@@ -33,7 +39,10 @@ impl Tally {
             self.leaderless = Some(Measured::at(since, lasted));
         }
         self.leaderless_since = (!has_leader(world)).then_some(since);
-        self.span.get_or_insert((step.time, step.time)).1 = step.time;
+
+        let (_, last) = self.span.get_or_insert((step.time, step.time));
+        *last = step.time;
+
         for event in &step.events {
             match (event.place, &event.kind) {
                 (_, SimEventKind::Client(ClientEvent::Answered(answer))) => self.on_answer(answer),
@@ -53,6 +62,7 @@ impl Tally {
         let (hits, misses) = answer.hits_and_misses();
         self.hits += hits;
         self.misses += misses;
+
         match (&*answer.operation, &answer.result) {
             (
                 Operation::Put { key, .. }
@@ -62,16 +72,21 @@ impl Tally {
                 OperationResult::Applied { index, .. },
             ) => {
                 let writes = self.written.entry(key.clone()).or_default();
-                let highest = writes.last().map_or(*index, |it| it.1.max(*index));
-                writes.push((answer.answered_at, highest));
+                let highest = writes
+                    .last()
+                    .map_or(*index, |write| write.highest_index.max(*index));
+                writes.push(AcknowledgedWrite {
+                    time: answer.answered_at,
+                    highest_index: highest,
+                });
             }
             (Operation::Get { key, .. }, OperationResult::Found { index, .. }) => {
                 let mut writes = self.written.get(key).into_iter().flatten();
-                let known = writes.rfind(|(time, _)| *time <= answer.invoked_at);
+                let known = writes.rfind(|write| write.time <= answer.invoked_at);
                 let outdated = self
                     .outdated
                     .get_or_insert(Measured::at(answer.invoked_at, 0));
-                if known.is_some_and(|(_, written)| index < written) {
+                if known.is_some_and(|write| *index < write.highest_index) {
                     *outdated = Measured::at(answer.invoked_at, outdated.value + 1);
                 }
             }
@@ -84,10 +99,10 @@ impl Tally {
             return;
         };
         let hit_ppm = (self.hits * 1_000_000).checked_div(self.hits + self.misses);
-        measures.hit_rate = hit_ppm.map(|it| Measured::at(first, it));
+        measures.hit_rate = hit_ppm.map(|ppm| Measured::at(first, ppm));
         measures.outdated_reads = self.outdated;
         measures.leaderless = self.leaderless;
         measures.messages = Measured::rate(self.messages, first, last);
-        measures.cached = newest(world).map(|it| Measured::at(last, it.cache().bytes()));
+        measures.cached = newest(world).map(|replica| Measured::at(last, replica.cache().bytes()));
     }
 }

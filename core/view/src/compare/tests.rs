@@ -28,7 +28,8 @@ fn try_experiment(file: &str, changes: &[(&str, &str)]) -> Result<Experiment, St
         path: (*path).into(),
         value: (*value).into(),
     }));
-    Experiment::new(&subject.expect("no exercise").encoded, &changes).map_err(|it| it.to_string())
+    Experiment::new(&subject.expect("no exercise").encoded, &changes)
+        .map_err(|error| error.to_string())
 }
 
 fn experiment(file: &str, changes: &[(&str, &str)]) -> Experiment {
@@ -59,7 +60,7 @@ fn actions_of(experiment: &Experiment, seed: u32) -> Vec<(Action, Option<NodeId>
         let leader = world.leader();
         let step = world.take_step().expect("an action is left");
         let mut events = step.events.iter();
-        assert!(!events.any(|it| matches!(it.kind, SimEventKind::ActionRefused { .. })));
+        assert!(!events.any(|event| matches!(event.kind, SimEventKind::ActionRefused { .. })));
         if let Cause::Action(action) = step.cause {
             found.push((*action, leader));
         }
@@ -71,6 +72,7 @@ fn actions_of(experiment: &Experiment, seed: u32) -> Vec<(Action, Option<NodeId>
 fn a_longer_timeout_costs_at_a_crash_and_only_finished_runs_say_so() {
     let (setup, all) = runs(&experiment(&crash(), &[LONGER]), SEEDS);
     let report = compare_report(&setup, &all);
+
     let rows = report
         .rows
         .iter()
@@ -96,6 +98,7 @@ fn a_longer_timeout_costs_at_a_crash_and_only_finished_runs_say_so() {
         99th percentile: 519 ms, 1 s. B is longer for 19 of 20 seeds
     "#]]
     .assert_eq(&text);
+
     let unfinished = compare_report(&setup, &all[1..]);
     assert!(unfinished.headline.starts_with("What changes with"));
     assert!(unfinished.rows.iter().all(|row| row.verdict.is_empty()));
@@ -143,12 +146,14 @@ fn a_crash_of_the_leader_hits_the_leader_of_each_run() {
     let mut session = Session::parse(&file(3, &own)).expect("a scenario");
     session.run_until(Instant(1_500_000), u64::MAX);
     let second = session.timeline().world().leader().expect("a new one").0;
+
     let faults = format!(
         r#"{own}, {{ at = "1s", do = "restart", node = 1 }}, {{ at = "1500ms", do = "pause", node = {second} }},
         {{ at = "4s", do = "resume", node = {second} }}"#
     );
     // The first election and the second one each take longer than the time until the next fault.
     let experiment = experiment(&file(3, &faults), &[("raft.election_timeout", "1s")]);
+
     let mut crashed = Vec::new();
     for seed in 1..=8 {
         for (action, leader) in actions_of(&experiment, seed) {
@@ -166,12 +171,17 @@ fn a_site_that_fails_keeps_its_servers() {
     let crashes = (1..=3).map(|node| format!("{{ at = \"1s\", do = \"crash\", node = {node} }},"));
     let file = file(5, &String::from_iter(crashes)) + "[sites]\neast = [1, 2, 3]\nwest = [4, 5]\n";
     let experiment = experiment(&file, &[("connection.west-east.delay", "45")]);
+
     assert_eq!(
         experiment.setup().sides[1],
         "Delay between east and west 45ms"
     );
     for seed in 1..=6 {
-        let actions = Vec::from_iter(actions_of(&experiment, seed).into_iter().map(|it| it.0));
+        let actions = Vec::from_iter(
+            actions_of(&experiment, seed)
+                .into_iter()
+                .map(|(action, _)| action),
+        );
         assert!(matches!(actions[0], Action::SetConnection { .. }));
         assert_eq!(actions[2..], [1, 2, 3].map(|id| Action::crash(NodeId(id))));
     }
@@ -207,7 +217,7 @@ fn a_link_or_a_connection_is_changed_once_it_exists() {
     let changes = [("connection.a-b.delay", "9"), ("link.n1-n4.bandwidth", "8")];
     let actions = actions_of(&experiment(&file(3, actions), &changes), 1);
     assert_eq!(
-        Vec::from_iter(actions.iter().map(|it| it.0.verb())).join(" "),
+        Vec::from_iter(actions.iter().map(|(action, _)| action.verb())).join(" "),
         "workload set_site set_site set_connection add_server set_link pause"
     );
 }
@@ -283,6 +293,7 @@ fn a_wrong_value_is_refused_with_what_would_be_right() {
         ("scenario", "nodes = 3"),
     ]
     .map(|change| try_experiment(&crash(), &[change]).expect_err("wrong") + "\n");
+
     expect_test::expect![[r#"
         raft.election_timeout is "soon", but must be a time or a range, such as 500ms or 500ms to 800ms
         raft.election_timeout_min is 60ms, but must be at least twice heartbeat_interval (50ms), or followers start elections against a working leader

@@ -48,8 +48,9 @@ pub(super) fn change(path: &str, value: &str) -> SettingChange {
 
 /// Returns the last value given for `path`, unless that asks for the scenario's own.
 fn given<'a>(changes: &'a [SettingChange], path: &str) -> Option<&'a str> {
-    let last = changes.iter().rfind(|it| it.path == path);
-    last.map(|it| it.value.trim()).filter(|it| *it != SCENARIO)
+    let last = changes.iter().rfind(|change| change.path == path);
+    last.map(|change| change.value.trim())
+        .filter(|value| *value != SCENARIO)
 }
 
 fn is_setting(path: &str) -> bool {
@@ -78,20 +79,22 @@ impl Variant {
                 "a scenario file",
             )
         })?;
+
         let mut alike = Scenario {
             actions: scenario.actions.clone(),
             end: scenario.end,
             ..self.scenario.clone()
         };
         alike.clients.count = scenario.clients.count;
-        let [own, other] = [&self.scenario, &scenario].map(|it| {
-            let faults = it
+        let [own, other] = [&self.scenario, &scenario].map(|scenario| {
+            let faults = scenario
                 .actions
                 .iter()
-                .map(|it| &it.action)
-                .filter(|it| !is_of_client(it));
-            (Vec::from_iter(faults), &it.sites, it.voters)
+                .map(|timed| &timed.action)
+                .filter(|action| !is_of_client(action));
+            (Vec::from_iter(faults), &scenario.sites, scenario.voters)
         });
+
         if own == other && alike.premature_action().is_none() {
             let mut plan = Plan::of(&alike);
             if size::resize(&mut plan, &mut alike, scenario.nodes).is_ok()
@@ -108,10 +111,13 @@ impl Variant {
 
     /// Returns a copy with `changes` applied. Of two changes with one path, the later one counts.
     fn with(&self, changes: &[SettingChange]) -> Result<Variant, ConfigError> {
-        let (of_settings, others): (Vec<_>, Vec<_>) =
-            changes.iter().cloned().partition(|it| is_setting(&it.path));
+        let (of_settings, others): (Vec<_>, Vec<_>) = changes
+            .iter()
+            .cloned()
+            .partition(|change| is_setting(&change.path));
         let mut scenario = settings::changed(&self.scenario, &of_settings)?;
-        (scenario.actions, scenario.expect) = (Vec::new(), Expect::default());
+        scenario.actions = Vec::new();
+        scenario.expect = Expect::default();
         let Some(mut plan) = self.plan.clone() else {
             return Ok(Variant {
                 scenario,
@@ -144,8 +150,8 @@ impl Variant {
         if let Some(typed) = given(changes, BUGS) {
             let names = typed
                 .split(',')
-                .map(|it| it.trim().to_owned())
-                .filter(|it| it != NONE);
+                .map(|name| name.trim().to_owned())
+                .filter(|name| name != NONE);
             scenario.mutants =
                 Mutants::named(&Vec::from_iter(names))?.with_rules(*scenario.mutants.rules())?;
         }
@@ -181,7 +187,7 @@ impl Variant {
     }
 
     /// Returns the fields whose values differ in `other`.
-    fn unlike(&self, other: &Variant) -> Vec<CompareField> {
+    fn differing_fields(&self, other: &Variant) -> Vec<CompareField> {
         // Describe the other side's links with this side's `[network]`. Links inherit from that
         // section, so one change there would otherwise be listed again for every link.
         let same_network = Scenario {
@@ -192,25 +198,26 @@ impl Variant {
             other
                 .plan
                 .iter()
-                .flat_map(|it| links::fields(&same_network, &it.network)),
+                .flat_map(|plan| links::fields(&same_network, &plan.network)),
         );
         others.extend(other.fields());
+
         let mut own = self.fields();
         own.retain(|own| {
             others
                 .iter()
-                .find(|it| it.path == own.path)
-                .is_some_and(|it| it.value != own.value)
+                .find(|field| field.path == own.path)
+                .is_some_and(|field| field.value != own.value)
         });
         own
     }
 }
 
-fn described(fields: &[CompareField]) -> String {
+fn describe(fields: &[CompareField]) -> String {
     let mut phrases = Vec::from_iter(fields.iter().take(MAX_NAMED).map(CompareField::phrase));
-    phrases.extend(
-        (fields.len() > MAX_NAMED).then(|| format!("{} more changes", fields.len() - MAX_NAMED)),
-    );
+    if fields.len() > MAX_NAMED {
+        phrases.push(format!("{} more changes", fields.len() - MAX_NAMED));
+    }
     if phrases.is_empty() {
         String::new()
     } else {
@@ -220,34 +227,36 @@ fn described(fields: &[CompareField]) -> String {
 
 /// Returns a warning for each change from index `first` on that is overridden or has no effect on
 /// `result`.
-fn idle_changes(
+fn no_effect_warnings(
     base: &Variant,
     changes: &[SettingChange],
     first: usize,
     result: &Variant,
 ) -> Vec<String> {
-    let warning = |(place, SettingChange { path, value }): (usize, &SettingChange)| {
-        if changes[place + 1..].iter().any(|later| later.path == *path) {
-            return Some(format!("{path} is given twice, and the last value counts."));
+    let mut warnings = Vec::new();
+    for (place, SettingChange { path, value }) in changes.iter().enumerate().skip(first) {
+        if path == SCENARIO {
+            continue;
         }
+        if changes[place + 1..].iter().any(|later| later.path == *path) {
+            warnings.push(format!("{path} is given twice, and the last value counts."));
+            continue;
+        }
+
         let mut others = changes[..first].to_vec();
         others.extend(
             changes[first..]
                 .iter()
-                .filter(|it| it.path != *path)
+                .filter(|change| change.path != *path)
                 .cloned(),
         );
-        let is_idle = base.with(&others).is_ok_and(|it| it == *result);
-        is_idle
-            .then(|| format!("{path}={value} changes nothing: the runs are the same without it."))
-    };
-    changes
-        .iter()
-        .enumerate()
-        .skip(first)
-        .filter(|(_, it)| it.path != SCENARIO)
-        .filter_map(warning)
-        .collect()
+        if base.with(&others).is_ok_and(|variant| variant == *result) {
+            warnings.push(format!(
+                "{path}={value} changes nothing: the runs are the same without it."
+            ));
+        }
+    }
+    warnings
 }
 
 /// Gives both sides the longer of their lengths, and returns a note if that changes one.
@@ -260,7 +269,8 @@ fn equalize_length(a: &mut Variant, b: &mut Variant) -> Option<String> {
     }
 
     let length = a.length.max(b.length);
-    (a.length, b.length) = (length, length);
+    a.length = length;
+    b.length = length;
     Some(format!(
         "A and B both run for {}, which is the longer of their two times.",
         span(length)
@@ -273,15 +283,19 @@ impl Pair {
         let mut of_a = Vec::new();
         let mut own = Vec::new();
         for SettingChange { path, value } in changes {
-            let shared = path.strip_prefix(BOTH).filter(|it| *it != SCENARIO);
+            let shared = path.strip_prefix(BOTH).filter(|path| *path != SCENARIO);
             let (list, path) = shared.map_or((&mut own, path.as_str()), |path| (&mut of_a, path));
             base.check_path(path)?;
             list.push(change(path, value));
         }
         // A change to requests that the scenario lacks needs a steady workload on both sides.
-        if given(&of_a, LOAD).is_none() && of_a.iter().chain(&own).any(|it| base.lacks_load_for(it))
+        if given(&of_a, LOAD).is_none()
+            && of_a
+                .iter()
+                .chain(&own)
+                .any(|change| base.lacks_load_for(change))
         {
-            of_a.retain(|it| it.path != LOAD);
+            of_a.retain(|change| change.path != LOAD);
             of_a.push(change(LOAD, STEADY));
         }
 
@@ -292,32 +306,32 @@ impl Pair {
         let base_of_b = other.as_ref().unwrap_or(base);
         let mut a = base.with(&of_a)?;
         let mut b = base_of_b.with(&of_b)?;
-        let mut warnings = idle_changes(base, &of_a, 0, &a);
-        warnings.extend(idle_changes(base_of_b, &of_b, of_a.len(), &b));
+        let mut warnings = no_effect_warnings(base, &of_a, 0, &a);
+        warnings.extend(no_effect_warnings(base_of_b, &of_b, of_a.len(), &b));
         let length_note = equalize_length(&mut a, &mut b);
 
-        let differing = a.unlike(&b);
-        let mut shared = a.unlike(base);
+        let differing = a.differing_fields(&b);
+        let mut shared = a.differing_fields(base);
         let is_as_it_is = shared.is_empty();
         shared.retain(|field| !differing.contains(field));
-        let first = match described(&differing) {
+        let first = match describe(&differing) {
             text if text.is_empty() => "As it is".into(),
             text if is_as_it_is => format!("As it is: {text}"),
             text => text,
         };
-        let name = other.map(|it| match it.scenario.name {
+        let name = other.map(|variant| match variant.scenario.name {
             name if name == base.scenario.name => "the edited scenario".into(),
             name => format!("\"{name}\""),
         });
-        let second = match (name, described(&b.unlike(&a))) {
+        let second = match (name, describe(&b.differing_fields(&a))) {
             _ if a == b => "The same settings".into(),
             (name, text) if text.is_empty() => name.unwrap_or_else(|| "the changed actions".into()),
             (Some(name), text) => format!("{name} ({text})"),
             (None, text) => text,
         };
         Ok(Pair {
-            sides: [first, second].map(|it| settings::capitalized(&it)),
-            shared: described(&shared),
+            sides: [first, second].map(|side| settings::capitalized(&side)),
+            shared: describe(&shared),
             variants: [a, b],
             warnings,
             length_note,

@@ -11,8 +11,8 @@ use crate::model::{Measured, RunOutcome};
 use std::cmp::Ordering;
 
 const SIGNIFICANCE: f64 = 0.01;
-const LEAST_RATIO: f64 = 1.1;
-const LEAST_PPM: f64 = 20_000.0;
+const MIN_RATIO: f64 = 1.1;
+const MIN_PPM: f64 = 20_000.0;
 /// A simulation is like the real incident within this factor.
 const ALIKE_RATIO: f64 = 2.0;
 
@@ -50,7 +50,7 @@ impl Measure {
         } else {
             &runs[middle]
         };
-        let sum: f64 = runs.iter().map(|(_, it)| it.value as f64).sum();
+        let sum: f64 = runs.iter().map(|(_, measured)| measured.value as f64).sum();
         Some(sum / runs.len() as f64)
     }
 
@@ -76,10 +76,13 @@ impl Measure {
     /// Tells whether the `real` value is close to those of `runs`, which used the recorded
     /// settings.
     pub fn is_like(self, real: u64, runs: &[(u32, Measured)]) -> bool {
-        let (Some(typical), [(_, least), ..], [.., (_, most)]) = (self.typical(runs), runs, runs)
-        else {
+        let Some(typical) = self.typical(runs) else {
             return true;
         };
+        let Some(((_, least), (_, most))) = runs.first().zip(runs.last()) else {
+            return true;
+        };
+
         // Tolerate a difference of `slack` (microseconds, or commands for `Failed`), which can come
         // from what is not simulated, such as the time that a command takes.
         let slack = match self {
@@ -125,8 +128,8 @@ impl Verdict {
         let [a, b] = self.typical;
         self.difference().is_ne()
             && match self.unit {
-                Unit::Ppm => (a - b).abs() >= LEAST_PPM,
-                _ => a.max(b) >= a.min(b) * LEAST_RATIO,
+                Unit::Ppm => (a - b).abs() >= MIN_PPM,
+                _ => a.max(b) >= a.min(b) * MIN_RATIO,
             }
     }
 }

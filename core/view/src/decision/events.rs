@@ -51,6 +51,7 @@ impl Server<'_> {
                 | Event::PreVoteCounted { .. }
                 | Event::BecameCandidate { .. }
         );
+
         let decision = match event {
             Event::BecameFollower { term, why } => match why {
                 FollowReason::HigherTerm { from, previous } => {
@@ -145,9 +146,10 @@ impl Server<'_> {
         if let Some(decision) = outcome.and_then(|next| self.decision(next)) {
             return decision;
         }
+
         let answers = match self.raft.role() {
-            Role::PreCandidate(it) => &it.votes,
-            Role::Candidate(it) => &it.votes,
+            Role::PreCandidate(candidate) => &candidate.votes,
+            Role::Candidate(candidate) => &candidate.votes,
             Role::Follower(_) | Role::Leader(_) => {
                 return Reason::TooFewVotes.with(format!("it has {votes}, and needs {needed}"));
             }
@@ -318,8 +320,8 @@ impl Server<'_> {
         })
     }
 
-    /// Returns the rule's answer that an injected bug has ignored. `None` for a bug that is about no
-    /// rule.
+    /// Returns the rule's answer that an injected bug has ignored. `None` for a bug that is about
+    /// no rule.
     fn known_bug(&self, bug: KnownBug, effect: &BugEffect) -> Option<DecisionView> {
         let right = match effect {
             BugEffect::PreVoted { candidate, despite } => self
@@ -399,9 +401,9 @@ impl Server<'_> {
     fn too_early(&self, reason: Reason) -> DecisionView {
         let commit = self.raft.commit();
         reason.with(match self.raft.role() {
-            Role::Leader(it) if commit < it.first_of_term => format!(
+            Role::Leader(leader) if commit < leader.first_of_term => format!(
                 "committed to {commit}, the term began at {}",
-                it.first_of_term
+                leader.first_of_term
             ),
             _ => "no entry of its term was committed".into(),
         })

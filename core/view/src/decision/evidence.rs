@@ -1,4 +1,4 @@
-//! What a server compared when it decided, for the card that the page draws beside it.
+//! What a server compared when it decided, for the card that the playground draws beside it.
 //!
 //! The texts are in the first person, like the comments of the rules.
 
@@ -35,7 +35,7 @@ pub(crate) fn of(before: &World, after: &World, step: &Step, at: usize) -> Optio
         old: before
             .nodes()
             .iter()
-            .find(|it| it.id() == id)?
+            .find(|node| node.id() == id)?
             .replica()?
             .raft(),
         new: after.node(id).replica()?.raft(),
@@ -48,9 +48,11 @@ pub(crate) fn of(before: &World, after: &World, step: &Step, at: usize) -> Optio
             if decision.is_by_raft() {
                 return decider.by_rule(event);
             }
-            let ignored = decider.events().find_map(|it| match it {
-                Event::KnownBug { mutant, effect } => {
-                    (decision.bug.as_deref() == Some(mutant.name())).then_some(effect)
+            let ignored = decider.events().find_map(|event| match event {
+                Event::KnownBug { mutant, effect }
+                    if decision.bug.as_deref() == Some(mutant.name()) =>
+                {
+                    Some(effect)
                 }
                 _ => None,
             });
@@ -114,7 +116,7 @@ impl Decider<'_> {
                 first,
                 last,
             } => {
-                let previous = first.index.prev().filter(|it| *it > Index::ZERO)?;
+                let previous = first.index.prev().filter(|index| *index > Index::ZERO)?;
                 let verdict = format!("Yes. So I add {}.", entries(first.index, last.index));
                 self.append(*leader, position(self.old.log(), previous)?)
                     .so(Tone::Plain, verdict)
@@ -132,8 +134,11 @@ impl Decider<'_> {
                     (format!("entry {}", entry.index), entry.term),
                     ("mine".into(), *term),
                 ];
-                self.card("Is this entry from my term?", rows.map(term_row))
-                    .so(Tone::Warn, "No. So its copies don't commit it.")
+                self.card(
+                    "Is this entry from my term?",
+                    rows.map(|(name, term)| term_row(name, term)),
+                )
+                .so(Tone::Warn, "No. So its copies don't commit it.")
             }
             Event::ReadsConfirmed { by, .. } => self
                 .read(by)
@@ -215,12 +220,14 @@ impl Decider<'_> {
         // Draw the last indexes up to the higher entry. If the lower entry is not among them, it
         // takes the first column.
         let mut columns = Vec::from_iter(high.saturating_sub(COLUMNS) + 1..=high);
-        if let Some(first) = columns.first_mut().filter(|_| low > 0) {
+        if let Some(first) = columns.first_mut()
+            && low > 0
+        {
             *first = low.min(*first);
         }
 
         let row = |name: String, log: Option<&Log>, end: Position| {
-            let at = |index: &u64| match log.and_then(|it| position(it, Index(*index))) {
+            let at = |index: &u64| match log.and_then(|log| position(log, Index(*index))) {
                 _ if *index == end.index.0 => cell(end, EvidenceLook::Compared),
                 Some(earlier) if earlier.index < end.index => cell(earlier, EvidenceLook::Earlier),
                 _ => cell(Position::new(Term(0), Index(*index)), EvidenceLook::Absent),
@@ -239,7 +246,7 @@ impl Decider<'_> {
         // compared entry, which by Log Matching has the same entries before it.
         let running = self.before.nodes().iter().filter_map(Node::replica);
         let same = running
-            .map(|it| it.raft().log())
+            .map(|replica| replica.raft().log())
             .find(|log| position(log, theirs.index) == Some(theirs));
         let rows = [
             row(other.to_string(), same, theirs),
@@ -253,21 +260,26 @@ impl Decider<'_> {
             (sender.to_string(), theirs),
             ("mine".into(), self.old.term()),
         ];
-        self.card("Whose term is higher?", rows.map(term_row))
+        self.card(
+            "Whose term is higher?",
+            rows.map(|(name, term)| term_row(name, term)),
+        )
     }
 
     fn copies(&self, entry: Position, matched: &[(NodeId, Index)]) -> Evidence {
         let stored = Vec::from_iter(
             matched
                 .iter()
-                .filter(|it| it.1 >= entry.index)
-                .map(|it| it.0),
+                .filter(|(_, index)| *index >= entry.index)
+                .map(|(voter, _)| *voter),
         );
         let row = |(voter, _): &(NodeId, Index)| {
-            let (look, note) = match stored.contains(voter) {
-                true => (EvidenceLook::Compared, "stored"),
-                false if *voter == self.id => (EvidenceLook::Awaited, "not stored"),
-                false => (EvidenceLook::Awaited, "no answer"),
+            let (look, note) = if stored.contains(voter) {
+                (EvidenceLook::Compared, "stored")
+            } else if *voter == self.id {
+                (EvidenceLook::Awaited, "not stored")
+            } else {
+                (EvidenceLook::Awaited, "no answer")
             };
             EvidenceRow {
                 name: self.name(*voter),
@@ -288,10 +300,13 @@ impl Decider<'_> {
     /// Builds the card for a read that waits for a majority. Such a read has no event but its
     /// arrival.
     fn waiting_read(&self) -> Option<Evidence> {
-        let (Payload::Request(request), Role::Leader(leader)) = (self.message()?, self.new.role())
-        else {
+        let Payload::Request(request) = self.message()? else {
             return None;
         };
+        let Role::Leader(leader) = self.new.role() else {
+            return None;
+        };
+
         let asks_majority = matches!(
             request.body,
             RequestBody::Read {
@@ -300,9 +315,12 @@ impl Decider<'_> {
             }
         );
         let has_begun = matches!(self.old.role(), Role::Leader(old) if old.reads != leader.reads);
+        if !asks_majority || !has_begun || self.new.commit() < leader.first_of_term {
+            return None;
+        }
+
         let verdict = format!("{}. So the read waits.", self.share(&[self.id]));
-        (asks_majority && has_begun && self.new.commit() >= leader.first_of_term)
-            .then(|| self.read(&[self.id]).so(Tone::Warn, verdict))
+        Some(self.read(&[self.id]).so(Tone::Warn, verdict))
     }
 
     fn read(&self, answered: &[NodeId]) -> Evidence {
@@ -319,7 +337,9 @@ impl Decider<'_> {
             cells: Vec::new(),
             note: match self.old.role() {
                 _ if agreeing.contains(voter) => "yes".into(),
-                Role::Candidate(it) if it.votes.iter().any(|(from, _)| from == voter) => {
+                Role::Candidate(candidate)
+                    if candidate.votes.iter().any(|(from, _)| from == voter) =>
+                {
                     "no".into()
                 }
                 _ => "no answer".into(),
@@ -356,15 +376,18 @@ impl Decider<'_> {
     }
 
     fn events(&self) -> impl Iterator<Item = &Event> {
-        self.step.events.iter().filter_map(|it| match &it.kind {
-            SimEventKind::Replica(ReplicaEvent::Raft(event)) => Some(event),
-            _ => None,
-        })
+        self.step
+            .events
+            .iter()
+            .filter_map(|sim_event| match &sim_event.kind {
+                SimEventKind::Replica(ReplicaEvent::Raft(event)) => Some(event),
+                _ => None,
+            })
     }
 
     /// Returns the message that has arrived in this step.
     fn message(&self) -> Option<&Payload> {
-        self.step.events.iter().find_map(|it| match it.kind {
+        self.step.events.iter().find_map(|event| match event.kind {
             SimEventKind::Delivered { message, .. } => {
                 Some(&self.before.network().get(message)?.payload)
             }
@@ -426,7 +449,7 @@ fn cell(entry: Position, look: EvidenceLook) -> EvidenceCell {
     }
 }
 
-fn term_row((name, term): (String, Term)) -> EvidenceRow {
+fn term_row(name: String, term: Term) -> EvidenceRow {
     EvidenceRow {
         name,
         cells: Vec::new(),

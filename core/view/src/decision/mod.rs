@@ -33,10 +33,10 @@ pub(crate) fn of(world: &World, step: &Step, at: usize) -> Option<DecisionView> 
     // After an injected bug or a reader's rule has decided, a server emits the usual events, as if
     // Raft's rule had. So such an earlier decision of the same rule is the real cause.
     let earlier = (0..at).rev().filter_map(|at| of_event(world, step, at));
-    let mut same_rule = earlier.filter(|it| it.rule == own.rule);
+    let mut same_rule = earlier.filter(|decision| decision.rule == own.rule);
     let cause = same_rule
         .next()
-        .filter(|it| !it.is_by_raft() && own.is_by_raft());
+        .filter(|decision| !decision.is_by_raft() && own.is_by_raft());
     Some(cause.unwrap_or(own))
 }
 
@@ -107,7 +107,10 @@ pub(crate) fn of_case(case: Case, numbers: String) -> DecisionView {
 
 /// Says how many of the voters agree: `2 of 3`.
 fn share(agreeing: &[NodeId], voters: &[NodeId]) -> String {
-    let count = voters.iter().filter(|it| agreeing.contains(it)).count();
+    let count = voters
+        .iter()
+        .filter(|voter| agreeing.contains(voter))
+        .count();
     format!("{count} of {}", voters.len())
 }
 

@@ -1,6 +1,6 @@
 //! Finds a rule in the text of its file, and the lines of one reason in that rule.
 //!
-//! The page loads the file when a reader asks for it, and passes its text in.
+//! The playground loads the file when a reader asks for it, and passes its text in.
 
 use super::RECOVERY;
 use crate::model::QuotedLine;
@@ -58,7 +58,7 @@ fn paragraph(lines: &[&str], function: Range<usize>, reason: &str) -> Option<Ran
 
 /// Tells whether a line of code has `reason` as a whole word.
 fn names(line: &str, reason: &str) -> bool {
-    let mut words = line.split(|it: char| !it.is_alphanumeric() && it != '_');
+    let mut words = line.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
     !reason.is_empty() && !is_comment(line) && words.any(|word| word == reason)
 }
 

@@ -1,6 +1,6 @@
 //! What the rules in `core/storage/src/rules.rs` compared when a server started: the IDs of a file,
-//! or the indexes and terms of a snapshot and a log. The page shows this beside the rule's source,
-//! and on a card beside the server.
+//! or the indexes and terms of a snapshot and a log. The playground shows this beside the rule's
+//! source, and on a card beside the server.
 
 use super::Reason;
 use crate::disk::snapshot_index;
@@ -17,7 +17,7 @@ use flotilla_types::{ClusterId, KnownBug, Position};
 
 const SET_ASIDE: &str = "No. So I set it aside.";
 
-/// One answer of a rule, in the two forms that the page shows.
+/// One answer of a rule, in the two forms that the playground shows.
 pub(crate) struct Compared {
     pub decision: DecisionView,
     pub card: Evidence,
@@ -31,8 +31,11 @@ pub(super) fn of_event(world: &World, step: &Step, at: usize) -> Option<Compared
         return None;
     };
     let start = || {
-        let own = step.events.iter().filter(|it| it.place == event.place);
-        let findings = own.filter_map(|it| match &it.kind {
+        let own = step
+            .events
+            .iter()
+            .filter(|other| other.place == event.place);
+        let findings = own.filter_map(|event| match &event.kind {
             SimEventKind::Replica(Event::Recovery(finding)) => Some(finding),
             _ => None,
         });
@@ -72,17 +75,23 @@ impl Start<'_> {
             .findings
             .iter()
             .rev()
-            .max_by_key(|it| it.case().outcome())?;
+            .max_by_key(|finding| finding.case().outcome())?;
         if gravest.case().outcome() >= Outcome::SetAside {
             self.finding(gravest)
         } else {
-            self.findings.iter().find_map(|it| self.finding(it))
+            self.findings
+                .iter()
+                .find_map(|finding| self.finding(finding))
         }
     }
 
     /// Explains the first finding of this case, if a rule decided it.
     pub fn case(&self, case: Case) -> Option<Compared> {
-        self.finding(self.findings.iter().find(|it| it.case() == case)?)
+        self.finding(
+            self.findings
+                .iter()
+                .find(|finding| finding.case() == case)?,
+        )
     }
 
     /// Explains why the server does not start, if a rule decided that.
@@ -150,7 +159,7 @@ impl Start<'_> {
             _ => return None,
         };
 
-        let named = self.findings.iter().find_map(|it| match it {
+        let named = self.findings.iter().find_map(|finding| match finding {
             Finding::SnapshotUsed { covers, .. } => {
                 Some(format!("names one to entry {}", covers.index))
             }
@@ -169,12 +178,12 @@ impl Start<'_> {
         if self
             .findings
             .iter()
-            .any(|it| it.case() == Case::NewIncarnation)
+            .any(|finding| finding.case() == Case::NewIncarnation)
         {
             return self.owner(self.me, Some(covers.index.0));
         }
 
-        let log = self.findings.iter().find_map(|it| match it {
+        let log = self.findings.iter().find_map(|finding| match finding {
             Finding::EntriesFound { first, .. } => {
                 Some(format!("continues with entry {}", first.index))
             }
@@ -186,7 +195,7 @@ impl Start<'_> {
 
     /// Returns the last index of another cluster's newest snapshot on the disk.
     fn newest_snapshot_of(&self, cluster: ClusterId) -> Option<u64> {
-        let indexes = self.findings.iter().filter_map(|it| match it {
+        let indexes = self.findings.iter().filter_map(|finding| match finding {
             Finding::SetAside {
                 file,
                 why: AsideReason::SnapshotForeign { found },
@@ -205,8 +214,13 @@ impl Start<'_> {
             Owner::OtherServer => Reason::OtherServer,
             Owner::Me => Reason::OwnFile,
         };
-        let [writer, me] =
-            [found, self.me].map(|it| format!("{} of cluster {}", it.node, short_name(it.cluster)));
+        let [writer, me] = [found, self.me].map(|identity| {
+            format!(
+                "{} of cluster {}",
+                identity.node,
+                short_name(identity.cluster)
+            )
+        });
         let file = snapshot.map_or("log".into(), |last| format!("snapshot to {last}"));
 
         let mut decision = reason.with(format!("the {file} is from {writer}, I am {me}"));

@@ -44,7 +44,9 @@ actions = [
 );
 
 fn rule_names() -> impl Iterator<Item = &'static str> {
-    let heads = RULES.lines().filter_map(|it| it.strip_prefix("pub fn "));
+    let heads = RULES
+        .lines()
+        .filter_map(|line| line.strip_prefix("pub fn "));
     heads.filter_map(|head| head.split('(').next())
 }
 
@@ -60,7 +62,7 @@ fn decisions(session: &Session) -> Vec<(EventView, DecisionView)> {
     timeline.replay(0, timeline.head_step(), &mut |world, step| {
         for at in 0..step.events.len() {
             let decision = super::of(world, step, at);
-            all.extend(decision.map(|it| (views(step).nth(at).unwrap(), it)));
+            all.extend(decision.map(|decision| (views(step).nth(at).unwrap(), decision)));
         }
     });
     all
@@ -68,7 +70,10 @@ fn decisions(session: &Session) -> Vec<(EventView, DecisionView)> {
 
 #[test]
 fn each_reason_marks_its_own_paragraph_and_each_paragraph_has_a_reason() {
-    assert!(ROWS.iter().all(|row| rule_names().any(|it| it == row.rule)));
+    assert!(
+        ROWS.iter()
+            .all(|row| rule_names().any(|name| name == row.rule))
+    );
     for rule in rule_names() {
         let lines = quote_rule(RULES, rule, "");
         assert!(lines.iter().all(|line| !line.is_marked), "{rule}");
@@ -119,7 +124,11 @@ fn each_case_of_recovery_quotes_its_row_and_no_other() {
     for row in flotilla_storage::cases::all() {
         let lines = quote_rule(source, RECOVERY, &of_case(row.case, String::new()).reason);
         assert!(lines[0].is_marked && lines[0].text.contains(&format!("{:?}", row.id)));
-        assert!(lines[1..].iter().all(|it| it.text.starts_with("        ")));
+        assert!(
+            lines[1..]
+                .iter()
+                .all(|line| line.text.starts_with("        "))
+        );
         assert!(lines[lines.len() - 1].text.contains(row.source));
     }
 }
@@ -132,12 +141,16 @@ fn decisions_have_their_reasons_and_numbers() {
         (FIGURE_8, 6_100),
         (READS_AND_MEMBERS, 1_000),
     ] {
-        for (_, it) in decisions(&played(text, millis)) {
-            let line = format!("{} {}: {}\n", it.rule, it.reason, it.numbers);
-            latest.insert((it.rule, it.reason), line);
+        for (_, decision) in decisions(&played(text, millis)) {
+            let line = format!(
+                "{} {}: {}\n",
+                decision.rule, decision.reason, decision.numbers
+            );
+            latest.insert((decision.rule, decision.reason), line);
         }
     }
     latest.retain(|(rule, _), _| rule != RECOVERY);
+
     expect![[r#"
         append Missing: n5's log ends at 4, previous is 5
         append Ok: n3 and n1 agree up to entry 5
@@ -171,9 +184,9 @@ fn every_vote_append_and_commit_has_evidence_with_the_same_outcome() {
     let mut seen = BTreeMap::new();
     for (text, millis) in [(FIGURE_8, 6_100), (READS_AND_MEMBERS, 1_000)] {
         let session = played(text, millis);
-        for (event, it) in decisions(&session) {
-            let tone = match (&*it.rule, &*it.reason) {
-                ("append", _) if it.numbers.starts_with("nothing") => continue,
+        for (event, decision) in decisions(&session) {
+            let tone = match (&*decision.rule, &*decision.reason) {
+                ("append", _) if decision.numbers.starts_with("nothing") => continue,
                 ("vote" | "append", "Ok") | (_, "UpTo" | "Confirmed") => Tone::Plain,
                 (_, "LogBehind" | "Missing" | "TermConflict") => Tone::Bad,
                 (_, "ReplaceFrom" | "OlderTerm") => Tone::Warn,
@@ -182,7 +195,7 @@ fn every_vote_append_and_commit_has_evidence_with_the_same_outcome() {
             let evidence = session.evidence(event.id).expect(&event.caption);
             assert_eq!(evidence.tone, tone, "{evidence:?}");
             assert_eq!(format!("n{}", evidence.server), event.place);
-            seen.insert((it.rule, it.reason), evidence);
+            seen.insert((decision.rule, decision.reason), evidence);
         }
     }
     assert_eq!(seen.len(), 9, "{seen:?}");
@@ -191,8 +204,8 @@ fn every_vote_append_and_commit_has_evidence_with_the_same_outcome() {
 #[test]
 fn only_the_first_stage_of_a_change_shows_its_rule() {
     let all = decisions(&played(READS_AND_MEMBERS, 1_300));
-    let changes = all.iter().filter(|(_, it)| it.rule == "change");
-    let reasons = Vec::from_iter(changes.map(|(_, it)| it.reason.as_str()));
+    let changes = all.iter().filter(|(_, decision)| decision.rule == "change");
+    let reasons = Vec::from_iter(changes.map(|(_, decision)| decision.reason.as_str()));
     assert_eq!(reasons, ["Joint", "InProgress", "Learners"]);
 }
 
@@ -206,7 +219,9 @@ fn a_branch_with_the_matching_bug_ignores_the_same_lines() {
     ] {
         let mut session = played(text, millis);
         let mut all = decisions(&session).into_iter();
-        let (event, right) = all.find(|(_, it)| it.reason == reason).expect(reason);
+        let (event, right) = all
+            .find(|(_, decision)| decision.reason == reason)
+            .expect(reason);
         let bug = right.bug.unwrap();
         assert_eq!(session.last_ignored(&bug), None);
         session.branch_with_bug(&bug).unwrap();
@@ -217,8 +232,11 @@ fn a_branch_with_the_matching_bug_ignores_the_same_lines() {
         assert!(wrong.is_ignored && wrong.reason == reason, "{wrong:?}");
         // What the server does next is not passed off as Raft's decision.
         let mut all = decisions(&session);
-        all.retain(|(event, it)| event.step == ignored.step && it.rule == wrong.rule);
-        assert!(all.iter().all(|(_, it)| *it == wrong), "{all:?}");
+        all.retain(|(event, decision)| event.step == ignored.step && decision.rule == wrong.rule);
+        assert!(
+            all.iter().all(|(_, decision)| *decision == wrong),
+            "{all:?}"
+        );
     }
 }
 
@@ -226,7 +244,9 @@ fn a_branch_with_the_matching_bug_ignores_the_same_lines() {
 fn a_branch_that_ignores_lost_data_skips_the_vote_on_hold() {
     let mut session = played(LOST_DISK, 3_000);
     let mut all = decisions(&session).into_iter();
-    let (event, right) = all.find(|(_, it)| it.reason == "VoteOnHold").unwrap();
+    let (event, right) = all
+        .find(|(_, decision)| decision.reason == "VoteOnHold")
+        .unwrap();
     let bug = right.bug.unwrap();
     session.branch_with_bug(&bug).unwrap();
     session.run_until(Instant(event.time), u64::MAX);
@@ -264,7 +284,9 @@ actions = [
 ]"#
         );
         let mut all = decisions(&played(&text, 1_700)).into_iter();
-        let (_, wait) = all.rfind(|(_, it)| it.reason == "SticksToLeader").unwrap();
+        let (_, wait) = all
+            .rfind(|(_, decision)| decision.reason == "SticksToLeader")
+            .unwrap();
         assert_eq!(wait.remark.unwrap().contains("release 0.3.0"), is_former);
     }
 }
@@ -274,7 +296,7 @@ fn an_exercise_about_a_rule_shows_none() {
     let text = include_str!("../../../../www/src/state/exercises/files/repair-the-vote.toml");
     let session = played(text, 500);
     let mut all = decisions(&session).into_iter();
-    let (event, _) = all.find(|(_, it)| it.rule == "vote").unwrap();
+    let (event, _) = all.find(|(_, decision)| decision.rule == "vote").unwrap();
     assert_eq!(session.decision(event.id), None);
     assert_eq!(session.evidence(event.id), None);
 }
@@ -300,11 +322,15 @@ fn an_ordinary_restart_shows_that_the_log_continues_the_snapshot() {
         r#""take_snapshot", node = 1"#,
     );
     let session = played(&same_cluster, 2_100);
+
     let mut all = decisions(&session).into_iter();
-    let (event, it) = all.find(|(event, _)| event.kind == "restarted").unwrap();
-    assert_eq!((&*it.rule, &*it.reason), ("snapshot_fit", "Continues"));
+    let (event, decision) = all.find(|(event, _)| event.kind == "restarted").unwrap();
     assert_eq!(
-        it.numbers,
+        (&*decision.rule, &*decision.reason),
+        ("snapshot_fit", "Continues")
+    );
+    assert_eq!(
+        decision.numbers,
         "the snapshot ends at 19 of term 1, the log ends there too"
     );
     assert_eq!(session.evidence(event.id).unwrap().tone, Tone::Plain);

@@ -155,8 +155,8 @@ impl Source<'_> {
             merged_within: merged_within.max(u64::from(self.is_thinned)),
             arrows: arrow_columns(&arrows),
             marks: mark_columns(&marks),
-            bands: bands(slices, (from, end)),
-            cuts: cut_spans(slices, (from, end)),
+            bands: bands(slices, from, end),
+            cuts: cut_spans(slices, from, end),
         }
     }
 }
@@ -164,7 +164,8 @@ impl Source<'_> {
 impl Diagram {
     pub fn window(&mut self, timeline: &Timeline<RunObserver>, query: &WindowQuery) -> WindowView {
         self.read(timeline);
-        let slices = self.slices(timeline, query.span());
+        let (from, to) = query.span();
+        let slices = self.slices(timeline, from, to);
         let lanes = Lanes::of(timeline.world());
         let source = Source {
             slices: &slices,
@@ -205,9 +206,11 @@ impl Diagram {
             return;
         };
         // If the number of servers differs, keep nothing, because the clients' lanes have moved.
-        let upto = match branch_point(&known, now).filter(|_| known.servers() == now.servers()) {
-            Some(time) => timeline.step_at(Instant(time.0.saturating_sub(1))),
-            None => 0,
+        let upto = match branch_point(&known, now) {
+            Some(time) if known.servers() == now.servers() => {
+                timeline.step_at(Instant(time.0.saturating_sub(1)))
+            }
+            _ => 0,
         };
         let slices = usize::try_from(upto / STEPS).unwrap_or(usize::MAX);
         self.reader = None;
@@ -249,7 +252,8 @@ impl Diagram {
     fn slices(
         &mut self,
         timeline: &Timeline<RunObserver>,
-        (from, to): (Instant, Instant),
+        from: Instant,
+        to: Instant,
     ) -> Vec<Arc<Slice>> {
         let overlaps = |slice: &Slice| slice.earliest <= to && slice.ends >= from;
         let numbers = (0..self.thinned.len()).filter(|at| overlaps(&self.thinned[*at]));
@@ -260,6 +264,7 @@ impl Diagram {
             begins + STEPS - timeline.checkpoint_before(begins + 1)
         });
         let in_full = numbers.len() <= MAX_FULL_IN_WINDOW && replayed.sum::<u64>() <= MAX_REPLAYED;
+
         let mut slices = Vec::new();
         for number in numbers {
             slices.push(if in_full {
@@ -268,6 +273,7 @@ impl Diagram {
                 Arc::clone(&self.thinned[number])
             });
         }
+
         let open = self.reader.iter().map(|reader| &reader.writer.slice);
         // Always add the unfinished slice: a window after the latest simulated moment needs its
         // roles.
@@ -294,7 +300,7 @@ impl Diagram {
 }
 
 /// Returns the spans of the window in which each server keeps one role and term.
-fn bands(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<BandView> {
+fn bands(slices: &[Arc<Slice>], from: Instant, to: Instant) -> Vec<BandView> {
     let mut bands = Vec::new();
     let Some(first) = slices
         .iter()
@@ -334,7 +340,7 @@ fn bands(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<BandView>
     bands
 }
 
-fn cut_spans(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<CutSpanView> {
+fn cut_spans(slices: &[Arc<Slice>], from: Instant, to: Instant) -> Vec<CutSpanView> {
     let mut spans = Vec::new();
     let Some(first) = slices
         .iter()
@@ -360,7 +366,7 @@ fn cut_spans(slices: &[Arc<Slice>], (from, to): (Instant, Instant)) -> Vec<CutSp
     };
 
     let link_changes = slices.iter().flat_map(|slice| &slice.link_changes);
-    for change in link_changes.filter(|it| it.time >= first.begins && it.time <= to) {
+    for change in link_changes.filter(|change| change.time >= first.begins && change.time <= to) {
         if change.cut {
             open.insert(change.link, change.time);
         } else if let Some(since) = open.remove(&change.link) {

@@ -86,7 +86,8 @@ impl Arrow {
         message: &SentMessage,
         label: Arc<str>,
         fate: Fate,
-        (step, at): (u64, Instant),
+        ended_step: u64,
+        ended_at: Instant,
     ) -> Arrow {
         Arrow {
             id: message.id.0,
@@ -95,9 +96,9 @@ impl Arrow {
             kind: Some(message.kind),
             fate,
             sent_at: message.sent_at,
-            ended_at: at,
+            ended_at,
             sent_step: message.sent_step,
-            ended_step: step,
+            ended_step,
             count: 1,
             label,
         }
@@ -228,7 +229,7 @@ impl Writer {
             labels: world
                 .network()
                 .in_flight()
-                .map(|it| labeled(world, it))
+                .map(|message| labeled(world, message))
                 .collect(),
             slice,
         }
@@ -238,8 +239,14 @@ impl Writer {
     pub fn in_flight(&self, message: &SentMessage) -> Arrow {
         let label = self.labels.get(&message.id).cloned().unwrap_or_default();
         // No step has ended the message yet, which the step number 0 stands for.
-        let expected = (0, message.arrives_at);
-        Arrow::new(self.lanes, message, label, Fate::InFlight, expected)
+        Arrow::new(
+            self.lanes,
+            message,
+            label,
+            Fate::InFlight,
+            0,
+            message.arrives_at,
+        )
     }
 
     pub fn write(&mut self, world: &World, observer: &RunObserver, step: &Step) {
@@ -249,20 +256,27 @@ impl Writer {
                 None => Fate::Arrived,
                 Some(_) => Fate::Lost,
             };
-            let at = (step.number, step.time);
             let label = self.labels.remove(&ended.message.id).unwrap_or_default();
-            let arrow = Arrow::new(self.lanes, &ended.message, label, fate, at);
+            let arrow = Arrow::new(
+                self.lanes,
+                &ended.message,
+                label,
+                fate,
+                step.number,
+                step.time,
+            );
             self.slice.earliest = self.slice.earliest.min(arrow.sent_at);
             self.slice.arrows.push(arrow);
         }
+
         self.labels.extend(new_labels(world, step));
         for (place, event) in step.events.iter().enumerate() {
-            self.mark(step, (place, event));
+            self.mark(step, place, event);
         }
         self.record_changes(world, step.time);
     }
 
-    fn mark(&mut self, step: &Step, (place, event): (usize, &SimEvent)) {
+    fn mark(&mut self, step: &Step, place: usize, event: &SimEvent) {
         // These events get no mark, because arrows show them.
         if matches!(
             event.kind,
@@ -270,6 +284,7 @@ impl Writer {
         ) {
             return;
         }
+
         let explanation = explain(event);
         let commits = match &event.kind {
             SimEventKind::Replica(ReplicaEvent::Raft(RaftEvent::CommitAdvanced { to, .. })) => *to,
@@ -301,6 +316,7 @@ impl Writer {
                     .push(RoleChange { lane, time, state });
             }
         }
+
         let cuts = cuts(self.lanes, world);
         if cuts == self.cuts {
             return;

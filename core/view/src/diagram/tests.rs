@@ -45,24 +45,31 @@ fn query(from: u64, to: u64, limit: u32) -> WindowQuery {
     }
 }
 
-/// Number, sent at, ended at, sent in step, ended in step, fate.
-type Line = (u64, u64, u64, u64, u64, u32);
+// The values of `Line::fate`.
+const ARRIVED: u32 = 0;
+const LOST: u32 = 1;
+const IN_FLIGHT: u32 = 2;
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Line {
+    id: u64,
+    sent_at: u64,
+    ended_at: u64,
+    sent_step: u64,
+    ended_step: u64,
+    fate: u32,
+}
 
 fn lines(view: &WindowView) -> Vec<Line> {
     let arrows = &view.arrows;
     let mut lines: Vec<Line> = (0..arrows.id.len())
-        .map(|at| {
-            let sent = arrows.sent_at[at];
-            let landed = arrows.ended_at[at];
-            let steps = (arrows.sent_step[at], arrows.ended_step[at]);
-            (
-                arrows.id[at],
-                sent,
-                landed,
-                steps.0,
-                steps.1,
-                arrows.fate[at],
-            )
+        .map(|at| Line {
+            id: arrows.id[at],
+            sent_at: arrows.sent_at[at],
+            ended_at: arrows.ended_at[at],
+            sent_step: arrows.sent_step[at],
+            ended_step: arrows.ended_step[at],
+            fate: arrows.fate[at],
         })
         .collect();
     lines.sort_unstable();
@@ -80,20 +87,32 @@ fn naive(steps: &[Step], from: u64, to: u64) -> Vec<Line> {
                     sent.insert(*message, step);
                     continue;
                 }
-                SimEventKind::Delivered { message, .. } => (*message, 0),
-                SimEventKind::MessageLost { message, .. } => (*message, 1),
+                SimEventKind::Delivered { message, .. } => (*message, ARRIVED),
+                SimEventKind::MessageLost { message, .. } => (*message, LOST),
                 _ => continue,
             };
             let sent_in = sent.remove(&message).expect("it was sent");
-            let begin = sent_in.time.0;
-            let end = step.time.0;
-            lines.push((message.0, begin, end, sent_in.number, step.number, fate));
+            lines.push(Line {
+                id: message.0,
+                sent_at: sent_in.time.0,
+                ended_at: step.time.0,
+                sent_step: sent_in.number,
+                ended_step: step.number,
+                fate,
+            });
         }
     }
-    let in_flight = sent.iter();
-    let in_flight = in_flight.map(|(message, step)| (message.0, step.time.0, 0, step.number, 0, 2));
+
+    let in_flight = sent.iter().map(|(message, step)| Line {
+        id: message.0,
+        sent_at: step.time.0,
+        ended_at: 0,
+        sent_step: step.number,
+        ended_step: 0,
+        fate: IN_FLIGHT,
+    });
     lines.extend(in_flight);
-    lines.retain(|line| line.1 <= to && (line.2 >= from || line.5 == 2));
+    lines.retain(|line| line.sent_at <= to && (line.ended_at >= from || line.fate == IN_FLIGHT));
     lines.sort_unstable();
     lines
 }
@@ -102,7 +121,9 @@ fn naive(steps: &[Step], from: u64, to: u64) -> Vec<Line> {
 /// arrive.
 fn without_arrival(mut lines: Vec<Line>) -> Vec<Line> {
     for line in &mut lines {
-        line.2 *= u64::from(line.5 != 2);
+        if line.fate == IN_FLIGHT {
+            line.ended_at = 0;
+        }
     }
     lines
 }
@@ -111,6 +132,7 @@ fn without_arrival(mut lines: Vec<Line>) -> Vec<Line> {
 fn a_window_has_exactly_the_messages_that_cross_it() {
     let (timeline, steps) = run_to(SCENARIO, 3_000_000);
     let mut diagram = Diagram::default();
+
     let mut fates = [0; 3];
     for (from, to) in [
         (0, 3_000_000),
@@ -124,11 +146,12 @@ fn a_window_has_exactly_the_messages_that_cross_it() {
         let lines = without_arrival(lines(&view));
         assert_eq!(lines, naive(&steps, from, to), "from {from} to {to}");
         for line in &lines {
-            fates[line.5 as usize] += 1;
+            fates[line.fate as usize] += 1;
         }
         let all: u64 = view.counts.iter().sum();
         assert_eq!(all, lines.len() as u64);
     }
+
     assert!(fates[0] > 0 && fates[1] > 0, "{fates:?}");
 }
 
@@ -138,12 +161,18 @@ fn messages_in_flight_end_at_their_expected_arrival() {
     while timeline.world().network().in_flight().next().is_none() {
         timeline.step_forward().expect("heartbeats never end");
     }
+
     let now = timeline.world().now().0;
     let view = Diagram::default().window(&timeline, &query(now, now, 100));
+
     let in_flight = timeline.world().network().in_flight();
-    let in_flight: Vec<(u64, u64)> = in_flight.map(|it| (it.id.0, it.arrives_at.0)).collect();
-    let drawn = lines(&view).into_iter().filter(|line| line.5 == 2);
-    let drawn: Vec<(u64, u64)> = drawn.map(|line| (line.0, line.2)).collect();
+    let in_flight: Vec<(u64, u64)> = in_flight
+        .map(|message| (message.id.0, message.arrives_at.0))
+        .collect();
+    let drawn = lines(&view)
+        .into_iter()
+        .filter(|line| line.fate == IN_FLIGHT);
+    let drawn: Vec<(u64, u64)> = drawn.map(|line| (line.id, line.ended_at)).collect();
     assert_eq!(drawn, in_flight);
 }
 
@@ -156,6 +185,7 @@ fn bands_of(view: &WindowView, lane: u32) -> Vec<&BandView> {
 fn bands_show_the_role_at_every_moment() {
     let (timeline, _) = run_to(SCENARIO, 3_000_000);
     let view = Diagram::default().window(&timeline, &query(0, 3_000_000, 1_000));
+
     for lane in 0..3 {
         let bands = bands_of(&view, lane);
         assert_eq!(bands[0].from, 0);
@@ -174,6 +204,7 @@ fn bands_show_the_role_at_every_moment() {
             );
         }
     }
+
     let leads = |band: &&BandView| band.role == BandRole::Leader;
     assert!(view.bands.iter().filter(leads).count() >= 2);
     let down = bands_of(&view, 0);
@@ -182,6 +213,7 @@ fn bands_show_the_role_at_every_moment() {
         .find(|band| band.role == BandRole::Down && band.from > 0);
     let down = down.expect("it crashed");
     assert_eq!((down.from, down.to), (900_000, 1_500_000));
+
     let cuts: Vec<(u32, u32)> = view
         .cuts
         .iter()
@@ -213,8 +245,10 @@ fn a_small_window_starts_with_the_state_before_it() {
 fn merged_items_keep_their_counts() {
     let (timeline, steps) = run_to(SCENARIO, 3_000_000);
     let mut diagram = Diagram::default();
+
     let all = diagram.window(&timeline, &query(0, 3_000_000, 20_000));
     let few = diagram.window(&timeline, &query(0, 3_000_000, 100));
+
     assert!(all.arrows.id.len() > 200 && few.merged_within > 0);
     for items in [few.arrows.id.len(), few.marks.id.len()] {
         assert!(items <= 100, "{items}");
@@ -226,6 +260,7 @@ fn merged_items_keep_their_counts() {
         few.marks.count.iter().sum::<u64>(),
         all.marks.count.iter().sum::<u64>()
     );
+
     let heartbeats = all
         .kinds
         .iter()
@@ -244,6 +279,7 @@ fn an_idle_cluster_sends_heartbeats_and_statuses_and_answers_to_them() {
     let text = with_header!("name = \"idle\"\nend = \"2s\"\nnodes = 3\n");
     let (timeline, _) = run_to(text, 2_000_000);
     let view = Diagram::default().window(&timeline, &query(1_000_000, 2_000_000, 20_000));
+
     let counted = view.kinds.iter().zip(&view.counts);
     let kinds: Vec<MessageKind> = counted
         .filter(|(_, count)| **count > 0)
@@ -267,11 +303,13 @@ fn a_window_is_right_after_jumps_and_on_other_branches() {
     let window = query(0, 3_000_000, 20_000);
     let fresh = |timeline: &Timeline<RunObserver>| Diagram::default().window(timeline, &window);
     assert_eq!(diagram.window(&timeline, &window), fresh(&timeline));
+
     timeline.seek(Instant(2_000_000), u64::MAX, &mut |_, _| {});
     timeline.seek(Instant(600_000), 0, &mut |_, _| {});
     let before = diagram.window(&timeline, &window);
     assert_eq!(before, fresh(&timeline));
     assert_eq!(before.read_to, 2_000_000);
+
     let node = NodeId(3);
     timeline
         .act(Action::Isolate { node })
@@ -295,10 +333,12 @@ fn old_slices_are_read_again_and_are_the_same() {
     while timeline.head_step() < enough {
         timeline.step_forward().expect("the load goes on");
     }
+
     let mut diagram = Diagram::default();
     let early = query(2_000_000, 2_200_000, 20_000);
     let first = diagram.window(&timeline, &early);
     assert!(first.merged_within == 0 && first.arrows.id.len() > 100);
+
     let head = timeline.head().0;
     let mut queries = 1;
     while diagram.window(&timeline, &early).read_to < head {
@@ -307,11 +347,13 @@ fn old_slices_are_read_again_and_are_the_same() {
     assert_eq!(queries, enough / STEPS_PER_QUERY, "each query reads a part");
     assert!(diagram.full.len() <= MAX_FULL);
     assert_eq!(diagram.thinned.len(), MAX_FULL + 8);
+
     let everything = diagram.window(&timeline, &query(0, head, 3_000));
     assert!(everything.merged_within > 0 && everything.arrows.id.len() <= 3_000);
     const { assert!(MAX_FULL + 8 > MAX_FULL_IN_WINDOW) };
     let messages: u64 = everything.counts.iter().sum();
     assert!(messages > enough / 3, "{messages} messages");
+
     assert!(
         diagram
             .recent
@@ -321,6 +363,7 @@ fn old_slices_are_read_again_and_are_the_same() {
     let oldest = diagram.recent.front();
     let newest = diagram.full.len();
     assert!(oldest.is_some() && newest == diagram.recent.len());
+
     let mut again = diagram.window(&timeline, &early);
     again.read_to = first.read_to;
     assert_eq!(again, first);

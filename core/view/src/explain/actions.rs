@@ -162,7 +162,7 @@ pub(crate) fn sentence(action: &Action) -> String {
         Action::Heal {} => "The network is healed.".into(),
         Action::SetLink { .. } | Action::SetConnection { .. } => action
             .link_change()
-            .map(|it| links::changed(&it.route, &it.limits, it.is_one_way).text())
+            .map(|change| links::changed(&change.route, &change.limits, change.is_one_way).text())
             .unwrap_or_default(),
         Action::SetSite { name, nodes } => links::site_changed(name, nodes).text(),
         Action::AddServer { replaces: None, .. } => "A new server joins the cluster.".into(),
@@ -527,6 +527,7 @@ mod tests {
                 "c1 pushes and takes jobs for 2 s, on three connections.",
             ),
         ];
+
         for (row, short, long) in table {
             let head = with_header!("name = \"x\"\nend = \"5s\"\nnodes = 3\n");
             let text = format!("{head}actions = [ {{ at = \"1s\", {row} }} ]");
@@ -562,6 +563,7 @@ mod tests {
                 "batch: DEL a; DBSIZE",
             ),
         ];
+
         for (fields, command) in table {
             let head = with_header!("name = 'x'\nend = '5s'\nnodes = 3\n");
             let text = format!("{head}actions = [{{ at = '1s', client = 1, do = {fields} }}]");

@@ -111,9 +111,7 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             lasting,
         } => (
             format!("{node} has applied no entry for over {}.", span(*lasting)),
-            format!(
-                "It stopped at entry {applied}, and entry {commit} is committed. Its answers are outdated."
-            ),
+            format!("It stopped at entry {applied}, and entry {commit} is committed. Its answers are outdated."),
         ),
         Alert::DiskNearlyFull { usage, limit } => {
             let percent = (usage.used * 100)
@@ -134,16 +132,14 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             bound_ppm,
         } => {
             let (speed, low, high) = if *high_ppm < 0 {
-("slow", -high_ppm, -low_ppm)
-} else {
-("fast", *low_ppm, *high_ppm)
-};
+                ("slow", -high_ppm, -low_ppm)
+            } else {
+                ("fast", *low_ppm, *high_ppm)
+            };
             (
                 format!("{follower}'s clock is too {speed}: lease reads may be outdated."),
-                format!(
-                    "It is {low} to {high} ppm too {speed}, compared with {node}'s. The limit is \
-                     {bound_ppm} ppm."
-                ),
+                format!("It is {low} to {high} ppm too {speed}, compared with {node}'s. The limit is \
+                     {bound_ppm} ppm."),
             )
         }
         Alert::ClockJumped { jump, ago } => {
@@ -168,9 +164,7 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
         }
         Alert::VoteOnHold { .. } => (
             format!("{node}'s vote is on hold until it has caught up."),
-            format!(
-                "{node}'s disk may lack data of this cluster. Only the leader can send it what is missing."
-            ),
+            format!("{node}'s disk may lack data of this cluster. Only the leader can send it what is missing."),
         ),
         Alert::TooManyVotesOnHold { on_hold, needed } => (
             "No leader can be elected: too many votes are on hold.".into(),
@@ -191,7 +185,11 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
                 list(unlisted)
             ),
         ),
-        Alert::WallClockDiffers { server, by, is_ahead } => (
+        Alert::WallClockDiffers {
+            server,
+            by,
+            is_ahead,
+        } => (
             format!(
                 "{server}'s calendar clock is {} {} the time that a majority last reported.",
                 span(*by),
@@ -200,11 +198,17 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             format!("Either {server}'s clock is wrong, or the others are, or all were just set. Keys expire by the majority's time."),
         ),
         Alert::QueueEvicted { keys } => (
-            format!("{node}'s full cache has evicted {}.", count(*keys, "list or stream", "lists or streams")),
+            format!(
+                "{node}'s full cache has evicted {}.",
+                count(*keys, "list or stream", "lists or streams")
+            ),
             "Without an expiry, such a key may have held jobs. Queues need the policy noeviction.".into(),
         ),
         Alert::CacheNearlyFull(bound) => (
-            format!("{node}'s cache is {}% full, and evicts nothing.", bound.percent()),
+            format!(
+                "{node}'s cache is {}% full, and evicts nothing.",
+                bound.percent()
+            ),
             format!(
                 "With the policy noeviction, a full cache refuses writes. {} is {}.",
                 bound.setting,
@@ -212,22 +216,40 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             ),
         ),
         Alert::DiskStalled { lasting } => (
-            format!("{node}'s disk has not finished a write for {}.", span(*lasting)),
+            format!(
+                "{node}'s disk has not finished a write for {}.",
+                span(*lasting)
+            ),
             format!("Whatever {node} must store first has to wait. The other servers go on if they are a majority."),
         ),
-        Alert::NoProgress { work, lasting, cause } => (
+        Alert::NoProgress {
+            work,
+            lasting,
+            cause,
+        } => (
             format!("{node}'s work has made no progress for {}.", span(*lasting)),
             format!(
                 "It waits for {work}{}. So it is not ready.",
-                cause.as_ref().map(|cause| format!(", and {cause}")).unwrap_or_default()
+                cause
+                    .as_ref()
+                    .map(|cause| format!(", and {cause}"))
+                    .unwrap_or_default()
             ),
         ),
         Alert::WritesStalled { lasting } => (
             format!("No write has succeeded at {node} for {}.", span(*lasting)),
             "Writes are waiting there. Entries commit in order, so one that is slow to reach a majority holds up all later ones.".into(),
         ),
-        Alert::TooFar { server, round_trip, timeout, advised } => (
-            format!("{server} is too far from {node}: a round trip takes {}.", span(*round_trip)),
+        Alert::TooFar {
+            server,
+            round_trip,
+            timeout,
+            advised,
+        } => (
+            format!(
+                "{server} is too far from {node}: a round trip takes {}.",
+                span(*round_trip)
+            ),
             format!(
                 "A vote may come after the election timeout of at most {}. Timeouts from {} to {} would work.",
                 span(*timeout),
@@ -237,9 +259,13 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
         ),
         // These alerts get only their general description. They never occur in a simulation, whose
         // servers have no addresses or certificates.
-        Alert::DuplicateServer { .. } | Alert::CertificateEndsSoon { .. } | Alert::CertificateEnded { .. } | Alert::RenewalFailed { .. } => {
-            (format!("{node}: {}.", alert.kind().title()), alert.kind().cause())
-        }
+        Alert::DuplicateServer { .. }
+        | Alert::CertificateEndsSoon { .. }
+        | Alert::CertificateEnded { .. }
+        | Alert::RenewalFailed { .. } => (
+            format!("{node}: {}.", alert.kind().title()),
+            alert.kind().cause(),
+        ),
     }
 }
 
@@ -324,6 +350,7 @@ mod tests {
                 needed: 2,
             },
         ];
+
         let lines = alerts.iter().map(|alert| explain(NodeId(1), alert));
         let lines: Vec<String> = lines.map(|(what, why)| format!("{what} {why}")).collect();
         expect![[r#"

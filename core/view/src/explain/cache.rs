@@ -45,7 +45,7 @@ pub(crate) fn command_text(command: &LogCommand) -> String {
 /// Describes what a read found.
 pub(crate) fn found_text(found: &Found) -> String {
     match found {
-        Found::Value(held) => value_answer(held.as_ref().map(|it| &it.value[..])),
+        Found::Value(held) => value_answer(held.as_ref().map(|held| &held.value[..])),
         Found::Values(values) => found_of(values),
         Found::Page { keys: page, more } => {
             let more = if *more { ", and there are more" } else { "" };
@@ -69,7 +69,7 @@ pub(crate) fn found_text(found: &Found) -> String {
 
 /// Formats the answer to GET, as `redis-cli` shows it.
 pub(crate) fn value_answer(value: Option<&[u8]>) -> String {
-    value.map_or("nil".into(), |it| format!("\"{}\"", text(it)))
+    value.map_or("nil".into(), |value| format!("\"{}\"", text(value)))
 }
 
 /// Formats a RESP-encoded reply in one line. A long array is given only by its length.

@@ -79,11 +79,12 @@ mod tests {
         );
         let mut session = Session::parse(text).expect("a scenario");
         session.run_until(Instant(70_000_000), u64::MAX);
+
         let events = session.frame().events;
-        let of_round = events
-            .iter()
-            .filter(|it| it.kind.starts_with("comparison-") || it.kind.starts_with("contents-"));
-        let kinds = Vec::from_iter(of_round.map(|it| it.kind.as_str()));
+        let of_round = events.iter().filter(|event| {
+            event.kind.starts_with("comparison-") || event.kind.starts_with("contents-")
+        });
+        let kinds = Vec::from_iter(of_round.map(|event| event.kind.as_str()));
         assert_eq!(
             kinds,
             [
@@ -94,10 +95,11 @@ mod tests {
                 "contents-agree"
             ]
         );
+
         let entries = session.details(1).remove(0).log;
         let compares = entries
             .iter()
-            .filter(|it| it.text == "compare the contents of all servers");
+            .filter(|entry| entry.text == "compare the contents of all servers");
         assert_eq!(compares.count(), 1);
     }
 }

@@ -42,11 +42,11 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
             detail(
                 "pre-vote-counted",
                 format!("{node} {has} of the {needed} pre-votes it needs."),
-                Some(if granted {
-format!("{from} would vote for {}.", itself(node, *from))
-} else {
-format!("{from} would not vote for it.")
-}),
+                Some(if *granted {
+                    format!("{from} would vote for {}.", itself(node, *from))
+                } else {
+                    format!("{from} would not vote for it.")
+                }),
             )
             .by("Pre-vote", &dissertation("9.6"))
         }
@@ -58,18 +58,17 @@ format!("{from} would not vote for it.")
             own_last,
         } => detail(
             "vote-granted",
-            format!(
-                "{node} votes for {candidate} in term {term}: {candidate}'s log is complete enough."
-            ),
+            format!("{node} votes for {candidate} in term {term}: {candidate}'s log is complete enough."),
             Some(format!(
                 "It had not voted in term {term} yet. {}",
-                match candidate_last == own_last {
-                    true => format!("Both logs {}.", both_end(*own_last)),
-                    false => format!(
+                if candidate_last == own_last {
+                    format!("Both logs {}.", both_end(*own_last))
+                } else {
+                    format!(
                         "{candidate}'s log {}, and {node}'s {}.",
                         ends(*candidate_last),
                         ends(*own_last)
-                    ),
+                    )
                 }
             )),
         )
@@ -90,11 +89,11 @@ format!("{from} would not vote for it.")
             detail(
                 "vote-counted",
                 format!("{node} {has} of the {needed} votes it needs."),
-                Some(if granted {
-format!("{from} voted for {}.", itself(node, *from))
-} else {
-format!("{from} refused to vote for it.")
-}),
+                Some(if *granted {
+                    format!("{from} voted for {}.", itself(node, *from))
+                } else {
+                    format!("{from} refused to vote for it.")
+                }),
             )
             .by("Election by majority", &paper("5.2"))
         }
@@ -147,10 +146,10 @@ format!("{from} refused to vote for it.")
         }
         Event::LogTruncated { first, last, term } => {
             let others = if first.index == last.index {
-"another"
-} else {
-"others"
-};
+                "another"
+            } else {
+                "others"
+            };
             story(
                 "truncated",
                 format!(
@@ -184,7 +183,7 @@ format!("{from} refused to vote for it.")
             }),
         )
         .by("Fast backtracking", &paper("5.3, end")),
-        Event::CommitAdvanced { from, to, why } => committed(node, (*from, *to), why),
+        Event::CommitAdvanced { from, to, why } => committed(node, *from, *to, why),
         Event::CommitWithheld { entry: at, term } => story(
             "commit-withheld",
             format!(
@@ -234,13 +233,29 @@ format!("{from} refused to vote for it.")
             )),
         )
         .by("Log compaction", &paper("7")),
-        Event::WindowShrunk { follower, bytes, round_trip, shortest } => links::window_shrunk((node, *follower), *bytes, (*round_trip, *shortest)),
-        Event::SnapshotPiecesLost { follower, sent, received } => links::pieces_lost((node, *follower), *sent, *received),
-        Event::SnapshotSendContinues { follower, covers, received, bytes } => links::snapshot_continues((node, *follower), *covers, (*received, *bytes)),
+        Event::WindowShrunk {
+            follower,
+            bytes,
+            round_trip,
+            shortest,
+        } => links::window_shrunk(node, *follower, *bytes, *round_trip, *shortest),
+        Event::SnapshotPiecesLost {
+            follower,
+            sent,
+            received,
+        } => links::pieces_lost(node, *follower, *sent, *received),
+        Event::SnapshotSendContinues {
+            follower,
+            covers,
+            received,
+            bytes,
+        } => links::snapshot_continues(node, *follower, *covers, *received, *bytes),
         Event::SnapshotSendFinished { follower, next } => detail(
             "snapshot-done",
             format!("{node} sends {follower} entries again, starting with entry {next}."),
-            Some(format!("{follower} has everything that the snapshot covers.")),
+            Some(format!(
+                "{follower} has everything that the snapshot covers."
+            )),
         )
         .by("Log compaction", &paper("7")),
         Event::SnapshotReceiveStarted {
@@ -341,7 +356,10 @@ format!("{from} refused to vote for it.")
         Event::LeaseReadRefused { why } => leases::refused(node, why),
         Event::ClockJumped { jump } => leases::jumped(node, *jump),
         Event::SteppedDown { abstains_for, .. } => super::stalls::stepped_down(node, *abstains_for),
-        Event::TimersContinued { skipped, sticks_for } => leases::continued(node, *skipped, *sticks_for),
+        Event::TimersContinued {
+            skipped,
+            sticks_for,
+        } => leases::continued(node, *skipped, *sticks_for),
         Event::MembershipAdopted { index, membership } => {
             membership::adopted(node, *index, membership)
         }
@@ -362,7 +380,7 @@ format!("{from} refused to vote for it.")
             learner,
             matched,
             last,
-        } => membership::caught_up(*learner, (*matched, *last)),
+        } => membership::caught_up(*learner, *matched, *last),
         Event::TransferStarted { to } => membership::transfer_started(node, *to),
         Event::SuccessorAsked { to, last } => membership::successor_asked(node, *to, *last),
         Event::TransferAborted { to, asked } => membership::transfer_aborted(node, *to, *asked),
@@ -372,13 +390,13 @@ format!("{from} refused to vote for it.")
             follower,
             matched,
             last,
-        } => rejoin::denied(node, follower.node, (*matched, *last)),
+        } => rejoin::denied(node, follower.node, *matched, *last),
         Event::TooManyVotesOnHold { on_hold, needed } => rejoin::too_many(node, on_hold, *needed),
         Event::VoteRestored {
             address,
             matched,
             last,
-        } => rejoin::restored(*address, (*matched, *last)),
+        } => rejoin::restored(*address, *matched, *last),
         Event::KnownBug { mutant, effect } => known_bugs::consensus(node, *mutant, effect),
         Event::RuleDiffers(decision) => super::rules::decision(node, decision),
     }
@@ -663,10 +681,11 @@ fn rejected(node: NodeId, leader: NodeId, why: &AppendRefusal) -> Explanation {
     .by("Consistency check", &paper("5.3"))
 }
 
-fn committed(node: NodeId, (from, to): (Index, Index), why: &CommitReason) -> Explanation {
+fn committed(node: NodeId, from: Index, to: Index, why: &CommitReason) -> Explanation {
     let new = entries(from.plus(1), to);
-    let one = to.since(from) == 1;
-    let it = if one { "it" } else { "them" };
+    let is_single = to.since(from) == 1;
+    let pronoun = if is_single { "it" } else { "them" };
+
     match why {
         CommitReason::Quorum {
             matched,
@@ -678,7 +697,7 @@ fn committed(node: NodeId, (from, to): (Index, Index), why: &CommitReason) -> Ex
             detail(
                 "committed",
                 format!(
-                    "{node} commits {new}: {} of {} {have} stored {it}.",
+                    "{node} commits {new}: {} of {} {have} stored {pronoun}.",
                     number(stored),
                     count(matched.len() as u64, "server", "servers")
                 ),
@@ -696,7 +715,7 @@ fn committed(node: NodeId, (from, to): (Index, Index), why: &CommitReason) -> Ex
             needed_of_old: Some(old),
         } => detail(
             "committed",
-            if one {
+            if is_single {
                 format!("{node} commits {new}: majorities of old and new voters have stored it.")
             } else {
                 format!("{node} commits {new}: old and new majorities have stored them.")
@@ -713,7 +732,7 @@ fn committed(node: NodeId, (from, to): (Index, Index), why: &CommitReason) -> Ex
             "commit-learned",
             format!(
                 "{node} learns from {leader} that {new} {} committed.",
-                if one { "is" } else { "are" }
+                if is_single { "is" } else { "are" }
             ),
             (*commit > to)
                 .then(|| format!("{leader} has committed everything up to entry {commit}.")),

@@ -13,7 +13,7 @@ const SOURCE: &str = "docs/how/cache.md, eviction";
 
 pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explanation {
     let of = |why: fn(RemovalReason) -> bool| -> Vec<&Removed> {
-        removed.iter().filter(|one| why(one.why)).collect()
+        removed.iter().filter(|removal| why(removal.why)).collect()
     };
     let expired = of(|why| why == RemovalReason::Expired);
     let chosen = of(|why| why == RemovalReason::EvictedByModel);
@@ -113,8 +113,10 @@ pub(super) fn model_asked(node: NodeId, request: u64, candidates: u64, bytes: u6
 
 pub(super) fn model_answered(
     node: NodeId,
-    (request, after): (u64, Duration),
-    (chosen, bytes): (u64, u64),
+    request: u64,
+    after: Duration,
+    chosen: u64,
+    bytes: u64,
 ) -> Explanation {
     detail(
         "model-answered",

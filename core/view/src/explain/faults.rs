@@ -43,7 +43,7 @@ pub(super) fn killed(place: Place, unsynced: u64) -> Explanation {
 
 /// Explains what survived a crash without having been synced: `kept` bytes and `names` file names.
 /// `zeros` counts the lost bytes before the kept ones.
-pub(super) fn survived(place: Place, (kept, names): (u64, u64), zeros: u64) -> Explanation {
+pub(super) fn survived(place: Place, kept: u64, names: u64, zeros: u64) -> Explanation {
     let kept = (kept > 0).then(|| bytes(kept));
     let names = (names > 0).then(|| count(names, "file name", "file names"));
     detail(

@@ -1,5 +1,5 @@
-//! Captions for the effects of injected bugs: deliberate mistakes that a scenario can switch on. Other
-//! runs don't have these events.
+//! Captions for the effects of injected bugs: deliberate mistakes that a scenario can switch on.
+//! Other runs don't have these events.
 
 use super::consensus::refusal;
 use super::{Explanation, count, detail, entries, size, story};

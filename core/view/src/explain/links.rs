@@ -38,6 +38,7 @@ pub(super) fn changed(route: &Route, limits: &LinkLimits, is_one_way: bool) -> E
             None,
         );
     }
+
     let waits = match (limits.bandwidth, route) {
         (None, _) => "",
         (Some(_), Route::Link(..)) => " What doesn't fit waits, in order.",
@@ -113,7 +114,8 @@ pub(super) fn stalled(
     place: Place,
     kind: MessageKind,
     to: NodeId,
-    (bytes, limit): (u64, u64),
+    bytes: u64,
+    limit: u64,
 ) -> Explanation {
     let caption = sentence(format!(
         "{} from {place} to {to} is too large and gets stuck",
@@ -150,9 +152,11 @@ pub(super) fn overtakes(place: Place, message: MessageId) -> Explanation {
 }
 
 pub(super) fn window_shrunk(
-    (node, follower): (NodeId, NodeId),
+    node: NodeId,
+    follower: NodeId,
     bytes: u64,
-    (round_trip, shortest): (Duration, Duration),
+    round_trip: Duration,
+    shortest: Duration,
 ) -> Explanation {
     let caption = format!("{node} sends {follower} less at once: messages wait on the way.");
     let reason = format!(
@@ -164,11 +168,7 @@ pub(super) fn window_shrunk(
     detail("window-shrunk", caption, Some(reason)).by("Flow control", SOURCE)
 }
 
-pub(super) fn pieces_lost(
-    (node, follower): (NodeId, NodeId),
-    sent: u64,
-    received: u64,
-) -> Explanation {
+pub(super) fn pieces_lost(node: NodeId, follower: NodeId, sent: u64, received: u64) -> Explanation {
     let caption = format!("{node} sends {follower} the missing part of the snapshot again.");
     let reason = format!(
         "{follower} answered a heartbeat that followed {sent} bytes, and has only {received} of them."
@@ -177,9 +177,11 @@ pub(super) fn pieces_lost(
 }
 
 pub(super) fn snapshot_continues(
-    (node, follower): (NodeId, NodeId),
+    node: NodeId,
+    follower: NodeId,
     covers: Position,
-    (received, bytes): (u64, u64),
+    received: u64,
+    bytes: u64,
 ) -> Explanation {
     let caption = format!("{node} goes on sending {follower} its previous snapshot.");
     let reason = format!(

@@ -79,7 +79,7 @@ pub(super) fn learned(node: NodeId, index: Index, membership: &Membership) -> Ex
     .by("Membership change", &paper("6"))
 }
 
-pub(super) fn caught_up(learner: NodeId, (matched, last): (Index, Index)) -> Explanation {
+pub(super) fn caught_up(learner: NodeId, matched: Index, last: Index) -> Explanation {
     let has = number(matched.0);
     let all = number(last.0);
     detail(

@@ -67,7 +67,9 @@ pub(super) fn server_added(
     site: Option<&str>,
     replaces: Option<NodeId>,
 ) -> Explanation {
-    let site = site.map_or(String::new(), |it| format!(" in {}", quote(it.into(), 2).0));
+    let site = site.map_or(String::new(), |site| {
+        format!(" in {}", quote(site.into(), 2).0)
+    });
     let (purpose, leaves) = match replaces {
         Some(node) => (
             format!(", to replace {node}"),
@@ -86,7 +88,8 @@ pub(super) fn server_added(
 
 pub(super) fn order_accepted(
     place: Place,
-    (add, remove): (&[NodeId], &[NodeId]),
+    add: &[NodeId],
+    remove: &[NodeId],
     voters: &[NodeId],
 ) -> Explanation {
     let reason = format!(
@@ -158,7 +161,7 @@ pub(super) fn setting_changed(node: NodeId, name: &str, value: &str) -> Explanat
     .by(SETTINGS, SOURCE)
 }
 
-pub(super) fn setting_differs(node: NodeId, name: &str, (own, used): (&str, &str)) -> Explanation {
+pub(super) fn setting_differs(node: NodeId, name: &str, own: &str, used: &str) -> Explanation {
     let caption = format!("{node} ignores its own value of cache.{name}.");
     let reason = format!("Its settings say {own}, and the cluster uses {used}.");
     story("setting-differs", caption, Some(reason)).by(SETTINGS, SOURCE)

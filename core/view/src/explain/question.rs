@@ -121,7 +121,9 @@ fn of_client(event: &ClientEvent) -> Option<String> {
         ClientEvent::Invoked(_) => "ask".into(),
         ClientEvent::Retried { to, .. } => format!("ask {to}"),
         ClientEvent::SessionOpened(_) => "open a session".into(),
-        ClientEvent::Answered(it) if matches!(it.result, OperationResult::GivenUp { .. }) => {
+        ClientEvent::Answered(answered)
+            if matches!(answered.result, OperationResult::GivenUp { .. }) =>
+        {
             "give up".into()
         }
         ClientEvent::Answered(_) => "get this answer".into(),

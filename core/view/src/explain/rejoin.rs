@@ -48,11 +48,7 @@ pub(super) fn refused(node: NodeId, from: Address, known: Incarnation) -> Explan
 }
 
 /// Explains that a follower's log ends at `last`, although it had acknowledged entry `matched`.
-pub(super) fn denied(
-    node: NodeId,
-    follower: NodeId,
-    (matched, last): (Index, Index),
-) -> Explanation {
+pub(super) fn denied(node: NodeId, follower: NodeId, matched: Index, last: Index) -> Explanation {
     story(
         "denied",
         format!("{node} no longer counts on {follower}: it has lost stored entries."),
@@ -75,7 +71,7 @@ pub(super) fn too_many(node: NodeId, on_hold: &[NodeId], needed: u64) -> Explana
     .by("Stop rather than lose writes", SOURCE)
 }
 
-pub(super) fn restored(address: Address, (matched, last): (Index, Index)) -> Explanation {
+pub(super) fn restored(address: Address, matched: Index, last: Index) -> Explanation {
     let server = address.node;
     story(
         "vote-restored",

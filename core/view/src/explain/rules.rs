@@ -51,7 +51,7 @@ pub(crate) fn decision(node: NodeId, decision: &RuleDecision) -> Explanation {
     story("own-rule", caption, Some(reason)).by("Your rule", &paper(section))
 }
 
-/// Returns the name of each value that the rule saw, and the value as the page shows it.
+/// Returns the name of each value that the rule saw, and the value as the playground shows it.
 pub(crate) fn values(decision: &RuleDecision) -> impl Iterator<Item = (&'static str, String)> {
     let names = decision.question.kind().values().iter();
     names.zip(&decision.values).map(|((name, _), value)| {

@@ -88,9 +88,11 @@ pub(super) fn explain(node: NodeId, event: &Event) -> Explanation {
         ),
         Event::Stopped(error) => operators::stopped(node, error),
         Event::LevelReached { level, index } => operators::level_reached(node, *level, *index),
-Event::ParametersChanged { parameters } => eviction::new_parameters(node, *parameters),
+        Event::ParametersChanged { parameters } => eviction::new_parameters(node, *parameters),
         Event::SettingChanged { name, value } => operators::setting_changed(node, name, value),
-        Event::SettingDiffers { name, own, used } => operators::setting_differs(node, name, (own, used)),
+        Event::SettingDiffers { name, own, used } => {
+            operators::setting_differs(node, name, own, used)
+        }
         Event::CalendarsDisagree => operators::calendars_disagree(node),
         Event::LogTimeAhead { by } => operators::log_time_ahead(node, *by),
         Event::ServerDiffers { server, index } => operators::server_differs(node, *server, *index),
@@ -103,7 +105,9 @@ Event::ParametersChanged { parameters } => eviction::new_parameters(node, *param
         Event::MakesWayFor { follower, waited } => stalls::makes_way_for(node, *follower, *waited),
         Event::DisksProbed { index, waited } => stalls::probed(node, *index, *waited),
         Event::LateTransferIgnored { leader } => operators::late_transfer(node, *leader),
-        Event::OwnDiskStalled { index, own, others } => stalls::stalled(node, *index, *own, *others),
+        Event::OwnDiskStalled { index, own, others } => {
+            stalls::stalled(node, *index, *own, *others)
+        }
         Event::Diverged { index } => operators::diverged(node, *index),
         Event::ShutDown => story(
             "shut-down",
@@ -134,7 +138,10 @@ Event::ParametersChanged { parameters } => eviction::new_parameters(node, *param
         ),
         Event::SnapshotTaken { covers, bytes, why } => story(
             "snapshot-taken",
-            format!("{node} takes a snapshot of everything up to entry {}.", covers.index),
+            format!(
+                "{node} takes a snapshot of everything up to entry {}.",
+                covers.index
+            ),
             Some(match why {
                 SnapshotReason::Threshold { entries, threshold } => format!(
                     "It has applied {entries} entries since the last one, and the limit is \
@@ -152,9 +159,18 @@ Event::ParametersChanged { parameters } => eviction::new_parameters(node, *param
                     "It replaces the entries that {node} can't read. {}",
                     consensus::snapshot(*covers, *bytes)
                 ),
-                SnapshotReason::LevelRaised => format!("What the entries of level 1 do depends on its own settings. {}", consensus::snapshot(*covers, *bytes)),
-                SnapshotReason::Damaged => format!("Followers find the one before damaged. {}", consensus::snapshot(*covers, *bytes)),
-SnapshotReason::ServerDiffers => format!("A server whose data differs needs it. {}", consensus::snapshot(*covers, *bytes)),
+                SnapshotReason::LevelRaised => format!(
+                    "What the entries of level 1 do depends on its own settings. {}",
+                    consensus::snapshot(*covers, *bytes)
+                ),
+                SnapshotReason::Damaged => format!(
+                    "Followers find the one before damaged. {}",
+                    consensus::snapshot(*covers, *bytes)
+                ),
+                SnapshotReason::ServerDiffers => format!(
+                    "A server whose data differs needs it. {}",
+                    consensus::snapshot(*covers, *bytes)
+                ),
                 SnapshotReason::Requested => format!(
                     "An operator asked for it. {}",
                     consensus::snapshot(*covers, *bytes)
@@ -177,7 +193,10 @@ SnapshotReason::ServerDiffers => format!("A server whose data differs needs it. 
         Event::SnapshotAbandoned { covers } => story(
             "snapshot-abandoned",
             format!("{node} stops writing its own snapshot: the leader's covers more."),
-            Some(format!("Its own covered everything up to {}.", entry(*covers))),
+            Some(format!(
+                "Its own covered everything up to {}.",
+                entry(*covers)
+            )),
         )
         .by("Log compaction", &paper("7")),
         Event::QuarantineTrimmed { files, bytes } => story(
@@ -191,7 +210,10 @@ SnapshotReason::ServerDiffers => format!("A server whose data differs needs it. 
                  has everything that was in them."
             )),
         )
-        .by("Space for files set aside is limited", "docs/reference/recovery.md"),
+        .by(
+            "Space for files set aside is limited",
+            "docs/reference/recovery.md",
+        ),
         Event::ForeignMessageRefused { from, cluster } => story(
             "foreign",
             format!("{node} rejects a message from {from}: it belongs to another cluster."),
@@ -210,8 +232,10 @@ SnapshotReason::ServerDiffers => format!("A server whose data differs needs it. 
             after,
             chosen,
             bytes,
-        } => eviction::model_answered(node, (*request, *after), (*chosen, *bytes)),
-        Event::ModelAnswerUnusable { request, flaw } => eviction::model_of_no_use(node, *request, *flaw),
+        } => eviction::model_answered(node, *request, *after, *chosen, *bytes),
+        Event::ModelAnswerUnusable { request, flaw } => {
+            eviction::model_of_no_use(node, *request, *flaw)
+        }
         Event::ModelPaused { failures, pause } => eviction::model_paused(node, *failures, *pause),
         Event::ModelUsableAgain => eviction::model_back(node),
         Event::Superseded { by } => story(
@@ -254,7 +278,11 @@ SnapshotReason::ServerDiffers => format!("A server whose data differs needs it. 
         } => story(
             "committed-conflict",
             format!("{node} stops: {leader} would replace an entry that is committed."),
-            Some(format!("{leader} sends {}, and {} is committed.", entry(*sent), entry(*held))),
+            Some(format!(
+                "{leader} sends {}, and {} is committed.",
+                entry(*sent),
+                entry(*held)
+            )),
         )
         .by("Leader Completeness", &paper("5.4")),
         Event::RestoreFailed { covers, error } => story(

@@ -66,6 +66,7 @@ fn a_stale_answer_says_since_when_its_server_may_lack_entries() {
         "has not heard from a leader since it started",
         "has not heard from a leader since its clock jumped",
     ];
+
     for (contact, expected) in all.into_iter().zip(expected) {
         let text = text(contact);
         assert!(text.ends_with(expected), "{text}");
@@ -85,9 +86,12 @@ actions = [{ at = "1ms", do = "align_timers" }]
     );
     let mut session = Session::parse(scenario).expect("a scenario");
     session.run_until(Instant(2_000_000), u64::MAX);
+
     let events = session.frame().events;
     let captions = events.iter().map(|event| event.caption.as_str());
-    let ties: Vec<_> = captions.filter(|it| it.contains("lower id")).collect();
+    let ties: Vec<_> = captions
+        .filter(|caption| caption.contains("lower id"))
+        .collect();
     assert_eq!(
         ties,
         ["n1 would not vote for n2: both are asking, and the lower id goes first."]
@@ -107,6 +111,7 @@ fn a_second_vote_in_a_term_is_named_where_it_is_given() {
     );
     let mut session = Session::parse(scenario).expect("a scenario");
     session.run_until(Instant(2_000_000), u64::MAX);
+
     let frame = session.frame();
     let failed = frame.violations.first().expect("two leaders, or two votes");
     let events = frame

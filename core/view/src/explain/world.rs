@@ -65,7 +65,7 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             from,
             to,
             why,
-        } => lost((*message, *kind), (*from, *to), *why),
+        } => lost(*message, *kind, *from, *to, *why),
         SimEventKind::MessageDelayed { message, until } => story(
             "delayed",
             format!("Message {message} is delayed until {}.", moment(*until)),
@@ -169,7 +169,7 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             bytes,
             names,
             zeros,
-        } => faults::survived(place, (*bytes, *names), *zeros),
+        } => faults::survived(place, *bytes, *names, *zeros),
         SimEventKind::Killed { unsynced } => faults::killed(place, *unsynced),
         SimEventKind::BitFlipped { file, offset, bit } => story(
             "damaged",
@@ -230,7 +230,7 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             to,
             bytes,
             limit,
-        } => links::stalled(place, *kind, *to, (*bytes, *limit)),
+        } => links::stalled(place, *kind, *to, *bytes, *limit),
         SimEventKind::MessageStuck { kind, to } => links::stuck(place, *kind, *to),
         SimEventKind::StalledConnectionClosed { to } => links::stalled_closed(place, *to),
         SimEventKind::DiskResumed { syncs } => story(
@@ -290,7 +290,7 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             add,
             remove,
             voters,
-        } => operators::order_accepted(place, (add, remove), voters),
+        } => operators::order_accepted(place, add, remove, voters),
         SimEventKind::OrderRefused { why } => operators::order_refused(place, why),
         SimEventKind::StateAltered { key } => operators::state_altered(place, key),
         SimEventKind::RecordingBegins => recording::begins(place),
@@ -414,8 +414,10 @@ fn write_name(write: WriteId) -> &'static str {
 }
 
 fn lost(
-    (message, kind): (MessageId, MessageKind),
-    (from, to): (Address, Address),
+    message: MessageId,
+    kind: MessageKind,
+    from: Address,
+    to: Address,
     why: LossReason,
 ) -> Explanation {
     let from = name(from.into());
@@ -524,11 +526,11 @@ fn sides(cuts: &[(NodeId, NodeId)]) -> Option<(Vec<NodeId>, Vec<NodeId>)> {
     let nodes: SmallSet<NodeId> = cuts.iter().flat_map(|(from, to)| [*from, *to]).collect();
     let first = *nodes.first()?;
     let (other, one): (Vec<_>, Vec<_>) = nodes.iter().partition(|to| cuts.contains(&(first, **to)));
-    let all = one.iter().all(|one| {
-        let both = |other| cuts.contains(&(*one, other)) && cuts.contains(&(other, *one));
-        other.iter().copied().all(both)
-    });
-    (all && cuts.len() == 2 * one.len() * other.len()).then_some((one, other))
+    let is_cut_both_ways = |a, b| cuts.contains(&(a, b)) && cuts.contains(&(b, a));
+    let are_separated = one
+        .iter()
+        .all(|a| other.iter().all(|b| is_cut_both_ways(*a, *b)));
+    (are_separated && cuts.len() == 2 * one.len() * other.len()).then_some((one, other))
 }
 
 /// Explains an order to time out. `waits` is how long the server must wait first, or `None` until
@@ -589,9 +591,14 @@ fn client(place: Place, event: &ClientEvent) -> Explanation {
         ClientEvent::Invoked(operation) => {
             let (short, whole) = quote(operation.to_string(), 12);
             let reason = whole.map(|whole| format!("The request: {whole}."));
-            let meaning = operation.redis_command().map(|row| format!("{}: {}.", row.name.to_uppercase(), row.summary));
-let reason = reason.into_iter().chain(meaning).reduce(|request, meaning| format!("{request} {meaning}"));
-detail("asks", format!("{place} asks: {short}"), reason)
+            let meaning = operation
+                .redis_command()
+                .map(|row| format!("{}: {}.", row.name.to_uppercase(), row.summary));
+            let reason = reason
+                .into_iter()
+                .chain(meaning)
+                .reduce(|request, meaning| format!("{request} {meaning}"));
+            detail("asks", format!("{place} asks: {short}"), reason)
         }
         ClientEvent::Retried { attempt, to, why } => detail(
             "retries",
@@ -627,11 +634,8 @@ detail("asks", format!("{place} asks: {short}"), reason)
         ClientEvent::SessionExpired(session) => story(
             "session-expired",
             format!("{place}'s session {session} has expired."),
-            Some(
-                "A write without an answer is never sent again in another session: it could be applied \
-                 twice."
-                    .into(),
-            ),
+            Some("A write without an answer is never sent again in another session: it could be applied \
+                 twice.".into()),
         )
         .by("Client sessions", &dissertation("6.3")),
         ClientEvent::WorkloadStarted(workload) => story(
@@ -681,7 +685,7 @@ fn answered(place: Place, answered: &Answered) -> Explanation {
     };
 
     let whole = whole.map(|whole| format!("The answer: {whole}."));
-    let staleness = staleness.map(|it| sentence(server::staleness_text(it)));
+    let staleness = staleness.map(|staleness| sentence(server::staleness_text(staleness)));
     let reason = [
         Some(format!("The request: {}.", answered.operation)),
         whole,

@@ -1,6 +1,6 @@
-//! Finds a run that shows the harm of an injected bug: a broken guarantee, and not just the first check
-//! that notices the bug. The run is a prepared one, or a random one that continues after its first
-//! failed check.
+//! Finds a run that shows the harm of an injected bug: a broken guarantee, and not just the first
+//! check that notices the bug. The run is a prepared one, or a random one that continues after its
+//! first failed check.
 
 mod prepared;
 #[cfg(test)]
@@ -57,25 +57,22 @@ pub fn shrink_to_harm(
 ) -> Result<HarmView, ScenarioError> {
     let mode = named(&first.mode).map_err(ScenarioError::Impossible)?;
     let run = FaultyRun::in_mode(mode, first.seed, Scenario::parse(&first.toml)?.mutants);
-    let continued = continue_to_harm(run, Instant(first.time.unwrap_or(0))).and_then(|scenario| {
-        Some(failure_view(
-            (mode, first.seed),
-            &harm(&scenario)?,
-            scenario,
-        ))
-    });
+    let continued = continue_to_harm(run, Instant(first.time.unwrap_or(0)))
+        .and_then(|scenario| Some(failure_view(mode, first.seed, &harm(&scenario)?, scenario)));
 
     let (shrunk, note) = match continued {
         Some(whole) => {
             let mut shrunk = shrink_with(&whole, max_runs, report, |scenario, _| harm(scenario))?;
             shrunk.found.toml = expecting_all_failures(&shrunk.found.toml)?;
-            let note = (whole.check != first.check).then(|| {
+            let note = if whole.check == first.check {
+                String::new()
+            } else {
                 format!(
                     "The check \"{}\" noticed the bug first. The run went on to show its harm.",
                     first.check
                 )
-            });
-            (shrunk, note.unwrap_or_default())
+            };
+            (shrunk, note)
         }
         None => {
             let note = format!(

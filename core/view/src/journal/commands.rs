@@ -26,7 +26,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 /// The number of the pseudo-connection that holds a client's direct requests.
-const REQUESTS: u64 = u64::MAX;
+const DIRECT_REQUESTS: u64 = u64::MAX;
 
 #[derive(Debug, Default)]
 pub(crate) struct Commands {
@@ -51,13 +51,17 @@ pub(crate) struct Commands {
     /// Writes that ended without a reply, and may still get an entry.
     unsettled: Vec<usize>,
     /// For each client, the steps in which its server's process ended.
-    ends: SmallMap<u32, Vec<u64>>,
+    server_exits: SmallMap<u32, Vec<u64>>,
     /// Scripts that a server has applied, and whose note has not come yet.
     scripts: VecDeque<(NodeId, usize)>,
 }
 
-/// A client, and how often its server's process had ended before.
-type Sender = (u32, usize);
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Sender {
+    client: u32,
+    /// How often the process of the client's server had ended before.
+    server_exits: usize,
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct Connection {
@@ -71,7 +75,7 @@ pub(crate) struct Connection {
     sender: Sender,
     database: u8,
     /// The number of commands from before the recording, whose replies come first.
-    unknown: u64,
+    unrecorded: u64,
     unanswered: VecDeque<usize>,
     transaction: Option<Vec<usize>>,
 }
@@ -110,7 +114,10 @@ pub(crate) struct Command {
 }
 
 fn row(words: &[Bytes]) -> Option<&'static flotilla_redis::Command> {
-    words.first().and_then(|_| find(words).ok())
+    if words.is_empty() {
+        return None;
+    }
+    find(words).ok()
 }
 
 fn writes(words: &[Bytes]) -> bool {
@@ -121,9 +128,9 @@ fn writes(words: &[Bytes]) -> bool {
 /// write.
 fn digest(operation: &Operation) -> u64 {
     let first = match operation {
-        Operation::Batch(all) => all
-            .iter()
-            .find(|one| matches!(one, Operation::Redis(it) if writes(&it.words))),
+        Operation::Batch(all) => all.iter().find(
+            |operation| matches!(operation, Operation::Redis(command) if writes(&command.words)),
+        ),
         _ => None,
     };
     match first.unwrap_or(operation) {
@@ -151,7 +158,7 @@ impl Command {
             && self
                 .reply
                 .as_ref()
-                .is_none_or(|it| it.starts_with(b"-UNCERTAIN"))
+                .is_none_or(|reply| reply.starts_with(b"-UNCERTAIN"))
     }
 
     /// Returns its reply if that is an error, or the first error in the reply to a transaction.
@@ -165,7 +172,7 @@ impl Command {
             let string = match kind {
                 b'-' => return Some(head),
                 _ if self.queued.is_empty() => return None,
-                b'$' | b'=' => number(head).and_then(|it| usize::try_from(it).ok()),
+                b'$' | b'=' => number(head).and_then(|length| usize::try_from(length).ok()),
                 _ => None,
             };
             rest = line.get(head.len() + 2..)?;
@@ -221,6 +228,7 @@ impl Commands {
         if !self.noted.contains(&node) {
             self.noted.push(node);
         }
+
         match note {
             Note::Connection {
                 connection,
@@ -233,9 +241,12 @@ impl Commands {
                 let at = self.connection(node.0, connection);
                 let own = &mut self.connections[at];
                 if at == known || time == Instant::ZERO {
-                    (own.database, own.unknown) = (database, unanswered);
+                    own.database = database;
+                    own.unrecorded = unanswered;
                 }
-                (own.server, own.address, own.name) = (Some(node), address, name);
+                own.server = Some(node);
+                own.address = address;
+                own.name = name;
             }
             Note::Sent { connection, words } => {
                 let at = self.connection(node.0, connection);
@@ -253,13 +264,13 @@ impl Commands {
             } => {
                 // A script's keys and arguments follow three words: EVAL, the script, and the
                 // number of keys.
-                let is_it = |(by, id): &(NodeId, usize)| {
+                let is_same_call = |(by, id): &(NodeId, usize)| {
                     *by == node
                         && words_digest(&mut self.all[*id].words.iter().skip(3)) == arguments
                 };
-                if let Some(at) = self.scripts.iter().position(is_it) {
-                    self.all[self.scripts[at].1].script =
-                        world.recorded_script(run).map(|run| (run, took));
+                if let Some(at) = self.scripts.iter().position(is_same_call) {
+                    let (_, id) = self.scripts[at];
+                    self.all[id].script = world.recorded_script(run).map(|run| (run, took));
                     self.scripts.drain(..=at);
                 }
             }
@@ -285,9 +296,10 @@ impl Commands {
             }
             What::Removed(..) => {}
             What::Disconnected(server) => {
-                self.ends.get_or_default(server.0).push(step);
-                for key in Vec::from_iter(self.open.keys().copied().filter(|key| key.0 == server.0))
-                {
+                self.server_exits.get_or_default(server.0).push(step);
+                let mut keys = Vec::from_iter(self.open.keys().copied());
+                keys.retain(|(client, _)| *client == server.0);
+                for key in keys {
                     self.close(time, key);
                 }
             }
@@ -300,7 +312,9 @@ impl Commands {
         if let Some((id, at)) = &mut self.latest_write {
             for event in &step.events {
                 if let SimEventKind::Replica(Event::Applied { index, .. }) = event.kind
-                    && self.all[*id].entry.is_some_and(|it| it.0 == index)
+                    && self.all[*id]
+                        .entry
+                        .is_some_and(|(own_index, _)| own_index == index)
                 {
                     *at = step.time;
                 }
@@ -319,13 +333,14 @@ impl Commands {
         match &event.traffic {
             Traffic::Opened { server, .. } | Traffic::OpenedSentinel { server } => {
                 let own = &mut self.connections[at];
-                (own.server, own.name) = (Some(*server), format!("{client} #{number}"));
+                own.server = Some(*server);
+                own.name = format!("{client} #{number}");
             }
             Traffic::Sent(words) => self.send(time, at, words.clone()),
             Traffic::Reply(reply) => self.reply(time, at, reply.clone()),
             Traffic::Closed(by) => {
                 if *by == ClosedBy::ServerDown {
-                    self.ends.get_or_default(client.0).push(step.number);
+                    self.server_exits.get_or_default(client.0).push(step.number);
                 }
                 self.close(time, (client.0, number.into()));
             }
@@ -334,11 +349,12 @@ impl Commands {
     }
 
     fn sender(&self, client: u32, step: u64) -> Sender {
-        let ends = self.ends.get(&client);
-        (
+        let server_exits = self.server_exits.get(&client);
+        Sender {
             client,
-            ends.map_or(0, |all| all.partition_point(|end| *end <= step)),
-        )
+            server_exits: server_exits
+                .map_or(0, |steps| steps.partition_point(|exit| *exit <= step)),
+        }
     }
 
     /// Returns the index of an open connection, and adds it if it is new.
@@ -358,28 +374,29 @@ impl Commands {
         let id = self.all.len();
         let name = row(&words).map_or("", |row| row.name);
         if name == "select"
-            && let Some(database) = number(&words[1]).and_then(|it| u8::try_from(it).ok())
+            && let Some(database) = number(&words[1]).and_then(|number| u8::try_from(number).ok())
         {
             own.database = database;
         }
         // Time 0 stands for a command from before the recording. Only count it, to keep the replies
         // in step.
         if sent == Instant::ZERO {
-            own.unknown += 1;
+            own.unrecorded += 1;
             return;
         }
 
+        let is_blocking = matches!(name, "wait" | "waitaof" | "flotilla")
+            || (!name.is_empty() && own.transaction.is_none() && blocking(&words).is_some());
+        let is_behind_blocking = own
+            .unanswered
+            .back()
+            .is_some_and(|earlier| self.all[*earlier].blocks);
         let mut command = Command {
             connection,
             database: own.database,
             sent,
             writes: writes(&words),
-            blocks: matches!(name, "wait" | "waitaof" | "flotilla")
-                || (!name.is_empty() && own.transaction.is_none() && blocking(&words).is_some())
-                || own
-                    .unanswered
-                    .back()
-                    .is_some_and(|earlier| self.all[*earlier].blocks),
+            blocks: is_blocking || is_behind_blocking,
             digest: words_digest(&mut words.iter()),
             size: sizes::of_words(&words),
             words,
@@ -395,7 +412,8 @@ impl Commands {
                     let queued = &mut self.all[*queued];
                     queued.exec = Some(id);
                     if writes(&queued.words) {
-                        (command.writes, command.digest) = (true, queued.digest);
+                        command.writes = true;
+                        command.digest = queued.digest;
                     }
                 }
             }
@@ -421,8 +439,8 @@ impl Commands {
 
     fn reply(&mut self, time: Instant, connection: usize, reply: Bytes) {
         let own = &mut self.connections[connection];
-        if own.unknown > 0 {
-            own.unknown -= 1;
+        if own.unrecorded > 0 {
+            own.unrecorded -= 1;
             if time > Instant::ZERO {
                 self.all.push(Command {
                     connection,
@@ -434,14 +452,15 @@ impl Commands {
                 });
             }
         } else if let Some(id) = own.unanswered.pop_front() {
-            self.correct_entry(id, |it| it.has_result(&reply));
+            self.correct_entry(id, |command| command.has_result(&reply));
             self.end(time, id, Some(reply));
         }
     }
 
     fn end(&mut self, time: Instant, id: usize, reply: Option<Bytes>) {
         let command = &mut self.all[id];
-        (command.ended, command.reply) = (Some(time), reply);
+        command.ended = Some(time);
+        command.reply = reply;
         let is_open = command.writes && command.is_uncertain() && !command.is_settled;
         // A direct write that was given up stays in `unconfirmed`, because a later answer may show
         // that its entry belongs to an equal request.
@@ -478,8 +497,8 @@ impl Commands {
             return;
         }
         // At feature level 1, a recording has only descriptions of requests, which match no entry.
-        let mut replicas = world.nodes().iter().filter_map(|it| it.replica());
-        let is_whole = server.is_none() || replicas.any(|it| it.level() > Level::ONE);
+        let mut replicas = world.nodes().iter().filter_map(|node| node.replica());
+        let is_whole = server.is_none() || replicas.any(|replica| replica.level() > Level::ONE);
 
         let id = self.ask(world.now(), client, request);
         let command = &mut self.all[id];
@@ -488,15 +507,16 @@ impl Commands {
             self.unapplied.remove(&(command.digest, id));
         }
         let own = &mut self.connections[command.connection];
-        (own.name, own.server) = (
-            server.map_or(client.to_string(), |_| "all clients".into()),
-            server,
-        );
+        own.name = match server {
+            Some(_) => "all clients".into(),
+            None => client.to_string(),
+        };
+        own.server = server;
     }
 
     /// Adds a client's direct request as a command, and returns its id.
     pub fn ask(&mut self, sent: Instant, client: ClientId, request: &Request) -> usize {
-        let connection = self.connection(client.0, REQUESTS);
+        let connection = self.connection(client.0, DIRECT_REQUESTS);
         let operation = Operation::from(request);
         self.connections[connection].is_client = true;
         let (database, words) = match &operation {
@@ -526,7 +546,7 @@ impl Commands {
 
     /// Ends the command that `answer` belongs to, and returns its id.
     pub fn answer(&mut self, client: ClientId, answer: &Answered) -> Option<usize> {
-        let at = *self.open.get(&(client.0, REQUESTS))?;
+        let at = *self.open.get(&(client.0, DIRECT_REQUESTS))?;
         let open = &mut self.connections[at].unanswered;
         let wanted = (answer.invoked_at, digest(&(&*answer.operation).into()));
         let place = open
@@ -549,14 +569,20 @@ impl Commands {
 
         let id = open.remove(place?)?;
         if let Some(reply) = &reply {
-            self.correct_entry(id, |it| {
-                it.has_result(reply) && it.entry.is_some_and(|it| it.1 >= answer.invoked_at)
+            self.correct_entry(id, |command| {
+                command.has_result(reply)
+                    && command
+                        .entry
+                        .is_some_and(|(_, applied_at)| applied_at >= answer.invoked_at)
             });
         }
         match answer.result {
-            OperationResult::Applied { index, .. } | OperationResult::Found { index, .. } => {
-                self.correct_entry(id, |it| it.entry.is_some_and(|it| it.0 == Index(index)))
-            }
+            OperationResult::Applied { index, .. } | OperationResult::Found { index, .. } => self
+                .correct_entry(id, |command| {
+                    command
+                        .entry
+                        .is_some_and(|(own_index, _)| own_index == Index(index))
+                }),
             OperationResult::GivenUp {
                 may_have_been_applied: false,
             } => self.all[id].is_settled = true,
@@ -576,10 +602,8 @@ impl Commands {
             .flat_map(|id| self.all[*id].queued.iter().chain([id]))
         {
             let command = &self.all[id];
-            if command
-                .script
-                .as_ref()
-                .is_some_and(|(_, own)| own.0 >= took.0 / 2)
+            if let Some((_, script_time)) = &command.script
+                && script_time.0 >= took.0 / 2
             {
                 return vec![id];
             }

@@ -69,15 +69,15 @@ impl Reader {
     pub fn read(&mut self, world: &World, step: &Step, mut take: impl FnMut(Record)) {
         let known = self.newest;
         let time = step.time;
-        for (place, one) in step.events.iter().enumerate() {
+        for (place, sim_event) in step.events.iter().enumerate() {
             let event = event_id(step.number, place);
             let mut add = |what| take(Record { time, event, what });
-            match (one.place, &one.kind) {
-                (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(it))) => {
-                    add(What::Asked(client, Arc::clone(it)))
+            match (sim_event.place, &sim_event.kind) {
+                (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(request))) => {
+                    add(What::Asked(client, Arc::clone(request)))
                 }
-                (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(it))) => {
-                    add(What::Answered(client, Arc::clone(it)))
+                (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
+                    add(What::Answered(client, Arc::clone(answered)))
                 }
                 (Place::Client(client), SimEventKind::Sent { message, .. }) => self.on_sent(
                     world,
@@ -98,8 +98,8 @@ impl Reader {
                 ) if *index > known => {
                     self.newest = self.newest.max(*index);
                     if *taken == Execution::Done {
-                        self.on_entry(world, node, command, |it| {
-                            add(What::Applied(*index, it.into()))
+                        self.on_entry(world, node, command, |applied| {
+                            add(What::Applied(*index, applied.into()))
                         });
                     }
                 }
@@ -107,8 +107,8 @@ impl Reader {
                     if *index > known =>
                 {
                     self.newest = self.newest.max(*index);
-                    for one in removed {
-                        add(What::Removed(*index, one.clone().into()));
+                    for removal in removed {
+                        add(What::Removed(*index, removal.clone().into()));
                     }
                 }
                 (
@@ -132,11 +132,12 @@ impl Reader {
     /// Forgets everything after `step`. `newest` is the newest entry that was read until this step.
     pub fn forget_after(&mut self, step: u64, newest: Index) {
         self.newest = newest;
-        self.origins.retain(|_, it| it.step <= step);
+        self.origins.retain(|_, origin| origin.step <= step);
     }
 
     fn on_sent(&mut self, world: &World, message: MessageId, origin: Origin) {
-        if let Some(Payload::Request(request)) = world.network().get(message).map(|it| &it.payload)
+        if let Some(Payload::Request(request)) =
+            world.network().get(message).map(|sent| &sent.payload)
             && let RequestBody::Command(Command::Apply(apply)) = &request.body
         {
             self.origins
@@ -144,9 +145,10 @@ impl Reader {
                 .or_insert(origin);
         }
         if self.origins.len() > 2 * ORIGINS {
-            let mut steps = Vec::from_iter(self.origins.values().map(|it| it.step));
+            let mut steps = Vec::from_iter(self.origins.values().map(|origin| origin.step));
             steps.sort_unstable();
-            self.origins.retain(|_, it| it.step > steps[ORIGINS]);
+            self.origins
+                .retain(|_, origin| origin.step > steps[ORIGINS]);
         }
     }
 
@@ -161,9 +163,9 @@ impl Reader {
             return;
         };
         let cache = world.node(server).replica().map(Replica::cache);
-        let session = cache.and_then(|it| it.sessions().find(|(id, _)| *id == apply.session));
+        let session = cache.and_then(|cache| cache.sessions().find(|(id, _)| *id == apply.session));
         let answers = session
-            .and_then(|(_, it)| it.answer(apply.sequence))
+            .and_then(|(_, session)| session.answer(apply.sequence))
             .map(|answer| match answer {
                 Answer::Series(all) => &all[..],
                 one => core::slice::from_ref(one),
@@ -217,8 +219,8 @@ impl Record {
     pub fn is_about(&self, key: &Key) -> bool {
         match &self.what {
             What::Asked(_, request) => key.is_in(&(&**request).into()),
-            What::Answered(_, it) => key.is_in(&(&*it.operation).into()),
-            What::Applied(_, it) => key.is_in(&it.operation),
+            What::Answered(_, answered) => key.is_in(&(&*answered.operation).into()),
+            What::Applied(_, applied) => key.is_in(&applied.operation),
             What::Removed(_, removed) => removed.key == key.bytes,
             What::Disconnected(_) => false,
         }

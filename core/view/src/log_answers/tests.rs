@@ -26,7 +26,7 @@ fn only_a_possible_table_has_a_loss_to_watch() {
     assert_eq!(log_answers("1 1 / 1 1 / 1 2").loss, None);
     let loss = log_answers("1 1 / 1 1 / 1 2 / term 3").loss;
     assert_eq!(
-        loss.map(|it| (it.index, it.term, it.winner)),
+        loss.map(|loss| (loss.index, loss.term, loss.winner)),
         Some((2, 1, 3))
     );
 }

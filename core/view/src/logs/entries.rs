@@ -5,7 +5,7 @@ use crate::model::{EntriesLook, EntriesView};
 use flotilla_types::Position;
 
 impl EntriesView {
-    pub(crate) fn new((first, last): (u64, u64), term: u64, look: EntriesLook) -> EntriesView {
+    pub(crate) fn new(first: u64, last: u64, term: u64, look: EntriesLook) -> EntriesView {
         EntriesView {
             first,
             last,
@@ -16,14 +16,17 @@ impl EntriesView {
     }
 
     pub(crate) fn stored(at: Position) -> EntriesView {
-        EntriesView::new((at.index.0, at.index.0), at.term.0, EntriesLook::Stored)
+        EntriesView::new(at.index.0, at.index.0, at.term.0, EntriesLook::Stored)
     }
 
     /// Returns the part from `first` to `last`, or `None` if that is empty.
     fn within(self, first: u64, last: u64) -> Option<EntriesView> {
         let first = self.first.max(first);
         let last = self.last.min(last);
-        (first <= last).then_some(EntriesView {
+        if first > last {
+            return None;
+        }
+        Some(EntriesView {
             first,
             last,
             ..self
@@ -33,7 +36,7 @@ impl EntriesView {
 
 /// Appends entries, and merges them into the last item if they continue it and look alike.
 pub(crate) fn push(list: &mut Vec<EntriesView>, next: EntriesView) {
-    let look = |one: &EntriesView| (one.term, one.look, one.differs);
+    let look = |entries: &EntriesView| (entries.term, entries.look, entries.differs);
     match list.last_mut() {
         Some(last) if last.last + 1 == next.first && look(last) == look(&next) => {
             last.last = next.last;
@@ -43,27 +46,32 @@ pub(crate) fn push(list: &mut Vec<EntriesView>, next: EntriesView) {
 }
 
 pub(crate) fn within(list: &[EntriesView], first: u64, last: u64) -> Vec<EntriesView> {
-    let parts = list.iter().filter_map(|one| one.within(first, last));
+    let parts = list
+        .iter()
+        .filter_map(|entries| entries.within(first, last));
     parts.collect()
 }
 
 /// Marks the entries from `first` to `last` as different. Those that the list lacks are added as
 /// `lacking`.
-pub(crate) fn mark(list: &mut Vec<EntriesView>, (first, last): (u64, u64), lacking: EntriesLook) {
+pub(crate) fn mark(list: &mut Vec<EntriesView>, first: u64, last: u64, lacking: EntriesLook) {
     let mut marked = within(list, first, last);
     // Find the gaps by pairing the index after each item with the start of the next. Their term is
     // 0, for unknown.
-    let ends = marked.iter().map(|one| one.last + 1);
-    let begins = marked.iter().map(|one| one.first);
+    let ends = marked.iter().map(|entries| entries.last + 1);
+    let begins = marked.iter().map(|entries| entries.first);
     let gaps = [first]
         .into_iter()
         .chain(ends)
         .zip(begins.chain([last + 1]));
     let gaps = gaps.filter(|(from, next)| from < next);
-    let gaps = gaps.map(|(from, next)| EntriesView::new((from, next - 1), 0, lacking));
+    let gaps = gaps.map(|(from, next)| EntriesView::new(from, next - 1, 0, lacking));
     marked.extend(gaps.collect::<Vec<_>>());
-    marked.sort_by_key(|one| one.first);
-    marked.iter_mut().for_each(|one| one.differs = true);
+    marked.sort_by_key(|entries| entries.first);
+    for entries in &mut marked {
+        entries.differs = true;
+    }
+
     let before = within(list, 0, first.saturating_sub(1));
     *list = [before, marked, within(list, last + 1, u64::MAX)].concat();
 }

@@ -1,5 +1,5 @@
-//! Reads the snapshots and log segments on a disk, and turns them into rows for the page's drawing
-//! of logs. It shows all data, whether recovery will use it or not.
+//! Reads the snapshots and log segments on a disk, and turns them into rows for the playground's
+//! drawing of logs. It shows all data, whether recovery will use it or not.
 
 use super::entries::{push, range_text, within};
 use super::short_name;
@@ -59,25 +59,27 @@ impl Files {
         let survey = survey(disk).unwrap_or_default();
         let snapshots = survey.snapshots.into_iter().filter_map(SnapshotFound::of);
         let mut snapshots: Vec<_> = snapshots.collect();
-        snapshots.sort_by_key(|one| u64::MAX - one.covers.index.0);
+        snapshots.sort_by_key(|snapshot| u64::MAX - snapshot.covers.index.0);
         let segments = survey.segments.iter();
         Files {
             identity,
             snapshots,
-            segments: segments.map(|one| SegmentFound::of(disk, one)).collect(),
+            segments: segments
+                .map(|segment| SegmentFound::of(disk, segment))
+                .collect(),
         }
     }
 
     /// Returns a copy with only the files whose names `wanted` accepts.
     pub(crate) fn only(&self, wanted: impl Fn(&str) -> bool) -> Files {
         let mut files = self.clone();
-        files.snapshots.retain(|one| wanted(&one.file));
-        files.segments.retain(|one| wanted(&one.file));
+        files.snapshots.retain(|snapshot| wanted(&snapshot.file));
+        files.segments.retain(|segment| wanted(&segment.file));
         files
     }
 
     /// Names a foreign owner: `cluster a41f` or `n2`. Returns `None` for the server itself.
-    fn stranger(&self, owner: Identity) -> Option<String> {
+    fn foreign_owner(&self, owner: Identity) -> Option<String> {
         if owner.cluster != self.identity.cluster {
             return Some(format!("cluster {}", short_name(owner.cluster)));
         }
@@ -89,14 +91,15 @@ impl Files {
         let snapshots = self
             .snapshots
             .iter()
-            .filter_map(|one| one.content.clone().ok());
-        snapshots.chain(self.segments.iter().filter_map(|one| one.owner))
+            .filter_map(|snapshot| snapshot.content.clone().ok());
+        snapshots.chain(self.segments.iter().filter_map(|segment| segment.owner))
     }
 
     /// Tells whether every finished snapshot and every durable record can be read.
     pub(crate) fn is_intact(&self) -> bool {
-        let is_damaged = |one: &SegmentFound| matches!(one.ending, Ending::Damaged { .. });
-        let is_readable = |one: &SnapshotFound| one.content.is_ok() || one.file.ends_with(".tmp");
+        let is_damaged = |segment: &SegmentFound| matches!(segment.ending, Ending::Damaged { .. });
+        let is_readable =
+            |snapshot: &SnapshotFound| snapshot.content.is_ok() || snapshot.file.ends_with(".tmp");
         !self.segments.iter().any(is_damaged) && self.snapshots.iter().all(is_readable)
     }
 
@@ -107,9 +110,14 @@ impl Files {
     /// Returns the server's own row, with the snapshot `used` that a start would load, and then
     /// rows for other snapshots and for foreign data.
     pub(crate) fn rows(&self, used: Option<Position>) -> Vec<LogRow> {
-        let is_own = |one: &&SnapshotFound| one.content.as_ref().is_ok_and(|it| self.is_own(*it));
+        let is_own = |snapshot: &&SnapshotFound| {
+            snapshot
+                .content
+                .as_ref()
+                .is_ok_and(|owner| self.is_own(*owner))
+        };
         let mut intact = self.snapshots.iter().filter(is_own);
-        let used = intact.find(|one| Some(one.covers) == used);
+        let used = intact.find(|snapshot| Some(snapshot.covers) == used);
         let covered = used.map_or(0, |used| used.covers.index.0);
         let mut own = LogRow {
             bars: used.map(|used| self.bar(used)).into_iter().collect(),
@@ -120,10 +128,11 @@ impl Files {
 
         // Leave out the server's intact snapshots up to the one in use: keeping an older one is
         // normal, and not worth a row.
-        let matters = |one: &&SnapshotFound| !is_own(one) || one.covers.index.0 > covered;
+        let matters =
+            |snapshot: &&SnapshotFound| !is_own(snapshot) || snapshot.covers.index.0 > covered;
         let others = self.snapshots.iter().filter(matters);
-        let others = others.filter(|one| !self.is_foreign(one)).take(2);
-        let others = others.map(|one| vec![self.bar(one)]);
+        let others = others.filter(|snapshot| !self.is_foreign(snapshot)).take(2);
+        let others = others.map(|snapshot| vec![self.bar(snapshot)]);
         let others = others.chain(Some(self.foreign_bars()).filter(|bars| !bars.is_empty()));
         let mut rows = vec![own];
         rows.extend(others.map(|bars| LogRow {
@@ -135,7 +144,7 @@ impl Files {
         // If the server's own row is empty, the next row takes its place.
         if rows.len() > 1 && rows[0].bars.is_empty() && rows[0].entries.is_empty() {
             rows.remove(0);
-            let owner = self.owners().find_map(|owner| self.stranger(owner));
+            let owner = self.owners().find_map(|owner| self.foreign_owner(owner));
             rows[0].kind = LogRowKind::Own;
             rows[0].note = owner.map_or("on its disk".into(), |owner| {
                 format!("data of {owner} on its disk")
@@ -159,7 +168,7 @@ impl Files {
             Ok(owner) => {
                 let foreign = |of| BarView::foreign(last, "snapshot", of);
                 return self
-                    .stranger(*owner)
+                    .foreign_owner(*owner)
                     .map_or(BarView::snapshot(last), foreign);
             }
         };
@@ -173,25 +182,32 @@ impl Files {
 
     /// Returns bars for the newest foreign snapshot, and for the foreign log after it.
     pub(crate) fn foreign_bars(&self) -> Vec<BarView> {
-        let snapshot = self.snapshots.iter().find(|one| self.is_foreign(one));
-        let covered = snapshot.map_or(0, |one| one.covers.index.0);
-        let stranger = |one: &SegmentFound| self.stranger(one.owner?);
-        let theirs = self.segments.iter().filter(|one| stranger(one).is_some());
+        let snapshot = self
+            .snapshots
+            .iter()
+            .find(|snapshot| self.is_foreign(snapshot));
+        let covered = snapshot.map_or(0, |snapshot| snapshot.covers.index.0);
+        let foreign_owner = |segment: &SegmentFound| self.foreign_owner(segment.owner?);
+        let theirs = self
+            .segments
+            .iter()
+            .filter(|segment| foreign_owner(segment).is_some());
         let log = within(&log_of(theirs), covered + 1, u64::MAX);
-        let log = self.segments.iter().find_map(stranger).and_then(|owner| {
-            let Some((first, last)) = log.first().zip(log.last()) else {
-                return snapshot
-                    .is_none()
-                    .then(|| BarView::file(format!("log of {owner}")));
-            };
-            Some(BarView {
+
+        let mut bars = Vec::from_iter(snapshot.map(|snapshot| self.bar(snapshot)));
+        let Some(owner) = self.segments.iter().find_map(foreign_owner) else {
+            return bars;
+        };
+        if let Some((first, last)) = log.first().zip(log.last()) {
+            bars.push(BarView {
                 first: first.first,
                 is_snapshot: false,
                 ..BarView::foreign(Index(last.last), "log", owner)
-            })
-        });
-        let snapshot = snapshot.map(|one| self.bar(one));
-        snapshot.into_iter().chain(log).collect()
+            });
+        } else if snapshot.is_none() {
+            bars.push(BarView::file(format!("log of {owner}")));
+        }
+        bars
     }
 
     /// Returns the entries in the server's own segments, including those that a snapshot covers.
@@ -201,13 +217,16 @@ impl Files {
 
     fn own_segments(&self) -> impl Iterator<Item = &SegmentFound> {
         let segments = self.segments.iter();
-        segments.filter(|one| one.owner.is_none_or(|owner| self.is_own(owner)))
+        segments.filter(|segment| segment.owner.is_none_or(|owner| self.is_own(owner)))
     }
 
     /// Returns the last index of the log as it was before the record at an offset of a file.
     pub(crate) fn last_before(&self, file: &str, offset: u64) -> u64 {
         let mut last = 0;
-        for segment in self.own_segments().take_while(|one| *one.file <= *file) {
+        for segment in self
+            .own_segments()
+            .take_while(|segment| *segment.file <= *file)
+        {
             last = segment.follows.unwrap_or(last);
             for (at, change) in &segment.changes {
                 if let Change::Entries(entries) = change
@@ -245,8 +264,12 @@ fn log_of<'a>(segments: impl Iterator<Item = &'a SegmentFound>) -> Vec<EntriesVi
     }
 
     if matches!(ending, Ending::Torn { .. }) {
-        let next = (last + 1, last + 1);
-        log.push(EntriesView::new(next, 0, EntriesLook::Unreadable));
+        log.push(EntriesView::new(
+            last + 1,
+            last + 1,
+            0,
+            EntriesLook::Unreadable,
+        ));
     }
     log
 }
@@ -256,7 +279,7 @@ fn continue_after(log: &mut Vec<EntriesView>, index: u64) {
     match log.last().map(|last| last.last) {
         Some(last) if last > index => *log = within(log, 0, index),
         Some(last) if last < index => {
-            let lacking = EntriesView::new((last + 1, index), 0, EntriesLook::Missing);
+            let lacking = EntriesView::new(last + 1, index, 0, EntriesLook::Missing);
             push(log, lacking);
         }
         _ => {}
@@ -265,15 +288,19 @@ fn continue_after(log: &mut Vec<EntriesView>, index: u64) {
 
 /// Describes the server's own row: `44 on its disk, the last write half done`
 fn own_note(row: &LogRow) -> String {
-    let of = |look| row.entries.iter().filter(move |one| one.look == look);
-    let stored = of(EntriesLook::Stored).map(|one| one.last);
+    let of = |look| {
+        row.entries
+            .iter()
+            .filter(move |entries| entries.look == look)
+    };
+    let stored = of(EntriesLook::Stored).map(|entries| entries.last);
     let last = stored.chain(row.bars.iter().map(|bar| bar.last)).max();
     let missing = of(EntriesLook::Missing).next();
     let parts = [
         Some(last.map_or("no entries on its disk".into(), |last| {
             format!("{last} on its disk")
         })),
-        missing.map(|one| format!("{} can't be read", range_text(one.first, one.last))),
+        missing.map(|entries| format!("{} can't be read", range_text(entries.first, entries.last))),
         of(EntriesLook::Unreadable)
             .next()
             .map(|_| "the last write is incomplete".into()),
@@ -307,9 +334,11 @@ impl SegmentFound {
             // After damage, the next intact record may begin at any byte.
             let found = Record::decode(&bytes[offset..end]).ok();
             let change = match &found {
-                Some((Record::Entry(entry), _)) => (1..MAX_INDEX)
-                    .contains(&entry.position.index.0)
-                    .then(|| Change::Entries(EntriesView::stored(entry.position))),
+                Some((Record::Entry(entry), _))
+                    if (1..MAX_INDEX).contains(&entry.position.index.0) =>
+                {
+                    Some(Change::Entries(EntriesView::stored(entry.position)))
+                }
                 Some((Record::Reset(_), _)) => Some(Change::Reset),
                 _ => None,
             };

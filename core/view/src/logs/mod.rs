@@ -1,5 +1,5 @@
-//! Builds the log strip: the page's drawing of each server's log and snapshots, in rows along one
-//! axis of indexes.
+//! Builds the log strip: the playground's drawing of each server's log and snapshots, in rows along
+//! one axis of indexes.
 //!
 //! `running.rs` makes the rows from a server's memory, and `files.rs` from a disk. `entries.rs`
 //! groups entries that look alike.
@@ -23,15 +23,15 @@ use flotilla_types::{ClusterId, Incarnation, Index, NodeId, SmallMap};
 pub(crate) struct Logs {
     /// The rows of servers that are down, keyed by the cluster and the number of changes to the
     /// disk.
-    disks: SmallMap<NodeId, Kept<(ClusterId, u64), Vec<LogRow>>>,
+    disks: SmallMap<NodeId, Cached<(ClusterId, u64), Vec<LogRow>>>,
     /// Each server's latest recovery, keyed by the step in which it started.
-    recoveries: SmallMap<NodeId, Kept<u64, Option<Recovery>>>,
+    recoveries: SmallMap<NodeId, Cached<u64, Option<Recovery>>>,
 }
 
-type Kept<K, V> = Option<(K, V)>;
+type Cached<K, V> = Option<(K, V)>;
 
 /// Returns the cached value, and recomputes it first if its key has changed.
-fn kept<K: PartialEq, V>(slot: &mut Kept<K, V>, key: K, make: impl FnOnce() -> V) -> &V {
+fn cached<K: PartialEq, V>(slot: &mut Cached<K, V>, key: K, make: impl FnOnce() -> V) -> &V {
     slot.take_if(|(known, _)| *known != key);
     &slot.get_or_insert_with(|| (key, make())).1
 }
@@ -50,7 +50,7 @@ impl Logs {
     pub(crate) fn recovery(&mut self, node: &Node) -> Option<&Recovery> {
         let start = node.last_start()?;
         let slot = self.recoveries.get_or_default(node.id());
-        kept(slot, start.step, || Recovery::of(start)).as_ref()
+        cached(slot, start.step, || Recovery::of(start)).as_ref()
     }
 
     fn server(&mut self, world: &World, node: &Node) -> ServerLog {
@@ -58,15 +58,17 @@ impl Logs {
             Some(replica) => running::rows(world, node, replica),
             None => self.on_disk(world, node).clone(),
         };
+
         // Turn `44 on its disk` into `at least 44 on its disk` for a recorded server that is down:
         // its disk may have finished a write that the recording lacks.
-        if let Some(own) = rows
-            .first_mut()
-            .filter(|_| world.is_replay() && node.replica().is_none())
-            && own.note.starts_with(|it: char| it.is_ascii_digit())
+        if world.is_replay()
+            && node.replica().is_none()
+            && let Some(own) = rows.first_mut()
+            && own.note.starts_with(|letter: char| letter.is_ascii_digit())
         {
             own.note.insert_str(0, "at least ");
         }
+
         let recovery = self.recovery(node);
         // A recovery in an earlier cluster says nothing about this one.
         let recovery = recovery.filter(|recovery| recovery.cluster() == world.cluster());
@@ -90,7 +92,7 @@ impl Logs {
             Files::read(device.disk(), identity).rows(used)
         };
         let slot = self.disks.get_or_default(node.id());
-        kept(slot, (world.cluster(), device.changes()), read)
+        cached(slot, (world.cluster(), device.changes()), read)
     }
 }
 

@@ -1,5 +1,5 @@
-//! Turns a running server's log, incoming snapshot and cache into rows for the page's drawing of
-//! logs.
+//! Turns a running server's log, incoming snapshot and cache into rows for the playground's drawing
+//! of logs.
 
 use super::entries::{push, range_text};
 use super::short_name;
@@ -34,10 +34,8 @@ pub(super) fn rows(world: &World, node: &Node, replica: &Replica) -> Vec<LogRow>
     own.note = note(&own, raft, reference);
 
     if skipped > Index::ZERO {
-        (own.note, own.tone) = (
-            format!("{} stored, none applied", stored_last(raft)),
-            Tone::Bad,
-        );
+        own.note = format!("{} stored, none applied", stored_last(raft));
+        own.tone = Tone::Bad;
     }
     if foreign.is_none() && (applied > commit || commit.since(applied) >= FAR_BEHIND) {
         own.applied = Some(applied.0);
@@ -66,13 +64,17 @@ fn reference(world: &World) -> Option<&Raft> {
     running.map(Replica::raft).max_by_key(rank)
 }
 
-/// Returns a row for the cache while it still holds another cluster's snapshot, which an injected bug
-/// has trusted.
+/// Returns a row for the cache while it still holds another cluster's snapshot, which an injected
+/// bug has trusted.
 fn foreign_cache(world: &World, node: &Node, replica: &Replica) -> Option<LogRow> {
     let start = node.last_start()?;
     let (covers, cluster) = start.trusted?;
     let owner = format!("cluster {}", short_name(cluster));
-    (cluster != start.identity.cluster && replica.applied() == covers).then(|| LogRow {
+    if cluster == start.identity.cluster || replica.applied() != covers {
+        return None;
+    }
+
+    Some(LogRow {
         kind: LogRowKind::Cache,
         bars: vec![BarView::foreign(covers.index, "snapshot", owner)],
         applied: Some(covers.index.0),
@@ -103,8 +105,12 @@ fn entries(raft: &Raft, reference: &Log, skipped: Index) -> Vec<EntriesView> {
     let mut last = log.last().index;
     while let Some(begin) = log.first_of_term_at(last) {
         if newest_first.len() == MAX_TERMS {
-            let older = (log.first().0, last.0);
-            newest_first.push(EntriesView::new(older, 0, EntriesLook::Stored));
+            newest_first.push(EntriesView::new(
+                log.first().0,
+                last.0,
+                0,
+                EntriesLook::Stored,
+            ));
             break;
         }
         let theirs = reference.first_of_term_at(last);
@@ -120,14 +126,14 @@ fn entries(raft: &Raft, reference: &Log, skipped: Index) -> Vec<EntriesView> {
         };
         newest_first.push(EntriesView {
             differs: theirs.is_some_and(|theirs| theirs.term != begin.term),
-            ..EntriesView::new((first.0, last.0), begin.term.0, look)
+            ..EntriesView::new(first.0, last.0, begin.term.0, look)
         });
         last = first.prev().unwrap_or_default();
     }
 
     let mut list = Vec::new();
-    for one in newest_first.into_iter().rev() {
-        push(&mut list, one);
+    for entries in newest_first.into_iter().rev() {
+        push(&mut list, entries);
     }
     list
 }
@@ -146,9 +152,9 @@ fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
     }
 
     let open = super::entries::within(&row.entries, commit + 1, last);
-    let differing = || open.iter().filter(|one| one.differs);
+    let differing = || open.iter().filter(|entries| entries.differs);
     let are_wrong = match differing().next() {
-        Some(first) if differing().all(|one| one.term == first.term) => {
+        Some(first) if differing().all(|entries| entries.term == first.term) => {
             format!("from term {}", first.term)
         }
         _ => "from other terms".into(),
@@ -156,7 +162,9 @@ fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
     // Unstored entries are sought in the whole row, not only in `open`, because a follower may
     // learn of a commit before it has stored the entry.
     let agreeing = |list: &[EntriesView], look| {
-        let those = list.iter().filter(|one| !one.differs && one.look == look);
+        let those = list
+            .iter()
+            .filter(|entries| !entries.differs && entries.look == look);
         those.copied().collect()
     };
     let part = |those: Vec<EntriesView>, are: &str| {

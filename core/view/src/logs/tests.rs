@@ -20,12 +20,17 @@ pub(crate) fn drawn(row: &LogRow) -> String {
             bar.look, bar.label
         )
     });
-    let entries = row.entries.iter().map(|one| {
-        let first = one.first;
-        let last = one.last;
-        let differs = sign(one.differs);
-        format!("({:?} {first}-{last} t{}){differs}", one.look, one.term)
+
+    let entries = row.entries.iter().map(|entries| {
+        let first = entries.first;
+        let last = entries.last;
+        let differs = sign(entries.differs);
+        format!(
+            "({:?} {first}-{last} t{}){differs}",
+            entries.look, entries.term
+        )
     });
+
     let commit = row.commit.map(|commit| format!("|{commit}"));
     let applied = row.applied.map(|applied| format!("^{applied}"));
     let parts: Vec<String> = bars.chain(entries).chain(commit).chain(applied).collect();
@@ -89,11 +94,13 @@ fn a_bar_ends_where_the_snapshot_ends_and_stays_after_a_crash() {
         Own: [Intact 1-12 snapshot to 12] (Stored 9-14 t1) |14 Plain "14 committed"
     "#]]
     .assert_eq(&rows(&mut session, 3));
+
     session.run_until(Instant(3_050_000), u64::MAX);
     expect![[r#"
         Own: [Intact 1-12 snapshot to 12] (Stored 13-14 t1) Plain "14 on its disk"
     "#]]
     .assert_eq(&rows(&mut session, 3));
+
     session.run_until(Instant(3_200_000), u64::MAX);
     expect![[r#"
         Own: [Intact 1-12 snapshot to 12] (Stored 13-14 t1) (Unreadable 15-15 t0) Plain "14 on its disk, the last write is incomplete"
@@ -104,6 +111,7 @@ fn a_bar_ends_where_the_snapshot_ends_and_stays_after_a_crash() {
 fn a_snapshot_in_transfer_fills_up_above_the_log() {
     let text = include_str!("../../../../tests/scenarios/snapshot-in-pieces.toml");
     let mut session = Session::parse(text).expect("a scenario");
+
     let mut seen: Vec<String> = Vec::new();
     while seen.len() < 2 {
         assert!(session.step_forward() && session.frame().time < END.0);
@@ -113,6 +121,7 @@ fn a_snapshot_in_transfer_fills_up_above_the_log() {
             .find(|rows| !seen.contains(rows));
         seen.extend(new);
     }
+
     expect![[r#"
         Own: [Intact 1-107 snapshot to 107 15%] Plain "15% of the snapshot has arrived"
         Log: (Stored 1-62 t1) |62 Plain "n2 no longer has entry 63"
@@ -253,6 +262,7 @@ fn a_server_whose_vote_is_on_hold_waits_for_a_leader_and_then_gets_what_it_lacks
     let text = include_str!("../../../../tests/scenarios/log-lost.toml");
     let mut session = Session::parse(text).expect("a scenario");
     session.run_until_stop(END, AT_RECOVERY, u64::MAX);
+
     let mut captions: Vec<String> = Vec::new();
     loop {
         let mut steps = recovery(&mut session).expect("it runs");
@@ -263,6 +273,7 @@ fn a_server_whose_vote_is_on_hold_waits_for_a_leader_and_then_gets_what_it_lacks
         assert!(session.step_forward() && session.frame().time < END.0);
     }
     captions.dedup();
+
     expect![[r#"
         n3 waits for a leader.
         n3 waits to hear from n2.

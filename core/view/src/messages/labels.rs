@@ -1,7 +1,7 @@
 //! The labels of messages in flight: a few words, with the numbers that decide what the receiver
 //! does.
 //!
-//! Where room is short, the page shows a label only up to its first question mark or comma.
+//! Where room is short, the playground shows a label only up to its first question mark or comma.
 
 use crate::explain::cache::{found_text, told_answer};
 use crate::explain::ends_at;

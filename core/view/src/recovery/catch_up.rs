@@ -39,8 +39,8 @@ pub(super) fn phase(world: &World, replica: &Replica, recovery: &Recovery) -> Re
     }
 }
 
-/// Returns the caption and the text for a server that has caught up. `trusted` means that a known
-/// bug has used a snapshot without checking it.
+/// Returns the caption and the text for a server that has caught up. `trusted` means that an
+/// injected bug has used a snapshot without checking it.
 fn done(replica: &Replica, was_on_hold: bool, trusted: bool) -> (String, String) {
     let node = replica.id();
     let commit = replica.raft().commit();
@@ -82,6 +82,7 @@ fn on_the_way(world: &World, replica: &Replica) -> (String, String) {
         };
         return (format!("{node} waits for a leader."), text.into());
     };
+
     let from = leader.id();
     let last = leader.raft().log().last().index;
     let caption = match replica.raft().leader() {

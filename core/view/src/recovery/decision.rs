@@ -26,7 +26,8 @@ fn phase(caption: String, text: Vec<String>, rows: Vec<LogRow>) -> RecoveryPhase
 pub(super) fn refused(node: NodeId, error: &RecoveryError, marked: &[LogRow]) -> RecoveryPhase {
     let mut rows = marked.to_vec();
     for row in rows.iter_mut().filter(|row| row.tone != Tone::Plain) {
-        (row.note, row.tone) = ("start refused; nothing changed".into(), Tone::Bad);
+        row.note = "start refused; nothing changed".into();
+        row.tone = Tone::Bad;
     }
     let text = vec![
         "It uses nothing, and changes nothing.".into(),
@@ -61,8 +62,9 @@ pub(super) fn started(
     }
 
     let on_hold = recovered.completeness != Completeness::Complete;
-    if let ([(_, AsideReason::SnapshotUnnamed)], [row], false) =
-        (&aside[..], &mut aside_rows[..], on_hold)
+    if !on_hold
+        && let [(_, AsideReason::SnapshotUnnamed)] = &aside[..]
+        && let [row] = &mut aside_rows[..]
         && let [bar] = &mut row.bars[..]
         && bar.last > covered(recovered).0
     {
@@ -88,18 +90,23 @@ pub(super) fn started(
         (_, true, false) => format!("{node} continues with what is intact. Its vote still counts."),
     };
 
-    let decided = [
-        Some(kept.map_or("It starts with an empty log.".into(), |kept| {
-            format!("It keeps {kept}.")
-        })),
-        (!aside.is_empty()).then(|| format!("It sets aside {amount}.")),
-        on_hold.then(|| "It may have lost data, so its vote is on hold.".into()),
-    ];
-    let decided = decided.into_iter().flatten().collect::<Vec<_>>().join(" ");
+    let mut decided = match kept {
+        Some(kept) => format!("It keeps {kept}."),
+        None => "It starts with an empty log.".into(),
+    };
+    if !aside.is_empty() {
+        decided += &format!(" It sets aside {amount}.");
+    }
+    if on_hold {
+        decided += " It may have lost data, so its vote is on hold.";
+    }
+
+    let mut text = vec![decided];
     // Add the explanation of the gravest case, except for another cluster's data, where it would
     // only repeat the text above.
-    let why = (gravest != Case::OtherCluster).then(|| gravest.row().explanation.into());
-    let text = [decided].into_iter().chain(why).collect();
+    if gravest != Case::OtherCluster {
+        text.push(gravest.row().explanation.into());
+    }
     let rows = [vec![own], aside_rows.clone()].concat();
     (phase(caption, text, rows), aside_rows)
 }
@@ -107,13 +114,15 @@ pub(super) fn started(
 /// Describes a start in which an injected bug trusts a snapshot without checking it.
 pub(super) fn trusted(
     recovered: &Recovered,
-    (covers, cluster): (Position, ClusterId),
+    covers: Position,
+    cluster: ClusterId,
 ) -> RecoveryPhase {
     let node = recovered.identity.node;
     let last = covers.index;
     let mut rows = vec![own_row(recovered)];
     let consequence = if cluster == recovered.identity.cluster {
-        (rows[0].note, rows[0].tone) = ("may vote, as if nothing were missing".into(), Tone::Bad);
+        rows[0].note = "may vote, as if nothing were missing".into();
+        rows[0].tone = Tone::Bad;
         "It may vote at once, although it may have lost entries that it had acknowledged.".into()
     } else {
         skip_to(&mut rows[0], last.min(recovered.commit));
@@ -205,13 +214,16 @@ fn aside_rows(files: &Files, aside: &[(&str, &AsideReason)], recovered: &Recover
     let log = files.log();
     // Show at most one of the server's own snapshots. If log entries are shown too, skip intact
     // snapshots that cover no more than the one in use.
-    let mut snapshots = files.snapshots.iter().filter(|one| !files.is_foreign(one));
-    let snapshot = snapshots.find(|one| {
-        log.is_empty() || one.content.is_err() || one.covers.index > covered(recovered)
+    let mut snapshots = files
+        .snapshots
+        .iter()
+        .filter(|snapshot| !files.is_foreign(snapshot));
+    let snapshot = snapshots.find(|snapshot| {
+        log.is_empty() || snapshot.content.is_err() || snapshot.covers.index > covered(recovered)
     });
     let bars = [
         files.foreign_bars(),
-        Vec::from_iter(snapshot.map(|one| files.bar(one))),
+        Vec::from_iter(snapshot.map(|snapshot| files.bar(snapshot))),
     ];
     let parts = bars
         .map(|bars| (bars, Vec::new()))

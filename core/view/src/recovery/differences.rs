@@ -133,8 +133,8 @@ impl Comparison<'_> {
     /// segment.
     fn incarnation_of(&self, segment: Option<&str>) -> String {
         let segments = self.files.segments.iter().rev();
-        let mut those = segments.filter(|one| segment.is_none_or(|file| one.file == file));
-        let owner = those.find_map(|one| one.owner);
+        let mut those = segments.filter(|found| segment.is_none_or(|file| found.file == file));
+        let owner = those.find_map(|found| found.owner);
         owner.map_or("unknown".into(), |owner| owner.incarnation.to_string())
     }
 
@@ -207,11 +207,16 @@ impl Comparison<'_> {
     }
 
     fn of_file(&self, name: &str, why: &AsideReason) -> Option<(String, Compared<'static>, Place)> {
-        let snapshot = self.files.snapshots.iter().find(|one| one.file == name);
-        let bar = snapshot.map(|one| Place::Bar(self.files.bar(one)));
+        let snapshot = self
+            .files
+            .snapshots
+            .iter()
+            .find(|snapshot| snapshot.file == name);
+        let bar = snapshot.map(|snapshot| Place::Bar(self.files.bar(snapshot)));
         let bar = bar.unwrap_or_else(|| file(name.into()));
-        let last = snapshot.map_or(0, |one| one.covers.index.0);
-        let it = format!("its snapshot to {last}");
+        let last = snapshot.map_or(0, |snapshot| snapshot.covers.index.0);
+        let subject = format!("its snapshot to {last}");
+
         Some(match why {
             AsideReason::ObsoleteNote => (
                 "a note is about an earlier incarnation".into(),
@@ -230,7 +235,7 @@ impl Comparison<'_> {
                 file("files of an earlier log".into()),
             ),
             AsideReason::SnapshotUnnamed => (
-                format!("its log doesn't name {it}"),
+                format!("its log doesn't name {subject}"),
                 (
                     "snapshot",
                     format!("{last}, not named"),
@@ -239,7 +244,7 @@ impl Comparison<'_> {
                 bar,
             ),
             AsideReason::SnapshotUnfinished => (
-                format!("{it} is unfinished"),
+                format!("{subject} is unfinished"),
                 ("snapshot", format!("{last}, unfinished"), "finished".into()),
                 bar,
             ),
@@ -263,7 +268,7 @@ impl Comparison<'_> {
                     }
                     _ => ("checksums", "wrong".into(), "right".into()),
                 };
-                (format!("{it} is damaged"), compared, bar)
+                (format!("{subject} is damaged"), compared, bar)
             }
             AsideReason::OtherCluster
             | AsideReason::Stray
@@ -300,7 +305,7 @@ impl Comparison<'_> {
             } => {
                 let last = self.files.last_before(name, *offset);
                 let (phrase, compared, place) = damage(last, *offset, *fault);
-                if covered {
+                if *covered {
                     let name = file_name(name);
                     (
                         format!("{name} is damaged"),
@@ -316,7 +321,11 @@ impl Comparison<'_> {
                 covered: false,
             } => {
                 let last = self.files.last_before(name, 0);
-                let next = self.files.segments.iter().find(|one| one.file > *name);
+                let next = self
+                    .files
+                    .segments
+                    .iter()
+                    .find(|segment| segment.file > *name);
                 let had = next.and_then(|next| next.follows).filter(|had| *had > last);
                 let name = file_name(name);
                 (
@@ -340,6 +349,7 @@ fn damage(last: u64, offset: u64, fault: Fault) -> (String, Compared<'static>, P
         _ => format!("its log is damaged after entry {last}"),
     };
     let next = entry(last + 1);
+
     match fault {
         Fault::Record(_) => {
             let found = format!("wrong at byte {offset}");
@@ -408,14 +418,15 @@ fn of_indexes(finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
             Place::SnapshotAndEntry(*covers, held.index.0),
         ),
         Finding::Gap { covered, first } => {
-            let lacking = (covered.0 + 1, first.0.saturating_sub(1));
+            let gap_first = covered.0 + 1;
+            let gap_last = first.0.saturating_sub(1);
             (
                 format!(
                     "nothing usable covers entries {}",
-                    range_text(lacking.0, lacking.1)
+                    range_text(gap_first, gap_last)
                 ),
                 ("first entry", first.to_string(), covered.next().to_string()),
-                missing(lacking.0, lacking.1),
+                missing(gap_first, gap_last),
             )
         }
         Finding::CommitBeyondLog { commit, last } => (
@@ -438,7 +449,8 @@ impl Difference {
         // Find the index of the marked row. Row 0 is the server's own.
         let place = match &self.place {
             Place::Entries(range, lacking) => {
-                entries::mark(&mut rows[0].entries, *range, *lacking);
+                let (first, last) = *range;
+                entries::mark(&mut rows[0].entries, first, last, *lacking);
                 0
             }
             Place::Foreign => {
@@ -451,9 +463,9 @@ impl Difference {
                 let place = mark_bar(rows, &BarView::snapshot(covers.index));
                 rows[place].note = format!("its last entry is from term {}", covers.term);
                 let mut log = files.log();
-                log.retain(|one| one.look == EntriesLook::Stored);
+                log.retain(|entries| entries.look == EntriesLook::Stored);
                 if *index > 0 {
-                    entries::mark(&mut log, (*index, *index), EntriesLook::Missing);
+                    entries::mark(&mut log, *index, *index, EntriesLook::Missing);
                 }
                 rows[0].entries.clear();
                 rows.push(LogRow {
@@ -467,16 +479,17 @@ impl Difference {
 
         // Keep the note of a row that is already marked: differences are marked gravest first.
         if rows[place].tone == Tone::Plain {
-            (rows[place].note, rows[place].tone) = (self.phrase.clone(), tone);
+            rows[place].note = self.phrase.clone();
+            rows[place].tone = tone;
         }
     }
 }
 
 /// Marks a bar as different, and adds it first if no row has it. Returns the index of its row.
 fn mark_bar(rows: &mut Vec<LogRow>, wanted: &BarView) -> usize {
-    let is_it = |bar: &BarView| (&bar.label, bar.last) == (&wanted.label, wanted.last);
+    let is_wanted = |bar: &BarView| (&bar.label, bar.last) == (&wanted.label, wanted.last);
     let is_empty = |row: &LogRow| row.bars.is_empty() && row.entries.is_empty();
-    let known = rows.iter().position(|row| row.bars.iter().any(is_it));
+    let known = rows.iter().position(|row| row.bars.iter().any(is_wanted));
     let place = known.or(rows.iter().position(is_empty)).unwrap_or_else(|| {
         rows.push(LogRow {
             kind: LogRowKind::Disk,
@@ -486,7 +499,7 @@ fn mark_bar(rows: &mut Vec<LogRow>, wanted: &BarView) -> usize {
     });
     let bars = &mut rows[place].bars;
     bars.extend(known.is_none().then(|| wanted.clone()));
-    for bar in bars.iter_mut().filter(|bar| is_it(bar)) {
+    for bar in bars.iter_mut().filter(|bar| is_wanted(bar)) {
         bar.differs = true;
     }
     place

@@ -48,8 +48,8 @@ struct Found {
     identity: Identity,
     /// The most serious outcome among the findings.
     outcome: Outcome,
-    /// Whether the injected bug `RecoveryIgnoresIdentity` has used a snapshot unchecked. `None` if it
-    /// has not, and would make no difference here.
+    /// Whether the injected bug `RecoveryIgnoresIdentity` has used a snapshot unchecked. `None` if
+    /// it has not, and would make no difference here.
     trusted: Option<bool>,
     case: DecisionView,
     /// The first three phases: read, compare, decide.
@@ -60,18 +60,22 @@ struct Found {
 /// Returns the step's most serious recovery event, if the recovery sets files aside, puts the vote
 /// on hold or refuses to start.
 pub(crate) fn key_event(step: &Step) -> Option<&SimEvent> {
-    let gravity = |event: &SimEvent| match &event.kind {
+    let is_severe = |event: &&SimEvent| severity(event) >= Some(Outcome::SetAside);
+    // `max_by_key` returns the last maximum, so reverse the events to get the first.
+    let events = step.events.iter().filter(is_severe).rev();
+    events.max_by_key(|event| severity(event))
+}
+
+/// Returns the outcome that an event of recovery leads to, or `None` for other events.
+fn severity(event: &SimEvent) -> Option<Outcome> {
+    match &event.kind {
         SimEventKind::Replica(Event::Recovery(finding)) => Some(finding.case().outcome()),
         SimEventKind::Replica(Event::ForeignSnapshotTrusted { .. }) => Some(Outcome::VoteOnHold),
         SimEventKind::StartFailed {
             error: StartError::Recovery(_),
         } => Some(Outcome::Refused),
         _ => None,
-    };
-    let grave = |event: &&SimEvent| gravity(event) >= Some(Outcome::SetAside);
-    // `max_by_key` returns the last maximum, so reverse the events to get the first.
-    let events = step.events.iter().filter(grave).rev();
-    events.max_by_key(|event| gravity(event))
+    }
 }
 
 /// Returns the server whose recovery is a key event of this step; `world` is the state after it.
@@ -120,8 +124,11 @@ impl Recovery {
             Some(replica) => replica.quarantine().files().next().is_some(),
             None => !flotilla_storage::list_quarantine(node.device().disk(), &[]).is_empty(),
         };
-        let rows = self.found.set_aside.iter().filter(|_| kept);
-        rows.cloned().collect()
+        if kept {
+            self.found.set_aside.clone()
+        } else {
+            Vec::new()
+        }
     }
 
     /// Tells whether the server has caught up, or never will with this start.
@@ -130,7 +137,7 @@ impl Recovery {
         replica.is_none_or(|replica| catch_up::is_done(replica, self.target))
     }
 
-    /// Returns the recovery for the page, or `None` once the server has crashed again.
+    /// Returns the recovery for the playground, or `None` once the server has crashed again.
     pub(crate) fn view(&self, world: &World, node: &Node) -> Option<RecoveryView> {
         let mut phases = self.found.phases.to_vec();
         if self.found.outcome != Outcome::Refused {
@@ -162,7 +169,7 @@ impl Found {
                 .report
                 .steps
                 .iter()
-                .map(|one| one.case().outcome())
+                .map(|finding| finding.case().outcome())
                 .max()?,
             Err(_) => Outcome::Refused,
         };
@@ -186,19 +193,24 @@ impl Found {
                 Vec::new(),
             ),
             (Ok(recovered), None) => decision::started(disk, &files, recovered, gravest.case),
-            (Ok(recovered), Some(trusted)) => {
+            (Ok(recovered), Some((covers, cluster))) => {
                 for row in compare.rows.iter_mut().filter(|row| row.tone == Tone::Warn) {
-                    (row.note, row.tone) = (format!("not noticed: {}", row.note), Tone::Bad);
+                    row.note = format!("not noticed: {}", row.note);
+                    row.tone = Tone::Bad;
                 }
                 compare.text = vec!["Without the bug, it would have found this.".into()];
                 compare.title = "Compare: the bug skips this".into();
                 compare.caption =
                     format!("{} doesn't notice that {}.", identity.node, gravest.phrase);
-                (decision::trusted(recovered, trusted), Vec::new())
+                (decision::trusted(recovered, covers, cluster), Vec::new())
             }
         };
 
-        let can_trust = result.is_ok() && files.snapshots.iter().any(|one| one.content.is_ok());
+        let can_trust = result.is_ok()
+            && files
+                .snapshots
+                .iter()
+                .any(|snapshot| snapshot.content.is_ok());
         let case = deciding_rule(identity, &result, gravest);
         Some(Found {
             case: match trusted {
@@ -207,9 +219,13 @@ impl Found {
             },
             identity,
             outcome,
-            // The injected bug matters where a check would have held the vote or found foreign data.
-            trusted: (trusted.is_some() || can_trust && matters_to_trust(&differences))
-                .then_some(trusted.is_some()),
+            // The injected bug matters where a check would have held the vote or found foreign
+            // data.
+            trusted: match trusted {
+                Some(_) => Some(true),
+                None if can_trust && matters_to_trust(&differences) => Some(false),
+                None => None,
+            },
             phases: [read, compare, decide],
             set_aside,
         })
@@ -217,7 +233,7 @@ impl Found {
 }
 
 fn matters_to_trust(differences: &[Difference]) -> bool {
-    let mut cases = differences.iter().map(|one| one.case);
+    let mut cases = differences.iter().map(|difference| difference.case);
     cases.any(|case| case.outcome() == Outcome::VoteOnHold || case == Case::SnapshotForeign)
 }
 
@@ -232,9 +248,25 @@ fn differences(
         Ok(recovered) => &recovered.report.steps,
         Err(error) => return vec![comparison.refusal(error)],
     };
-    let has = |case| findings.iter().any(|one| one.case() == case);
-    // These follow from another finding, which says more.
-    let follows = |finding: &&Finding| match finding {
+
+    let mut all: Vec<Difference> = Vec::new();
+    for finding in findings
+        .iter()
+        .filter(|finding| !is_implied(finding, findings))
+    {
+        if all.iter().all(|known| known.case != finding.case()) {
+            all.extend(comparison.of(finding));
+        }
+    }
+    all.sort_by_key(|difference| Outcome::Refused as u64 - difference.case.outcome() as u64);
+    all.truncate(MAX_DIFFERENCES);
+    all
+}
+
+/// Tells whether a finding follows from another one, which says more.
+fn is_implied(finding: &Finding, findings: &[Finding]) -> bool {
+    let has = |case| findings.iter().any(|other| other.case() == case);
+    match finding {
         Finding::SetAside { why, .. } => match why {
             AsideReason::SnapshotUnnamed => has(Case::NewIncarnation),
             AsideReason::SnapshotForeign { .. } => has(Case::OtherCluster),
@@ -252,17 +284,7 @@ fn differences(
         .into_iter()
         .any(has),
         _ => false,
-    };
-
-    let mut all: Vec<Difference> = Vec::new();
-    for finding in findings.iter().filter(|one| !follows(one)) {
-        if all.iter().all(|known| known.case != finding.case()) {
-            all.extend(comparison.of(finding));
-        }
     }
-    all.sort_by_key(|one| Outcome::Refused as u64 - one.case.outcome() as u64);
-    all.truncate(MAX_DIFFERENCES);
-    all
 }
 
 fn read(node: NodeId, disk: &dyn Disk, files: &Files, rows: Vec<LogRow>) -> RecoveryPhase {
@@ -270,7 +292,7 @@ fn read(node: NodeId, disk: &dyn Disk, files: &Files, rows: Vec<LogRow>) -> Reco
     let segments = names
         .filter_map(|info| segment_sequence(&info.name))
         .count();
-    let snapshots = files.snapshots.iter().map(|one| one.covers.index);
+    let snapshots = files.snapshots.iter().map(|snapshot| snapshot.covers.index);
     let snapshots = match snapshots.len() {
         0 => "no snapshot".into(),
         1 => format!("a snapshot to entry {}", list(snapshots)),
@@ -315,7 +337,11 @@ fn compare(
         _ => files.is_intact(),
     };
     let agree = always.into_iter().filter(|(what, _)| {
-        has_data && is_known(what) && differences.iter().all(|one| one.compared.what != *what)
+        has_data
+            && is_known(what)
+            && differences
+                .iter()
+                .all(|difference| difference.compared.what != *what)
     });
     let agree = agree.map(|(what, value): (&str, String)| ComparedView {
         what: what.into(),
@@ -324,10 +350,13 @@ fn compare(
         differs: false,
     });
 
-    let foreign = files.snapshots.iter().find(|one| files.is_foreign(one));
-    let newest = foreign.filter(|_| gravest.compared.what == "cluster");
-    let why = match (gravest.case, newest) {
-        (Case::OtherCluster | Case::SnapshotForeign, Some(newest)) => {
+    let foreign = files
+        .snapshots
+        .iter()
+        .find(|snapshot| files.is_foreign(snapshot));
+    let is_about_cluster = gravest.compared.what == "cluster";
+    let why = match (gravest.case, foreign) {
+        (Case::OtherCluster | Case::SnapshotForeign, Some(newest)) if is_about_cluster => {
             let last = newest.covers.index;
             format!("Entry {last} of another cluster says nothing about the entries of this one.")
         }
@@ -337,7 +366,11 @@ fn compare(
         title: "Compare".into(),
         caption: format!("{} finds that {}.", identity.node, gravest.phrase),
         table: agree
-            .chain(differences.iter().map(|one| one.compared.clone()))
+            .chain(
+                differences
+                    .iter()
+                    .map(|difference| difference.compared.clone()),
+            )
             .collect(),
         text: vec![why],
         rows,
@@ -350,17 +383,21 @@ fn deciding_rule(
     result: &Result<Recovered, RecoveryError>,
     gravest: &Difference,
 ) -> DecisionView {
-    let findings = result.iter().flat_map(|it| &it.report.steps).collect();
+    let findings = result
+        .iter()
+        .flat_map(|recovered| &recovered.report.steps)
+        .collect();
     let start = Start { me, findings };
     let compared = match result {
         Ok(_) => start.case(gravest.case),
         Err(error) => start.refusal(error),
     };
     match compared {
-        // Leave out the injected bug, because the page's steps of a recovery already offer it.
-        Some(it) => DecisionView {
+        // Leave out the injected bug, because the playground's steps of a recovery already offer
+        // it.
+        Some(compared) => DecisionView {
             bug: None,
-            ..it.decision
+            ..compared.decision
         },
         None => of_case(gravest.case, gravest.phrase.clone()),
     }

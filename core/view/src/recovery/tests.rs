@@ -34,6 +34,7 @@ fn every_case_has_its_steps_with_its_own_numbers() {
         let of_case = disks.iter().filter(|(cases, _)| cases.contains(&row.case));
         assert!(of_case.count() > 0, "no disk reaches {}", row.id);
     }
+
     for (cases, disk) in &disks {
         let reached = match recover(&**disk, RESTARTED, &Config::default()) {
             Ok(recovered) => recovered.report.steps.iter().map(Finding::case).collect(),
@@ -43,12 +44,14 @@ fn every_case_has_its_steps_with_its_own_numbers() {
             cases.iter().all(|case| reached.contains(case)),
             "{cases:?}: {reached:?}"
         );
+
         let found = Found::on(&**disk, RESTARTED, None).expect("it is no ordinary start");
         let [read, compare, decide] = &found.phases;
         let marked = |phase: &RecoveryPhase| phase.rows.iter().any(|row| drawn(row).contains('!'));
         assert!(!marked(read) && marked(compare), "{cases:?}");
         assert!(compare.table.iter().any(|row| row.differs), "{cases:?}");
         assert_ne!(compare.rows, decide.rows, "{cases:?}");
+
         let names: Vec<String> = cases.iter().map(ToString::to_string).collect();
         all += &format!("== {}\n", names.join(", "));
         for phase in &found.phases {
@@ -65,6 +68,7 @@ fn every_case_has_its_steps_with_its_own_numbers() {
         }
         all += "\n";
     }
+
     expect_file!["tests/cases.txt"].assert_eq(&all);
 }
 
@@ -82,6 +86,6 @@ fn a_server_that_trusts_a_foreign_snapshot_skips_its_own_entries() {
         index: Index(1_119),
         ..Position::ZERO
     };
-    let phase = super::decision::trusted(&recovered, (covers, ClusterId(99)));
+    let phase = super::decision::trusted(&recovered, covers, ClusterId(99));
     expect![[r#"Own: [Intact 1-8 snapshot to 8] (Skipped 9-11 t2) (Stored 12-12 t2) |11 Bad "skips 9 to 11""#]].assert_eq(&drawn(&phase.rows[0]));
 }

@@ -110,51 +110,51 @@ pub struct FileCheck {
 /// The disk cannot be read.
 pub fn inspect(disk: &dyn Disk, verify: bool) -> Result<Inspection, DiskError> {
     let found = inspection::inspect(disk, verify)?;
-    let part = |it: inspection::Part| Part {
-        file: it.file,
-        bytes: it.bytes,
+    let part = |part: inspection::Part| Part {
+        file: part.file,
+        bytes: part.bytes,
     };
-    let told = |it: flotilla_storage::Explanation| Found {
-        caption: it.caption,
-        reason: it.reason,
+    let told = |explanation: flotilla_storage::Explanation| Found {
+        caption: explanation.caption,
+        reason: explanation.reason,
         rule: Some(Rule {
-            name: it.rule.name.into(),
-            source: it.rule.source.into(),
+            name: explanation.rule.name.into(),
+            source: explanation.rule.source.into(),
         }),
     };
-    let segment = |it: inspection::SegmentPart| SegmentPart {
-        file: it.file,
-        bytes: it.bytes,
-        valid: it.valid,
-        records: it.records,
-        first: it.first,
-        last: it.last,
+    let segment = |segment: inspection::SegmentPart| SegmentPart {
+        file: segment.file,
+        bytes: segment.bytes,
+        valid: segment.valid,
+        records: segment.records,
+        first: segment.first,
+        last: segment.last,
     };
-    let snapshot = |it: inspection::SnapshotPart| SnapshotPart {
-        file: it.file,
-        bytes: it.bytes,
-        covers: it.covers,
-        place: it.place,
+    let snapshot = |snapshot: inspection::SnapshotPart| SnapshotPart {
+        file: snapshot.file,
+        bytes: snapshot.bytes,
+        covers: snapshot.covers,
+        place: snapshot.place,
     };
-    let check = |it: inspection::FileCheck| FileCheck {
-        file: it.file,
-        finding: it.finding,
-        bad_byte: it.bad_byte,
-        damaged: it.damaged,
+    let check = |check: inspection::FileCheck| FileCheck {
+        file: check.file,
+        finding: check.finding,
+        bad_byte: check.bad_byte,
+        damaged: check.damaged,
     };
 
     Ok(Inspection {
-        owner: found.owner.map(|it| Owner {
-            node: it.node,
-            cluster: it.cluster,
-            incarnation: it.incarnation,
+        owner: found.owner.map(|owner| Owner {
+            node: owner.node,
+            cluster: owner.cluster,
+            incarnation: owner.incarnation,
         }),
-        recovery: found.recovery.map(|it| Recovery {
-            term: it.term,
-            vote: it.vote,
-            snapshot: it.snapshot,
-            commit: it.commit,
-            last: it.last,
+        recovery: found.recovery.map(|recovery| Recovery {
+            term: recovery.term,
+            vote: recovery.vote,
+            snapshot: recovery.snapshot,
+            commit: recovery.commit,
+            last: recovery.last,
         }),
         report: found.report.into_iter().map(told).collect(),
         segments: found.segments.into_iter().map(segment).collect(),

@@ -30,37 +30,37 @@ const CHARTS: [Chart; 10] = [
         name: "Term",
         unit: "",
         help: "It rises with every election",
-        value: |at| Some(at.state.term as f64),
+        value: |moment| Some(moment.state.term as f64),
     },
     Chart {
         id: "committed",
         name: "Committed entries",
         unit: "",
         help: "Up to this entry, the server knows that a majority has stored the log",
-        value: |at| Some(at.state.commit as f64),
+        value: |moment| Some(moment.state.commit as f64),
     },
     Chart {
         id: "requests",
         name: "Requests per second",
         unit: "",
         help: "Answers that reached their clients",
-        value: |at| ratio(at.recent.answers, at.seconds),
+        value: |moment| ratio(moment.recent.answers, moment.seconds),
     },
     Chart {
         id: "messages",
         name: "Messages per second",
         unit: "",
         help: "Sent to servers, clients and the model service",
-        value: |at| ratio(at.recent.sent, at.seconds),
+        value: |moment| ratio(moment.recent.sent, moment.seconds),
     },
     Chart {
         id: "hits",
         name: "Hit rate",
         unit: "%",
         help: "Share of reads that find their key",
-        value: |at| {
-            let reads = at.recent.hits + at.recent.misses;
-            ratio(100 * at.recent.hits, reads as f64)
+        value: |moment| {
+            let reads = moment.recent.hits + moment.recent.misses;
+            ratio(100 * moment.recent.hits, reads as f64)
         },
     },
     Chart {
@@ -68,35 +68,43 @@ const CHARTS: [Chart; 10] = [
         name: "Cache size",
         unit: "bytes",
         help: "All keys and values",
-        value: |at| Some(at.state.cache_bytes as f64),
+        value: |moment| Some(moment.state.cache_bytes as f64),
     },
     Chart {
         id: "answer",
         name: "Time to answer",
         unit: "ms",
         help: "From a client's request to the server's answer, for the slowest one",
-        value: |at| ratio(at.recent.waited, 1_000.0).filter(|_| at.recent.answers > 0),
+        value: |moment| match moment.recent.answers {
+            0 => None,
+            _ => ratio(moment.recent.waited, 1_000.0),
+        },
     },
     Chart {
         id: "waiting",
         name: "Not applied yet",
         unit: "",
         help: "Committed entries that the cache has not carried out",
-        value: |at| Some(at.state.commit.saturating_sub(at.state.applied) as f64),
+        value: |moment| Some(moment.state.commit.saturating_sub(moment.state.applied) as f64),
     },
     Chart {
         id: "writes",
         name: "Disk writes per second",
         unit: "",
         help: "Of the log, snapshots and the server's identity",
-        value: |at| ratio(at.recent.disk_writes, at.seconds),
+        value: |moment| ratio(moment.recent.disk_writes, moment.seconds),
     },
     Chart {
         id: "disk",
         name: "Disk time",
         unit: "ms",
         help: "From the start of a write until the disk has stored it, on average",
-        value: |at| ratio(at.recent.disk_time, 1_000.0 * at.recent.stored as f64),
+        value: |moment| {
+            ratio(
+                moment.recent.disk_time,
+                1_000.0 * moment.recent.stored as f64,
+            )
+        },
     },
 ];
 

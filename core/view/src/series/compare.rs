@@ -137,6 +137,7 @@ impl Server {
             (_, None) => "down",
             (_, Some(metrics)) => metrics.role.name(),
         };
+
         Server {
             id: node.id(),
             status,

@@ -28,12 +28,14 @@ fn charts_agree_with_the_comparison_of_servers() {
     let series = session(6_000_000).series();
     assert_eq!(series.until.len(), SPANS);
     assert_eq!(series.until[0], 25_000);
+
     let third = &chart(&series, "committed")[2];
     // An event at the very end of a span still belongs to it.
     for (at, commit) in series.until.iter().zip(third) {
         let down = (2_000_000..3_000_000).contains(at);
         assert_eq!(commit.is_none(), down, "{at}");
     }
+
     let session = session(6_000_000);
     let table = session.comparison();
     for place in 0..3 {
@@ -103,10 +105,12 @@ fn servers_are_compared_with_their_leader() {
     let mut session = session(1_500_000);
     let leader = session.comparison().leader.expect("it was elected");
     let follower = NodeId(leader % 3 + 1);
+
     session
         .carry_out(Action::Isolate { node: follower })
         .expect("possible");
     session.run_until(Instant(1_900_000), u64::MAX);
+
     let table = session.comparison();
     let leads = leader as usize - 1;
     let behind = follower.0 as usize - 1;
@@ -116,6 +120,7 @@ fn servers_are_compared_with_their_leader() {
     let number = |text: &str| text.parse::<i64>().expect("a number");
     assert_eq!((beside, none), (Some(number(&text) - number(&ahead)), None));
     assert!(number(&text) < number(&ahead));
+
     session
         .carry_out(Action::crash(follower))
         .expect("possible");
@@ -135,9 +140,11 @@ fn a_slow_disk_and_an_election_show_in_their_charts_and_as_faults() {
         let row = &chart(&series, id)[follower as usize - 1];
         row.last().copied().flatten().expect("it is measured")
     };
+
     let term = newest(&session, "term");
     let disk = newest(&session, "disk");
     assert!((0.1..20.0).contains(&disk), "{disk} ms");
+
     session
         .carry_out(Action::SlowDisk {
             node: NodeId(follower),
@@ -146,11 +153,13 @@ fn a_slow_disk_and_an_election_show_in_their_charts_and_as_faults() {
         .expect("possible");
     session.run_until(Instant(1_500_000), u64::MAX);
     assert!(newest(&session, "disk") > 5.0 * disk);
+
     session
         .carry_out(Action::crash(NodeId(leader)))
         .expect("possible");
     session.run_until(Instant(1_990_000), u64::MAX);
     assert!(newest(&session, "term") > term);
+
     let times =
         |session: &Session| Vec::from_iter(session.faults(9).iter().map(|fault| fault.time));
     assert_eq!(times(&session), [1_000_000, 1_500_000]);

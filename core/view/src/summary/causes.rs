@@ -17,7 +17,7 @@ use flotilla_sim::internal::Bandwidth;
 use flotilla_types::{Duration, NodeId};
 
 /// How many characters of an error a sentence quotes.
-const ERROR_LETTERS: usize = 120;
+const MAX_ERROR_CHARS: usize = 120;
 /// A cache counts as still full if it refused a write within this time before the end.
 const STILL_FULL: Duration = Duration::secs(1);
 
@@ -29,11 +29,11 @@ pub(super) fn names(servers: impl IntoIterator<Item = NodeId>) -> String {
     let mut all = ranked(
         servers
             .into_iter()
-            .map(|it| (it.0.into(), it.0 as usize))
+            .map(|node| (node.0.into(), node.0 as usize))
             .collect(),
     );
     all.dedup();
-    list(all.into_iter().map(|it| NodeId(it as u32)))
+    list(all.into_iter().map(|id| NodeId(id as u32)))
 }
 
 impl Incident {
@@ -70,7 +70,11 @@ impl Summary {
         let name = names(incident.servers());
         let all = names(incident.occurrences().flat_map(Incident::servers));
         let is_one = all == list(fault.server);
-        let who = if is_one && incident.occurrences().all(|it| it.fault.led) {
+        let who = if is_one
+            && incident
+                .occurrences()
+                .all(|occurrence| occurrence.fault.led)
+        {
             format!("The leader {all}")
         } else {
             all.clone()
@@ -80,11 +84,11 @@ impl Summary {
             .map(|until| rounded_span(until.since(fault.from)));
         let during = lasted
             .as_ref()
-            .map_or("Until the end".into(), |it| format!("For {it}"));
+            .map_or("Until the end".into(), |lasted| format!("For {lasted}"));
         let back = lasted
             .as_ref()
-            .map_or(format!("{name} did not start again."), |it| {
-                format!("{name} started again after {it}.")
+            .map_or(format!("{name} did not start again."), |lasted| {
+                format!("{name} started again after {lasted}.")
             });
 
         match fault.kind {
@@ -112,7 +116,7 @@ impl Summary {
                 format!("{during}, it had no contact with the others."),
             ),
             Kind::LongStep => self.long_step(fault, &name),
-            Kind::LargeCommand => self.large(incident),
+            Kind::LargeCommand => self.large_command_cause(incident),
             Kind::SlowDisk | Kind::HungDisk => {
                 let how = match (fault.kind, is_one) {
                     (Kind::HungDisk, _) => "hung",
@@ -121,7 +125,7 @@ impl Summary {
                 };
                 let disks = if is_one { "disk" } else { "disks" };
                 let title = format!("The {disks} of {} {how}", who.replace("The", "the"));
-                (title, self.syncs(incident, (&name, name == all), &during))
+                (title, self.syncs(incident, &name, name == all, &during))
             }
             Kind::SlowServer => (
                 format!("{who} was slow"),
@@ -130,7 +134,7 @@ impl Summary {
                     rounded_span(fault.longest)
                 ),
             ),
-            Kind::Condition(it) => it.words(&all, is_one, &during),
+            Kind::Condition(condition) => condition.words(&all, is_one, &during),
             Kind::NoWinner => (
                 "No server could win an election".into(),
                 format!(
@@ -139,7 +143,7 @@ impl Summary {
                 ),
             ),
             Kind::FullLink => {
-                let sender = list(fault.transfer.map(|it| it.sender));
+                let sender = list(fault.transfer.map(|transfer| transfer.sender));
                 let how = list(fault.transfer.map(carried));
                 let end = fault.until.map_or(" It is still full at the end.", |_| "");
                 (
@@ -150,32 +154,34 @@ impl Summary {
             Kind::CatchUp | Kind::Snapshot => self.catch_up(fault, &name, world),
             Kind::FullCache => {
                 let filling = fault.filling.iter();
-                let text = filling.map(|it| self.full_cache(incident, it)).collect();
+                let text = filling
+                    .map(|filling| self.full_cache(incident, filling))
+                    .collect();
                 ("The cache was full".into(), text)
             }
             Kind::Errors => self.errors(fault.suspects[0]),
             Kind::Election => match (fault.server, incident.election) {
                 (None, _) | (_, None) => ("The cluster had no leader yet".into(), String::new()),
-                (_, Some(it)) if it.is_handover() => {
-                    (format!("{who} handed over"), it.reason(&name))
+                (_, Some(election)) if election.is_transfer() => {
+                    (format!("{who} handed over"), election.reason(&name))
                 }
                 (Some(former), _) if !self.faults.was_recorded(former) => (
                     format!("{who} fell silent"),
                     format!("The recording lacks {name}, so it doesn't show why."),
                 ),
-                (_, Some(it)) => (
+                (_, Some(election)) => (
                     format!(
                         "{who} lost {}",
                         if is_one { "its term" } else { "their terms" }
                     ),
-                    it.reason(&name),
+                    election.reason(&name),
                 ),
             },
             Kind::Waits => {
                 if let Some(leader) = self
                     .faults
                     .leader_at(fault.from)
-                    .filter(|it| !self.faults.was_recorded(*it))
+                    .filter(|leader| !self.faults.was_recorded(*leader))
                 {
                     return (
                         format!("The leader {leader} was slow to answer"),
@@ -196,17 +202,13 @@ impl Summary {
     }
 
     /// Describes a slow or hung disk. The times are rounded as in the events of the syncs.
-    fn syncs(
-        &self,
-        incident: &Incident,
-        (name, is_in_title): (&str, bool),
-        during: &str,
-    ) -> String {
+    fn syncs(&self, incident: &Incident, name: &str, is_in_title: bool, during: &str) -> String {
         let fault = &incident.fault;
         let mut longest = span(fault.longest);
         if !is_in_title {
             longest += &format!(" on {name}");
         }
+
         let hung = span(fault.until.unwrap_or(self.now).since(fault.from));
         let what = match (fault.kind, fault.until, fault.end) {
             (Kind::SlowDisk, ..) if fault.count == 1 => format!("One sync took {longest}."),
@@ -222,8 +224,9 @@ impl Summary {
                 ended(end)
             ),
         };
+
         let out = &fault.cluster.out;
-        if !out.is_empty() && incident.servers().all(|it| fault.cluster.needs(&[it])) {
+        if !out.is_empty() && incident.servers().all(|node| fault.cluster.needs(&[node])) {
             format!("{what} Without {}, every write needed {name}.", list(out))
         } else {
             what
@@ -254,9 +257,13 @@ impl Summary {
         let is_limited =
             fault.kind == Kind::Snapshot && least >= Duration::secs(1) && 2 * least.0 >= length.0;
         let (how, why) = match fault.transfer {
-            Some(it) => (
+            Some(transfer) => (
                 " over a full link",
-                format!("The link from {} was full: {}. ", it.sender, carried(it)),
+                format!(
+                    "The link from {} was full: {}. ",
+                    transfer.sender,
+                    carried(transfer)
+                ),
             ),
             None if is_limited => (
                 "",
@@ -274,7 +281,7 @@ impl Summary {
         )
     }
 
-    fn large(&self, incident: &Incident) -> Cause {
+    fn large_command_cause(&self, incident: &Incident) -> Cause {
         let id = incident.fault.suspects[0];
         let command = &self.commands.all[id];
         let what = match self.command_name(id) {
@@ -293,20 +300,24 @@ impl Summary {
         let mut text = format!(
             "{} sent {}{}{}.",
             self.sender(id),
-            largest.map_or("", |_| "a transaction with "),
+            if largest.is_some() {
+                "a transaction with "
+            } else {
+                ""
+            },
             self.command(*largest.unwrap_or(&id)),
-            server.map_or(String::new(), |it| format!(" to {it}")),
+            server.map_or(String::new(), |server| format!(" to {server}")),
         );
-        if let Some(it) = incident
+        if let Some((transfer, receiver)) = incident
             .effects
             .iter()
-            .find_map(|it| it.transfer.zip(it.server))
+            .find_map(|effect| effect.transfer.zip(effect.server))
         {
             text += &format!(
                 " It filled the link from {} to {}: {}.",
-                it.0.sender,
-                it.1,
-                carried(it.0)
+                transfer.sender,
+                receiver,
+                carried(transfer)
             );
         }
 
@@ -329,7 +340,7 @@ impl Summary {
             name.unwrap_or("An invalid command".into()),
             reply_text(
                 &[b"-", command.code().unwrap_or_default()].concat(),
-                ERROR_LETTERS
+                MAX_ERROR_CHARS
             ),
         );
         (
@@ -345,27 +356,29 @@ impl Summary {
     /// Quotes a command's error. `reply_text` parses RESP, so the error gets its `-` back.
     pub(super) fn error(&self, id: usize) -> String {
         let error = self.commands.all[id].error().unwrap_or_default();
-        code(&reply_text(&[b"-", error].concat(), ERROR_LETTERS))
+        code(&reply_text(&[b"-", error].concat(), MAX_ERROR_CHARS))
     }
 
     fn full_cache(&self, incident: &Incident, filling: &Filling) -> String {
         let fault = &incident.fault;
-        let set = filling.limit_set.map_or(String::new(), |it| {
+        let set = filling.limit_set.map_or(String::new(), |change| {
             format!(
                 " That limit was set {} before{}.",
-                rounded_span(fault.from.since(it.time)),
-                self.by(it)
+                rounded_span(fault.from.since(change.time)),
+                self.changed_by(change)
             )
         });
         let limit = format!(
             "Its limit was {} ({}), and {} was its policy.{set}",
-            rounded_size(filling.limit.1),
-            code(filling.limit.0),
+            rounded_size(filling.limit_bytes),
+            code(filling.limit_name),
             code(filling.policy.name()),
         );
 
         let first = incident.own(Affected::Failed).next();
-        if let Some(id) = first.filter(|_| filling.had_room) {
+        if let Some(id) = first
+            && filling.had_room
+        {
             let held = rounded_size(filling.held);
             return format!(
                 "{} did not fit, although the cache held only {held}. {limit}",
@@ -383,35 +396,35 @@ impl Summary {
             }
             _ => "Nothing has made room by the end.".into(),
         };
-        format!("{limit} {} {end}", self.filler(filling))
+        format!("{limit} {} {end}", self.describe_writers(filling))
     }
 
     /// Names who made a change, such as ` by admin`. Returns an empty text if that is unknown.
-    fn by(&self, change: Change) -> String {
+    fn changed_by(&self, change: Change) -> String {
         let sender = change.command.map(|id| format!(" by {}", self.sender(id)));
         sender.unwrap_or_default()
     }
 
     /// Says who wrote the data that filled the cache.
-    fn filler(&self, filling: &Filling) -> String {
+    fn describe_writers(&self, filling: &Filling) -> String {
         let held = rounded_size(filling.held);
         match filling.writer {
             // Name a single writer only if it wrote at least a quarter.
-            Some(it) if 4 * it.bytes >= filling.held => {
-                let like = match it.commands {
+            Some(writer) if 4 * writer.bytes >= filling.held => {
+                let like = match writer.commands {
                     1 => String::new(),
                     count => format!("{} like ", counted(count, "command", "commands")),
                 };
                 format!(
                     "{} had written {}% of the {held} in the cache, with {like}{}.",
-                    self.sender(it.first),
-                    (100 * it.bytes + filling.held / 2) / filling.held.max(1),
-                    self.command(it.largest),
+                    self.sender(writer.first),
+                    (100 * writer.bytes + filling.held / 2) / filling.held.max(1),
+                    self.command(writer.largest),
                 )
             }
-            Some(it) if 2 * filling.explained >= filling.held => format!(
+            Some(writer) if 2 * filling.explained >= filling.held => format!(
                 "Many connections had written the {held} in the cache, with commands like {}.",
-                self.command(it.largest)
+                self.command(writer.largest)
             ),
             _ => format!("No known command had written most of the {held} in the cache."),
         }
@@ -422,7 +435,7 @@ impl Summary {
         Some(match filling.relief.as_ref()? {
             Relief::Command(id) => format!("{} made room", self.with_sender(*id)),
             Relief::Expiry => "keys expired".into(),
-            Relief::Setting(change, what) => format!("{what}{}", self.by(*change)),
+            Relief::Setting(change, what) => format!("{what}{}", self.changed_by(*change)),
             Relief::Unknown => "its data shrank".into(),
         })
     }
@@ -469,33 +482,33 @@ impl Summary {
             (Kind::Stopped | Kind::ShutDown, _) | (_, None) => self.now,
             (_, Some(until)) => until + AFTERMATH,
         };
-        (self.faults.elections.iter()).any(|it| (fault.from..=until).contains(&it.time))
+        (self.faults.elections.iter()).any(|election| (fault.from..=until).contains(&election.time))
     }
 
     fn succession(&self, incident: &Incident) -> String {
         let fault = &incident.fault;
         match incident.election {
-            Some(it) if fault.kind == Kind::HungDisk && it.is_handover() => format!(
+            Some(election) if fault.kind == Kind::HungDisk && election.is_transfer() => format!(
                 "{} handed over leadership to {} after {}.",
-                list(it.former),
-                it.leader,
-                rounded_span(it.time.since(fault.from))
+                list(election.former),
+                election.leader,
+                rounded_span(election.time.since(fault.from))
             ),
-            Some(it)
+            Some(election)
                 if fault.led
                     && fault.kind != Kind::HungDisk
                     && (fault.kind.is_outage() || fault.kind == Kind::Election) =>
             {
                 format!(
                     "There was no leader for {}, and then {} was elected.",
-                    rounded_span(it.time.since(fault.from)),
-                    it.leader
+                    rounded_span(election.time.since(fault.from)),
+                    election.leader
                 )
             }
-            Some(it) => format!(
+            Some(election) => format!(
                 "{} was elected after {}.",
-                it.leader,
-                rounded_span(it.time.since(fault.from))
+                election.leader,
+                rounded_span(election.time.since(fault.from))
             ),
             None if fault.led && fault.kind.is_outage() && !self.is_replaced(fault) => {
                 "No other server was elected.".into()

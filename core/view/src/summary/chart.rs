@@ -19,11 +19,12 @@ impl Summary {
     pub(super) fn bars(&self, end: Instant) -> Vec<SummaryBar> {
         let mut bars = vec![SummaryBar::default(); BARS as usize];
         let place = |time: Instant| (time.0 * BARS / (end.0 + 1)).min(BARS - 1) as usize;
-        for command in self.commands.all.iter().filter(|it| !it.blocks) {
+        for command in self.commands.all.iter().filter(|command| !command.blocks) {
             let bar = &mut bars[place(command.sent)];
             // At least 1, because 0 means that no command was sent.
             bar.slowest = bar.slowest.max(command.took(self.now).0.max(1));
         }
+
         for (at, incident) in self.incidents.iter().enumerate() {
             let number = (at < MAX_INCIDENTS).then_some(at);
             for id in incident.affected(Affected::Waited) {
@@ -35,7 +36,8 @@ impl Summary {
             }
             for id in FAILED.into_iter().flat_map(|how| incident.affected(how)) {
                 let bar = &mut bars[place(self.ended(id))];
-                (bar.failed, bar.failed_by) = (bar.failed + 1, bar.failed_by.or(number));
+                bar.failed += 1;
+                bar.failed_by = bar.failed_by.or(number);
             }
         }
         bars
@@ -43,18 +45,25 @@ impl Summary {
 
     pub(super) fn failures(&self) -> Vec<FailureSpan> {
         let all = self.incidents.iter().flat_map(Incident::occurrences);
-        all.filter_map(|it| self.failure_span(it)).collect()
+        all.filter_map(|incident| self.failure_span(incident))
+            .collect()
     }
 
     fn failure_span(&self, incident: &Incident) -> Option<FailureSpan> {
-        let failed = incident.commands.iter().filter(|it| FAILED.contains(&it.0));
-        let times = failed.clone().map(|it| self.ended(it.1).0);
-        let errors = failed.clone().filter(|it| it.0 == Affected::Failed).count();
+        let failed = incident
+            .commands
+            .iter()
+            .filter(|(how, _)| FAILED.contains(how));
+        let times = failed.clone().map(|(_, id)| self.ended(*id).0);
+        let errors = failed
+            .clone()
+            .filter(|(how, _)| *how == Affected::Failed)
+            .count();
         let counts = [
             (failed.count() - errors, "lost reply", "lost replies"),
             (errors, "error", "errors"),
         ];
-        let counts = counts.into_iter().filter(|it| it.0 > 0);
+        let counts = counts.into_iter().filter(|(count, ..)| *count > 0);
         Some(FailureSpan {
             from: times.clone().min()?,
             until: times.max()?,

@@ -68,6 +68,7 @@ impl Condition {
         };
         let length = |by: i64| span(Duration(by.unsigned_abs()));
         let way = |by: i64, more, less| if by > 0 { more } else { less };
+
         match self {
             Condition::Calendar(by) => (
                 format!("The calendar {clock} of {servers} {was} wrong"),

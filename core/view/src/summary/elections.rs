@@ -12,10 +12,16 @@ pub(super) struct Election {
     pub leader: NodeId,
     pub term: Term,
     pub former: Option<NodeId>,
-    /// When the winner began to campaign, and how long its election timer had run. There is no such
-    /// duration if the former leader asked it to take over.
-    pub campaign: Option<(Instant, Option<Duration>)>,
+    /// The winner's campaign.
+    pub campaign: Option<Campaign>,
     pub term_end: Option<TermEnd>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Campaign {
+    pub began: Instant,
+    /// How long the candidate's election timer had run. `None` in a leadership transfer.
+    pub waited: Option<Duration>,
 }
 
 /// Why a term ended, if not because a follower's timer ran out.
@@ -33,20 +39,25 @@ pub(super) enum TermEnd {
 /// Watches one leader's term to learn why it ends.
 #[derive(Debug, Default)]
 pub(super) struct Leadership {
-    /// The server to which the leader tried to hand over, until it aborted the transfer.
-    gave_up_on: Option<NodeId>,
+    /// The server to which the leader tried to transfer leadership, until it gave up.
+    aborted_transfer_to: Option<NodeId>,
     pub end: Option<TermEnd>,
 }
 
 impl Leadership {
     pub fn on_event(&mut self, node: NodeId, leads: bool, event: &Event) {
         match event {
-            Event::Raft(RaftEvent::TransferAborted { to, .. }) => self.gave_up_on = Some(*to),
+            Event::Raft(RaftEvent::TransferAborted { to, .. }) => {
+                self.aborted_transfer_to = Some(*to)
+            }
             Event::Raft(RaftEvent::TransferStarted { to }) => {
-                _ = self.gave_up_on.take_if(|it| it == to)
+                _ = self
+                    .aborted_transfer_to
+                    .take_if(|successor| successor == to)
             }
             _ => {}
         }
+
         let end = match event {
             Event::MakesWay { .. } if leads => TermEnd::NoProgress,
             Event::Raft(event) => match event {
@@ -54,7 +65,7 @@ impl Leadership {
                     why: CampaignReason::AskedByLeader { .. },
                     ..
                 } => {
-                    if self.gave_up_on == Some(node) {
+                    if self.aborted_transfer_to == Some(node) {
                         TermEnd::AskedTooLate(node)
                     } else {
                         TermEnd::Asked(node)
@@ -74,15 +85,15 @@ impl Leadership {
 }
 
 impl Election {
-    pub fn is_handover(&self) -> bool {
-        matches!(self.campaign, Some((_, None)))
+    pub fn is_transfer(&self) -> bool {
+        matches!(self.campaign, Some(Campaign { waited: None, .. }))
     }
 
     /// Says why the leader `former` was replaced. The text is empty for a hand-over that went as
     /// ordered.
     pub fn reason(&self, former: &str) -> String {
         match self.term_end {
-            None | Some(TermEnd::Asked(_)) if self.is_handover() => String::new(),
+            None | Some(TermEnd::Asked(_)) if self.is_transfer() => String::new(),
             None => format!("Another server did not hear from {former} in time."),
             Some(TermEnd::Asked(to)) => {
                 format!("{former} asked {to} to take over, but {to} did not win that election.")

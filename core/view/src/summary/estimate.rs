@@ -22,7 +22,7 @@ use flotilla_types::{Duration, Instant, NodeId};
 const MARGIN: Duration = Duration::millis(500);
 const MAX_LENGTH: Duration = Duration::secs(30);
 /// How many commands are simulated before an incident begins; `MAX_AFTER` limits those after that.
-/// The page waits for each run.
+/// The playground waits for each run.
 const MAX_BEFORE: usize = 500;
 const MAX_AFTER: usize = 10_000;
 /// The number of simulated connections for requests whose real connection is unknown.
@@ -58,7 +58,7 @@ pub(super) fn string_of_length(key: &[u8], length: u64) -> String {
 /// Returns the lines that the simulation sends for a recorded command.
 fn lines(command: &Command) -> Vec<String> {
     let line = |words: &[Bytes]| {
-        let line = join_line(words.iter().map(|it| &it[..]));
+        let line = join_line(words.iter().map(|word| &word[..]));
         match line.len() {
             1..=bounds::VALUE => line,
             _ => EMPTY_WRITE.into(),
@@ -80,7 +80,7 @@ fn lines(command: &Command) -> Vec<String> {
     let mut lines = Vec::from_iter(
         command
             .calls()
-            .filter(|it| !it.is_empty())
+            .filter(|call| !call.is_empty())
             .take(100)
             .map(line),
     );
@@ -97,42 +97,49 @@ impl Summary {
     pub(super) fn part(&self, incident: usize) -> Part<'_> {
         let all = &self.commands.all;
         let (began, ended) = match self.incidents.get(incident) {
-            Some(it) => {
-                let slowest = it.slowest.map(|(took, id)| all[id].sent + took);
+            Some(incident) => {
+                let slowest = incident.slowest.map(|(took, id)| all[id].sent + took);
                 (
-                    it.fault.from,
+                    incident.fault.from,
                     slowest
-                        .max(it.election.map(|it| it.time))
-                        .max(it.fault.until)
-                        .unwrap_or(it.fault.from),
+                        .max(incident.election.map(|election| election.time))
+                        .max(incident.fault.until)
+                        .unwrap_or(incident.fault.from),
                 )
             }
-            None => (all.first().map_or(Instant::ZERO, |it| it.sent), self.now),
+            None => (
+                all.first().map_or(Instant::ZERO, |command| command.sent),
+                self.now,
+            ),
         };
 
-        let at = all.partition_point(|it| it.sent < began);
+        let at = all.partition_point(|command| command.sent < began);
         let from = Instant(began.0.saturating_sub(MARGIN.0)).max(
             at.checked_sub(MAX_BEFORE)
                 .map_or(Instant::ZERO, |first| all[first].sent),
         );
-        let until = (ended + MARGIN)
-            .min(began + MAX_LENGTH)
-            .min(all.get(at + MAX_AFTER).map_or(self.now, |it| it.sent));
+        let until = (ended + MARGIN).min(began + MAX_LENGTH).min(
+            all.get(at + MAX_AFTER)
+                .map_or(self.now, |command| command.sent),
+        );
         Part {
             from,
             until,
             is_cut: until < ended.min(self.now),
             commands: all
                 .iter()
-                .filter(|it| (from..=until).contains(&it.sent) && is_played(it))
+                .filter(|command| (from..=until).contains(&command.sent) && is_played(command))
                 .collect(),
         }
     }
 
     fn waits_of(&self, all: &[Duration], elections: u64) -> Waits {
         Waits {
-            longest: all.iter().max().map_or(0, |it| it.0),
-            waited: all.iter().filter(|it| **it > self.patience).count(),
+            longest: all.iter().max().map_or(0, |wait| wait.0),
+            waited: all
+                .iter()
+                .filter(|wait| **wait > self.wait_threshold)
+                .count(),
             elections,
         }
     }
@@ -141,10 +148,10 @@ impl Summary {
         let part = self.part(incident);
         let from = part.from;
         let until = part.until;
-        let timed = part.commands.iter().filter(|it| !it.blocks);
-        let waits = Vec::from_iter(timed.map(|it| it.took(self.now)));
+        let timed = part.commands.iter().filter(|command| !command.blocks);
+        let waits = Vec::from_iter(timed.map(|command| command.took(self.now)));
         let elections = self.faults.elections.iter();
-        let elections = elections.filter(|it| (from..=until).contains(&it.time));
+        let elections = elections.filter(|election| (from..=until).contains(&election.time));
         EstimatePlan {
             from: from.0,
             until: until.0,
@@ -172,11 +179,11 @@ impl Summary {
             format!("All rows count the {commands} of {length} {which}."),
             format!(
                 "The simulation begins with {cache}, and has syncs of about {} and the network of a quiet data center.",
-                span(self.faults.usual_sync()),
+                span(self.faults.mean_sync_time()),
             ),
             "Commands take no time, but a long one delays all servers as it did.".into(),
         ];
-        if part.commands.iter().any(|it| it.is_script()) {
+        if part.commands.iter().any(|command| command.is_script()) {
             limits.push(if self.commands.noted.is_empty() {
                 "Scripts don't run: each is a write that changes nothing.".into()
             } else {
@@ -189,7 +196,7 @@ impl Summary {
     /// Returns the recorded settings, with disks like the recorded ones.
     pub fn recorded_scenario(&self, world: &World) -> Option<Scenario> {
         let mut scenario = world.recording()?.to_scenario();
-        let sync = self.faults.usual_sync().0;
+        let sync = self.faults.mean_sync_time().0;
         scenario.disk.sync_latency =
             Latency::Uniform(Duration(sync * 9 / 10), Duration(sync * 11 / 10));
         scenario.server.level = scenario.server.level.max(flotilla_types::Level::TWO);
@@ -209,6 +216,7 @@ impl Summary {
         for (number, command) in part.commands.iter().enumerate() {
             let own = &self.commands.connections[command.connection];
             let at = Instant(command.sent.since(part.from).0);
+
             // Each real connection has `LANES` simulated ones. Direct requests use them in turn,
             // and blocking commands use the second, so that they don't hold up others.
             let lane = if own.is_client {
@@ -218,6 +226,7 @@ impl Summary {
             };
             let Some(server) = own.server else { continue };
             let connection = (server, (command.connection * LANES + lane) as u32);
+
             if command.blocks {
                 rerun.add_blocking(at, connection, lines(command))
             } else {
@@ -230,11 +239,12 @@ impl Summary {
             }
             replied_at[command.connection] = at + command.took(self.now);
         }
+
         self.add_faults(world, part, &mut rerun);
         let leader = self
             .faults
             .leader_at(part.from)
-            .filter(|it| (1..=nodes).contains(&it.0));
+            .filter(|leader| (1..=nodes).contains(&leader.0));
         (rerun, leader.unwrap_or(NodeId(1)))
     }
 
@@ -242,12 +252,12 @@ impl Summary {
         let mut faults = self.faults.found(world, self.now);
         // If the recording lacks a leader that was replaced, assume that it stopped. Its `Election`
         // fault is played as a kill below.
-        let silent = self.incidents.iter().map(|it| &it.fault);
+        let silent = self.incidents.iter().map(|incident| &incident.fault);
         faults.extend(
             silent
-                .filter(|it| {
-                    it.kind == Kind::Election
-                        && it
+                .filter(|fault| {
+                    fault.kind == Kind::Election
+                        && fault
                             .server
                             .is_some_and(|node| !self.faults.was_recorded(node))
                 })
@@ -255,22 +265,21 @@ impl Summary {
         );
 
         let slow = |node, took: u64| {
-            let factor = (took / self.faults.usual_sync().0).clamp(1, 1_000_000) as u32;
+            let factor = (took / self.faults.mean_sync_time().0).clamp(1, 1_000_000) as u32;
             [
                 Action::SlowDisk { node, factor },
                 Action::SlowDisk { node, factor: 1 },
             ]
         };
 
-        for fault in faults
-            .iter()
-            .filter(|it| it.from <= part.until && it.until.is_none_or(|end| end > part.from))
-        {
+        for fault in faults.iter().filter(|fault| {
+            fault.from <= part.until && fault.until.is_none_or(|end| end > part.from)
+        }) {
             for node in world
                 .nodes()
                 .iter()
-                .map(|it| it.id())
-                .filter(|it| fault.kind == Kind::LongStep || Some(*it) == fault.server)
+                .map(|node| node.id())
+                .filter(|node| fault.kind == Kind::LongStep || Some(*node) == fault.server)
             {
                 let (actions, until) = match fault.kind {
                     Kind::Stopped | Kind::RecordingEnds => (

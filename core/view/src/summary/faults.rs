@@ -5,7 +5,7 @@ mod inferred;
 mod list;
 
 use super::conditions::Condition;
-use super::elections::{Election, Leadership};
+use super::elections::{Campaign, Election, Leadership};
 use super::links::Links;
 use super::majority::Cluster;
 use crate::catch_up::CatchUps;
@@ -39,13 +39,22 @@ pub(super) struct Faults {
     /// The membership according to the latest leader.
     members: Arc<Membership>,
     catch_ups: CatchUps,
-    /// The highest entry that a server has applied, and when one first did.
-    pub applied: (Index, Instant),
+    pub applied: LastApplied,
     term: Term,
     servers: Vec<Server>,
     links: Links,
-    /// The number of syncs that were not slow, and their total time in microseconds.
-    syncs: (u64, u64),
+    /// The number of syncs that were not slow.
+    normal_syncs: u64,
+    /// The total time of those syncs.
+    normal_sync_micros: u64,
+}
+
+/// The highest entry that any server has applied.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct LastApplied {
+    pub index: Index,
+    /// When the first server applied it.
+    pub time: Instant,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -65,8 +74,7 @@ struct Server {
     unheard: u32,
     /// Whether it has timed out or lost its quorum since it last got a message.
     misses_others: bool,
-    /// Its current campaign, as in `Election::campaign`.
-    campaign: Option<(Instant, Option<Duration>)>,
+    campaign: Option<Campaign>,
     /// The place of its latest catch-up among the faults.
     catch_up: Option<usize>,
 }
@@ -75,7 +83,9 @@ impl Server {
     /// Notes that the server runs again at `time`. Earlier waits are not blamed on its disk or its
     /// links.
     fn continues_at(&mut self, time: Instant) {
-        (self.active_at, self.runs_since, self.unheard_since) = (time, time, None);
+        self.active_at = time;
+        self.runs_since = time;
+        self.unheard_since = None;
     }
 
     /// Returns since when the server has been running and waiting for its current sync.
@@ -88,27 +98,33 @@ impl Faults {
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.servers.resize(world.nodes().len(), Server::default());
         self.links.observe(world, step);
+
         let now = step.time;
         let known = self.all.len();
-        for node in world.nodes().iter().filter(|_| world.is_replay()) {
-            if self.server(node.id()).changes != node.changes() {
-                self.infer_faults(node.id(), now);
+        if world.is_replay() {
+            for node in world.nodes() {
+                if self.server(node.id()).changes != node.changes() {
+                    self.infer_faults(node.id(), now);
+                }
             }
         }
+
         for event in &step.events {
             match event.place {
                 Place::Node(node) => self.on_server_event(world, node, &event.kind),
                 _ => self.on_other_event(world, &event.kind),
             }
         }
+
         for node in world.nodes() {
-            if std::mem::replace(&mut self.server(node.id()).changes, node.changes())
-                != node.changes()
-            {
+            let server = self.server(node.id());
+            if server.changes != node.changes() {
+                server.changes = node.changes();
                 self.follow(node, step);
             }
         }
         self.follow_catch_ups(world, step);
+
         for at in known..self.all.len() {
             self.all[at].cluster = self.cluster(world, at);
         }
@@ -119,11 +135,11 @@ impl Faults {
         // A server that is cut off counts as out only in a recording, which doesn't show single
         // links. For a simulation, `cuts` has the exact links.
         let is_out = |node: &NodeId| {
-            self.all.open().any(|(place, it)| {
+            self.all.open().any(|(place, fault)| {
                 place != at
-                    && it.server == Some(*node)
-                    && it.kind.is_outage()
-                    && (it.kind != Kind::CutOff || world.is_replay())
+                    && fault.server == Some(*node)
+                    && fault.kind.is_outage()
+                    && (fault.kind != Kind::CutOff || world.is_replay())
             })
         };
         Cluster {
@@ -141,19 +157,14 @@ impl Faults {
     pub fn was_recorded(&self, node: NodeId) -> bool {
         self.servers
             .get((node.0 as usize).wrapping_sub(1))
-            .is_some_and(|it| it.active_at > Instant::ZERO)
+            .is_some_and(|server| server.active_at > Instant::ZERO)
     }
 
     /// Returns the mean time of the syncs that were not slow: at least 0.1 ms, and 1 ms if there
     /// were none.
-    pub fn usual_sync(&self) -> Duration {
-        Duration(
-            self.syncs
-                .1
-                .checked_div(self.syncs.0)
-                .unwrap_or(1_000)
-                .max(100),
-        )
+    pub fn mean_sync_time(&self) -> Duration {
+        let mean = self.normal_sync_micros.checked_div(self.normal_syncs);
+        Duration(mean.unwrap_or(1_000).max(100))
     }
 
     fn server(&mut self, node: NodeId) -> &mut Server {
@@ -163,7 +174,7 @@ impl Faults {
     pub fn leader_at(&self, time: Instant) -> Option<NodeId> {
         self.elections
             .iter()
-            .find(|it| it.time > time)
+            .find(|election| election.time > time)
             .map_or(self.leader, |next| next.former)
     }
 
@@ -171,7 +182,11 @@ impl Faults {
     fn follow(&mut self, node: &Node, step: &Step) {
         let id = node.id();
         let now = step.time;
-        let due = node.deadline().filter(|_| !node.input_queue().is_paused());
+        let due = if node.input_queue().is_paused() {
+            None
+        } else {
+            node.deadline()
+        };
         self.server(id).due = due.map(|due| node.clock().when(due));
         let Some(replica) = node.replica() else {
             return;
@@ -181,11 +196,12 @@ impl Faults {
         let applied = replica.applied().index;
 
         let server = self.server(id);
-        (server.active_at, server.leads) = (now, leader == Some(id));
-        let campaign = server
-            .campaign
-            .take_if(|_| leader.is_some())
-            .filter(|_| leader == Some(id));
+        server.active_at = now;
+        server.leads = leader == Some(id);
+        let campaign = if server.leads { server.campaign } else { None };
+        if leader.is_some() {
+            server.campaign = None;
+        }
         self.find_hung_disk(id, now);
 
         if let Some(leader) = leader
@@ -202,15 +218,21 @@ impl Faults {
                     term_end: std::mem::take(&mut self.leadership).end,
                 });
             }
-            (self.leader, self.term) = (Some(leader), term);
+            self.leader = Some(leader);
+            self.term = term;
             self.all.end(&[Kind::NoWinner], None, now);
         }
 
-        if leader.is_some() && applied > self.applied.0 {
-            self.applied = (applied, now);
+        if leader.is_some() && applied > self.applied.index {
+            self.applied = LastApplied {
+                index: applied,
+                time: now,
+            };
         }
         // Take the members from the leader, or from a follower if the recording lacks the leader.
-        if term >= self.term && leader.is_some_and(|it| it == id || !self.was_recorded(it)) {
+        if term >= self.term
+            && leader.is_some_and(|leader| leader == id || !self.was_recorded(leader))
+        {
             self.members = Arc::clone(replica.raft().membership());
         }
     }
@@ -218,8 +240,13 @@ impl Faults {
     /// Begins a `HungDisk` fault if the server's current sync has taken too long.
     fn find_hung_disk(&mut self, node: NodeId, now: Instant) {
         let server = self.server(node);
-        let is_long = server.waits_since().is_some_and(|it| it + HUNG_SYNC <= now);
-        if let Some(since) = server.syncs_since.filter(|_| is_long && !server.disk_hangs) {
+        let is_long = server
+            .waits_since()
+            .is_some_and(|since| since + HUNG_SYNC <= now);
+        if let Some(since) = server.syncs_since
+            && is_long
+            && !server.disk_hangs
+        {
             server.disk_hangs = true;
             let led = self.leader_at(since) == Some(node);
             self.begin(Kind::HungDisk, Some(node), since).led = led;
@@ -227,7 +254,7 @@ impl Faults {
     }
 
     pub fn has_stop(&self) -> bool {
-        self.all.iter().any(|it| it.kind == Kind::Stopped)
+        self.all.iter().any(|fault| fault.kind == Kind::Stopped)
     }
 
     fn on_synced(&mut self, node: NodeId, now: Instant) {
@@ -241,7 +268,10 @@ impl Faults {
             Some(since) if now.since(since) >= SLOW_SYNC => {
                 self.extend(Kind::SlowDisk, Some(node), since, now).count += 1;
             }
-            Some(since) => self.syncs = (self.syncs.0 + 1, self.syncs.1 + now.since(since).0),
+            Some(since) => {
+                self.normal_syncs += 1;
+                self.normal_sync_micros += now.since(since).0;
+            }
             None => {}
         }
     }
@@ -326,15 +356,24 @@ impl Faults {
     fn on_raft_event(&mut self, world: &World, node: NodeId, event: &RaftEvent) {
         let server = self.server(node);
         let now = world.now();
+
         match event {
             RaftEvent::BecamePreCandidate { why, .. } | RaftEvent::BecameCandidate { why, .. } => {
                 match why {
                     CampaignReason::NoLeader { waited }
                     | CampaignReason::NoMajority { waited, .. } => {
-                        server.campaign.get_or_insert((now, Some(*waited)));
+                        server.campaign.get_or_insert(Campaign {
+                            began: now,
+                            waited: Some(*waited),
+                        });
                         server.misses_others = true;
                     }
-                    CampaignReason::AskedByLeader { .. } => server.campaign = Some((now, None)),
+                    CampaignReason::AskedByLeader { .. } => {
+                        server.campaign = Some(Campaign {
+                            began: now,
+                            waited: None,
+                        })
+                    }
                     CampaignReason::PreVoteWon { .. } => {}
                 }
                 self.find_no_winner(world);
@@ -373,7 +412,7 @@ impl Faults {
         match event {
             SimEventKind::NetworkCut { .. } => {
                 let server = nodes.clone().find(|node| cuts(*node) + 1 == nodes.len());
-                match self.all.find_open(|it| it.kind == Kind::CutOff) {
+                match self.all.find_open(|fault| fault.kind == Kind::CutOff) {
                     Some(open) => open.server = open.server.filter(|known| Some(*known) == server),
                     None => _ = self.begin(Kind::CutOff, server, now),
                 }
@@ -384,7 +423,11 @@ impl Faults {
                 self.all.end(&[Kind::CutOff], None, now);
             }
             SimEventKind::ClusterRecreated { .. } => {
-                (self.leader, self.applied) = (None, (Index::ZERO, now))
+                self.leader = None;
+                self.applied = LastApplied {
+                    index: Index::ZERO,
+                    time: now,
+                };
             }
             _ => {}
         }
@@ -406,24 +449,31 @@ impl Faults {
         // `count` is the time of the step that the fault names. Other servers take about as long
         // for the same command, so replace that step only by one that is 1.5 times as long.
         if fault.count == 0 || (2 * took.0 > 3 * fault.count && !suspects.is_empty()) {
-            (fault.server, fault.suspects, fault.count) = (Some(node), suspects, took.0);
+            fault.server = Some(node);
+            fault.suspects = suspects;
+            fault.count = took.0;
         }
     }
 
     fn follow_catch_ups(&mut self, world: &World, step: &Step) {
         self.catch_ups.observe(world, step);
-        for (node, it) in self.catch_ups.all().filter(|(_, it)| it.is_large()) {
+        for (node, catch_up) in self
+            .catch_ups
+            .all()
+            .filter(|(_, catch_up)| catch_up.is_large())
+        {
             let place = &mut self.servers[node.0 as usize - 1].catch_up;
-            place.take_if(|at| self.all[*at].from != it.began);
+            place.take_if(|at| self.all[*at].from != catch_up.began);
             let at = *place.get_or_insert_with(|| {
                 self.all
-                    .add(Fault::new(Kind::CatchUp, Some(node), it.began))
+                    .add(Fault::new(Kind::CatchUp, Some(node), catch_up.began))
             });
             let fault = &mut self.all[at];
-            (fault.until, fault.was_interrupted) = (it.ended, it.was_interrupted);
-            (fault.kind, fault.count) = match it.snapshots {
-                0 => (Kind::CatchUp, it.lacked),
-                _ => (Kind::Snapshot, it.snapshot_bytes),
+            fault.until = catch_up.ended;
+            fault.was_interrupted = catch_up.was_interrupted;
+            (fault.kind, fault.count) = match catch_up.snapshots {
+                0 => (Kind::CatchUp, catch_up.lacked),
+                _ => (Kind::Snapshot, catch_up.snapshot_bytes),
             };
         }
     }
@@ -432,7 +482,11 @@ impl Faults {
     fn find_no_winner(&mut self, world: &World) {
         match NoWinner::find(world) {
             None => self.all.end(&[Kind::NoWinner], None, world.now()),
-            Some(_) if self.all.open().any(|(_, it)| it.kind == Kind::NoWinner) => {}
+            Some(_)
+                if self
+                    .all
+                    .open()
+                    .any(|(_, fault)| fault.kind == Kind::NoWinner) => {}
             found => self.begin(Kind::NoWinner, None, world.now()).no_winner = found,
         }
     }
@@ -440,7 +494,7 @@ impl Faults {
     fn set_condition(&mut self, node: NodeId, condition: Condition, now: Instant) {
         let is_replaced = |fault: &Fault| {
             fault.server == Some(node)
-                && matches!(fault.kind, Kind::Condition(it) if condition.replaces(it))
+                && matches!(fault.kind, Kind::Condition(known) if condition.replaces(known))
         };
         self.all.end_if(is_replaced, now);
         if condition.is_fault() {
@@ -450,12 +504,14 @@ impl Faults {
     }
 
     fn stop(&mut self, kind: Kind, end: Option<End>, node: NodeId, now: Instant) {
-        let is_hung = |it: &Fault| (it.kind, it.server) == (Kind::HungDisk, Some(node));
+        let is_hung = |fault: &Fault| (fault.kind, fault.server) == (Kind::HungDisk, Some(node));
         if let Some(hung) = self.all.find_open(is_hung)
             && matches!(kind, Kind::Stopped)
         {
-            (hung.until, hung.end) = (Some(now), end);
+            hung.until = Some(now);
+            hung.end = end;
         }
+
         self.all.end(
             &[
                 Kind::Paused,
@@ -467,13 +523,17 @@ impl Faults {
             now,
         );
         self.begin(kind, Some(node), now).end = end;
-        self.servers
-            .iter_mut()
-            .for_each(|it| it.unheard_since = None);
+
+        for server in &mut self.servers {
+            server.unheard_since = None;
+        }
         let server = self.server(node);
-        (server.due, server.campaign, server.misses_others) = (None, None, false);
+        server.due = None;
+        server.campaign = None;
+        server.misses_others = false;
         if kind == Kind::Stopped {
-            (server.syncs_since, server.disk_hangs) = (None, false);
+            server.syncs_since = None;
+            server.disk_hangs = false;
         }
     }
 
@@ -499,11 +559,9 @@ impl Faults {
             None => self.begin(kind, server, from),
         };
         let took = until.since(from);
-        (fault.until, fault.longest, fault.total) = (
-            fault.until.max(Some(until)),
-            fault.longest.max(took),
-            fault.total + took,
-        );
+        fault.until = fault.until.max(Some(until));
+        fault.longest = fault.longest.max(took);
+        fault.total = fault.total + took;
         fault
     }
 }

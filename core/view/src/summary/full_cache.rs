@@ -19,8 +19,9 @@ const FREED_PART: u64 = 10;
 /// One period in which the cache was full.
 #[derive(Clone, Debug)]
 pub(crate) struct Filling {
-    /// The name of the setting in `[cache]`, and its bytes.
-    pub limit: (&'static str, u64),
+    /// The name of the setting in `[cache]`.
+    pub limit_name: &'static str,
+    pub limit_bytes: u64,
     pub policy: EvictionPolicy,
     pub limit_set: Option<Change>,
     /// The bytes of all keys and values when it became full.
@@ -148,12 +149,16 @@ impl FullCaches {
         let is_full = std::mem::take(&mut self.has_refused) || evicted > 0;
         let has_expired = std::mem::take(&mut self.has_expired);
         let begin = std::mem::replace(&mut self.step_begins, commands.in_log_order.len());
-        let Some(cache) = newest(world).map(|it| it.cache()) else {
+        let Some(cache) = newest(world).map(|replica| replica.cache()) else {
             return;
         };
 
         let limits = Limits::of(cache);
-        if let Some(former) = self.limits.replace(limits).filter(|it| *it != limits) {
+        if let Some(former) = self
+            .limits
+            .replace(limits)
+            .filter(|former| *former != limits)
+        {
             let change = Change {
                 time: now,
                 command: commands.open_config_set(),
@@ -165,12 +170,13 @@ impl FullCaches {
         }
 
         if is_full {
-            if self.all.last().is_none_or(|it| it.until.is_some()) {
+            if self.all.last().is_none_or(|fault| fault.until.is_some()) {
                 self.begin(now, cache, commands, evicted);
             }
             self.bytes_when_full = cache.bytes();
-            if let Some(filling) = self.all.last_mut().and_then(|it| it.filling.as_mut()) {
-                (filling.last, filling.evicted) = (now, filling.evicted + evicted);
+            if let Some(filling) = self.all.last_mut().and_then(|fault| fault.filling.as_mut()) {
+                filling.last = now;
+                filling.evicted += evicted;
             }
         } else if cache.bytes() < self.bytes_when_full - self.bytes_when_full / FREED_PART {
             let frees = |id: &&usize| may_free(&commands.all[**id]);
@@ -180,22 +186,24 @@ impl FullCaches {
                 None => Relief::Unknown,
             };
             self.end(now, relief);
-            (self.bytes_when_full, self.filling_begins) = (0, self.step_begins);
+            self.bytes_when_full = 0;
+            self.filling_begins = self.step_begins;
         }
     }
 
     fn begin(&mut self, now: Instant, cache: &Cache, commands: &Commands, evicted: u64) {
         let limits = Limits::of(cache);
-        let (limit, used) = limits.nearest(cache);
+        let ((limit_name, limit_bytes), used) = limits.nearest(cache);
         let writers = writers(cache, commands, self.filling_begins);
         let filling = Filling {
-            limit,
+            limit_name,
+            limit_bytes,
             policy: limits.policy,
             limit_set: self.limit_set,
             held: cache.bytes(),
-            had_room: evicted == 0 && 2 * used < limit.1,
-            explained: writers.iter().map(|it| it.bytes).sum(),
-            writer: writers.into_iter().max_by_key(|it| it.bytes),
+            had_room: evicted == 0 && 2 * used < limit_bytes,
+            explained: writers.iter().map(|writer| writer.bytes).sum(),
+            writer: writers.into_iter().max_by_key(|writer| writer.bytes),
             evicted: 0,
             last: now,
             relief: None,
@@ -207,10 +215,11 @@ impl FullCaches {
     }
 
     fn end(&mut self, now: Instant, relief: Relief) {
-        if let Some(fault) = self.all.last_mut().filter(|it| it.until.is_none())
+        if let Some(fault) = self.all.last_mut().filter(|fault| fault.until.is_none())
             && let Some(filling) = &mut fault.filling
         {
-            (fault.until, filling.relief) = (Some(now), Some(relief));
+            fault.until = Some(now);
+            filling.relief = Some(relief);
         }
     }
 }

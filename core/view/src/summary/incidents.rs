@@ -1,7 +1,7 @@
 //! Builds the incidents of a run. An incident is a fault together with the election that it caused,
 //! and the commands that waited, failed or lost their replies because of it.
 
-use super::elections::Election;
+use super::elections::{Campaign, Election};
 use super::faults::{Fault, Kind};
 use super::{Summary, ranked};
 use crate::journal::commands::Command;
@@ -11,9 +11,9 @@ use flotilla_sim::World;
 use flotilla_types::{Duration, Instant, NodeId};
 
 /// The lowest threshold above which a command counts as having waited. The threshold is
-/// `TIMES_MEDIAN` times the median, kept between this and three times this.
-const LEAST_PATIENCE: Duration = Duration::millis(50);
-const TIMES_MEDIAN: u64 = 5;
+/// `MEDIAN_FACTOR` times the median, kept between this and three times this.
+const MIN_WAIT_THRESHOLD: Duration = Duration::millis(50);
+const MEDIAN_FACTOR: u64 = 5;
 /// An election or a wait within this time after the end of a fault still belongs to it.
 pub(super) const AFTERMATH: Duration = Duration::millis(500);
 pub(super) const MAX_INCIDENTS: usize = 20;
@@ -23,7 +23,7 @@ pub(super) const FAILED: [Affected; 3] = [
     Affected::Failed,
 ];
 /// A fault that only costs redundancy ranks like a wait of its length divided by this.
-const RESERVE_PART: u64 = 10;
+const REDUNDANCY_DIVISOR: u64 = 10;
 
 #[derive(Clone, Debug)]
 pub(super) struct Incident {
@@ -59,12 +59,16 @@ impl Incident {
 
     /// Returns the commands that were affected in this way, without those of the repeats.
     pub fn own(&self, how: Affected) -> impl Iterator<Item = usize> {
-        let own = self.commands.iter().filter(move |it| it.0 == how);
-        own.map(|it| it.1)
+        let own = self
+            .commands
+            .iter()
+            .filter(move |(affected, _)| *affected == how);
+        own.map(|(_, id)| *id)
     }
 
     pub fn affected(&self, how: Affected) -> impl Iterator<Item = usize> {
-        self.occurrences().flat_map(move |it| it.own(how))
+        self.occurrences()
+            .flat_map(move |occurrence| occurrence.own(how))
     }
 
     pub fn has_lost_majority(&self) -> bool {
@@ -72,27 +76,64 @@ impl Incident {
         // If `cluster.cuts` describes the fault, don't also count its servers as out: a sole voter
         // keeps its majority even when it is cut off.
         let is_in_cuts = *kind == Kind::CutOff && !cluster.cuts.is_empty();
-        kind.is_outage()
-            && cluster.lacks_majority(&Vec::from_iter(self.servers().filter(|_| !is_in_cuts)))
+        let also_out = if is_in_cuts {
+            Vec::new()
+        } else {
+            Vec::from_iter(self.servers())
+        };
+        kind.is_outage() && cluster.lacks_majority(&also_out)
+    }
+
+    /// Tells whether this incident can explain an election that was won in `campaign`.
+    fn may_have_caused(&self, election: &Election, campaign: Campaign) -> bool {
+        let fault = &self.fault;
+        let Some(former) = election.former else {
+            return false;
+        };
+
+        let can_cause_election = match fault.kind {
+            // An outage explains only one election.
+            kind if kind.is_outage() => self.election.is_none(),
+            Kind::SlowDisk | Kind::SlowServer | Kind::LongStep | Kind::LargeCommand => true,
+            Kind::Condition(condition) => condition.delays(),
+            _ => false,
+        };
+        let is_of_leader =
+            fault.server.is_none_or(|server| server == former) || self.also.contains(&former);
+        let waited = campaign.waited.unwrap_or_default();
+
+        can_cause_election
+            && (is_of_leader || self.has_lost_majority())
+            && fault.from <= election.time
+            && fault
+                .until
+                .is_none_or(|until| campaign.began <= until + AFTERMATH + waited)
     }
 
     pub fn longest_wait(&self) -> Duration {
-        let all = self.occurrences().filter_map(|it| it.slowest);
-        all.max().map_or(Duration::ZERO, |it| it.0)
+        let all = self
+            .occurrences()
+            .filter_map(|occurrence| occurrence.slowest);
+        all.max().map_or(Duration::ZERO, |(wait, _)| wait)
     }
 
-    fn is_worth_telling(&self, patience: Duration) -> bool {
-        let has_effects =
-            !self.commands.is_empty() || self.election.is_some_and(|it| it.former.is_some());
+    fn is_significant(&self, wait_threshold: Duration) -> bool {
+        let has_effects = !self.commands.is_empty()
+            || self
+                .election
+                .is_some_and(|election| election.former.is_some());
         match self.fault.kind {
             Kind::Waits => {
-                self.longest_wait().0 >= 2 * patience.0
-                    || self.commands.iter().any(|it| it.0 != Affected::Waited)
+                self.longest_wait().0 >= 2 * wait_threshold.0
+                    || self
+                        .commands
+                        .iter()
+                        .any(|(how, _)| *how != Affected::Waited)
             }
             Kind::LargeCommand => has_effects || !self.effects.is_empty(),
             Kind::Election => has_effects,
             Kind::SlowDisk | Kind::LongStep => {
-                has_effects || self.fault.total.0 >= 4 * LEAST_PATIENCE.0
+                has_effects || self.fault.total.0 >= 4 * MIN_WAIT_THRESHOLD.0
             }
             _ => true,
         }
@@ -110,7 +151,10 @@ impl Incident {
             (0, failed) => (if kind == Kind::Errors { 1 } else { 2 }, failed),
             (lost, _) => (3, lost),
         };
-        let without_leader = self.election.map_or(0, |it| it.time.since(from).0);
+
+        let without_leader = self
+            .election
+            .map_or(0, |election| election.time.since(from).0);
         let length = until.unwrap_or(now).since(from).0;
         let outage = match kind {
             // Count the whole pause as a wait, because the server's clients waited unmeasured in
@@ -118,11 +162,12 @@ impl Incident {
             Kind::Paused | Kind::StoodStill if until.is_some() => length,
             Kind::NoWinner => length,
             Kind::HungDisk | Kind::FullLink | Kind::CatchUp | Kind::Snapshot => {
-                length / RESERVE_PART
+                length / REDUNDANCY_DIVISOR
             }
             _ if kind.is_outage() => 1 + without_leader,
             _ => 0,
         };
+
         let time = self.longest_wait().0.max(outage);
         (rank << 60) + (count.min((1 << 20) - 1) << 40) + time.min((1 << 40) - 1)
     }
@@ -137,12 +182,12 @@ fn is_refused_by_cluster(command: &Command) -> bool {
 /// probe commands about a connection or a server, load a script when it is missing, and create a
 /// group that may exist.
 pub(crate) fn has_failed(command: &Command) -> bool {
-    let is_tried = |family| matches!(family, Family::Connection | Family::Server);
+    let is_probe = |family| matches!(family, Family::Connection | Family::Server);
     match command.code() {
         None | Some(b"NOSCRIPT" | b"BUSYGROUP" | b"EXECABORT") => false,
         Some(_) if is_refused_by_cluster(command) => true,
         Some(_) => {
-            !command.words.is_empty() && !command.row().is_some_and(|it| is_tried(it.family))
+            !command.words.is_empty() && !command.row().is_some_and(|row| is_probe(row.family))
         }
     }
 }
@@ -155,22 +200,26 @@ impl Summary {
             .all
             .iter()
             .zip(0..)
-            .filter(|(it, _)| !it.blocks);
-        let by_time = ranked(timed.map(|(it, id)| (it.took(self.now).0, id)).collect());
+            .filter(|(command, _)| !command.blocks);
+        let by_time = ranked(
+            timed
+                .map(|(command, id)| (command.took(self.now).0, id))
+                .collect(),
+        );
         let median = by_time
             .get(by_time.len().saturating_sub(1) / 2)
             .map(|id| self.commands.all[*id].took(self.now));
         // Cap the threshold, or a run in which most commands are slow would report no waits.
-        self.patience = Duration(
-            (TIMES_MEDIAN * median.map_or(0, |it| it.0))
-                .clamp(LEAST_PATIENCE.0, 3 * LEAST_PATIENCE.0),
+        self.wait_threshold = Duration(
+            (MEDIAN_FACTOR * median.map_or(0, |median| median.0))
+                .clamp(MIN_WAIT_THRESHOLD.0, 3 * MIN_WAIT_THRESHOLD.0),
         );
 
         let mut faults = self.faults.found(world, self.now);
         faults.extend(self.full_caches.all.iter().cloned());
         let mut all = self.with_elections(self.merged(faults));
         self.add_commands(&mut all);
-        all.retain(|it| it.is_worth_telling(self.patience));
+        all.retain(|incident| incident.is_significant(self.wait_threshold));
         self.incidents = self.worst_first(self.with_repeats(self.worst_first(all)));
         SummaryView {
             title: self.title(end),
@@ -182,7 +231,7 @@ impl Summary {
                 .incidents
                 .iter()
                 .take(MAX_INCIDENTS)
-                .map(|it| self.incident_view(it, world))
+                .map(|incident| self.incident_view(incident, world))
                 .collect(),
             more: self.incidents.len().saturating_sub(MAX_INCIDENTS),
             failures: self.failures(),
@@ -190,7 +239,9 @@ impl Summary {
     }
 
     fn worst_first(&self, all: Vec<Incident>) -> Vec<Incident> {
-        let ranks = all.iter().map(|it| u64::MAX - it.severity(self.now));
+        let ranks = all
+            .iter()
+            .map(|incident| u64::MAX - incident.severity(self.now));
         let order = ranked(ranks.zip(0..).collect());
         let mut all = Vec::from_iter(all.into_iter().map(Some));
         order.into_iter().filter_map(|at| all[at].take()).collect()
@@ -201,39 +252,20 @@ impl Summary {
     fn with_elections(&self, mut all: Vec<Incident>) -> Vec<Incident> {
         let mut earlier = Instant::ZERO;
         for election in &self.faults.elections {
-            let (began, waited) = election.campaign.unwrap_or((election.time, None));
-            let may_be_cause = |it: &&mut Incident| {
-                let Fault {
-                    kind,
-                    server,
-                    from,
-                    until,
-                    ..
-                } = it.fault;
-                let is_of_leader = server.is_none()
-                    || server == election.former
-                    || it.also.iter().any(|node| Some(*node) == election.former);
-                let delays = matches!(
-                    kind,
-                    Kind::SlowDisk | Kind::SlowServer | Kind::LongStep | Kind::LargeCommand
-                ) || matches!(kind, Kind::Condition(it) if it.delays());
-                (kind.is_outage() || delays)
-                    && (is_of_leader || it.has_lost_majority())
-                    && election.former.is_some()
-                    && (it.election.is_none() || !kind.is_outage())
-                    && from <= election.time
-                    && until
-                        .is_none_or(|until| began <= until + AFTERMATH + waited.unwrap_or_default())
-            };
-            match all
+            let campaign = election.campaign.unwrap_or(Campaign {
+                began: election.time,
+                waited: None,
+            });
+            let cause = all
                 .iter_mut()
-                .filter(may_be_cause)
-                .max_by_key(|it| (it.fault.kind.is_outage(), it.fault.from))
-            {
+                .filter(|incident| incident.may_have_caused(election, campaign))
+                .max_by_key(|incident| (incident.fault.kind.is_outage(), incident.fault.from));
+
+            match cause {
                 Some(cause) => _ = cause.election.get_or_insert(*election),
                 None => {
-                    let from =
-                        Instant(began.0.saturating_sub(waited.map_or(0, |it| it.0))).max(earlier);
+                    let waited = campaign.waited.unwrap_or_default();
+                    let from = Instant(campaign.began.0.saturating_sub(waited.0)).max(earlier);
                     let fault = Fault {
                         led: true,
                         until: Some(election.time),
@@ -255,26 +287,32 @@ impl Summary {
     fn add_commands(&self, all: &mut Vec<Incident>) {
         for (id, command) in self.commands.all.iter().enumerate() {
             let took = command.took(self.now);
-            let waited = (!command.blocks && took > self.patience).then_some(Affected::Waited);
+            let waited =
+                (!command.blocks && took > self.wait_threshold).then_some(Affected::Waited);
             let lost = match command.entry {
                 _ if !command.writes || !command.is_uncertain() => None,
                 Some(_) => Some(Affected::AppliedWithoutReply),
                 None => (!command.blocks).then_some(Affected::NotApplied),
             };
-            let mut failed = (lost.is_none() && has_failed(command)).then_some(Affected::Failed);
-            if let Some(how) = failed.take_if(|_| !is_refused_by_cluster(command)) {
-                let at = self.cause_of_error(all, id);
-                all[at].commands.push((how, id));
+            let mut failed = None;
+            if lost.is_none() && has_failed(command) {
+                if is_refused_by_cluster(command) {
+                    failed = Some(Affected::Failed);
+                } else {
+                    let at = self.cause_of_error(all, id);
+                    all[at].commands.push((Affected::Failed, id));
+                }
             }
             if waited.or(lost).or(failed).is_none() {
                 continue;
             }
+
             let best = all
                 .iter()
-                .map(|it| self.blame(it, command))
+                .map(|incident| self.blame(incident, command))
                 .zip(0..)
                 .max()
-                .filter(|it| it.0 > 0);
+                .filter(|(blame, _)| *blame > 0);
             let at = match best {
                 Some((_, at)) => at,
                 // No reply, no long wait and no fault: the client has just disconnected, which is
@@ -289,7 +327,9 @@ impl Summary {
                     .chain(failed)
                     .map(|how| (how, id)),
             );
-            all[at].slowest = all[at].slowest.max(waited.map(|_| (took, id)));
+            if waited.is_some() {
+                all[at].slowest = all[at].slowest.max(Some((took, id)));
+            }
         }
     }
 
@@ -298,18 +338,22 @@ impl Summary {
     fn cause_of_error(&self, all: &mut Vec<Incident>, id: usize) -> usize {
         let command = &self.commands.all[id];
         let ended = self.ended(id);
-        let is_full = |it: &Incident| it.fault.kind == Kind::FullCache && it.fault.from <= ended;
+        let is_full = |incident: &Incident| {
+            incident.fault.kind == Kind::FullCache && incident.fault.from <= ended
+        };
         if command.has_met_full_cache()
             && let Some(at) = all.iter().rposition(is_full)
         {
             return at;
         }
+
         let is_alike = |first: &Command| {
-            let name = |it: &Command| it.row().map(|row| row.name);
+            let name = |command: &Command| command.row().map(|row| row.name);
             first.code() == command.code() && name(first) == name(command)
         };
-        let known = all.iter().rposition(|it| {
-            it.fault.kind == Kind::Errors && is_alike(&self.commands.all[it.fault.suspects[0]])
+        let known = all.iter().rposition(|incident| {
+            incident.fault.kind == Kind::Errors
+                && is_alike(&self.commands.all[incident.fault.suspects[0]])
         });
         let at = known.unwrap_or_else(|| {
             all.push(Incident::of(Fault {
@@ -318,6 +362,7 @@ impl Summary {
             }));
             all.len() - 1
         });
+
         all[at].fault.until = all[at].fault.until.max(Some(ended));
         at
     }
@@ -327,10 +372,10 @@ impl Summary {
     fn blame(&self, incident: &Incident, command: &Command) -> u64 {
         let fault = &incident.fault;
         let ended = command.ended.unwrap_or(self.now);
-        let is_own = fault.server.is_some()
-            && self.commands.connections[command.connection].server == fault.server;
+        let asked_server = self.commands.connections[command.connection].server;
+        let is_own = fault.server.is_some() && asked_server == fault.server;
         let until = fault.until.unwrap_or(self.now);
-        let elected = incident.election.map(|it| it.time);
+        let elected = incident.election.map(|election| election.time);
 
         // The weights rank how directly a fault delays a command: outages highest, another server's
         // catch-up lowest.
@@ -341,7 +386,7 @@ impl Summary {
             Kind::Waits | Kind::FullCache | Kind::Errors => return 0,
             Kind::FullLink => (if is_own { 4 } else { 2 }, until),
             Kind::CatchUp | Kind::Snapshot => (if is_own { 4 } else { 1 }, until),
-            Kind::Condition(it) if !it.delays() => return 0,
+            Kind::Condition(condition) if !condition.delays() => return 0,
             Kind::NoWinner => (9, until),
             Kind::SlowDisk | Kind::SlowServer | Kind::Condition(_) => (3, until),
             Kind::LongStep | Kind::LargeCommand | Kind::Election => (6, until),
@@ -351,18 +396,13 @@ impl Summary {
             _ if fault.led => (8, elected.unwrap_or(until)),
             // A simulated client without a connection may have asked the server that is out, so
             // that gets a little blame.
-            _ if self.commands.connections[command.connection]
-                .server
-                .is_none() =>
-            {
-                (1, until)
-            }
+            _ if asked_server.is_none() => (1, until),
             _ => return 0,
         };
 
         // Extend the fault past the election, because clients pause before they try again.
         let until = if elected.is_some() {
-            until + LEAST_PATIENCE
+            until + MIN_WAIT_THRESHOLD
         } else {
             until
         };
@@ -380,7 +420,9 @@ impl Summary {
 
 /// Finds or adds the incident for a wait without a known cause, and returns its index.
 fn unexplained(all: &mut Vec<Incident>, from: Instant, until: Instant) -> usize {
-    let last = all.iter().rposition(|it| it.fault.kind == Kind::Waits);
+    let last = all
+        .iter()
+        .rposition(|incident| incident.fault.kind == Kind::Waits);
     let is_recent = |at: &usize| {
         all[*at]
             .fault

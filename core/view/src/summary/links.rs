@@ -12,10 +12,10 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 const SLOW_MESSAGE: Duration = Duration::millis(20);
 /// Besides a round trip, a sender that fills a link pauses for at most this time.
 const GAP: Duration = Duration::millis(100);
-const LEAST_TIME: Duration = Duration::millis(500);
+const MIN_TIME: Duration = Duration::millis(500);
 /// The average message size, in bytes, below which late messages in a recording indicate latency
 /// and not a lack of bandwidth.
-const LEAST_AVERAGE: u64 = 1 << 10;
+const MIN_AVERAGE: u64 = 1 << 10;
 
 /// What a full link carried.
 #[derive(Clone, Copy, Debug)]
@@ -65,9 +65,9 @@ impl Period {
     /// Tells whether the link was busy for at least two thirds of a long enough period.
     fn is_full(&self) -> bool {
         let length = self.until.since(self.from);
-        length >= LEAST_TIME
+        length >= MIN_TIME
             && 3 * self.busy.0 >= 2 * length.0
-            && (!self.is_inferred || self.bytes >= LEAST_AVERAGE * self.slow_messages)
+            && (!self.is_inferred || self.bytes >= MIN_AVERAGE * self.slow_messages)
     }
 }
 
@@ -76,14 +76,14 @@ impl Link {
         now <= period.until + GAP + Duration(2 * self.fastest.unwrap_or_default().0)
     }
 
-    fn carry(&mut self, world: &World, bytes: u64, took: Duration) {
+    fn record_message(&mut self, world: &World, bytes: u64, took: Duration) {
         let now = world.now();
         let last = self.periods.last();
-        if !last.is_some_and(|it| self.continues(it, now)) {
+        if !last.is_some_and(|period| self.continues(period, now)) {
             if took < SLOW_MESSAGE {
                 return;
             }
-            self.periods.pop_if(|it| !it.is_full());
+            self.periods.pop_if(|period| !period.is_full());
             self.periods.push(Period {
                 from: now,
                 until: now,
@@ -111,7 +111,7 @@ impl Links {
                 && !sent.will_be_lost
             {
                 // If a message had to wait for its link, the next event says for how long.
-                let wait = match step.events.get(at + 1).map(|it| &it.kind) {
+                let wait = match step.events.get(at + 1).map(|event| &event.kind) {
                     Some(SimEventKind::MessageQueued { wait, .. }) => *wait,
                     _ => Duration::ZERO,
                 };
@@ -126,8 +126,9 @@ impl Links {
         };
         let link = self.all.get_or_default((from, to));
         let delay = sent.arrives_at.since(sent.sent_at);
-        let fastest = link.fastest.map_or(delay, |it| it.min(delay));
+        let fastest = link.fastest.map_or(delay, |fastest| fastest.min(delay));
         link.fastest = Some(fastest);
+
         if !matches!(
             sent.payload.kind(),
             MessageKind::Append | MessageKind::Snapshot
@@ -135,10 +136,10 @@ impl Links {
             return;
         }
         if world.is_replay() {
-            link.carry(world, sent.payload.size(), Duration(delay.0 - fastest.0));
+            link.record_message(world, sent.payload.size(), Duration(delay.0 - fastest.0));
         } else if let Some(bandwidth) = world.network().limits(from, to).bandwidth {
             let bytes = sent.payload.size();
-            link.carry(world, bytes, wait + bandwidth.time_for(bytes));
+            link.record_message(world, bytes, wait + bandwidth.time_for(bytes));
         }
     }
 
@@ -147,16 +148,19 @@ impl Links {
     pub fn found(&self, known: &[Fault], now: Instant) -> Vec<Fault> {
         let mut found = Vec::new();
         for (&(sender, receiver), link) in self.all.iter() {
-            for period in link.periods.iter().filter(|it| it.is_full()) {
+            for period in link.periods.iter().filter(|period| period.is_full()) {
                 // The period may reach into the future, so count only the part until now.
                 let took = period.until.min(now).since(period.from);
                 let part = u128::from(period.bytes) * u128::from(took.0);
                 let bytes = (part / u128::from(period.until.since(period.from).0)) as u64;
-                let stalls = known.iter().filter(|it| match it.kind {
+
+                let stalls = known.iter().filter(|fault| match fault.kind {
                     Kind::LongStep => true,
-                    kind => kind.is_outage() && [Some(sender), Some(receiver)].contains(&it.server),
+                    kind => {
+                        kind.is_outage() && [Some(sender), Some(receiver)].contains(&fault.server)
+                    }
                 });
-                let stalled = stalls.map(|it| it.shared_time(period.from, period.until).0);
+                let stalled = stalls.map(|fault| fault.shared_time(period.from, period.until).0);
                 if period.is_inferred && 2 * stalled.sum::<u64>() >= took.0 {
                     continue;
                 }

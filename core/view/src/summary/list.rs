@@ -1,5 +1,5 @@
-//! Searches the commands that clients sent during a run, and builds a row of the page's list for
-//! each.
+//! Searches the commands that clients sent during a run, and builds a row of the playground's list
+//! for each.
 
 use super::text::{line, reply_text, values};
 use super::{Summary, ranked};
@@ -10,7 +10,7 @@ use flotilla_cache::{Operation, RedisCommand};
 use flotilla_types::Instant;
 
 /// About how many characters of a command or a reply a row shows.
-const LETTERS: usize = 300;
+const MAX_CHARS: usize = 300;
 const MAX_CALLS: usize = 40;
 
 /// How well a search word matches. `job:17` is a part of `job:170`, and whole in `{"id":"job:17"}`.
@@ -29,7 +29,7 @@ pub(super) fn find_in(text: &[u8], wanted: &[u8]) -> Match {
     let places = text
         .windows(wanted.len())
         .zip(0usize..)
-        .filter(|(it, _)| it.eq_ignore_ascii_case(wanted));
+        .filter(|(window, _)| window.eq_ignore_ascii_case(wanted));
     let how = places.map(|(_, at)| {
         // At the start, the index wraps out of range, which counts as a border.
         if is_border(at.wrapping_sub(1)) && is_border(at + wanted.len()) {
@@ -46,10 +46,10 @@ impl Command {
     /// match.
     pub(super) fn find_in_reply(&self, wanted: &[u8]) -> Match {
         let replies = self.reply.iter().chain(&self.result);
-        let likely = replies.filter(|it| find_in(it, wanted) > Match::None);
+        let likely = replies.filter(|reply| find_in(reply, wanted) > Match::None);
         let found = likely
-            .flat_map(|it| values(it, usize::MAX))
-            .map(|it| find_in(it.as_bytes(), wanted));
+            .flat_map(|reply| values(reply, usize::MAX))
+            .map(|value| find_in(value.as_bytes(), wanted));
         found.max().unwrap_or(Match::None)
     }
 
@@ -58,8 +58,8 @@ impl Command {
         self.calls().chain([&self.words[..]]).any(|words| {
             let may_flush = words
                 .first()
-                .and_then(|it| it.get(..5))
-                .is_some_and(|it| it.eq_ignore_ascii_case(b"flush"));
+                .and_then(|name| name.get(..5))
+                .is_some_and(|prefix| prefix.eq_ignore_ascii_case(b"flush"));
             (may_flush || words.contains(&key.bytes)) && {
                 let mut command = RedisCommand::new(words.to_vec());
                 command.database = self.database;
@@ -75,17 +75,21 @@ impl Summary {
     pub fn list(&self, query: &SentQuery, shown: Instant) -> SentList {
         let all = &self.commands.all;
         let mut ids = match query.incident {
-            Some((at, how)) => self.incidents.get(at).map_or(Vec::new(), |it| {
-                ranked(it.affected(how).map(|id| (id as u64, id)).collect())
+            Some((at, how)) => self.incidents.get(at).map_or(Vec::new(), |incident| {
+                ranked(incident.affected(how).map(|id| (id as u64, id)).collect())
             }),
             None => Vec::from_iter(0..all.len()),
         };
-        ids.retain(|id| query.connection.is_none_or(|it| it == all[*id].connection));
+        ids.retain(|id| {
+            query
+                .connection
+                .is_none_or(|connection| connection == all[*id].connection)
+        });
 
         for wanted in query.text.split_whitespace() {
             let matches =
                 Vec::from_iter(ids.iter().map(|id| self.find(&all[*id], wanted.as_bytes())));
-            let least = if wanted.ends_with(|it: char| it.is_ascii_digit()) {
+            let least = if wanted.ends_with(|letter: char| letter.is_ascii_digit()) {
                 Match::Whole
             } else {
                 Match::Part
@@ -94,8 +98,8 @@ impl Summary {
             ids = ids
                 .into_iter()
                 .zip(matches)
-                .filter(|it| it.1 == best)
-                .map(|it| it.0)
+                .filter(|(_, found)| *found == best)
+                .map(|(id, _)| id)
                 .collect();
         }
 
@@ -108,13 +112,17 @@ impl Summary {
         }
         if query.slowest_first {
             // Lower ranks come first, so the wait is subtracted from a base. Blocking commands wait
-            // on purpose and belong last: their base is `u64::MAX`, and that of the others is half
-            // of it.
-            let rank = |it: &Command| (u64::MAX >> u8::from(!it.blocks)) - it.took(self.now).0;
-            (ids, around) = (
-                ranked(ids.iter().map(|id| (rank(&all[*id]), *id)).collect()),
-                0,
-            );
+            // on purpose and belong last.
+            let rank = |command: &Command| {
+                let base = if command.blocks {
+                    u64::MAX
+                } else {
+                    u64::MAX / 2
+                };
+                base - command.took(self.now).0
+            };
+            ids = ranked(ids.iter().map(|id| (rank(&all[*id]), *id)).collect());
+            around = 0;
         }
 
         let skipped = query
@@ -145,10 +153,10 @@ impl Summary {
             .words
             .iter()
             .chain(command.calls().flatten())
-            .map(|it| find_in(it, wanted));
+            .map(|word| find_in(word, wanted));
         let is_sender = [&connection.name, &connection.address]
             .iter()
-            .any(|it| it.as_bytes() == wanted);
+            .any(|sender| sender.as_bytes() == wanted);
         words.chain([command.find_in_reply(wanted)]).fold(
             if is_sender { Match::Whole } else { Match::None },
             Match::max,
@@ -159,22 +167,22 @@ impl Summary {
     /// in milliseconds. The chart times a request only from when a replica gets it, but a recording
     /// of clients' commands and replies has the whole wait.
     pub fn add_waits(&self, series: &mut SeriesView) {
-        let chart = series.charts.iter_mut().find(|it| it.id == "answer");
-        let Some(chart) = chart.filter(|_| !self.commands.noted.is_empty()) else {
+        if self.commands.noted.is_empty() {
+            return;
+        }
+        let Some(chart) = series.charts.iter_mut().find(|chart| chart.id == "answer") else {
             return;
         };
-        for command in self.commands.all.iter().filter(|it| !it.blocks) {
-            if let Some((server, ended)) = self.commands.connections[command.connection]
-                .server
-                .zip(command.ended)
-                && let Some(value) = chart.servers[server.0 as usize - 1]
-                    .get_mut(series.until.partition_point(|it| *it < ended.0))
-            {
-                *value = Some(
-                    value
-                        .unwrap_or(0.0)
-                        .max(command.took(self.now).0 as f64 / 1e3),
-                );
+
+        for command in self.commands.all.iter().filter(|command| !command.blocks) {
+            let server = self.commands.connections[command.connection].server;
+            let Some((server, ended)) = server.zip(command.ended) else {
+                continue;
+            };
+            let span = series.until.partition_point(|until| *until < ended.0);
+            if let Some(longest) = chart.servers[server.0 as usize - 1].get_mut(span) {
+                let wait_ms = command.took(self.now).0 as f64 / 1e3;
+                *longest = Some(longest.unwrap_or(0.0).max(wait_ms));
             }
         }
     }
@@ -193,8 +201,8 @@ impl Summary {
         let reply = match (&command.reply, &command.result, command.ended) {
             // `result` is kept only until the client gets a reply. So this command was applied, but
             // its client never learned the result.
-            (_, Some(result), Some(_)) => format!("lost: {}", reply_text(result, LETTERS)),
-            (Some(reply), ..) => reply_text(reply, LETTERS),
+            (_, Some(result), Some(_)) => format!("lost: {}", reply_text(result, MAX_CHARS)),
+            (Some(reply), ..) => reply_text(reply, MAX_CHARS),
             (None, _, Some(_)) => "no reply".into(),
             (None, _, None) => "waits".into(),
         };
@@ -202,7 +210,7 @@ impl Summary {
             command
                 .calls()
                 .take(MAX_CALLS)
-                .map(|it| line(it, &[], LETTERS)),
+                .map(|call| line(call, &[], MAX_CHARS)),
         );
         if let more @ 1.. = command.calls().count() - calls.len() {
             calls.push(format!("and {more} more"));
@@ -217,11 +225,11 @@ impl Summary {
             sender: self.commands.sender_of(id).into(),
             server: self.commands.connections[command.connection]
                 .server
-                .map(|it| it.0),
+                .map(|server| server.0),
             command: if command.words.is_empty() {
                 "(sent before the recording)".into()
             } else {
-                line(&command.words, &command.lengths, LETTERS)
+                line(&command.words, &command.lengths, MAX_CHARS)
             },
             key: command.keys().first().map(Key::name),
             calls,

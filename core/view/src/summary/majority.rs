@@ -59,7 +59,7 @@ mod tests {
                 && [&members.voters, &members.outgoing].iter().all(|side| {
                     let reached = side
                         .iter()
-                        .filter(|&&it| runs(it) && passes(one, it) && passes(it, one));
+                        .filter(|&&voter| runs(voter) && passes(one, voter) && passes(voter, one));
                     side.is_empty() || 2 * reached.count() > side.len()
                 })
         })
@@ -71,8 +71,11 @@ mod tests {
             let disk = node.device();
             !disk.hangs()
                 && disk.slowness() == 1
-                && node.replica().is_some_and(|it| !it.is_shutting_down())
+                && node
+                    .replica()
+                    .is_some_and(|replica| !replica.is_shutting_down())
         };
+
         let mut cards = [0, 0];
         for (mode, seed) in [RunMode::Storm, RunMode::Orders, RunMode::FlakyNetwork]
             .into_iter()
@@ -84,29 +87,34 @@ mod tests {
             let mut truth = Vec::new();
             while let Some(step) = run
                 .take_step()
-                .filter(|it| it.number < 15_000 && it.time < run.ends())
+                .filter(|step| step.number < 15_000 && step.time < run.ends())
             {
                 let world = run.world();
                 summary.observe(world, &step);
-                if let Some(leader) = world.leader().and_then(|it| world.node(it).replica())
+                if let Some(leader) = world.leader().and_then(|id| world.node(id).replica())
                     && members
                         .as_ref()
                         .is_none_or(|(term, _)| *term <= leader.term())
                 {
                     members = Some((leader.term(), leader.raft().membership().clone()));
                 }
-                if let Some((_, it)) = &members {
+                if let Some((_, members)) = &members {
                     truth.push((
                         step.time,
-                        has_majority(world, it, is_well),
-                        has_majority(world, it, |_| true),
+                        has_majority(world, members, is_well),
+                        has_majority(world, members, |_| true),
                     ));
                 }
             }
+
             summary.view(run.world(), summary.now);
-            for incident in summary.incidents.iter().flat_map(|it| it.occurrences()) {
+            for incident in summary
+                .incidents
+                .iter()
+                .flat_map(|incident| incident.occurrences())
+            {
                 let fault = &incident.fault;
-                let then = Vec::from_iter(truth.iter().filter(|it| it.0 == fault.from));
+                let then = Vec::from_iter(truth.iter().filter(|(time, ..)| *time == fault.from));
                 // A hanging disk is found later than it begins.
                 if !fault.kind.is_outage() || fault.kind == Kind::HungDisk || then.is_empty() {
                     continue;
@@ -121,6 +129,7 @@ mod tests {
                 cards[usize::from(says_none)] += 1;
             }
         }
-        assert!(cards.iter().all(|it| *it >= 10), "{cards:?}");
+
+        assert!(cards.iter().all(|count| *count >= 10), "{cards:?}");
     }
 }

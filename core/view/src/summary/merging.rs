@@ -23,8 +23,9 @@ impl Command {
 impl Summary {
     pub(super) fn merged(&self, mut faults: Vec<Fault>) -> Vec<Incident> {
         let commands = self.commands.all.iter().enumerate();
-        let large =
-            commands.filter(|(_, it)| it.exec.is_none() && it.largest_size() >= LARGE_FOR_LINK);
+        let large = commands.filter(|(_, command)| {
+            command.exec.is_none() && command.largest_size() >= LARGE_FOR_LINK
+        });
         let mut all =
             Vec::from_iter(large.filter_map(|(id, _)| self.large_command(id, &mut faults)));
         add_links_to_catch_ups(&mut faults, self.now);
@@ -46,24 +47,33 @@ impl Summary {
             ..Fault::new(Kind::LargeCommand, None, sent)
         });
 
-        while let Some(at) = faults.iter().position(|it| {
-            let end = it.until.unwrap_or(self.now);
+        let is_effect = |fault: &Fault, until: Instant| {
+            let end = fault.until.unwrap_or(self.now);
             let is_script = |id: &usize| self.commands.all[*id].script.is_some();
-            let fits = match it.kind {
-                Kind::LongStep if it.suspects.iter().any(|it| *it != id && is_script(it)) => false,
+            let fits = match fault.kind {
+                Kind::LongStep
+                    if fault
+                        .suspects
+                        .iter()
+                        .any(|suspect| *suspect != id && is_script(suspect)) =>
+                {
+                    false
+                }
                 Kind::LongStep | Kind::StoodStill | Kind::SlowDisk => {
-                    size >= LARGE && end.since(it.from.min(sent)) <= budget
+                    size >= LARGE && end.since(fault.from.min(sent)) <= budget
                 }
                 Kind::FullLink => {
-                    (sent..=ended).contains(&it.from)
-                        && it
+                    (sent..=ended).contains(&fault.from)
+                        && fault
                             .transfer
-                            .is_some_and(|it| (size..2 * size).contains(&it.bytes))
+                            .is_some_and(|transfer| (size..2 * size).contains(&transfer.bytes))
                 }
                 _ => false,
             };
-            fits && sent <= end && it.from <= until + AFTERMATH
-        }) {
+            fits && sent <= end && fault.from <= until + AFTERMATH
+        };
+
+        while let Some(at) = faults.iter().position(|fault| is_effect(fault, until)) {
             let fault = faults.remove(at);
             until = until.max(fault.until.unwrap_or(self.now));
             incident.fault.transfer = incident.fault.transfer.or(fault.transfer);
@@ -83,20 +93,26 @@ impl Summary {
             Kind::SlowDisk | Kind::StoodStill | Kind::LongStep | Kind::Election => None,
             _ => fault.server,
         };
+
         let command = fault.suspects.first().map(|id| {
             let command = &self.commands.all[*id];
-            let script = command.words.get(1).filter(|_| command.is_script());
+            let script = if command.is_script() {
+                command.words.get(1)
+            } else {
+                None
+            };
             (self.command_name(*id), script.cloned(), command.code())
         });
-        let election = incident.election.filter(|_| fault.kind == Kind::Election);
-        let is_handover = election.map(|it| {
-            (
-                it.former.is_some(),
-                it.is_handover(),
-                it.term_end.filter(|_| !it.is_handover()),
-            )
-        });
-        (fault.kind, server, fault.end, command, is_handover)
+
+        let election = match incident.election {
+            Some(election) if fault.kind == Kind::Election => {
+                let is_transfer = election.is_transfer();
+                let term_end = if is_transfer { None } else { election.term_end };
+                Some((election.former.is_some(), is_transfer, term_end))
+            }
+            _ => None,
+        };
+        (fault.kind, server, fault.end, command, election)
     }
 
     /// Folds incidents with the same cause into the worst of them. `all` and the result have the
@@ -105,28 +121,28 @@ impl Summary {
         let mut cards: Vec<(_, Incident)> = Vec::new();
         for incident in all {
             let cause = self.cause_of(&incident);
-            match cards.iter_mut().find(|it| it.0 == cause) {
+            match cards.iter_mut().find(|(known, _)| *known == cause) {
                 Some((_, worst)) => worst.repeats.push(incident),
                 None => cards.push((cause, incident)),
             }
         }
-        cards.into_iter().map(|it| it.1).collect()
+        cards.into_iter().map(|(_, incident)| incident).collect()
     }
 }
 
 /// Merges a full link into the catch-up that it largely overlaps, as the reason why that takes
 /// long.
 fn add_links_to_catch_ups(faults: &mut Vec<Fault>, now: Instant) {
-    let links = Vec::from_iter(faults.extract_if(.., |it| it.kind == Kind::FullLink));
+    let links = Vec::from_iter(faults.extract_if(.., |fault| fault.kind == Kind::FullLink));
     for link in links {
         let until = link.until.unwrap_or(now);
-        let catch_up = faults.iter_mut().find(|it| {
-            matches!(it.kind, Kind::CatchUp | Kind::Snapshot)
-                && it.server == link.server
-                && 2 * it.shared_time(link.from, until).0
+        let catch_up = faults.iter_mut().find(|fault| {
+            matches!(fault.kind, Kind::CatchUp | Kind::Snapshot)
+                && fault.server == link.server
+                && 2 * fault.shared_time(link.from, until).0
                     >= until
                         .since(link.from)
-                        .min(it.shared_time(it.from, now))
+                        .min(fault.shared_time(fault.from, now))
                         .0
                         .max(1)
         });
@@ -145,33 +161,41 @@ fn add_links_to_catch_ups(faults: &mut Vec<Fault>, now: Instant) {
 fn simultaneous(faults: Vec<Fault>, now: Instant) -> Vec<Incident> {
     let mut all: Vec<Incident> = Vec::new();
     for fault in faults {
-        let until = fault.until.unwrap_or(now);
-        // Alike faults overlap for more than half of their joint span, and their total delays are
-        // within a factor of three.
-        let is_alike = |it: &&mut Incident| {
-            let known = &it.fault;
-            let end = until.max(known.until.unwrap_or(now));
-            matches!(
-                fault.kind,
-                Kind::SlowDisk | Kind::HungDisk | Kind::StoodStill | Kind::Condition(_)
-            ) && known.kind == fault.kind
-                && known.until.is_some() == fault.until.is_some()
-                && 2 * known.shared_time(fault.from, until).0
-                    > end.since(fault.from.min(known.from)).0
-                && 3 * fault.total.min(known.total).0 >= fault.total.max(known.total).0
-        };
-        match all.iter_mut().rfind(is_alike) {
+        let alike = all
+            .iter_mut()
+            .rfind(|incident| are_alike(&incident.fault, &fault, now));
+        match alike {
             Some(Incident {
                 fault: known, also, ..
             }) => {
                 also.extend(fault.server);
-                (known.from, known.until) =
-                    (known.from.min(fault.from), known.until.max(fault.until));
-                (known.longest, known.led) =
-                    (known.longest.max(fault.longest), known.led || fault.led);
+                known.from = known.from.min(fault.from);
+                known.until = known.until.max(fault.until);
+                known.longest = known.longest.max(fault.longest);
+                known.led = known.led || fault.led;
             }
             None => all.push(Incident::of(fault)),
         }
     }
     all
+}
+
+/// Tells whether two faults of one kind overlap for more than half of their joint span, and their
+/// total delays are within a factor of three.
+fn are_alike(known: &Fault, fault: &Fault, now: Instant) -> bool {
+    let can_merge = matches!(
+        fault.kind,
+        Kind::SlowDisk | Kind::HungDisk | Kind::StoodStill | Kind::Condition(_)
+    );
+    if !can_merge || known.kind != fault.kind || known.until.is_some() != fault.until.is_some() {
+        return false;
+    }
+
+    let until = fault.until.unwrap_or(now);
+    let end = until.max(known.until.unwrap_or(now));
+    let overlap = known.shared_time(fault.from, until);
+    let joint_span = end.since(fault.from.min(known.from));
+    let shorter = fault.total.min(known.total);
+    let longer = fault.total.max(known.total);
+    2 * overlap.0 > joint_span.0 && 3 * shorter.0 >= longer.0
 }

@@ -68,7 +68,7 @@ pub(crate) struct Summary {
     /// The incidents as of the latest view, the worst first.
     incidents: Vec<Incident>,
     /// The threshold above which a command counts as having waited.
-    patience: Duration,
+    wait_threshold: Duration,
 }
 
 impl Summary {
@@ -77,7 +77,8 @@ impl Summary {
         if step.number != self.steps + 1 {
             return;
         }
-        (self.steps, self.now) = (step.number, step.time);
+        self.steps = step.number;
+        self.now = step.time;
 
         while let Some((time, node, notes)) = world.recorded_notes(self.notes_read) {
             self.notes_read += 1;
@@ -95,7 +96,7 @@ impl Summary {
         self.has_diverged |= step
             .events
             .iter()
-            .any(|it| matches!(it.kind, SimEventKind::ReplayDiffers { .. }));
+            .any(|event| matches!(event.kind, SimEventKind::ReplayDiffers { .. }));
 
         let applied = self.faults.applied;
         self.reader.read(world, step, |record| {
@@ -112,9 +113,9 @@ impl Summary {
         if step
             .events
             .iter()
-            .any(|it| matches!(it.kind, SimEventKind::RecordingEnds))
+            .any(|event| matches!(event.kind, SimEventKind::RecordingEnds))
         {
-            self.unapplied_scripts = unfinished::scripts_after(world, self.faults.applied.0);
+            self.unapplied_scripts = unfinished::scripts_after(world, self.faults.applied.index);
         }
     }
 
@@ -122,13 +123,13 @@ impl Summary {
     /// It is the later of two: the last election after which an entry was applied, and `IN_FLIGHT`
     /// before the last entry was applied.
     pub fn overtaken(&self) -> Instant {
-        let applied = self.faults.applied.1;
+        let applied = self.faults.applied.time;
         let elected = self
             .faults
             .elections
             .iter()
-            .map(|it| it.time)
-            .rfind(|it| *it < applied);
+            .map(|election| election.time)
+            .rfind(|time| *time < applied);
         elected
             .unwrap_or(Instant::ZERO)
             .max(Instant(applied.0.saturating_sub(IN_FLIGHT.0)))

@@ -21,7 +21,7 @@ impl Steps {
             time: time.0,
             title: without_code(title),
             text: without_code(text),
-            server: server.map(|it| it.0),
+            server: server.map(|server| server.0),
         });
     }
 
@@ -29,7 +29,12 @@ impl Steps {
     fn in_order(self, now: Instant) -> Vec<IncidentStep> {
         let all = self.0;
         let mut earliest = 0;
-        let order = ranked(all.iter().map(|it| it.time.min(now.0)).zip(0..).collect());
+        let order = ranked(
+            all.iter()
+                .map(|step| step.time.min(now.0))
+                .zip(0..)
+                .collect(),
+        );
         let steps = order.into_iter().map(|at| {
             let time = all[at].time.min(now.0).max(earliest);
             earliest = time + 1;
@@ -58,9 +63,11 @@ impl Summary {
             }
             steps.add(fault.from, fault.server, title, cause);
         }
+
         add_effects(&mut steps, incident);
         add_election(&mut steps, incident);
         self.add_clients(&mut steps, incident);
+
         match (fault.until, ending(incident)) {
             (Some(until), Some((title, text))) => steps.add(until, fault.server, &title, text),
             (None, _) if fault.kind == Kind::HungDisk => {
@@ -77,14 +84,16 @@ impl Summary {
     }
 
     fn add_filling(&self, steps: &mut Steps, fault: &Fault, filling: &Filling) {
-        let name = filling.limit.0;
-        let limit = rounded_size(filling.limit.1);
+        let name = filling.limit_name;
+        let limit = rounded_size(filling.limit_bytes);
         if let Some(change) = filling.limit_set {
             let text = format!("From this entry on, {name} is {limit} on all servers.");
             steps.add(change.time, None, "The limit was set", &text);
         }
 
-        if let Some(writer) = filling.writer.filter(|_| !filling.had_room) {
+        if let Some(writer) = filling.writer
+            && !filling.had_room
+        {
             let text = format!(
                 "{} is the first of {} with which it wrote {}.",
                 self.with_sender(writer.first),
@@ -186,9 +195,12 @@ fn add_effects(steps: &mut Steps, incident: &Incident) {
         let effects = incident
             .effects
             .iter()
-            .filter(|it| kinds.contains(&it.kind));
-        if let Some(first) = effects.clone().min_by_key(|it| it.from) {
-            let title = format!("{} {what}", names(effects.filter_map(|it| it.server)));
+            .filter(|effect| kinds.contains(&effect.kind));
+        if let Some(first) = effects.clone().min_by_key(|effect| effect.from) {
+            let title = format!(
+                "{} {what}",
+                names(effects.filter_map(|effect| effect.server))
+            );
             steps.add(
                 first.from.max(incident.fault.from),
                 first.server,
@@ -204,19 +216,23 @@ fn add_election(steps: &mut Steps, incident: &Incident) {
         return;
     };
     let leader = election.leader;
-    if let Some((time, Some(waited))) = election.campaign.filter(|it| it.0 >= incident.fault.from) {
+    if let Some(campaign) = election.campaign
+        && let Some(waited) = campaign.waited
+        && campaign.began >= incident.fault.from
+    {
         // Use `span`, not `rounded_span`, so that the number matches the event's caption.
         let text = format!(
             "It had heard from no leader for {}, its election timeout.",
             span(waited)
         );
         steps.add(
-            time,
+            campaign.began,
             Some(leader),
             &format!("{leader} asked for votes"),
             &text,
         );
     }
+
     let text = format!(
         "It leads term {}. The commands that wait are sent to it.",
         election.term.0

@@ -18,7 +18,7 @@ fn played(actions: &[(u64, &str)], tables: &str) -> Session {
 
 fn played_by(cluster: &str, actions: &[(u64, &str)], tables: &str) -> Session {
     let mut all = actions.to_vec();
-    all.sort_by_key(|it| it.0);
+    all.sort_by_key(|(ms, _)| *ms);
     let rows = all
         .iter()
         .map(|(ms, what)| format!("{{ at = '{ms}ms', do = {what} }},"));
@@ -38,13 +38,21 @@ fn send(client: u32, lines: &[&str]) -> String {
 }
 
 fn text(phrases: &[Phrase]) -> String {
-    phrases.iter().map(|it| it.text.as_str()).collect()
+    phrases.iter().map(|phrase| phrase.text.as_str()).collect()
 }
 
 fn cards(summary: &SummaryView) -> String {
-    let cards = summary.incidents.iter().map(|it| {
-        let lines = it.lines.iter().map(|line| format!("  {}\n", text(line)));
-        format!("{} ({}x)\n{}", it.title, it.times, String::from_iter(lines))
+    let cards = summary.incidents.iter().map(|incident| {
+        let lines = incident
+            .lines
+            .iter()
+            .map(|line| format!("  {}\n", text(line)));
+        format!(
+            "{} ({}x)\n{}",
+            incident.title,
+            incident.times,
+            String::from_iter(lines)
+        )
     });
     format!("{}\n{}", summary.title, String::from_iter(cards))
 }
@@ -69,7 +77,7 @@ fn found(session: &mut Session, text: &str) -> String {
         ..SentQuery::default()
     });
     let rows = list.rows.iter();
-    let rows = rows.map(|it| format!("{} -> {}\n", it.command, it.reply));
+    let rows = rows.map(|row| format!("{} -> {}\n", row.command, row.reply));
     String::from_iter(rows) + &self::text(&list.whereabouts)
 }
 
@@ -177,6 +185,7 @@ fn a_cause_that_repeats_is_one_card_with_the_commands_of_all_times() {
         ]);
     }
     let mut session = played(&actions, "[disk]\nsync_latency = '2ms'");
+
     expect![[r#"
         Clients waited three times in these 4 seconds
         The disk of n2 was slow (3x)
@@ -187,6 +196,7 @@ fn a_cause_that_repeats_is_one_card_with_the_commands_of_all_times() {
           No command waited more than 150 ms for it.
     "#]]
     .assert_eq(&cards(&session.summary()));
+
     let query = SentQuery {
         incident: Some((0, Affected::Waited)),
         ..SentQuery::default()
@@ -196,7 +206,8 @@ fn a_cause_that_repeats_is_one_card_with_the_commands_of_all_times() {
 
 /// c2 fills the cache, and c1 is refused twice. Before that, c1 waits for a paused leader.
 fn full_cache(relief: &str) -> SummaryView {
-    let fill = Vec::from_iter((1..=4).map(|it| format!("SET import:{it} {}", "x".repeat(2_000))));
+    let fill =
+        Vec::from_iter((1..=4).map(|number| format!("SET import:{number} {}", "x".repeat(2_000))));
     let write = send(1, &[&format!("SET order {}", "y".repeat(900))]);
     let actions = [
         (500, &*send(1, &["CONFIG SET cache.maxmemory 10000"])),
@@ -218,7 +229,7 @@ fn full_cache(relief: &str) -> SummaryView {
 fn a_full_cache_ranks_above_a_wait_and_has_its_limit_its_writer_and_its_end() {
     let summary = full_cache("DEL import:1 import:2");
     let steps = summary.incidents[0].steps.iter();
-    let steps = steps.map(|it| format!("{}: {}\n", it.title, it.text));
+    let steps = steps.map(|step| format!("{}: {}\n", step.title, step.text));
     expect![[r#"
         2 commands failed in these 4 seconds
         The cache was full (1x)
@@ -235,14 +246,18 @@ fn a_full_cache_ranks_above_a_wait_and_has_its_limit_its_writer_and_its_end() {
     "#]]
     .assert_eq(&(cards(&summary) + &String::from_iter(steps)));
 
-    let bars = summary.bars.iter().enumerate().filter(|it| it.1.failed > 0);
+    let bars = summary
+        .bars
+        .iter()
+        .enumerate()
+        .filter(|(_, bar)| bar.failed > 0);
     assert_eq!(
-        Vec::from_iter(bars.map(|(at, it)| (at, it.failed, it.failed_by))),
+        Vec::from_iter(bars.map(|(at, bar)| (at, bar.failed, bar.failed_by))),
         [(45, 1, Some(0)), (60, 1, Some(0))]
     );
     let marks = summary.failures.iter();
     assert_eq!(
-        Vec::from_iter(marks.map(|it| (it.from / 100_000, it.until / 100_000, &*it.label))),
+        Vec::from_iter(marks.map(|mark| (mark.from / 100_000, mark.until / 100_000, &*mark.label))),
         [(15, 20, "2 errors")]
     );
 }
@@ -318,10 +333,11 @@ fn a_long_catch_up_has_its_reason() {
         let card = summary
             .incidents
             .iter()
-            .find(|it| it.title.contains("catch up"));
+            .find(|incident| incident.title.contains("catch up"));
         let card = card.expect("n3 is behind");
         format!("{}: {}\n", card.title, text(&card.lines[0]))
     };
+
     let snapshots = "[snapshot]\nentries = 50\n[raft]\nsnapshot_bytes_per_second = 4096";
     let runs = [
         run("bandwidth = '1 Mbit/s'", ""),
@@ -329,6 +345,7 @@ fn a_long_catch_up_has_its_reason() {
         run("bandwidth = '1 Gbit/s', latency = '60ms'", ""),
         run("latency = '2ms'", snapshots),
     ];
+
     expect![[r#"
         n3 had to catch up over a full link: It had to fetch 153 entries. The link from n1 was full: it carried 152.6 KiB in 1.3 s, about 1 Mbit/s. It caught up after 1.3 s.
         n3 had to catch up over a full link: It had to fetch 153 entries. The link from n1 was full: it carried 31.1 KiB in 2.5 s, about 100 kbit/s. It is still behind at the end.
@@ -344,12 +361,14 @@ fn a_full_link_is_named_and_so_is_one_command_that_fills_it() {
     let load = "'workload', client = 1, for = '500ms', rate = 100, keys = 1000, \
         value_least = 2000, value_most = 2000, reads_percent = 0";
     let value = send(1, &[&format!("SET report {}", "x".repeat(60_000))]);
+
     let mut large = played(&[(500, &links[0]), (500, &links[1]), (600, &value)], "");
     let runs = [
         told(&[(500, &links[1]), (600, load)], ""),
         cards(&large.summary()),
         large.key_history(&KeyName::new(0, b"report")).about,
     ];
+
     expect![[r#"
         1 incident in these 4 seconds
         The link from n1 to n3 was full (1x)
@@ -369,7 +388,9 @@ fn a_full_link_is_named_and_so_is_one_command_that_fills_it() {
 fn a_large_command_explains_the_stalls_that_follow_it_and_no_others() {
     let at = |ms: u64| Instant(ms * 1_000);
     let mut command = Command::default();
-    (command.size, command.sent, command.ended) = (15_000_000, at(10_000), Some(at(10_400)));
+    command.size = 15_000_000;
+    command.sent = at(10_000);
+    command.ended = Some(at(10_400));
     let mut summary = Summary::default();
     summary.commands.all.push(command);
     let faults = [
@@ -384,12 +405,14 @@ fn a_large_command_explains_the_stalls_that_follow_it_and_no_others() {
         until: Some(at(until)),
         ..Fault::new(kind, Some(NodeId(1)), at(from))
     });
+
     let incidents = summary.merged(faults.into());
+
     assert_eq!(
-        Vec::from_iter(incidents.iter().map(|it| (
-            it.fault.kind,
-            it.fault.until,
-            it.effects.len()
+        Vec::from_iter(incidents.iter().map(|incident| (
+            incident.fault.kind,
+            incident.fault.until,
+            incident.effects.len()
         ))),
         [
             (Kind::LargeCommand, Some(at(11_000)), 3),
@@ -406,6 +429,7 @@ fn a_word_that_is_cut_has_its_size() {
         let words = [&b"SET"[..], b"a", value, b"NX"].map(Bytes::copy_from_slice);
         line(&words, &[3, 1, length], 48)
     };
+
     assert_eq!(
         set(&[0xff; 1024], 15_000_000),
         "SET a (14.3 MiB of binary data) NX"
@@ -429,7 +453,8 @@ fn a_job_has_its_commands_in_the_order_of_the_log_and_its_place_at_the_end() {
     ];
     let session = &mut played(&actions, "");
     session.seek(Instant(700_000), u64::MAX);
-    let searches = ["job:1", "job:2", "sending"].map(|it| found(session, it));
+
+    let searches = ["job:1", "job:2", "sending"].map(|text| found(session, text));
     expect![[r#"
         LPUSH mail job:1 -> 1
         BLMOVE mail sending RIGHT LEFT 0 -> "job:1"
@@ -453,11 +478,11 @@ fn the_steps_of_a_kill_have_the_word_of_the_drawing_and_the_number_of_the_captio
     let number = steps[2]
         .text
         .split(' ')
-        .find(|it| it.parse::<u32>().is_ok());
+        .find(|word| word.parse::<u32>().is_ok());
     let wanted = format!(" {} ms", number.expect("the timeout"));
     let events = session.step_events(session.timeline().step_at(Instant(steps[2].time)));
     assert!(
-        events.iter().any(|it| it.caption.contains(&wanted)),
+        events.iter().any(|event| event.caption.contains(&wanted)),
         "{wanted}: {events:?}"
     );
 }

@@ -7,16 +7,16 @@ use crate::model::Phrase;
 use bytes::Bytes;
 
 /// How many characters of a command a sentence quotes.
-pub(super) const LETTERS: usize = 48;
+pub(super) const MAX_CHARS: usize = 48;
 /// The minimum room for a word in characters, even at the end of a line.
-const LEAST_LETTERS: usize = 16;
+const MIN_CHARS: usize = 16;
 const MAX_VALUES: usize = 300;
 /// The delimiter around a client's text in a sentence. That text has its own control characters
 /// removed.
 const CODE: char = '\u{1}';
 
-fn shortened(mut text: String, letters: usize) -> String {
-    if let Some((at, _)) = text.char_indices().nth(letters) {
+fn shortened(mut text: String, max_chars: usize) -> String {
+    if let Some((at, _)) = text.char_indices().nth(max_chars) {
         text.replace_range(at.., "…");
     }
     text
@@ -31,21 +31,24 @@ fn readable(word: &[u8], is_cut: bool) -> Option<&str> {
         }
         whole => whole.ok()?,
     };
-    (!text.contains(|it: char| it.is_control() && !it.is_whitespace())).then_some(text)
+    let is_binary = text.contains(|letter: char| letter.is_control() && !letter.is_whitespace());
+    (!is_binary).then_some(text)
 }
 
-/// Formats a word in about `letters` characters. `length` is that of the whole word. `quote` frames
-/// what is shown of it.
-fn word_text(word: &[u8], length: usize, letters: usize, quote: fn(String) -> String) -> String {
+/// Formats a word in about `max_chars` characters. `length` is that of the whole word. `quote`
+/// frames what is shown of it.
+fn word_text(word: &[u8], length: usize, max_chars: usize, quote: fn(String) -> String) -> String {
     // A character has at most four bytes in UTF-8.
-    let word = &word[..word.len().min(letters.saturating_mul(4))];
+    let word = &word[..word.len().min(max_chars.saturating_mul(4))];
     let is_cut = word.len() < length;
     let text = readable(word, is_cut);
     let shown = text.map_or_else(|| word.escape_ascii().to_string(), String::from);
     let size = rounded_size(length as u64);
     match text {
-        _ if letters == usize::MAX || !is_cut && shown.chars().count() <= letters => quote(shown),
-        Some(_) => format!("{} ({size})", quote(shortened(shown + "…", letters / 2))),
+        _ if max_chars == usize::MAX || !is_cut && shown.chars().count() <= max_chars => {
+            quote(shown)
+        }
+        Some(_) => format!("{} ({size})", quote(shortened(shown + "…", max_chars / 2))),
         None => format!("({size} of binary data)"),
     }
 }
@@ -62,23 +65,25 @@ fn as_argument(text: String) -> String {
     }
 }
 
-/// Formats a command in about `letters` characters. A script's source or hash is cut, so that its
+/// Formats a command in about `max_chars` characters. A script's source or hash is cut, so that its
 /// keys are seen.
-pub(super) fn line(words: &[Bytes], lengths: &[usize], letters: usize) -> String {
+pub(super) fn line(words: &[Bytes], lengths: &[usize], max_chars: usize) -> String {
     let mut shown = Vec::new();
-    let mut left = letters;
+    let mut left = max_chars;
     for (at, word) in words.iter().enumerate() {
         if left == 0 {
             shown.push("…".into());
             break;
         }
-        let length = lengths.get(at).map_or(word.len(), |it| word.len().max(*it));
+        let length = lengths
+            .get(at)
+            .map_or(word.len(), |length| word.len().max(*length));
         // With the length 0 and no limit, `word_text` only makes the bytes printable.
-        let cut = |most| as_argument(shortened(word_text(word, 0, usize::MAX, |it| it), most));
+        let cut = |most| as_argument(shortened(word_text(word, 0, usize::MAX, |text| text), most));
         let text = match &words[0].to_ascii_lowercase()[..] {
-            b"eval" | b"eval_ro" if at == 1 => cut(40.min(letters / 2)),
+            b"eval" | b"eval_ro" if at == 1 => cut(40.min(max_chars / 2)),
             b"evalsha" | b"evalsha_ro" if at == 1 => cut(8),
-            _ => word_text(word, length, left.max(LEAST_LETTERS), as_argument),
+            _ => word_text(word, length, left.max(MIN_CHARS), as_argument),
         };
         left = left.saturating_sub(text.chars().count() + 1);
         shown.push(text);
@@ -88,7 +93,7 @@ pub(super) fn line(words: &[Bytes], lengths: &[usize], letters: usize) -> String
 
 /// Formats the values of a reply in RESP, which may be cut. With `usize::MAX` letters, none is
 /// shortened.
-pub(super) fn values(mut reply: &[u8], letters: usize) -> Vec<String> {
+pub(super) fn values(mut reply: &[u8], max_chars: usize) -> Vec<String> {
     let mut all = Vec::new();
     while let [kind, rest @ ..] = reply
         && all.len() < MAX_VALUES
@@ -102,21 +107,21 @@ pub(super) fn values(mut reply: &[u8], letters: usize) -> Vec<String> {
             }
             (b'$' | b'=', Some(len)) => {
                 let value = reply.get(..len as usize).unwrap_or(reply);
-                all.push(word_text(value, len as usize, letters, quoted));
+                all.push(word_text(value, len as usize, max_chars, quoted));
                 reply = reply.get(value.len() + 2..).unwrap_or_default();
             }
-            _ => all.push(word_text(head, 0, usize::MAX, |it| it)),
+            _ => all.push(word_text(head, 0, usize::MAX, |text| text)),
         }
     }
     all
 }
 
-pub(super) fn reply_text(reply: &[u8], letters: usize) -> String {
+pub(super) fn reply_text(reply: &[u8], max_chars: usize) -> String {
     // Allow two more characters for the quotes around a string.
-    shortened(values(reply, letters).join(", "), letters + 2)
+    shortened(values(reply, max_chars).join(", "), max_chars + 2)
 }
 
-/// Marks a client's text in a sentence, so that the page shows it as code.
+/// Marks a client's text in a sentence, so that the playground shows it as code.
 pub(super) fn code(text: &str) -> String {
     format!("{CODE}{}{CODE}", text.replace(char::is_control, " "))
 }
@@ -141,12 +146,12 @@ pub(super) fn without_code(sentences: &str) -> String {
 
 impl Summary {
     pub(super) fn sender(&self, id: usize) -> String {
-        code(&shortened(self.commands.sender_of(id).into(), LETTERS))
+        code(&shortened(self.commands.sender_of(id).into(), MAX_CHARS))
     }
 
     pub(super) fn command(&self, id: usize) -> String {
         let command = &self.commands.all[id];
-        code(&line(&command.words, &command.lengths, LETTERS))
+        code(&line(&command.words, &command.lengths, MAX_CHARS))
     }
 
     /// Formats a command with its sender: `GET a from shop-1`.
@@ -157,6 +162,6 @@ impl Summary {
     /// Returns a command's name in capitals: `SET`.
     pub(super) fn command_name(&self, id: usize) -> String {
         let name = self.commands.all[id].words.get(..1).unwrap_or_default();
-        line(name, &[], LETTERS).to_uppercase()
+        line(name, &[], MAX_CHARS).to_uppercase()
     }
 }

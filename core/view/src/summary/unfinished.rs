@@ -3,7 +3,7 @@
 
 use super::Summary;
 use super::faults::{Fault, Kind};
-use super::text::{LETTERS, code, line};
+use super::text::{MAX_CHARS, code, line};
 use crate::explain::{list, span};
 use crate::key::requests;
 use crate::stage::command_of;
@@ -20,7 +20,7 @@ pub(super) fn scripts_after(world: &World, applied: Index) -> Vec<String> {
     let logs = world
         .nodes()
         .iter()
-        .filter_map(|it| Some(it.replica()?.raft().log()));
+        .filter_map(|node| Some(node.replica()?.raft().log()));
     let longest = logs
         .max_by_key(|log| log.last().index)
         .filter(|log| log.last().index > applied);
@@ -30,7 +30,7 @@ pub(super) fn scripts_after(world: &World, applied: Index) -> Vec<String> {
 
     let mut scripts = Vec::new();
     for entry in entries.filter_map(command_of) {
-        let operations = requests(&entry).iter().flat_map(|it| match it {
+        let operations = requests(&entry).iter().flat_map(|request| match request {
             Operation::Batch(all) => &all[..],
             one => core::slice::from_ref(one),
         });
@@ -39,7 +39,7 @@ pub(super) fn scripts_after(world: &World, applied: Index) -> Vec<String> {
                 && let Some(words) = command.words.get(..2)
                 && words[0].to_ascii_lowercase().starts_with(b"eval")
             {
-                let script = code(&line(words, &[], LETTERS));
+                let script = code(&line(words, &[], MAX_CHARS));
                 if scripts.len() < MAX_SCRIPTS && !scripts.contains(&script) {
                     scripts.push(script);
                 }
@@ -53,10 +53,18 @@ impl Summary {
     /// Returns a sentence about a script that may still run, if the fault has no known cause and
     /// lasts until the end.
     pub(super) fn unfinished_script(&self, fault: &Fault) -> Option<String> {
-        let since = self.faults.applied.1;
+        let since = self.faults.applied.time;
         let is_open = matches!(fault.kind, Kind::Waits | Kind::RecordingEnds)
             && fault.until.is_none_or(|end| end > since + STUCK);
-        (is_open && since + STUCK < self.now && !self.unapplied_scripts.is_empty()).then(|| format!(
-" A script may still be running: nothing was applied in the last {}, and the next entries have {}.", span(self.now.since(since)), list(&self.unapplied_scripts)))
+        let is_stuck = since + STUCK < self.now;
+        if !is_open || !is_stuck || self.unapplied_scripts.is_empty() {
+            return None;
+        }
+
+        Some(format!(
+            " A script may still be running: nothing was applied in the last {}, and the next entries have {}.",
+            span(self.now.since(since)),
+            list(&self.unapplied_scripts)
+        ))
     }
 }

@@ -25,7 +25,11 @@ const MAX_FILLED: u64 = 16 << 20;
 /// Returns the cache of the server that has applied most.
 fn newest_cache(world: &World) -> Option<&Cache> {
     let running = world.nodes().iter().filter_map(|node| node.replica());
-    Some(running.max_by_key(|it| it.applied().index)?.cache())
+    Some(
+        running
+            .max_by_key(|replica| replica.applied().index)?
+            .cache(),
+    )
 }
 
 /// Copies the cache's settings into the scenario. `CONFIG SET` may have changed them since the
@@ -33,8 +37,8 @@ fn newest_cache(world: &World) -> Option<&Cache> {
 fn take_settings(scenario: &mut Scenario, cache: &Cache) {
     let settings = cache.settings();
     let added = settings.added.settings().into_iter();
-    let changed = added.filter(|it| it.given != it.default);
-    let mut overrides = Vec::from_iter(changed.map(|it| (it.name.into(), it.given)));
+    let changed = added.filter(|setting| setting.given != setting.default);
+    let mut overrides = Vec::from_iter(changed.map(|setting| (setting.name.into(), setting.given)));
     let policy = settings.policy();
     // `settings.config` can't express the policies that later levels added.
     if policy.is_later() {
@@ -48,13 +52,13 @@ fn take_settings(scenario: &mut Scenario, cache: &Cache) {
 /// Makes the simulation start with a cache that is as full as `cache`.
 fn fill(rerun: &mut Rerun, cache: &Cache) {
     let entries = cache.iter().map(|(_, entry)| entry);
-    let strings = entries.filter(|it| it.database() == 0 && it.collection().is_none());
+    let strings = entries.filter(|entry| entry.database() == 0 && entry.collection().is_none());
     let mut strings = Vec::from_iter(strings);
-    strings.sort_by_key(|it| Reverse(it.value().len()));
+    strings.sort_by_key(|entry| Reverse(entry.value().len()));
     let named = strings.into_iter().take(MAX_NAMED_KEYS);
-    let lines = named.map(|it| match it.value().len() {
-        ..=MAX_WHOLE => join_line([b"SET", it.key(), it.value()].into_iter()),
-        length => string_of_length(it.key(), length as u64),
+    let lines = named.map(|entry| match entry.value().len() {
+        ..=MAX_WHOLE => join_line([b"SET", entry.key(), entry.value()].into_iter()),
+        length => string_of_length(entry.key(), length as u64),
     });
     rerun.fill(lines.collect(), cache.memory());
 }
@@ -72,21 +76,23 @@ impl Summary {
         let part = self.part(incident);
         let known = self.incidents.get(incident);
         let at = |time: Instant| timeline.replay_from(timeline.step_at(time));
-        let began = at(known.map_or(part.from, |it| it.fault.from));
+        let began = at(known.map_or(part.from, |incident| incident.fault.from));
         if let Some(cache) = newest_cache(began.world()) {
             take_settings(&mut scenario, cache);
         }
 
         let (mut rerun, leader) = self.rerun(world, &part, scenario.nodes);
-        let is_full = known.is_some_and(|it| it.fault.kind == Kind::FullCache);
+        let is_full = known.is_some_and(|incident| incident.fault.kind == Kind::FullCache);
         let before = is_full.then(|| at(part.from));
-        let content = before.as_ref().and_then(|it| newest_cache(it.world()));
+        let content = before
+            .as_ref()
+            .and_then(|replay| newest_cache(replay.world()));
         let content = content.filter(|cache| cache.memory() <= MAX_FILLED);
         if let Some(cache) = content {
             fill(&mut rerun, cache);
         }
 
-        let offered: &[&str] = match known.map(|it| it.fault.kind) {
+        let offered: &[&str] = match known.map(|incident| incident.fault.kind) {
             Some(Kind::FullCache) if scenario.server.cache.maxmemory > 0 => {
                 &["cache.maxmemory", "cache.policy"]
             }
@@ -96,8 +102,8 @@ impl Summary {
             _ => &[ELECTION_TIMEOUT],
         };
         let incident = Incident {
-            title: known.map_or("The recording has no incident".into(), |it| {
-                self.incident_view(it, world).title
+            title: known.map_or("The recording has no incident".into(), |incident| {
+                self.incident_view(incident, world).title
             }),
             rerun,
             leader,
@@ -109,17 +115,29 @@ impl Summary {
 
     fn measures(&self, part: &Part<'_>) -> Measures {
         let is_within = |time: &Instant| (part.from..=part.until).contains(time);
-        let elections = self.faults.elections.iter().map(|it| it.time);
+        let elections = self.faults.elections.iter().map(|election| election.time);
         let elections = Vec::from_iter(elections.filter(is_within));
         let first = elections.first().copied().unwrap_or(part.from);
-        let all = self.incidents.iter().flat_map(|it| it.occurrences());
-        let faults = all.map(|it| &it.fault);
+
+        let all = self
+            .incidents
+            .iter()
+            .flat_map(|incident| incident.occurrences());
+        let faults = all.map(|incident| &incident.fault);
         let catch_ups = faults
-            .filter(|it| matches!(it.kind, Kind::CatchUp | Kind::Snapshot) && is_within(&it.from))
-            .map(|it| Measured::at(it.from, it.until.unwrap_or(self.now).since(it.from).0));
+            .filter(|fault| {
+                matches!(fault.kind, Kind::CatchUp | Kind::Snapshot) && is_within(&fault.from)
+            })
+            .map(|fault| {
+                Measured::at(
+                    fault.from,
+                    fault.until.unwrap_or(self.now).since(fault.from).0,
+                )
+            });
+
         Measures {
             elections: Some(Measured::at(first, elections.len() as u64)),
-            catch_up: catch_ups.max_by_key(|it| it.value),
+            catch_up: catch_ups.max_by_key(|measured| measured.value),
             ..compare::of_commands(part.commands.iter().copied(), self.now)
         }
     }

@@ -2,7 +2,7 @@
 
 use super::Summary;
 use super::list::{Match, find_in};
-use super::text::{LETTERS, code, line, phrases};
+use super::text::{MAX_CHARS, code, line, phrases};
 use crate::explain::list;
 use crate::journal::commands::Command;
 use crate::key::Key;
@@ -16,7 +16,7 @@ const MAX_KEYS: usize = 6;
 fn holds(entry: &Entry, wanted: &[u8]) -> bool {
     let is_in = |text: &[u8]| find_in(text, wanted) == Match::Whole;
     match entry.collection() {
-        Some(all) => (all.read_all()).any(|it| is_in(it.name()) || is_in(it.value())),
+        Some(all) => (all.read_all()).any(|item| is_in(item.name()) || is_in(item.value())),
         None => is_in(entry.value()),
     }
 }
@@ -28,18 +28,24 @@ fn keys_of(command: &Command, words: &[Bytes]) -> Vec<Key> {
 }
 
 fn word(bytes: &Bytes) -> String {
-    code(&line(core::slice::from_ref(bytes), &[], LETTERS))
+    code(&line(core::slice::from_ref(bytes), &[], MAX_CHARS))
 }
 
 impl Summary {
     /// Says which keys hold `value` at the end. `ids` are the commands that mention it, in log
     /// order, and only their keys are searched.
     pub(super) fn whereabouts(&self, value: &str, ids: &[usize]) -> Vec<Phrase> {
-        let (Some(cache), Some(keys)) = (&self.last_cache.1, self.keys_with(value, ids)) else {
+        let (_, Some(cache)) = &self.last_cache else {
             return Vec::new();
         };
+        let Some(keys) = self.keys_with(value, ids) else {
+            return Vec::new();
+        };
+
         let places = Vec::from_iter(keys.iter().filter_map(|key| {
-            let entry = key.get(cache).filter(|it| holds(it, value.as_bytes()))?;
+            let entry = key
+                .get(cache)
+                .filter(|entry| holds(entry, value.as_bytes()))?;
             Some(format!("the {} {}", entry.type_name(), word(&key.bytes)))
         }));
         let name = word(&Bytes::copy_from_slice(value.as_bytes()));
@@ -76,12 +82,14 @@ impl Summary {
             if command.exec.map_or(command, |id| &all[id]).entry.is_none() {
                 continue;
             }
+
             let is_returned = command.find_in_reply(wanted) == Match::Whole;
             for words in command.calls().chain([&command.words[..]]) {
                 let keys = keys_of(command, words);
                 let mut arguments = words.iter().skip(1);
                 let is_stored = arguments.any(|word| {
-                    find_in(word, wanted) == Match::Whole && keys.iter().all(|it| it.bytes != word)
+                    find_in(word, wanted) == Match::Whole
+                        && keys.iter().all(|key| key.bytes != word)
                 });
                 for key in keys {
                     if (is_stored || is_returned) && !found.contains(&key) {

@@ -56,8 +56,11 @@ impl Summary {
         };
 
         let all = self.incidents.iter();
-        let [applied, not_applied, failed] =
-            FAILED.map(|how| all.clone().flat_map(|it| it.affected(how)).count());
+        let [applied, not_applied, failed] = FAILED.map(|how| {
+            all.clone()
+                .flat_map(|incident| incident.affected(how))
+                .count()
+        });
         let counts = [
             (
                 applied + not_applied,
@@ -67,23 +70,25 @@ impl Summary {
             (failed, "command failed", "commands failed"),
         ];
         if applied + not_applied + failed > 0 {
-            let counts = counts.into_iter().filter(|it| it.0 > 0);
+            let counts = counts.into_iter().filter(|(count, ..)| *count > 0);
             let what = list(counts.map(|(count, one, many)| counted(count, one, many)));
             return format!("{what} in {time}");
         }
 
-        let still_hangs =
-            |it: &Incident| it.fault.kind == Kind::HungDisk && it.fault.until.is_none();
+        let still_hangs = |incident: &Incident| {
+            incident.fault.kind == Kind::HungDisk && incident.fault.until.is_none()
+        };
         if all.clone().flat_map(Incident::occurrences).any(still_hangs) {
             return format!("A disk still hangs at the end of {time}");
         }
 
         // The headline speaks of waits only if the worst incident, which is the first card, caused
         // any.
-        let is_about_waits = (self.incidents.first()).is_some_and(|it| it.longest_wait().0 > 0);
+        let is_about_waits =
+            (self.incidents.first()).is_some_and(|incident| incident.longest_wait().0 > 0);
         let occurrences = all.flat_map(Incident::occurrences);
         match occurrences
-            .filter(|it| is_about_waits && it.slowest.is_some())
+            .filter(|incident| is_about_waits && incident.slowest.is_some())
             .count()
         {
             0 if self.incidents.is_empty() => format!("All was quiet in {time}"),
@@ -104,14 +109,15 @@ impl Summary {
             return "No client sent a command.".into();
         }
         let mut has_sent = vec![false; connections.len()];
-        all.iter()
-            .for_each(|it| has_sent[it.connection] = !connections[it.connection].is_client);
-        let from = match has_sent.into_iter().filter(|it| *it).count() {
+        for command in all {
+            has_sent[command.connection] = !connections[command.connection].is_client;
+        }
+        let from = match has_sent.into_iter().filter(|has_sent| *has_sent).count() {
             0 => String::new(),
             count => format!(" from {}", counted(count, "connection", "connections")),
         };
-        let usual = median.map_or(String::new(), |it| {
-            format!(" Half took at most {}.", rounded_span(it))
+        let usual = median.map_or(String::new(), |median| {
+            format!(" Half took at most {}.", rounded_span(median))
         });
         format!(
             "{}{from}.{usual}",
@@ -126,9 +132,10 @@ impl Summary {
         };
 
         let mut lacks = Vec::new();
-        let mut replicas = world.nodes().iter().filter_map(|it| it.replica());
+        let mut replicas = world.nodes().iter().filter_map(|node| node.replica());
         if self.commands.noted.is_empty()
-            && (!self.commands.all.is_empty() || replicas.any(|it| it.level() == Level::TWO))
+            && (!self.commands.all.is_empty()
+                || replicas.any(|replica| replica.level() == Level::TWO))
         {
             lacks.push("This recording lacks connections and the calls of scripts, which servers record from level 3 on. It lists what servers asked of each other, so clients may have waited longer.".into());
         }
@@ -137,8 +144,8 @@ impl Summary {
             world
                 .nodes()
                 .iter()
-                .map(|it| it.id())
-                .filter(|it| !self.faults.was_recorded(*it)),
+                .map(|node| node.id())
+                .filter(|node| !self.faults.was_recorded(*node)),
         );
         if !missing.is_empty() {
             lacks.push(format!(
@@ -168,12 +175,15 @@ impl Summary {
         if incident.fault.seemed_clock_jump {
             cause += " That also explains the alert \"clock jumped\".";
         }
+
         let mut lead = [cause.clone(), self.leadership(incident)];
         if matches!(incident.fault.kind, Kind::Stopped | Kind::ShutDown) {
             lead.reverse();
             cause = "Its process ends, and with it the connections of its clients.".into();
         }
-        let lead = Vec::from_iter(lead.into_iter().filter(|it| !it.is_empty())).join(" ");
+        let lead =
+            Vec::from_iter(lead.into_iter().filter(|sentence| !sentence.is_empty())).join(" ");
+
         let mut sentences = self.losses(incident);
         sentences.extend(self.errors_of(incident));
         sentences.extend(self.waits(incident, sentences.is_empty()));
@@ -198,13 +208,14 @@ impl Summary {
             let rest = format!("{longest} for {}.", rounded_span(incident.longest_wait()));
             sentences.push([vec![link(count, Affected::Waited)], phrases(&rest)].concat());
         } else if is_all {
-            let patience = rounded_span(self.patience);
+            let wait_threshold = rounded_span(self.wait_threshold);
             sentences.push(phrases(&format!(
-                "No command waited more than {patience} for it."
+                "No command waited more than {wait_threshold} for it."
             )));
         }
+
         let stalls =
-            |it: &Fault| matches!(it.kind, Kind::Paused | Kind::StoodStill | Kind::LongStep);
+            |fault: &Fault| matches!(fault.kind, Kind::Paused | Kind::StoodStill | Kind::LongStep);
         if incident.effects.iter().chain([&incident.fault]).any(stalls)
             && !self.commands.noted.is_empty()
         {
@@ -227,10 +238,12 @@ impl Summary {
             let count = counted(failed.len(), "command failed", "commands failed");
             sentences.push([vec![link(count, Affected::Failed)], phrases(&rest)].concat());
         }
+
         let fillings = incident
             .occurrences()
-            .filter_map(|it| it.fault.filling.as_ref());
-        if let evicted @ 1.. = fillings.map(|it| it.evicted as usize).sum::<usize>() {
+            .filter_map(|occurrence| occurrence.fault.filling.as_ref());
+        let evicted: usize = fillings.map(|filling| filling.evicted as usize).sum();
+        if evicted > 0 {
             let keys = counted(evicted, "key was", "keys were");
             sentences.push(phrases(&format!("{keys} evicted.")));
         }
@@ -240,11 +253,21 @@ impl Summary {
     fn losses(&self, incident: &Incident) -> Vec<Vec<Phrase>> {
         let Fault { kind, server, .. } = incident.fault;
         let mut sentences = Vec::new();
-        let is_stop = |time| incident.occurrences().any(|it| Some(it.fault.from) == time);
-        if let Some(server) = server.filter(|_| kind == Kind::Stopped) {
+        let is_stop = |time| {
+            incident
+                .occurrences()
+                .any(|occurrence| Some(occurrence.fault.from) == time)
+        };
+        if let Some(server) = server
+            && kind == Kind::Stopped
+        {
             let all = self.commands.connections.iter();
-            let own = all.filter(|it| !it.is_client && it.server == Some(server));
-            if let ended @ 1.. = own.filter(|it| is_stop(it.closed_at)).count() {
+            let own =
+                all.filter(|connection| !connection.is_client && connection.server == Some(server));
+            if let ended @ 1.. = own
+                .filter(|connection| is_stop(connection.closed_at))
+                .count()
+            {
                 let connections = counted(ended, "connection", "connections");
                 sentences.push(phrases(&format!("{connections} ended with {server}.")));
             }

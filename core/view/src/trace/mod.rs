@@ -1,5 +1,5 @@
-//! Shows a trace in the page: a log of the steps of a user's own Raft implementation, one on each
-//! line. Nothing is simulated: [`TraceSession`] only moves through the lines.
+//! Shows a trace in the playground: a log of the steps of a user's own Raft implementation, one on
+//! each line. Nothing is simulated: [`TraceSession`] only moves through the lines.
 //!
 //! `run.rs` gives each line a moment and an event, and `network.rs` follows messages and cut links.
 //! `screen.rs` draws the servers, `sequence.rs` the diagram, `why.rs` the causes of a step, and
@@ -30,7 +30,7 @@ use network::Network;
 use run::Run;
 use std::sync::Arc;
 
-/// How many important events the page gets after a jump, besides all those of the last
+/// How many important events the playground gets after a jump, besides all those of the last
 /// `RECENT_STEPS`.
 const EVENTS_AFTER_JUMP: usize = 300;
 const RECENT_STEPS: usize = 40;
@@ -47,7 +47,7 @@ pub struct TraceSession {
     /// The moment shown, in microseconds.
     time: u64,
     search_result: Option<SearchResult>,
-    /// The step that was last sent to the page. None before the first update.
+    /// The step that was last sent to the playground. None before the first update.
     sent_step: Option<usize>,
     sent_messages: Vec<u64>,
     sent_logs: Option<LogsView>,
@@ -109,7 +109,11 @@ impl TraceSession {
     /// that.
     pub fn run_until_stop(&mut self, time: Instant, stops: Stops) {
         let message = stops.message.then(|| self.network.next_sent(self.time));
-        let failure = self.run.failure.as_ref().map(|it| self.run.time(it.line));
+        let failure = self
+            .run
+            .failure
+            .as_ref()
+            .map(|failure| self.run.time(failure.line));
         let stops = message.flatten().into_iter().chain(failure);
         let first = stops.filter(|at| *at > self.time).fold(time.0, u64::min);
         self.go_to(Instant(first.max(self.time)));
@@ -160,8 +164,8 @@ impl TraceSession {
         let run = &self.run;
         let step = self.step();
         let sent_step = self.sent_step.replace(step);
-        // After a short move forward, only the new events are sent. Otherwise the page's list is
-        // replaced.
+        // After a short move forward, only the new events are sent. Otherwise the playground's list
+        // is replaced.
         let follows = sent_step.filter(|sent| (*sent..=sent + EVENTS_AFTER_JUMP).contains(&step));
         let flying = self.network.in_flight(self.time);
         let sent = std::mem::replace(&mut self.sent_messages, flying.clone());
@@ -215,7 +219,10 @@ impl TraceSession {
 
     pub fn changed_logs(&mut self) -> Option<&LogsView> {
         let logs = screen::logs(&self.run, self.step());
-        (self.sent_logs.as_ref() != Some(&logs)).then(|| &*self.sent_logs.insert(logs))
+        if self.sent_logs.as_ref() == Some(&logs) {
+            return None;
+        }
+        Some(self.sent_logs.insert(logs))
     }
 
     /// Returns the details of any message of the trace, whether it is in flight or not.

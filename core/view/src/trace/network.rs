@@ -47,7 +47,8 @@ impl Network {
     }
 
     fn sent_until(&self, time: u64) -> usize {
-        self.flights.partition_point(|it| it.sent_at <= time)
+        self.flights
+            .partition_point(|flight| flight.sent_at <= time)
     }
 
     pub fn next_sent(&self, time: u64) -> Option<u64> {
@@ -100,6 +101,7 @@ impl Network {
     pub fn detail(&self, run: &Run, id: u64) -> Option<TraceMessageDetail> {
         let (flight, message) = self.flight(run, id)?;
         let view = self.view(run, id)?;
+
         let lines = run.trace.lines();
         let end = match (flight.received, flight.fate) {
             (Some(line), _) => {
@@ -111,6 +113,7 @@ impl Network {
             (None, Fate::InFlight) => "It has not arrived when the trace ends.".into(),
             (None, Fate::Arrived | Fate::Lost) => "It is lost: no step receives it.".into(),
         };
+
         let from = &run.names()[message.from];
         let to = &run.names()[message.to];
         let body = run.trace.content(message).body.as_ref().map(|body| Field {
@@ -142,8 +145,11 @@ fn flights(run: &Run) -> Vec<Flight> {
         };
         let arrivals = message.received.iter();
         flights.extend(arrivals.map(|line| flight(run.time(*line), Some(*line), Fate::Arrived)));
+
         if message.received.is_empty() && run.trace.content(message).id.is_some() {
-            let fault = message.fault.and_then(|it| run.trace.lines()[it].fault());
+            let fault = message
+                .fault
+                .and_then(|line| run.trace.lines()[line].fault());
             let is_delayed = fault.is_some_and(|fault| fault.kind == FaultKind::Delay);
             // A message that no step receives counts as lost, unless it was delayed, or sent so
             // late that it may still arrive.
@@ -158,7 +164,8 @@ fn flights(run: &Run) -> Vec<Flight> {
 }
 
 fn median_latency(run: &Run) -> u64 {
-    let latency = |it: &Message| Some(run.time(*it.received.first()?) - run.time(it.sent));
+    let latency =
+        |message: &Message| Some(run.time(*message.received.first()?) - run.time(message.sent));
     let mut all = Vec::from_iter(run.trace.messages().iter().filter_map(latency));
     all.sort_unstable();
     all.get(all.len() / 2).copied().unwrap_or(DEFAULT_LATENCY)
@@ -167,14 +174,16 @@ fn median_latency(run: &Run) -> u64 {
 fn cuts(run: &Run) -> BTreeMap<(usize, usize), Vec<Range<u64>>> {
     let mut cuts: BTreeMap<_, Vec<Range<u64>>> = BTreeMap::new();
     let lines = run.trace.lines().iter().enumerate();
-    for (line, fault) in lines.filter_map(|(line, it)| Some((line, it.fault()?))) {
+    for (line, fault) in lines.filter_map(|(line, content)| Some((line, content.fault()?))) {
         let now = run.time(line);
         if fault.kind == FaultKind::Heal {
             for span in cuts.values_mut().filter_map(|spans| spans.last_mut()) {
                 span.end = span.end.min(now);
             }
         }
-        let end = fault.span.map_or(u64::MAX, |it| now.saturating_add(it.0));
+        let end = fault
+            .span
+            .map_or(u64::MAX, |span| now.saturating_add(span.0));
         for link in links(fault, run.names().len()) {
             let spans = cuts.entry(link).or_default();
             match spans.last_mut().filter(|last| last.end >= now) {

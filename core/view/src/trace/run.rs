@@ -1,15 +1,15 @@
 //! Gives each line in a trace of a user's own Raft a moment and an event. Lines are counted from 0,
-//! and the page's steps from 1.
+//! and the playground's steps from 1.
 
 use crate::model::trace::PrintedView;
 use crate::model::{EventView, Marker, MarkerKind, Rule, Weight};
 use crate::session::{EventFilter, event_id};
 use flotilla_trace::internal::{Event, Failure, FaultKind, Input, Server, Step, Trace, shorten};
 
-/// A trace that begins after this many microseconds is taken to have calendar times. The page then
-/// counts from its first line.
+/// A trace that begins after this many microseconds is taken to have calendar times. The playground
+/// then counts from its first line.
 const LATEST_START: u64 = 60_000_000;
-/// The minimum length of a run in microseconds, because the page first shows this moment.
+/// The minimum length of a run in microseconds, because the playground first shows this moment.
 const SHORTEST_RUN: u64 = 1_000;
 /// How many marks the timeline gets. The latest ones are chosen.
 const MAX_MARKERS: usize = 2_000;
@@ -26,7 +26,7 @@ pub(super) struct Run {
     kinds: Vec<(&'static str, Weight)>,
 }
 
-/// Returns the page's address for a server, such as `n1`, whatever its name in the trace is.
+/// Returns the playground's address for a server, such as `n1`, whatever its name in the trace is.
 pub(super) fn address(node: usize) -> String {
     format!("n{}", node + 1)
 }
@@ -94,7 +94,7 @@ impl Run {
     }
 
     fn failure_at(&self, line: usize) -> Option<&Failure> {
-        self.failure.as_ref().filter(|it| it.line == line)
+        self.failure.as_ref().filter(|failure| failure.line == line)
     }
 
     pub fn kind(&self, line: usize) -> &'static str {
@@ -116,8 +116,8 @@ impl Run {
             kind: self.kind(line).into(),
             weight: self.weight(line),
             caption: format!("{}.", self.trace.caption(line)),
-            reason: failure.map(|it| it.sentence.clone()),
-            rule: failure.and_then(|it| it.rule).map(|rule| Rule {
+            reason: failure.map(|failure| failure.sentence.clone()),
+            rule: failure.and_then(|failure| failure.rule).map(|rule| Rule {
                 name: rule.says.trim_end_matches('.').into(),
                 source: rule.source.into(),
             }),
@@ -127,7 +127,7 @@ impl Run {
 
     pub fn matches(&self, line: usize, filter: EventFilter) -> bool {
         match filter {
-            EventFilter::Node(id) => self.servers(line).iter().any(|it| *it as u32 + 1 == id),
+            EventFilter::Node(id) => self.servers(line).iter().any(|node| *node as u32 + 1 == id),
             EventFilter::Message => self.step(line).is_some_and(|step| {
                 !step.send.is_empty() || matches!(step.input, Input::Receive(_))
             }),
@@ -175,11 +175,16 @@ impl Run {
             ("crashed", _) => (MarkerKind::Crash, "crashed"),
             (_, fault) => (MarkerKind::Network, fault?.kind.name()),
         };
+
         let names = self
             .servers(line)
             .iter()
-            .map(|it| self.names()[*it].as_str());
-        let leader = server.filter(|_| kind == MarkerKind::Election);
+            .map(|node| self.names()[*node].as_str());
+        let leader = if kind == MarkerKind::Election {
+            server
+        } else {
+            None
+        };
         Some(Marker {
             time: self.time(line),
             kind,
@@ -219,6 +224,7 @@ fn step_kind(step: &Step, before: &Server, after: &Server) -> (&'static str, Wei
     let has_new_vote =
         after.vote.is_some() && (before.term, before.vote) != (after.term, after.vote);
     let commits = after.commit > before.commit;
+
     match &step.input {
         _ if after.is_elected_since(before) => ("leader", Weight::Story),
         _ if before.is_down => ("restarted", Weight::Story),

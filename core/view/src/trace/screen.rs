@@ -1,5 +1,5 @@
-//! Builds the page's views of the servers and their logs for a trace of a user's own Raft. `step`
-//! is the number of the trace's lines that have happened.
+//! Builds the playground's views of the servers and their logs for a trace of a user's own Raft.
+//! `step` is the number of the trace's lines that have happened.
 
 use super::run::Run;
 use crate::logs::entries::{push, range_text};
@@ -28,6 +28,7 @@ pub(super) fn node(run: &Run, node: usize, step: usize) -> NodeView {
     let base = server.log.base;
     let last = server.log.last();
     let others = server.matched.iter().filter(|(other, _)| *other != node);
+
     NodeView {
         status: if server.is_down {
             NodeStatus::Down
@@ -84,7 +85,10 @@ fn newest(log: &Log, count: usize) -> impl Iterator<Item = (u64, &Entry)> {
 
 fn command(entry: &Entry) -> String {
     let command = entry.command.as_ref();
-    command.map_or_else(|| "empty".into(), |it| shorten(it, MAX_COMMAND_CHARS))
+    command.map_or_else(
+        || "empty".into(),
+        |command| shorten(command, MAX_COMMAND_CHARS),
+    )
 }
 
 pub(super) fn detail(run: &Run, node: usize, step: usize) -> TraceNodeDetail {
@@ -112,11 +116,15 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
     // In a faulty Raft, logs can have different commands at one index and term. Such an entry
     // becomes `None`, and is drawn without a command.
     let mut known: BTreeMap<(u64, u64), Option<String>> = BTreeMap::new();
-    for (index, entry) in servers(run, step).flat_map(|it| newest(&it.log, ENTRIES_WITH_COMMANDS)) {
+    for (index, entry) in
+        servers(run, step).flat_map(|server| newest(&server.log, ENTRIES_WITH_COMMANDS))
+    {
         let key = (index, entry.term.0);
         let text = command(entry);
         let first = known.entry(key).or_insert_with(|| Some(text.clone()));
-        first.take_if(|first| *first != text);
+        if first.as_ref() != Some(&text) {
+            *first = None;
+        }
     }
     let entries = known.into_iter().filter_map(|((index, term), text)| {
         Some(StageEntry {
@@ -129,16 +137,6 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
         })
     });
 
-    let server = |id| StageServer {
-        id,
-        disk_hangs: false,
-        hanging_parts: Vec::new(),
-        message_limit: None,
-        is_throttled: false,
-        catch_up: None,
-        is_timeout_ordered: false,
-        is_new_enough: None,
-    };
     let voters = (0..run.names().len()).map(|place| partition::Server {
         view: node(run, place, step),
         is_stalled: false,
@@ -154,7 +152,7 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
         inherited: None,
         shadows: Vec::new(),
         snapshots: Vec::new(),
-        servers: (1..=run.names().len() as u32).map(server).collect(),
+        servers: (1..=run.names().len() as u32).map(stage_server).collect(),
         are_timers_held: false,
         is_as_in_paper: false,
         table: None,
@@ -169,12 +167,25 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
     }
 }
 
+fn stage_server(id: u32) -> StageServer {
+    StageServer {
+        id,
+        disk_hangs: false,
+        hanging_parts: Vec::new(),
+        message_limit: None,
+        is_throttled: false,
+        catch_up: None,
+        is_timeout_ordered: false,
+        is_new_enough: None,
+    }
+}
+
 pub(super) fn logs(run: &Run, step: usize) -> LogsView {
     let leaders = servers(run, step).filter(|server| server.leads());
     let leader = leaders.max_by_key(|server| server.term);
     let server = |node: usize| ServerLog {
         id: node as u32 + 1,
-        rows: vec![row(run, (node, step), leader)],
+        rows: vec![row(run, node, step, leader)],
         recovery: None,
     };
     LogsView {
@@ -184,26 +195,28 @@ pub(super) fn logs(run: &Run, step: usize) -> LogsView {
     }
 }
 
-fn row(run: &Run, (node, step): (usize, usize), leader: Option<&Server>) -> LogRow {
+fn row(run: &Run, node: usize, step: usize, leader: Option<&Server>) -> LogRow {
     let server = run.trace.before(node, step);
     let fields = run.trace.fields();
     let base = server.log.base.index;
     let last = server.log.last().index.0;
+
     let mut row = LogRow {
         bars: Vec::from_iter((base > Index::ZERO).then(|| BarView::snapshot(base))),
-        entries: entries(&server.log, leader.map(|it| &it.log)),
+        entries: entries(&server.log, leader.map(|leader| &leader.log)),
         commit: fields
             .has(Field::Commit)
             .then_some(server.commit.0.min(last)),
         note: note(run, server),
         ..LogRow::default()
     };
+
     // If the latest step shortened the log, draw the removed entries as missing.
     let former = run.trace.before(node, step.saturating_sub(1)).log.last();
     if former.index.0 > last {
-        let removed = (last + 1, former.index.0);
-        (row.entries).push(EntriesView::new(removed, 0, EntriesLook::Missing));
-        row.note = format!("{} removed", range_text(removed.0, removed.1));
+        let removed = EntriesView::new(last + 1, former.index.0, 0, EntriesLook::Missing);
+        row.note = format!("{} removed", range_text(removed.first, removed.last));
+        row.entries.push(removed);
         row.tone = Tone::Warn;
     }
     row
@@ -211,14 +224,22 @@ fn row(run: &Run, (node, step): (usize, usize), leader: Option<&Server>) -> LogR
 
 fn entries(log: &Log, of_leader: Option<&Log>) -> Vec<EntriesView> {
     let hidden = log.entries.len().saturating_sub(MAX_ENTRIES) as u64;
-    let older = (log.base.index.0 + 1, log.base.index.0 + hidden);
-    let older = (hidden > 0).then(|| EntriesView::new(older, 0, EntriesLook::Stored));
-    let mut list = Vec::from_iter(older);
+    let base = log.base.index.0;
+    let mut list = Vec::new();
+    if hidden > 0 {
+        list.push(EntriesView::new(
+            base + 1,
+            base + hidden,
+            0,
+            EntriesLook::Stored,
+        ));
+    }
+
     for (index, entry) in newest(log, MAX_ENTRIES) {
         let theirs = of_leader.and_then(|log| log.get(Index(index)));
         let view = EntriesView {
             differs: theirs.is_some_and(|theirs| theirs != entry),
-            ..EntriesView::new((index, index), entry.term.0, EntriesLook::Stored)
+            ..EntriesView::new(index, index, entry.term.0, EntriesLook::Stored)
         };
         push(&mut list, view);
     }

@@ -45,6 +45,7 @@ fn arrows(run: &Run, network: &Network) -> Vec<Arrow> {
         Some((name, kind))
     });
     let kinds = BTreeMap::from_iter(named);
+
     let arrows = network.flights.iter().zip(0..).map(|(flight, id)| {
         let message = &run.trace.messages()[flight.message];
         let kind = run.trace.content(message).kind;
@@ -68,16 +69,23 @@ fn arrows(run: &Run, network: &Network) -> Vec<Arrow> {
 /// Returns a line's mark, or `None` if it only sends or receives, which the arrows show.
 fn mark(run: &Run, line: usize) -> Option<Mark> {
     let kind = run.kind(line);
+    if matches!(kind, "sent" | "delivered") {
+        return None;
+    }
+
     let server = run.server(line);
-    let committer = server.filter(|_| matches!(kind, "committed" | "commit-learned"));
-    (!matches!(kind, "sent" | "delivered")).then(|| Mark {
+    let commits = match (kind, server) {
+        ("committed" | "commit-learned", Some(node)) => run.trace.after(node, line).commit,
+        _ => Index::ZERO,
+    };
+    Some(Mark {
         id: event_id(line as u64 + 1, 0),
         time: Instant(run.time(line)),
         lane: server.map(|node| node as u16),
         kind,
         weight: run.weight(line),
         count: 1,
-        commits: committer.map_or(Index::ZERO, |node| run.trace.after(node, line).commit),
+        commits,
     })
 }
 
@@ -104,7 +112,7 @@ fn link_changes(network: &Network) -> Vec<LinkChange> {
     for ((from, to), spans) in &network.cuts {
         let ends = spans
             .iter()
-            .flat_map(|it| [(it.start, true), (it.end, false)]);
+            .flat_map(|span| [(span.start, true), (span.end, false)]);
         changes.extend(ends.map(|(time, cut)| LinkChange {
             link: (*from as u16, *to as u16),
             time: Instant(time),

@@ -63,7 +63,7 @@ fn playing_and_searching_stop_at_the_failure() {
     session.seek_next(EventFilter::Violation);
     session.seek_next(EventFilter::Violation);
     assert_eq!(session.step(), 9);
-    assert!(session.search_result().is_some_and(|it| !it.found));
+    assert!(session.search_result().is_some_and(|result| !result.found));
 }
 
 #[test]
@@ -98,7 +98,10 @@ fn a_cut_lasts_for_its_duration_or_until_the_network_is_healed() {
 fn why_follows_messages_faults_and_timers() {
     let session = open(TWO_LEADERS);
     let why = session.why(9_000, 10).expect("a step");
-    let chain = why.causes.iter().map(|it| (it.step, it.leads_to[0].kind));
+    let chain = why
+        .causes
+        .iter()
+        .map(|cause| (cause.step, cause.leads_to[0].kind));
     let expected = [
         (3, ReasonKind::Waiting),
         (2, ReasonKind::Message),
@@ -129,6 +132,7 @@ fn a_check_that_is_off_says_why_and_a_story_ends_with_the_verdict() {
         {"at":1,"node":"a","do":"start","term":0,"role":"follower"}
         {"at":2,"failed":"timeout","says":"nothing was applied."}"#,
     );
+
     let checks = session.view().checks;
     let off = Vec::from_iter(checks[4..8].iter().map(|check| check.off.as_deref()));
     let expected = [
@@ -138,6 +142,7 @@ fn a_check_that_is_off_says_why_and_a_story_ends_with_the_verdict() {
         Some("No step has `vote`."),
     ];
     assert_eq!(off, expected);
+
     let story = session.story().expect("a failure");
     assert_eq!(story.steps[0].step.text, "timeout: nothing was applied.");
 }
@@ -147,8 +152,9 @@ fn only_a_plain_command_is_offered_to_repeat_a_run() {
     let is_offered = |command: &str| {
         let header = json!({ "raft_trace": 1, "nodes": ["a"], "repeat": command });
         let session = open(&format!("{header}\n{}", json!({ "at": 1, "failed": "x" })));
-        (session.view().failure).is_some_and(|it| it.repeat.as_deref() == Some(command))
+        (session.view().failure).is_some_and(|failure| failure.repeat.as_deref() == Some(command))
     };
+
     let plain = r"cargo xtask test-raft --again failures\raft-7.jsonl -- ./server";
     assert!(is_offered(plain));
     for more in [
@@ -173,7 +179,7 @@ fn a_frame_has_the_fields_of_a_simulation_but_those_of_its_model_and_its_searche
     let Value::Object(fields) = simulated else {
         panic!("a frame is an object");
     };
-    let mut lacking = Vec::from_iter(fields.keys().filter(|it| traced.get(it).is_none()));
+    let mut lacking = Vec::from_iter(fields.keys().filter(|name| traced.get(name).is_none()));
     lacking.sort();
     assert_eq!(lacking, ["hits", "searchedTo", "service", "thinnedBefore"]);
 }

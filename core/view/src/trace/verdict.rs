@@ -40,6 +40,7 @@ pub(super) fn view(run: &Run) -> TraceView {
         says: check.says(),
         off: (!on.contains(&check)).then(|| why_off(&run.trace, check)),
     };
+
     TraceView {
         names: run.names().to_vec(),
         fields: fields.map(Field::name).collect(),
@@ -55,7 +56,7 @@ pub(super) fn view(run: &Run) -> TraceView {
             rule: failure.rule.map(|rule| rule.says),
             source: failure.rule.map(|rule| rule.source),
             passage: failure.rule.map(|rule| rule.passage()),
-            repeat: (run.trace.header().repeat.clone()).filter(|it| is_plain_repeat(it)),
+            repeat: (run.trace.header().repeat.clone()).filter(|command| is_plain_repeat(command)),
         }),
     }
 }
@@ -83,7 +84,7 @@ fn why_off(trace: &Trace, check: Check) -> String {
 }
 
 pub(super) fn violation(run: &Run, step: usize) -> Option<ViolationView> {
-    let failure = run.failure.as_ref().filter(|it| it.line < step)?;
+    let failure = run.failure.as_ref().filter(|failure| failure.line < step)?;
     let server = failure.step.and_then(|line| run.server(line));
     let check = failure.check.map(Check::name);
     Some(ViolationView {
@@ -98,10 +99,11 @@ pub(super) fn violation(run: &Run, step: usize) -> Option<ViolationView> {
 /// Returns the steps that lead to the failure. The last one is the line at which it is detected.
 pub(super) fn story(run: &Run) -> Option<TraceStory> {
     let failure = run.failure.as_ref()?;
-    let mut lines = Vec::from_iter(failure.story.iter().map(|it| (it.line, &it.text)));
+    let mut lines = Vec::from_iter(failure.story.iter().map(|step| (step.line, &step.text)));
     if lines.last().is_none_or(|(line, _)| *line != failure.line) {
         lines.push((failure.line, &failure.title));
     }
+
     let step = |(line, title): (usize, &String)| {
         let servers = run.servers(line).iter().map(|node| address(*node));
         let entry = failure.entry.map(|index| format!("entry {index}"));

@@ -19,10 +19,13 @@ pub(super) fn why(run: &Run, line: usize, max_causes: usize) -> WhyView {
         for reason in newest {
             open.entry(reason.cause).or_default().push(reason);
         }
-        let next = open.last_entry().filter(|_| causes.len() < max_causes);
-        let Some((step, leads_to)) = next.map(|it| it.remove_entry()) else {
+        if causes.len() >= max_causes {
+            break;
+        }
+        let Some((step, leads_to)) = open.pop_last() else {
             break;
         };
+
         let cause = step as usize - 1;
         newest = reasons(run, cause);
         causes.push(CauseView {
@@ -34,6 +37,7 @@ pub(super) fn why(run: &Run, line: usize, max_causes: usize) -> WhyView {
             origin: None,
         });
     }
+
     WhyView {
         event: run.event(line),
         commit: None,
@@ -61,7 +65,7 @@ fn reasons(run: &Run, line: usize) -> Vec<ReasonView> {
         message: None,
         sentence,
     };
-    let last_of = |node: usize| (0..line).rfind(|it| run.servers(*it).contains(&node));
+    let last_of = |node: usize| (0..line).rfind(|earlier| run.servers(*earlier).contains(&node));
 
     let step = match &lines[line].event {
         Event::Step(step) => step,
@@ -69,7 +73,9 @@ fn reasons(run: &Run, line: usize) -> Vec<ReasonView> {
         Event::Failed(verdict) => {
             let last = verdict.node.and_then(last_of);
             let sentence = || "This is its last step before the verdict.".to_string();
-            return Vec::from_iter(last.map(|it| reason(it, ReasonKind::Silence, sentence())));
+            return Vec::from_iter(
+                last.map(|cause| reason(cause, ReasonKind::Silence, sentence())),
+            );
         }
     };
 
@@ -79,7 +85,7 @@ fn reasons(run: &Run, line: usize) -> Vec<ReasonView> {
         let after = since(message.sent);
         let arrives = format!("{name} gets {label} after {after}.");
         let fault = message.fault.filter(|fault| *fault < line);
-        let fault = fault.map(|it| reason(it, ReasonKind::Waiting, arrives.clone()));
+        let fault = fault.map(|cause| reason(cause, ReasonKind::Waiting, arrives.clone()));
         let sent = reason(message.sent, ReasonKind::Message, arrives);
         return [sent].into_iter().chain(fault).collect();
     }

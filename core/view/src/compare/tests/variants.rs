@@ -118,6 +118,7 @@ fn sites_and_the_sides_of_a_partition_keep_their_order_of_size() {
             matches!(&scenario.actions[1].action, Action::Partition { groups } if groups.iter().map(Vec::len).eq(sizes))
         );
     }
+
     let crashes = r#"{ at = "1s", do = "crash", node = 1 }, { at = "1s", do = "crash", node = 2 }"#;
     let scenario = scenario_of_b(&experiment(&(file(3, crashes) + SITES), &[("nodes", "5")]));
     let east = [1, 2, 4].map(NodeId);
@@ -126,7 +127,7 @@ fn sites_and_the_sides_of_a_partition_keep_their_order_of_size() {
         scenario
             .actions
             .iter()
-            .any(|it| it.action == Action::crash(*node))
+            .any(|timed| timed.action == Action::crash(*node))
     }));
 }
 
@@ -139,9 +140,9 @@ fn added_servers_get_the_limits_of_links() {
     let routes = scenario
         .actions
         .iter()
-        .filter_map(|it| it.action.link_change());
+        .filter_map(|timed| timed.action.link_change());
     assert_eq!(
-        SmallSet::from_iter(routes.map(|it| it.route.reversed().min(it.route))).len(),
+        SmallSet::from_iter(routes.map(|change| change.route.reversed().min(change.route))).len(),
         10
     );
 }
@@ -178,11 +179,13 @@ fn a_steady_load_keeps_the_settings_that_a_client_changes() {
         &file(3, &format!("{ONE_WRITE}, {set}")),
         &[("load", "steady")],
     ));
-    assert!(scenario.actions.iter().map(|it| it.action.verb()).eq([
-        "workload",
-        "set_setting",
-        "send"
-    ]));
+    assert!(
+        scenario
+            .actions
+            .iter()
+            .map(|timed| timed.action.verb())
+            .eq(["workload", "set_setting", "send"])
+    );
     assert!(matches!(&scenario.actions[2].action, Action::Send { lines, .. } if lines.len() == 2));
 }
 
@@ -199,7 +202,8 @@ fn a_leader_counts_only_while_a_majority_works() {
     ] {
         let faults = [2, 3].map(|node| format!("{{ at = '1s', do = {fault}, node = {node} }}, {{ at = '1100ms', do = '{end}', node = {node} }},"));
         let experiment = experiment(&file(3, &faults.concat()), &[("fault", "none")]);
-        let millis = measured(&experiment, Measure::Leaderless).map(|it| it.div_ceil(1_000));
+        let millis =
+            measured(&experiment, Measure::Leaderless).map(|micros| micros.div_ceil(1_000));
         assert_eq!(millis, [expected, 0], "{fault}");
     }
 }
@@ -215,6 +219,7 @@ fn an_unlimited_link_leaves_the_bandwidth_of_its_sites() {
             ("link.n1-n2.bandwidth", "unlimited"),
         ],
     );
+
     assert_eq!(
         experiment.setup().sides[0],
         "Bandwidth between n1 and n2 1 Mbit/s"
@@ -241,7 +246,7 @@ fn checks_fail_only_with_the_known_bug() {
         &experiment(file, &[("mutants", "none")]),
         Measure::FailedChecks,
     );
-    assert_eq!(failed.map(|it| it > 0), [true, false]);
+    assert_eq!(failed.map(|count| count > 0), [true, false]);
 }
 
 #[test]
@@ -285,11 +290,18 @@ fn each_field_has_its_own_name_and_accepts_its_own_value() {
         .expect("a scenario")
         .compare_subject(0)
         .expect("no exercise");
+
     assert_eq!(
-        SmallSet::from_iter(subject.fields.iter().map(|it| &it.name)).len(),
+        SmallSet::from_iter(subject.fields.iter().map(|field| &field.name)).len(),
         subject.fields.len()
     );
-    let changes = Vec::from_iter(subject.fields.iter().map(|it| (&*it.path, &*it.value)));
+
+    let changes = Vec::from_iter(
+        subject
+            .fields
+            .iter()
+            .map(|field| (&*field.path, &*field.value)),
+    );
     assert!(!experiment(&file, &changes).setup().has_change);
 }
 

@@ -5,7 +5,8 @@ use flotilla_sim::internal::Scenario;
 use flotilla_types::{Instant, KnownBug, Mutants};
 use std::collections::BTreeSet;
 
-/// Asserts that the page shows the failure at its step, and that the run expects all its failures.
+/// Asserts that the playground shows the failure at its step, and that the run expects all its
+/// failures.
 fn assert_is_shown(found: &FailureView) {
     let scenario = Scenario::parse(&found.toml).expect("it can be read");
     let mut session = Session::of(scenario.clone());
@@ -15,10 +16,10 @@ fn assert_is_shown(found: &FailureView) {
     assert!(
         shown
             .iter()
-            .any(|it| it.check == found.check && Some(it.step) == found.step)
+            .any(|violation| violation.check == found.check && Some(violation.step) == found.step)
     );
     assert_eq!(
-        BTreeSet::from_iter(shown.into_iter().map(|it| it.check)),
+        BTreeSet::from_iter(shown.into_iter().map(|violation| violation.check)),
         BTreeSet::from_iter(scenario.expect.broken)
     );
 }

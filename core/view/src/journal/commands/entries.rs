@@ -29,7 +29,8 @@ impl Command {
 
     /// Says what is known at this time of its entry: `entry 13`, `never applied`.
     pub fn outcome(&self, now: Instant) -> String {
-        match (self.entry.filter(|it| it.1 <= now), self.is_lost(now)) {
+        let entry = self.entry.filter(|(_, applied_at)| *applied_at <= now);
+        match (entry, self.is_lost(now)) {
             (Some((index, _)), false) => format!("entry {index}"),
             (Some((index, _)), true) => format!("entry {index}: applied, reply lost"),
             (None, true) if self.is_settled && self.entry.is_none() => "never applied".into(),
@@ -41,7 +42,11 @@ impl Command {
     /// Tells whether the result of the command's entry begins with `reply`. A recording may have
     /// only the start of a reply.
     pub(super) fn has_result(&self, reply: &[u8]) -> bool {
-        !reply.is_empty() && self.result.as_ref().is_some_and(|it| it.starts_with(reply))
+        !reply.is_empty()
+            && self
+                .result
+                .as_ref()
+                .is_some_and(|result| result.starts_with(reply))
     }
 
     /// Tells whether the connection's server withholds this result and may retry the command, as
@@ -63,7 +68,8 @@ fn with_digest(
     set: &BTreeSet<(u64, usize)>,
     digest: u64,
 ) -> impl DoubleEndedIterator<Item = usize> + Clone {
-    set.range((digest, 0)..=(digest, usize::MAX)).map(|it| it.1)
+    set.range((digest, 0)..=(digest, usize::MAX))
+        .map(|(_, id)| *id)
 }
 
 impl Commands {
@@ -88,7 +94,8 @@ impl Commands {
             return false;
         }
 
-        (command.entry, command.result) = (Some(entry), applied.reply.clone());
+        command.entry = Some(entry);
+        command.result = applied.reply.clone();
         command.order = self.in_log_order.len();
         self.in_log_order.push(id);
         self.unapplied.remove(&(command.digest, id));
@@ -96,8 +103,10 @@ impl Commands {
             self.unconfirmed.insert((command.digest, id));
         }
         if command.writes {
-            self.latest_write = Some((id, entry.1));
+            let (_, applied_at) = entry;
+            self.latest_write = Some((id, applied_at));
         }
+
         self.take_sizes(id, &applied.operation);
         let scripts = self.all[id]
             .queued
@@ -110,34 +119,43 @@ impl Commands {
 
     fn command_of(&self, applied: &Applied) -> Option<usize> {
         let connection = |id: &usize| &self.connections[self.all[*id].connection];
-        let sender = applied.origin.map(|it| self.sender(it.client.0, it.step));
+        let sender = applied
+            .origin
+            .map(|origin| self.sender(origin.client.0, origin.step));
         // A connection ends with its server's process. Direct requests outlive it, so for them only
         // the client must match.
-        let mut own = with_digest(&self.unapplied, digest(&applied.operation)).filter(|id| {
-            let own = connection(id);
-            sender.is_none_or(|it| it == own.sender || own.is_client && it.0 == own.sender.0)
-        });
-        let asked = applied.origin.map(|it| it.time);
+        let mut candidates =
+            with_digest(&self.unapplied, digest(&applied.operation)).filter(|id| {
+                let own = connection(id);
+                sender.is_none_or(|sender| {
+                    sender == own.sender || own.is_client && sender.client == own.sender.client
+                })
+            });
+
+        let asked = applied.origin.map(|origin| origin.time);
         let is_named = |id: &usize| connection(id).is_client && Some(self.all[*id].sent) == asked;
-        let mut open = own.clone().filter(|id| self.all[*id].ended.is_none());
-        own.clone()
+        let mut open = candidates
+            .clone()
+            .filter(|id| self.all[*id].ended.is_none());
+        candidates
+            .clone()
             .take(MAX_EQUAL)
             .find(is_named)
             .or_else(|| open.next())
-            .or_else(|| own.next_back())
+            .or_else(|| candidates.next_back())
     }
 
-    /// Swaps the entry of command `id` with that of an equal command for which `has_it` holds.
+    /// Swaps the entry of command `id` with that of an equal command for which `has_entry` holds.
     /// Equal commands don't always run in the order in which they were sent.
-    pub(super) fn correct_entry(&mut self, id: usize, has_it: impl Fn(&Command) -> bool) {
-        if has_it(&self.all[id]) {
+    pub(super) fn correct_entry(&mut self, id: usize, has_entry: impl Fn(&Command) -> bool) {
+        if has_entry(&self.all[id]) {
             return;
         }
         let sender = |id: usize| self.connections[self.all[id].connection].sender;
         let digest = self.all[id].digest;
         let holder = with_digest(&self.unconfirmed, digest)
             .take(MAX_EQUAL)
-            .find(|it| has_it(&self.all[*it]) && sender(*it) == sender(id));
+            .find(|other| has_entry(&self.all[*other]) && sender(*other) == sender(id));
 
         if let Some(holder) = holder
             && let Ok([own, other]) = self.all.get_disjoint_mut([id, holder])
@@ -188,13 +206,14 @@ fn still_possible(world: &World) -> Option<(Instant, Vec<u64>)> {
     let log = leader.raft().log();
     let applied = leader.applied();
     let mut queues = world.nodes().iter().map(|node| node.input_queue());
-    if applied.term != leader.term() || queues.any(|it| it.waiting() > 0) {
+    if applied.term != leader.term() || queues.any(|queue| queue.waiting() > 0) {
         return None;
     }
+
     let messages = world.network().in_flight();
     let sent = messages
-        .filter(|it| matches!(it.payload, Payload::Request(_)))
-        .map(|it| it.sent_at);
+        .filter(|message| matches!(message.payload, Payload::Request(_)))
+        .map(|message| message.sent_at);
     let mut digests = Vec::new();
     for entry in log
         .range(applied.index, log.last().index)

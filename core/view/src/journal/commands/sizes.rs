@@ -28,10 +28,13 @@ pub(super) fn of_operation(operation: &Operation) -> u64 {
 impl Command {
     /// Returns the original length of a reply that is one bulk string, and 0 for other replies.
     pub fn reply_size(&self) -> u64 {
-        let head = self.reply.as_ref().and_then(|it| it.strip_prefix(b"$"));
-        let digits = head.and_then(|it| it.split(|byte| *byte == b'\r').next());
+        let head = self
+            .reply
+            .as_ref()
+            .and_then(|reply| reply.strip_prefix(b"$"));
+        let digits = head.and_then(|head| head.split(|byte| *byte == b'\r').next());
         let size = digits.and_then(flotilla_redis::number);
-        size.and_then(|it| u64::try_from(it).ok()).unwrap_or(0)
+        size.and_then(|size| u64::try_from(size).ok()).unwrap_or(0)
     }
 }
 

@@ -178,57 +178,68 @@ type Fault = (&'static [Case], fn(&mut Server));
 
 /// Faults, each of which is applied to the server of `with_history`.
 const OWNERS: [Fault; 10] = [
-    (&[Case::TakenBack], |it| {
-        *it = Server::on(it.disk.clone(), OTHER_CLUSTER)
+    (&[Case::TakenBack], |server| {
+        *server = Server::on(server.disk.clone(), OTHER_CLUSTER)
     }),
-    (&[Case::Diverged], |it| {
-        it.execute(&note_divergence(Incarnation::FIRST))
+    (&[Case::Diverged], |server| {
+        server.execute(&note_divergence(Incarnation::FIRST))
     }),
-    (&[Case::DataMissing], |it| it.disk.wipe()),
-    (&[Case::Superseded], |it| {
-        it.execute(&supersede(Incarnation(4)))
+    (&[Case::DataMissing], |server| server.disk.wipe()),
+    (&[Case::Superseded], |server| {
+        server.execute(&supersede(Incarnation(4)))
     }),
-    (&[Case::NoteObsolete], |it| {
-        it.execute(&supersede(Incarnation::FIRST))
+    (&[Case::NoteObsolete], |server| {
+        server.execute(&supersede(Incarnation::FIRST))
     }),
-    (&[Case::OtherServer], |it| {
-        *it = Server::with_history(OTHER_SERVER)
+    (&[Case::OtherServer], |server| {
+        *server = Server::with_history(OTHER_SERVER)
     }),
-    (&[Case::OtherCluster], |it| {
-        *it = Server::with_history(OTHER_CLUSTER)
+    (&[Case::OtherCluster], |server| {
+        *server = Server::with_history(OTHER_CLUSTER)
     }),
-    (&[Case::OtherFormat], |it| {
-        let bytes = it.disk.read(&segment_file(4)).expect("it exists");
+    (&[Case::OtherFormat], |server| {
+        let bytes = server.disk.read(&segment_file(4)).expect("it exists");
         let Ok((Record::Segment(mut header), _)) = Record::decode(&bytes) else {
             panic!("a segment begins with its header");
         };
         let mut bytes = Vec::new();
-        (header.format, header.sequence, header.last) = (9, 5, at(2, 12));
+        header.format = 9;
+        header.sequence = 5;
+        header.last = at(2, 12);
         Record::Segment(header).encode(&mut bytes);
-        it.disk.append(&segment_file(5), &bytes).expect("it fits");
+        server
+            .disk
+            .append(&segment_file(5), &bytes)
+            .expect("it fits");
     }),
-    (&[Case::EarlierIncarnation], |it| {
-        it.damage_entry_10();
-        let recovered = recover(&it.disk, RESTARTED, &Config::default());
+    (&[Case::EarlierIncarnation], |server| {
+        server.damage_entry_10();
+        let recovered = recover(&server.disk, RESTARTED, &Config::default());
         let mut repairs = recovered.expect("it may start").repairs;
         repairs.retain(|op| !matches!(op, DiskOp::Rename { from, .. } if from.ends_with(".log")));
-        it.execute(&repairs);
+        server.execute(&repairs);
     }),
-    (&[Case::StraySegment], |it| {
+    (&[Case::StraySegment], |server| {
         let mut other = Server::on(Server::with_history(OTHER_CLUSTER).disk, OTHER_CLUSTER);
         other.write(&[entry(2, 13), entry(2, 14)]);
         let bytes = other.disk.read(&segment_file(5)).expect("it exists");
-        it.disk.append(&segment_file(5), &bytes).expect("it fits");
+        server
+            .disk
+            .append(&segment_file(5), &bytes)
+            .expect("it fits");
     }),
 ];
 
 const LOGS: [Fault; 12] = [
-    (&[Case::TornTail], |it| {
-        it.write(&[entry(2, 13)]);
-        it.disk.tear(&segment_file(4), 5).expect("it is longer");
+    (&[Case::TornTail], |server| {
+        server.write(&[entry(2, 13)]);
+        server.disk.tear(&segment_file(4), 5).expect("it is longer");
     }),
-    (&[Case::SegmentUnfinished], |it| {
-        it.disk.append(&segment_file(5), &[9; 3]).expect("it fits")
+    (&[Case::SegmentUnfinished], |server| {
+        server
+            .disk
+            .append(&segment_file(5), &[9; 3])
+            .expect("it fits")
     }),
     (
         &[
@@ -239,46 +250,58 @@ const LOGS: [Fault; 12] = [
         ],
         Server::damage_entry_10,
     ),
-    (&[Case::DamageCovered], |it| it.flip(&segment_file(1), 20)),
-    (&[Case::SegmentMissing], |it| it.remove([segment_file(3)])),
-    (&[Case::LogMissing], |it| {
-        it.remove((1..=4).map(segment_file))
+    (&[Case::DamageCovered], |server| {
+        server.flip(&segment_file(1), 20)
     }),
-    (&[Case::LogContradiction], |it| it.write(&[entry(2, 15)])),
-    (&[Case::LogContradiction], |it| it.write(&[entry(1, 13)])),
-    (&[Case::LogContradiction], |it| it.write(&[entry(2, 10)])),
-    (&[Case::CommitBeyondLog], |it| {
-        it.write(&[Record::Commit(Index(14))])
+    (&[Case::SegmentMissing], |server| {
+        server.remove([segment_file(3)])
     }),
-    (&[Case::CommitRaised], |it| it.snapshot(at(2, 12))),
-    (&[Case::TermBehind], |it| it.write(&[entry(5, 13)])),
+    (&[Case::LogMissing], |server| {
+        server.remove((1..=4).map(segment_file))
+    }),
+    (&[Case::LogContradiction], |server| {
+        server.write(&[entry(2, 15)])
+    }),
+    (&[Case::LogContradiction], |server| {
+        server.write(&[entry(1, 13)])
+    }),
+    (&[Case::LogContradiction], |server| {
+        server.write(&[entry(2, 10)])
+    }),
+    (&[Case::CommitBeyondLog], |server| {
+        server.write(&[Record::Commit(Index(14))])
+    }),
+    (&[Case::CommitRaised], |server| server.snapshot(at(2, 12))),
+    (&[Case::TermBehind], |server| server.write(&[entry(5, 13)])),
 ];
 
 const SNAPSHOTS: [Fault; 9] = [
-    (&[Case::SnapshotAhead], |it| it.snapshot(at(2, 20))),
-    (&[Case::SnapshotTermBehind], |it| it.snapshot(at(1, 20))),
-    (&[Case::SnapshotConflict], |it| {
-        it.write(&[term(3), entry(2, 13)]);
-        it.snapshot(at(3, 12));
+    (&[Case::SnapshotAhead], |server| server.snapshot(at(2, 20))),
+    (&[Case::SnapshotTermBehind], |server| {
+        server.snapshot(at(1, 20))
     }),
-    (&[Case::SnapshotUnnamed], |it| {
-        drop(it.save(IDENTITY, at(2, 11)))
+    (&[Case::SnapshotConflict], |server| {
+        server.write(&[term(3), entry(2, 13)]);
+        server.snapshot(at(3, 12));
     }),
-    (&[Case::SnapshotUnfinished], |it| {
-        it.execute(&save_snapshot(IDENTITY, at(2, 11), &Bytes::new()).1[..2]);
+    (&[Case::SnapshotUnnamed], |server| {
+        drop(server.save(IDENTITY, at(2, 11)))
     }),
-    (&[Case::SnapshotForeign], |it| {
-        drop(it.save(OTHER_SERVER, at(2, 11)))
+    (&[Case::SnapshotUnfinished], |server| {
+        server.execute(&save_snapshot(IDENTITY, at(2, 11), &Bytes::new()).1[..2]);
     }),
-    (&[Case::SnapshotDamaged], |it| {
-        it.flip(&snapshot_file(2, 8), 60)
+    (&[Case::SnapshotForeign], |server| {
+        drop(server.save(OTHER_SERVER, at(2, 11)))
     }),
-    (&[Case::SnapshotMissing], |it| {
-        it.remove([snapshot_file(2, 8)])
+    (&[Case::SnapshotDamaged], |server| {
+        server.flip(&snapshot_file(2, 8), 60)
     }),
-    (&[Case::Gap], |it| {
-        it.remove([segment_file(1), segment_file(2)]);
-        it.flip(&snapshot_file(2, 8), 60);
+    (&[Case::SnapshotMissing], |server| {
+        server.remove([snapshot_file(2, 8)])
+    }),
+    (&[Case::Gap], |server| {
+        server.remove([segment_file(1), segment_file(2)]);
+        server.flip(&snapshot_file(2, 8), 60);
     }),
 ];
 

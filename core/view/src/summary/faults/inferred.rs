@@ -28,10 +28,10 @@ impl Faults {
         for (server, id) in self.servers.iter().zip(1..) {
             // Saving a recording waits for a server that is in a long step. The other servers'
             // recordings then end earlier, which is no fault of theirs.
-            let delays_saving = |it: &Fault| {
-                it.kind == Kind::LongStep
-                    && it.from <= server.active_at
-                    && it.until.is_some_and(|end| now <= end + ENDS_EARLY)
+            let delays_saving = |fault: &Fault| {
+                fault.kind == Kind::LongStep
+                    && fault.from <= server.active_at
+                    && fault.until.is_some_and(|end| now <= end + ENDS_EARLY)
             };
             if world.is_replay()
                 && server.is_late(now, ENDS_EARLY)
@@ -63,7 +63,7 @@ impl Faults {
         }) && !self
             .all
             .open()
-            .any(|(_, it)| (it.kind, it.server) == (Kind::CutOff, Some(node)))
+            .any(|(_, fault)| (fault.kind, fault.server) == (Kind::CutOff, Some(node)))
         {
             let led = self.leader_at(since) == Some(node);
             self.begin(Kind::CutOff, Some(node), since).led = led;

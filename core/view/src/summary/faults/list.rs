@@ -138,7 +138,7 @@ impl FaultList {
     /// Returns the faults that have not ended, with their indexes.
     pub fn open(&self) -> impl Iterator<Item = (usize, &Fault)> {
         let faults = self.open.iter().map(|at| (*at, &self.all[*at]));
-        faults.filter(|(_, it)| it.until.is_none())
+        faults.filter(|(_, fault)| fault.until.is_none())
     }
 
     /// Returns the place of the latest fault that was added with this kind and server, if it has
@@ -153,8 +153,8 @@ impl FaultList {
         self.all[at].until.is_some_and(is_recent).then_some(at)
     }
 
-    pub fn find_open(&mut self, is_it: impl Fn(&Fault) -> bool) -> Option<&mut Fault> {
-        let (at, _) = self.open().find(|(_, it)| is_it(it))?;
+    pub fn find_open(&mut self, is_wanted: impl Fn(&Fault) -> bool) -> Option<&mut Fault> {
+        let (at, _) = self.open().find(|(_, fault)| is_wanted(fault))?;
         Some(&mut self.all[at])
     }
 
@@ -166,8 +166,9 @@ impl FaultList {
 
     /// Ends the open faults of these kinds on `server`, or on all servers if that is `None`.
     pub fn end(&mut self, kinds: &[Kind], server: Option<NodeId>, now: Instant) {
-        let ends =
-            |it: &Fault| kinds.contains(&it.kind) && (server.is_none() || it.server == server);
+        let ends = |fault: &Fault| {
+            kinds.contains(&fault.kind) && (server.is_none() || fault.server == server)
+        };
         self.end_if(ends, now);
     }
 }
