@@ -215,8 +215,9 @@ mod tests {
             });
             files
         };
+
         assert_eq!(
-            [Release::V0_4, Release::NEWEST].map(|it| most_files(it) > MAX_SNAPSHOTS),
+            [Release::V0_4, Release::NEWEST].map(|release| most_files(release) > MAX_SNAPSHOTS),
             [true, false]
         );
     }
@@ -227,6 +228,7 @@ mod tests {
         let mut sessions = 0;
         let mut trailing = 0;
         let mut files = 0;
+
         each(GROWING, |world, node, event, found| {
             let replica = world.node(node).replica().expect("nothing stops");
             match event {
@@ -256,6 +258,7 @@ mod tests {
                 _ => assert_eq!(found, []),
             }
         });
+
         // 60 keys of two or three bytes, with values of the same length.
         let digits = (1..=60).map(|n: u64| n.to_string().len() as u64);
         assert_eq!(bytes, digits.map(|digits| 2 * (1 + digits)).sum::<u64>());

@@ -49,6 +49,7 @@ impl Members {
         let (at, expected) = entries
             .next_back()
             .or_else(|| self.before(on_disk, committed))?;
+
         let used = raft.membership();
         let wrong = || {
             let node = raft.id();

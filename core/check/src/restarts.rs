@@ -33,6 +33,7 @@ impl Acknowledged {
         let AppendOutcome::Accepted { matched: index } = response.outcome else {
             return;
         };
+
         let raft = world.node(node).replica().map(|replica| replica.raft());
         // An acknowledgement of an earlier term says nothing about the log of this one.
         if let Some(raft) = raft.filter(|raft| raft.term() == response.term)

@@ -70,6 +70,7 @@ fn a_leader_may_lack_entries_committed_in_later_terms() {
         ]
         [clients]
         count = 2");
+
     let mut terms = Vec::new();
     let timeline = watch(text, |step| {
         let happened = step.events.iter().map(|event| &event.kind);
@@ -81,6 +82,7 @@ fn a_leader_may_lack_entries_committed_in_later_terms() {
             _ => None,
         }));
     });
+
     assert_eq!(terms, [1, 3, 2]);
     let violations = timeline.observer().failed();
     assert!(violations.is_empty(), "{violations:?}");
@@ -142,7 +144,9 @@ fn concurrent_requests_over_a_bad_network_pass_all_checks() {
         network = { loss_ppm = 20000, duplication_ppm = 20000 }
         clients = { count = 2, window = 8, timeout = \"100ms\" }
         expect = { answered = true, hit_percent_at_least = 50, repeated_at_least = 1 }");
+
     let timeline = run(text);
+
     let violations = timeline.observer().failed();
     assert!(violations.is_empty(), "{violations:?}");
     let all = expectations(timeline.world(), timeline.observer());
@@ -194,6 +198,7 @@ fn a_start_from_an_uncommitted_snapshot_fails() {
         let failed = violations.find(|one| one.check == Check::AppliedIsCommitted);
         failed.map(|failed| failed.nodes.clone())
     };
+
     assert_eq!(failed(believed), Some(vec![NodeId(3)]));
     let correct = believed.replace("mutants = [\"recovery-ignores-identity\"]", "");
     assert_eq!(failed(&correct), None);
@@ -211,6 +216,7 @@ fn a_commit_before_a_majority_has_stored_the_entry_fails() {
         actions = [{ at = \"1s\", do = \"put\", client = 1, key = \"k\", value = \"v\" }]
         disk = { sync_latency = { constant = \"40ms\" } }"
     );
+
     let timeline = run(early);
     let first = timeline.observer().failed().front().cloned();
     let first = first.expect("the check is broken");
@@ -220,6 +226,7 @@ fn a_commit_before_a_majority_has_stored_the_entry_fails() {
         "{}",
         first.seen
     );
+
     let correct = run(&early.replace("mutants = [\"acknowledges-before-fsync\"]", ""));
     let checker = correct.observer();
     assert!(checker.failed().is_empty());
@@ -303,6 +310,7 @@ fn a_lease_is_not_longer_than_an_election_timeout() {
     );
     let scenario = Scenario::parse(back).expect("well-formed");
     let mut world = World::of(Arc::new(scenario));
+
     let set = loop {
         let step = world.take_step().expect("timers never end");
         let of_leader = |event: &&SimEvent| {
@@ -313,6 +321,7 @@ fn a_lease_is_not_longer_than_an_election_timeout() {
             break event.kind.clone();
         }
     };
+
     let leader = world.leader().expect("its clock was set");
     let mut leases = Leases::default();
     let wrong = leases.compare(&world, leader, None).and_then(Result::err);
@@ -322,6 +331,7 @@ fn a_lease_is_not_longer_than_an_election_timeout() {
         "{}",
         wrong.seen
     );
+
     leases.on_clock(&world, leader, &set);
     assert!(leases.compare(&world, leader, None).is_none());
 }
@@ -370,9 +380,11 @@ fn a_lease_is_checked_while_it_lasts() {
         let elected = Some((own, leader));
         Leases::default().compare(world, leader, elected).is_some()
     };
+
     let before = cut_off(None);
     let leader = before.leader().expect("its lease lasts");
     assert!(result(&before, leader));
+
     let until = raft_of(&before, leader).lease_until();
     let until = until.expect("just looked at");
     assert!(result(&cut_off(Some(Instant(until.0 - 1))), leader));
@@ -390,6 +402,7 @@ fn checks_count_their_comparisons() {
         let checker = timeline.observer().clone();
         move |check: Check| checker.comparisons(check)
     };
+
     let idle = compared(with_header!("name = \"idle\"\nend = \"2s\"\nnodes = 3"));
     assert_eq!(idle(Check::ElectionSafety), 1);
     assert!(idle(Check::OneVotePerTerm) >= 2);
@@ -404,6 +417,7 @@ fn checks_count_their_comparisons() {
     ] {
         assert_eq!(idle(check), 0, "{}", check.name());
     }
+
     let busy = compared(with_header!(
         "name = \"busy\"
         end = \"8s\"
@@ -421,6 +435,7 @@ fn checks_count_their_comparisons() {
             { at = \"7s\", do = \"get\", client = 1, key = \"k1\" },
         ]"
     ));
+
     for check in Check::ALL {
         let may_be_idle = matches!(
             check,
@@ -453,6 +468,7 @@ fn a_read_of_an_expired_key_fails() {
         let violations = timeline.observer().failed().iter();
         violations.map(|one| one.check).collect::<Vec<_>>()
     };
+
     assert_eq!(broken(late), [Check::Linearizable]);
     let correct = late.replace("mutants = [\"serves-expired-keys\"]", "");
     assert_eq!(broken(&correct), []);

@@ -98,7 +98,10 @@ impl Applications {
         events: impl IntoIterator<Item = &'a ConnectionEvent>,
         is_served: impl Fn(ClientId) -> bool,
     ) -> Result<(), (&'static str, String)> {
-        for event in events.into_iter().filter(|it| !is_sentinel_message(it)) {
+        for event in events
+            .into_iter()
+            .filter(|event| !is_sentinel_message(event))
+        {
             if let Some(judged) = self.dialogues.judge(event, self.is_calm) {
                 named("Dialogues", judged)?;
                 continue;
@@ -178,6 +181,7 @@ impl Applications {
             "Notifications",
             self.notifications.judge(history, news, is_calm),
         )?;
+
         match *news {
             News::Sent(op) if history[op].topic == Topic::Lists => self.lists.on_sent(&history[op]),
             News::Sent(op) if history[op].topic == Topic::Jobs => self.jobs.on_sent(&history[op]),

@@ -61,12 +61,14 @@ mod tests {
         scenario.actions = vec![TimedAction { at, action }];
         let mut world = World::of(Arc::new(scenario));
         let mut clocks = Clocks::default();
+
         let mut unknown = 0;
         while let Some(step) = world.take_step().filter(|step| step.time.0 < 2_000_000) {
             clocks.observe(&step);
             unknown += u64::from(!clocks.are_known_to(node));
             assert!(clocks.are_known_to(NodeId(2)));
         }
+
         assert!(unknown > 0 && clocks.are_known_to(node), "{unknown}");
     }
 }

@@ -67,6 +67,7 @@ impl Contents {
                 _ => {}
             }
         }
+
         let differs = changed.and_then(|node| self.compare(world, node));
         let differs = differs.or_else(|| self.compare_answers(world, step));
         differs.or_else(|| self.compare_reads(world, step))
@@ -132,6 +133,7 @@ impl Contents {
             self.is_comparable = false;
             return None;
         };
+
         let stamped = StampedCommand::decode(bytes).ok()?;
         self.applied = index;
         match self.naive.apply_entry(index.0, &stamped, removed) {
@@ -155,6 +157,7 @@ impl Contents {
         if !self.is_comparable || replica.applied().index < self.applied {
             return None;
         }
+
         let cache = replica.cache();
         let time = self.naive.time();
         let live = cache.iter().filter(|(_, cached)| !cached.is_expired(time));
@@ -167,6 +170,7 @@ impl Contents {
                 "after entry {applied}, {node} is at log time {shown:?}, not {time:?}"
             ));
         }
+
         let keys: SmallMap<_, _> = same.collect();
         let all = keys.keys().chain(self.naive.keys().keys());
         let differs = all

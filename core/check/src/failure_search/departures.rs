@@ -32,9 +32,9 @@ pub(super) fn left_subscriptions(world: &World) -> Option<String> {
     let mut actions = scenario.actions.iter();
     if cache.config().session_timeout < IDLE_WITHIN
         || scenario.voters.is_some()
-        || actions.any(|it| {
+        || actions.any(|timed| {
             matches!(
-                it.action,
+                timed.action,
                 Action::ChangeMembership { .. }
                     | Action::WipeDisk { .. }
                     | Action::Corrupt { .. }
@@ -50,7 +50,7 @@ pub(super) fn left_subscriptions(world: &World) -> Option<String> {
         world
             .clients()
             .iter()
-            .any(|it| world.server_of(it.id()) == Some(server))
+            .any(|client| world.server_of(client.id()) == Some(server))
     };
     let (_, server) = cache
         .subscriptions()
@@ -66,7 +66,7 @@ impl Departures {
         for event in step.events.iter().filter(|_| !self.left.is_empty()) {
             if let SimEventKind::Sent { message, .. } = &event.kind
                 && let Some(Payload::Request(request)) =
-                    world.network().get(*message).map(|it| &it.payload)
+                    world.network().get(*message).map(|sent| &sent.payload)
                 && let RequestBody::Command(Command::Apply(apply)) = &request.body
                 && let Some(pop) = self.late_pop(&apply.operation)
             {
@@ -76,6 +76,7 @@ impl Departures {
                 ));
             }
         }
+
         for event in step.traffic() {
             let connection = (event.client, event.connection);
             match &event.traffic {
@@ -83,10 +84,10 @@ impl Departures {
                     .popped
                     .extend(own_key(words).map(|key| (connection, key.clone()))),
                 Traffic::Closed(ClosedBy::Client) => {
-                    let server = world.server_of(event.client).map(|it| world.node(it));
+                    let server = world.server_of(event.client).map(|id| world.node(id));
                     // A paused server doesn't notice the disconnect yet, and so may still send the
                     // pop.
-                    let is_seen = server.is_some_and(|it| !it.input_queue().is_paused());
+                    let is_seen = server.is_some_and(|node| !node.input_queue().is_paused());
                     self.left
                         .extend(self.popped.remove(&connection).filter(|_| is_seen));
                 }

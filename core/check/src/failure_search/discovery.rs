@@ -77,6 +77,7 @@ impl Discovery {
                 .filter(|_| !node.input_queue().is_paused());
             let has_others = raft.is_some_and(|raft| raft.membership().all_voters().len() > 1);
             server.substitutes_for = (has_others && names_substitutes).then_some(node.id());
+
             let leader = raft.and_then(|raft| raft.recent_leader());
             if std::mem::replace(&mut server.leader, leader) != leader || raft.is_none() {
                 server.since = now;
@@ -85,9 +86,10 @@ impl Discovery {
                 server.had_leader_at = now;
             }
         }
+
         let mut events = step.traffic();
         events.find_map(|event| {
-            let server = world.server_of(event.client).map(|it| self.servers[&it]);
+            let server = world.server_of(event.client).map(|id| self.servers[&id]);
             let wrong = self.judge(now, event, server.unwrap_or_default())?;
             Some(format!("{} {wrong}", event.client))
         })
@@ -105,6 +107,7 @@ impl Discovery {
                 if asks || words[1..] == ["+switch-master"] {
                     self.connections.entry(key).or_default();
                 }
+
                 let own = self.connections.get_mut(&key)?;
                 own.is_subscriber |= words[0].ends_with(b"SUBSCRIBE");
                 own.unanswered.push_back(words[0].clone());
@@ -120,10 +123,11 @@ impl Discovery {
                 if std::mem::replace(before, *member) == *member {
                     return None;
                 }
+
                 // A server that has had a leader or has started meanwhile begins anew.
                 let began = since
                     .replace(now)
-                    .filter(|it| *it > server.since + NAMES_OTHER)?;
+                    .filter(|began| *began > server.since + NAMES_OTHER)?;
                 let lasted = now.since(began);
                 (lasted < SHORTEST_TURN).then(|| format!("gets another master after {lasted}"))
             }
@@ -148,6 +152,7 @@ impl Connection {
         if self.only_sentinel && !text.contains("flotilla") {
             return Some(format!("gets \"{text}\" in {channel} from a Sentinel"));
         }
+
         let words = (channel == "+switch-master").then(|| Vec::from_iter(text.split(' ')))?;
         // The words are the master's name, its old host and port, and its new host and port.
         let old = *words.get(1)?;
@@ -174,7 +179,7 @@ impl Connection {
         }
 
         let has_asked = command == "SENTINEL";
-        let worked_before = (self.works_since).is_some_and(|it| it < server.had_leader_at);
+        let worked_before = (self.works_since).is_some_and(|since| since < server.had_leader_at);
         let right = match server.leader {
             Some(leader) if lasted > NAMES_LEADER => leader.to_string(),
             None if lasted > CLOSES_LATEST && worked_before => {

@@ -58,6 +58,7 @@ impl Disks {
                     "{node} could not restart after a power failure: {why}"
                 ));
             }
+
             let snapshots: Vec<_> = replica.wal().snapshots().collect();
             if let [_, newest] = snapshots[..]
                 && !self.installed.contains(&(node, newest.position))
@@ -150,10 +151,12 @@ mod tests {
             },
         };
         scenario.actions.splice(1..1, damaged.map(flip));
+
         let mut world = World::of(Arc::new(scenario));
         let mut disks = Disks::default();
         let mut lacks = None;
         let mut kept = Vec::new();
+
         while let Some(step) = world.take_step().filter(|step| step.time.0 < 5_000_000) {
             if step.time.0 < 4_000_000 {
                 let replica = world.node(NodeId(1)).replica().expect("it runs");

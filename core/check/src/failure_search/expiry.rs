@@ -102,6 +102,7 @@ impl Expiry {
         {
             return None;
         }
+
         let time = replica.log_time(world.node(node).clock().at(world.now()));
         let late = world.now().since(Instant((epoch + Duration(time.0)).0));
         (late > self.tolerance(world) + reading_error(world))
@@ -118,6 +119,7 @@ impl Expiry {
         if before >= last || raft.leader() != Some(id) || self.is_unreliable {
             return None;
         }
+
         let tolerance = self.tolerance(world);
         // Fast calendars may move log time ahead only if at least half of the voters have one.
         let may_be_early = !self.ahead.is_empty() && self.ahead.len() * 2 >= self.fewest_voters;

@@ -41,6 +41,7 @@ impl Histories {
                 _ => {}
             }
         }
+
         let running = world.nodes().iter().filter_map(|node| node.replica());
         running.for_each(|replica| self.follow(replica));
         wrong
@@ -66,6 +67,7 @@ impl Histories {
         if before.is_some_and(|history| history.len() as u64 == applied.0) {
             return;
         }
+
         let mut history = before
             .or(self.known.get(&digest))
             .cloned()
@@ -75,6 +77,7 @@ impl Histories {
             .log()
             .range(Index(history.len() as u64), applied);
         history.extend(new.map(Fingerprint::of));
+
         if history.len() as u64 == applied.0 {
             self.known.insert(digest, history.clone());
             self.applied.insert(id, history);

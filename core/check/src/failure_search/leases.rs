@@ -54,12 +54,14 @@ impl Leases {
         if !clocks.are_known_to(id) {
             return None;
         }
+
         let left = until.since(now);
         if self.gave_up.contains(&(id, raft.term())) {
             return Some(format!(
                 "{id} has a lease for another {left}, and has asked a successor to take over"
             ));
         }
+
         let free = |voter: NodeId| {
             let voter = world.node(voter);
             let knows_time = clocks.are_known_to(voter.id());
@@ -120,9 +122,11 @@ mod tests {
     fn while_a_lease_lasts_most_voters_stick_to_the_leader() {
         let (nothing, world) = observe(Vec::new(), None);
         assert_eq!(nothing, None);
+
         let node = world.leader().expect("nothing fails");
         let isolate = Action::Isolate { node };
         assert_eq!(observe(vec![isolate.clone()], None).0, None);
+
         // Clocks differ far more than leases allow.
         let drift = |other: u32| Action::DriftClock {
             node: NodeId(other),
@@ -135,6 +139,7 @@ mod tests {
         let (wrong, _) = observe((1..=3).map(drift).chain([isolate]).collect(), None);
         let wrong = wrong.expect("the others elect a new leader");
         assert!(wrong.contains("enough others could elect"), "{wrong}");
+
         let term = world.node(node).replica().expect("it runs").term();
         let (wrong, _) = observe(Vec::new(), Some((node, term)));
         let wrong = wrong.expect("it has a lease");

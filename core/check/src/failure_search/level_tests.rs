@@ -109,7 +109,7 @@ fn a_server_does_not_join_a_cluster_that_began_anew() {
         world
             .node(NodeId(1))
             .replica()
-            .is_some_and(|it| it.cache().get(b"old1").is_none())
+            .is_some_and(|replica| replica.cache().get(b"old1").is_none())
     );
     assert!(matches!(
         stop_of(&end(NEWEST, actions), 1),
@@ -130,7 +130,7 @@ fn a_snapshot_does_not_replace_committed_entries() {
         world
             .node(NodeId(1))
             .replica()
-            .is_some_and(|it| it.cache().get(b"kept1").is_none())
+            .is_some_and(|replica| replica.cache().get(b"kept1").is_none())
     );
     assert!(matches!(
         stop_of(&end(NEWEST, actions), 1),
@@ -168,13 +168,15 @@ fn lifetimes_run_down_while_log_time_is_ahead_of_the_calendar() {
         + "{ at = '5s', do = 'put', client = 1, key = 'short', value = '1', ttl = '20s' },
            { at = '5s', do = 'put', client = 1, key = 'long', value = '1', ttl = '40s' },
            { at = '6s', do = 'put_when', client = 1, key = 'by calendar', value = '1', at_time = '50s' },";
+
     let world = end(NEWEST, &actions);
+
     assert_eq!(keys(&world), [Some(2); 3]);
     assert!(
         world
             .node(NodeId(1))
             .replica()
-            .is_some_and(|it| it.cache().get(b"short").is_none())
+            .is_some_and(|replica| replica.cache().get(b"short").is_none())
     );
 }
 
@@ -310,6 +312,7 @@ fn volatile_lru_holds_where_it_is_asked_for_at_level_4() {
         );
         let scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(Scenario::parse(&scenario.to_toml()).as_ref(), Ok(&scenario));
+
         let mut world = World::of(Arc::new(scenario));
         while world
             .take_step()
@@ -320,6 +323,7 @@ fn volatile_lru_holds_where_it_is_asked_for_at_level_4() {
     };
     let raise = (1, "level 4");
     let ask = (2, "cache.policy volatile-lru");
+
     assert_eq!(policies(4, &[]), (4, "volatile-lru"));
     assert_eq!(
         policies(3, &[(1, "cache.policy lru"), ask]),

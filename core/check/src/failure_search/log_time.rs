@@ -163,6 +163,7 @@ fn stepped(world: &World, step: &Step) -> Option<NodeId> {
     if step.events.iter().any(is_queued) {
         return None;
     }
+
     // An operator's command may cause no event, so take the server from the action.
     if let Cause::Action(action) = &step.cause {
         match **action {
@@ -171,6 +172,7 @@ fn stepped(world: &World, step: &Step) -> Option<NodeId> {
             _ => {}
         }
     }
+
     step.events
         .iter()
         .find_map(|event| match (event.place, &event.kind) {
@@ -247,6 +249,7 @@ mod tests {
         let mut world = World::of(Arc::new(scenario));
         let mut times = LogTimes::default();
         let mut spoiled = false;
+
         while let Some(step) = world
             .take_step()
             .filter(|step| step.time < Instant(4_000_000))
@@ -262,6 +265,7 @@ mod tests {
                 return wrong;
             }
         }
+
         assert!(
             times
                 .servers

@@ -111,6 +111,7 @@ impl Promises {
         if index == log.last().index {
             self.overwrote.remove(&node);
         }
+
         let stored = Position::new(log.term_at(index)?, index);
         let why = self.broken(
             world,
@@ -140,6 +141,7 @@ impl Promises {
         if promise.is_part_of(&trusted) || checker.is_disk_damaged(node) {
             return None;
         }
+
         let mut disk = world.node(node).device().disk().clone();
         disk.crash(&Survivors::default());
         let lacks = match recovered(&disk) {

@@ -23,6 +23,7 @@ impl Reads {
             else {
                 continue;
             };
+
             match what {
                 ClientEvent::Invoked(_) => {
                     let running = world.nodes().iter().filter_map(|node| node.replica());

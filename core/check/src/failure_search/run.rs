@@ -172,7 +172,7 @@ impl CheckedRun {
             let unnoticed = self
                 .histories
                 .as_ref()
-                .and_then(|it| it.unnoticed(self.world()));
+                .and_then(|histories| histories.unnoticed(self.world()));
             let mut why = reasons_not_idle(self.world());
             if self.applications.is_some() {
                 why.extend(departures::left_subscriptions(self.world()));
@@ -180,6 +180,7 @@ impl CheckedRun {
             if self.lasting.is_some() {
                 why.extend(folders::half_stored_snapshots(self.world()));
             }
+
             let survivable = self.mode.is_none_or(RunMode::is_survivable);
             let end = self.world().current_scenario().end;
             let over = self.idle_test_at >= end || self.run.next_time().is_none();
@@ -192,6 +193,7 @@ impl CheckedRun {
                 let at = self.world().now();
                 return Some(Verdict::Failed(Failure::NotIdle { at, why }));
             }
+
             // At a fixed interval, every test could meet the keep-alive of a client, and never find
             // the cluster idle. So the interval is random.
             let wait = Rng::new(self.idle_test_at.0).between(1, 2 * IDLE_TEST_INTERVAL.0);
@@ -203,11 +205,11 @@ impl CheckedRun {
         if !self
             .histories
             .as_ref()
-            .is_some_and(|it| it.is_majority_wrong)
+            .is_some_and(|histories| histories.is_majority_wrong)
             && !self
                 .lasting
                 .as_ref()
-                .is_some_and(|it| it.repair.is_cache_altered())
+                .is_some_and(|lasting| lasting.repair.is_cache_altered())
         {
             self.checker.observe(self.run.world(), &step);
         }
@@ -228,18 +230,21 @@ impl CheckedRun {
             at: step.time,
             seen,
         };
+
         if let Some(histories) = &mut self.histories {
             let lost = histories.observe(self.run.world(), step);
             if lost.is_some() || histories.is_majority_wrong {
                 return lost.map(|seen| wrong(("Histories", seen)));
             }
         }
+
         if let Some(lasting) = &mut self.lasting {
             let unnoticed = lasting.repair.observe(self.run.world(), step);
             if lasting.repair.is_cache_altered() {
                 return unnoticed.map(|seen| wrong(("Repair", seen)));
             }
         }
+
         let mut violations = self.checker.failed().iter();
         match violations.find(|seen| !verdict::is_allowed(self.mode, seen.check)) {
             Some(violation) => Some(Failure::CheckFailed(violation.clone())),

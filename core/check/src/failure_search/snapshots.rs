@@ -79,7 +79,7 @@ impl Source {
     fn of(replica: &Replica, covers: Index) -> Option<Source> {
         let mut later = Vec::new();
         for index in (covers.0 + 1..=replica.applied().index.0).map(Index) {
-            later.extend(command(replica.raft().log().get(index)?).map(|it| (index, it)));
+            later.extend(command(replica.raft().log().get(index)?).map(|stamped| (index, stamped)));
         }
         let cache = replica.cache().clone();
         Some(Source { cache, later })
@@ -105,7 +105,8 @@ impl Source {
 
     fn restore(&self, bytes: &[u8]) -> Result<Cache, flotilla_cache::RestoreError> {
         let first_level = self.cache.level() == Level::ONE
-            || (self.later.iter()).any(|(_, it)| matches!(it.command, LogCommand::Found(_)));
+            || (self.later.iter())
+                .any(|(_, stamped)| matches!(stamped.command, LogCommand::Found(_)));
         // From level 2 on, the settings must come from the snapshot.
         let mut reader = SnapshotReader::new(if first_level {
             self.cache.config().clone()
@@ -116,6 +117,7 @@ impl Source {
             reader.push(piece)?;
         }
         let mut cache = reader.finish()?;
+
         let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
             flotilla_redis::execute(keyspace, command, Some(&CallList))
         };
@@ -135,14 +137,17 @@ fn difference(source: &Cache, restored: &Cache) -> Option<String> {
     if source == restored {
         return None;
     }
+
     let lacking = |one: &Cache, other: &Cache| {
         let mut keys = one.iter();
-        let (_, entry) = keys.find(|(id, entry)| !other.iter().any(|it| it == (*id, entry)))?;
+        let (_, entry) =
+            keys.find(|(id, entry)| !other.iter().any(|candidate| candidate == (*id, entry)))?;
         Some(flotilla_cache::text(entry.key()))
     };
     if let Some(key) = lacking(source, restored).or_else(|| lacking(restored, source)) {
         return Some(format!("differs from its source in the key {key}"));
     }
+
     let parts = [
         ("sessions", source.sessions().eq(restored.sessions())),
         ("scripts", source.scripts() == restored.scripts()),
@@ -232,7 +237,9 @@ mod tests {
         assert_eq!(observe(|_| {}), None);
         let expiry = observe(|source| drop(apply(source, persist())));
         assert!(
-            expiry.as_ref().is_some_and(|it| it.ends_with("the key a")),
+            expiry
+                .as_ref()
+                .is_some_and(|seen| seen.ends_with("the key a")),
             "{expiry:?}"
         );
     }

@@ -157,7 +157,9 @@ fn a_long_run_uses_constant_memory_and_becomes_idle() {
         assert_eq!(run.run_to_end(), Verdict::Passed);
         run
     };
+
     let run = endure();
+
     let world = run.world();
     let answered: u64 = world
         .clients()

@@ -114,7 +114,7 @@ impl Checker {
     /// Records an acknowledgement whose step the recording lacks. In a live recording, a paused
     /// server's last steps may still be in its recorder's queue.
     pub(super) fn on_sent_unrecorded(&mut self, world: &World, from: NodeId, message: MessageId) {
-        if let Some(Payload::Peer(sent)) = world.network().get(message).map(|it| &it.payload)
+        if let Some(Payload::Peer(sent)) = world.network().get(message).map(|sent| &sent.payload)
             && let Message::AppendResponse(response) = &sent.message
             && let AppendOutcome::Accepted { matched } = response.outcome
         {
@@ -269,6 +269,7 @@ impl Checker {
             *known = Some(digest);
             return;
         };
+
         self.count(Check::StateMachineSafety);
         self.count(Check::ReplicasAgree);
         if first.entries != digest.entries {

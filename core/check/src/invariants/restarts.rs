@@ -18,7 +18,7 @@ impl Checker {
             self.facts(Index(index)).committed = Some(Committed { term, within });
         }
         let row = table.rows.get(node.0 as usize - 1);
-        let last = Index(row.map_or(0, |it| it.terms.len() as u64));
+        let last = Index(row.map_or(0, |row| row.terms.len() as u64));
         self.on_appended(world, node, Index(1), last, failures);
     }
 
@@ -29,12 +29,14 @@ impl Checker {
         self.compare_caches(world, node, failures);
         self.compare_members(world, node, failures);
         self.leases.on_noticed(node);
+
         let stored = self.stored.on_started(world, node);
         if let Some(result) = stored.filter(|_| !self.damaged.contains(&node)) {
             self.count(Check::AcknowledgedSurvives);
             let failure = |seen| (Check::AcknowledgedSurvives, vec![node], seen);
             failures.extend(result.err().map(failure));
         }
+
         let Some(replica) = world.node(node).replica() else {
             return;
         };

@@ -251,10 +251,12 @@ fn only_a_leader_fails_when_it_truncates_its_log() {
         term: last.term,
     };
     let mut checker = Checker::default();
+
     for follower in followers(&world, leader) {
         show_raft(&mut checker, &world, follower, cut());
     }
     assert_eq!(failed_checks(&checker), []);
+
     show_raft(&mut checker, &world, leader, cut());
     assert_eq!(failed_checks(&checker), [Check::LeaderAppendOnly]);
     assert_eq!(checker.comparisons(Check::LeaderAppendOnly), 3);
@@ -280,6 +282,7 @@ fn logs_with_different_entries_at_one_position_fail() {
         log: InstalledLog::SuffixKept { last: last.index },
     };
     let mut checker = Checker::default();
+
     show_raft(&mut checker, &one, NodeId(1), appended());
     assert_eq!(checker.comparisons(Check::LogMatching), 0);
     show_raft(&mut checker, &one, NodeId(2), appended());
@@ -290,6 +293,7 @@ fn logs_with_different_entries_at_one_position_fail() {
         2 * last.index.0 - 1
     );
     assert_eq!(failed_checks(&checker), []);
+
     // The caches are compared after a snapshot, too.
     let both = [Check::LogMatching, Check::ReplicasAgree];
     for (event, failed) in [(appended(), &both[..1]), (kept(), &both)] {
@@ -311,11 +315,14 @@ fn a_leader_that_lacks_a_committed_entry_fails() {
     let from = Index(end.index.0 - 1);
     let committed = learns_commit(leader, from, end.index);
     show_raft(&mut checker, &world, leader, committed);
+
     show_raft(&mut checker, &world, other, leads(term));
     assert_eq!(checker.comparisons(Check::LeaderCompleteness), 0);
+
     show_raft(&mut checker, &world, leader, leads(Term(term.0 + 1)));
     assert_eq!(checker.comparisons(Check::LeaderCompleteness), 1);
     assert_eq!(failed_checks(&checker), []);
+
     show_raft(&mut checker, &world, other, leads(Term(term.0 + 2)));
     assert_eq!(failed_checks(&checker), [Check::LeaderCompleteness]);
     assert_eq!(checker.failed()[0].nodes, [other]);
@@ -341,6 +348,7 @@ fn a_commit_that_no_majority_has_stored_fails_unless_disks_were_damaged() {
         SimEventKind::FileRemoved { file: file() },
         SimEventKind::DiskWiped { files: 1, bytes: 1 },
     ];
+
     for harm in [None].into_iter().chain(harms.map(Some)) {
         let mut checker = Checker::default();
         for follower in followers(&world, leader) {
@@ -348,7 +356,9 @@ fn a_commit_that_no_majority_has_stored_fails_unless_disks_were_damaged() {
                 show(&mut checker, &world, follower, harm.clone());
             }
         }
+
         show_raft(&mut checker, &world, leader, committed.clone());
+
         let failed = failed_checks(&checker) == [Check::CommittedIsDurable];
         assert_eq!(
             failed,
@@ -372,6 +382,7 @@ fn a_commit_index_that_goes_back_fails() {
         show_raft(&mut checker, &world, node, event);
         failed_checks(&checker)
     };
+
     assert_eq!(show(node, commit), []);
     assert_eq!(show(node, commit), []);
     assert_eq!(show(other, Index(commit.0 - 1)), []);
@@ -386,12 +397,14 @@ fn different_entries_committed_or_applied_at_one_index_fail() {
     let leader = world.leader().expect("it has written");
     let commit = raft_of(&world, leader).commit();
     let mut checker = Checker::default();
+
     for node in followers(&world, leader) {
         let committed = learns_commit(leader, Index::ZERO, commit);
         show_raft(&mut checker, &world, node, committed);
     }
     assert_eq!(checker.comparisons(Check::StateMachineSafety), commit.0);
     assert_eq!(failed_checks(&checker), []);
+
     let term = Term(99);
     let within = Term(99);
     let another = Committed { term, within };
@@ -419,6 +432,7 @@ fn states_that_differ_after_an_entry_fail() {
     let advance = || applied(index, LogCommand::Advance, Execution::Done);
     let entries = digest.entries;
     let effects = digest.effects;
+
     for (before, check) in [
         (digest, None),
         (
@@ -442,6 +456,7 @@ fn states_that_differ_after_an_entry_fail() {
         assert_eq!(failed_checks(&checker), Vec::from_iter(check));
         assert_eq!(checker.comparisons(Check::ReplicasAgree), 1);
     }
+
     let mut checker = Checker::default();
     show(&mut checker, &world, NodeId(1), advance());
     show(&mut checker, &world, NodeId(2), advance());
@@ -463,6 +478,7 @@ fn a_request_applied_at_two_indexes_fails() {
         applied(Index(index), LogCommand::Apply(apply), taken)
     };
     let mut checker = Checker::default();
+
     for node in [1, 2] {
         let done = request(50, 1, Execution::Done);
         show(&mut checker, &world, NodeId(node), done);
@@ -473,6 +489,7 @@ fn a_request_applied_at_two_indexes_fails() {
     show(&mut checker, &world, NodeId(1), next);
     assert_eq!(failed_checks(&checker), []);
     assert_eq!(checker.comparisons(Check::ExactlyOnce), 1);
+
     let twice = request(53, 1, Execution::Done);
     show(&mut checker, &world, NodeId(1), twice);
     assert_eq!(failed_checks(&checker), [Check::ExactlyOnce]);
@@ -509,11 +526,13 @@ fn a_missing_file_fails_unless_a_fault_removed_it() {
             saved_at: Instant::ZERO,
         },
     ];
+
     for theft in thefts {
         let mut checker = Checker::default();
         show(&mut checker, &world, files_removed, theft);
         show(&mut checker, &world, files_removed, stopped());
         assert_eq!(failed_checks(&checker), []);
+
         show(&mut checker, &world, other, stopped());
         assert_eq!(failed_checks(&checker), [Check::KnowsItsFiles]);
         assert_eq!(checker.failed()[0].nodes, [other]);
@@ -590,8 +609,10 @@ fn an_answer_before_the_commit_fails() {
         newest_commit: Index(5),
         ..Checker::default()
     };
+
     asks(&mut checker, &world, put("a"), written(5));
     assert_eq!(failed_checks(&checker), []);
+
     asks(&mut checker, &world, put("b"), written(6));
     assert_eq!(failed_checks(&checker), [Check::AcknowledgedIsCommitted]);
     assert_eq!(
@@ -613,6 +634,7 @@ fn concurrent_reads_see_writes_acknowledged_before_they_began() {
         0,
         "nothing was written"
     );
+
     let at = |millis: u64| Instant(5_000_000 + 1_000 * millis);
     let read = |acknowledged, second| {
         let mut checker = checker.clone();
@@ -629,6 +651,7 @@ fn concurrent_reads_see_writes_acknowledged_before_they_began() {
         assert!(checker.invoked.is_empty(), "no operation is open");
         failed_checks(&checker)
     };
+
     assert_eq!(read(9, 5), []);
     assert_eq!(read(9, 4), [Check::FreshReads]);
     assert_eq!(read(5, 4), [Check::FreshReads]);
@@ -639,6 +662,7 @@ fn concurrent_reads_see_writes_acknowledged_before_they_began() {
 fn at_most_100_violations_and_contradictions_are_kept() {
     let world = applied_world(ONE_WRITE);
     let mut checker = Checker::default();
+
     for n in 0..MAX_VIOLATIONS + 10 {
         assert_eq!(checker.failed().len(), n.min(MAX_VIOLATIONS));
         assert_eq!(checker.contradictions().len(), n.min(MAX_VIOLATIONS));
@@ -646,6 +670,7 @@ fn at_most_100_violations_and_contradictions_are_kept() {
         let found = found(Some("something"), 0);
         asks(&mut checker, &world, get(&never_written), found);
     }
+
     let all = failed_checks(&checker);
     assert_eq!(all, [Check::Linearizable; MAX_VIOLATIONS]);
     assert_eq!(
@@ -742,12 +767,14 @@ fn only_the_newest_facts_are_remembered() {
         checker.facts(index).request = Some(request);
         checker.leaders.insert(n, NodeId(1));
     }
+
     for _ in 0..3 {
         checker.forget();
         assert_eq!(checker.entries.len(), MAX_FACTS);
         assert_eq!(checker.requests.len(), MAX_FACTS);
         assert_eq!(checker.facts.len(), MAX_FACTS);
     }
+
     // A step has at most one new leader.
     assert_eq!(checker.leaders.len(), MAX_FACTS);
     assert_eq!(checker.leaders.first(), Some((3, &NodeId(1))));

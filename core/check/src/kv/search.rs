@@ -167,6 +167,7 @@ impl<'a, 'v> Search<'a, 'v> {
             effects: Effects(SmallVec::from_elem(0, words)),
         };
         self.reach(0, begin)?;
+
         let mut last = 0;
         loop {
             if let Some((place, order)) = self.next.pop() {
@@ -239,6 +240,7 @@ impl<'a, 'v> Search<'a, 'v> {
                 order.effects.set(slot, Effect::Possible);
             }
         }
+
         let words = self.open.len().div_ceil(PER_WORD);
         let seen = self.seen.entry((place as u32, order.state)).or_default();
         let steps = STEPS_PER_ORDER + self.open.len() + seen.len() * words;
@@ -246,6 +248,7 @@ impl<'a, 'v> Search<'a, 'v> {
         if seen.iter().any(|seen| seen.cover(&order.effects)) {
             return Ok(());
         }
+
         seen.retain(|seen| !order.effects.cover(seen));
         seen.push(order.effects.clone());
         self.next.push((place, order));
@@ -293,6 +296,7 @@ impl<'a, 'v> Search<'a, 'v> {
                 self.add(place, after)?;
             }
         }
+
         let slot = self.slot_of[answered as usize] as usize;
         if order.effects.get(slot) == Effect::Possible
             && let Some(state) = self

@@ -55,6 +55,7 @@ fn random_history(seed: u64) -> Vec<Call> {
     let clients = 1 + draw(5);
     let says_little = draw(2) == 0;
     let kinds = 2 + draw(5);
+
     let mut value = None;
     let mut now = 0;
     let mut free = vec![0; clients as usize];
@@ -73,11 +74,13 @@ fn random_history(seed: u64) -> Vec<Call> {
             4 => Operation::Delete,
             _ => Operation::Add(draw(3) as i64 - 1),
         };
+
         // It takes effect at `now`, and begins and ends around that.
         now = free[client].max(now + draw(2) as i128);
         let began = free[client].max(now - draw(4) as i128);
         let ended = now + draw(4) as i128;
         free[client] = ended;
+
         let (after, mut answer) = apply(&value, &operation);
         let is_lost = draw(6) == 0;
         if !is_lost || draw(2) == 0 {
@@ -86,6 +89,7 @@ fn random_history(seed: u64) -> Vec<Call> {
         if says_little && !matches!(answer, Answer::Found(_)) && draw(3) > 0 && kinds < 6 {
             answer = Answer::Done;
         }
+
         let ended = (!is_lost).then_some((ended, answer));
         let key = "k".into();
         calls.push(Call {
@@ -95,6 +99,7 @@ fn random_history(seed: u64) -> Vec<Call> {
             ended,
         });
     }
+
     for _ in 0..draw(5) {
         let place = draw(calls.len() as u64) as usize;
         if let Some((_, answer)) = &mut calls[place].ended {
@@ -151,6 +156,7 @@ fn a_contradiction_is_the_smallest_with_its_last_answer() {
             !any_order_explains(&all, &None)
         };
         assert!(contradicts(&found.calls), "{seed}: {found:?} {calls:#?}");
+
         let ended = |place: usize| (calls[place].ended.as_ref().map(|(ended, _)| *ended), place);
         let last = found.calls[found.calls.len() - 1];
         let earlier = (0..calls.len()).filter(|place| ended(*place) < ended(last));
@@ -169,6 +175,7 @@ fn a_contradiction_is_the_smallest_with_its_last_answer() {
         }
         sizes[found.calls.len()] += 1;
     }
+
     assert!(sizes[1..6].iter().all(|count| *count > 0), "{sizes:?}");
 }
 

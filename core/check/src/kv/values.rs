@@ -100,6 +100,7 @@ impl<'a> Values<'a> {
             named: named(answers.clone()),
             denied: BTreeSet::new(),
         };
+
         let steps = answers.map(|(call, answer)| values.step(&call.operation, answer));
         let steps: Vec<Step> = steps.collect();
         values

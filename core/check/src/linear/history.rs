@@ -123,6 +123,7 @@ impl History {
         if let Some(writes) = &mut self.writes {
             writes.begin(&call);
         }
+
         if may_be_stale(&call.operation) {
             return;
         }
@@ -232,7 +233,7 @@ impl History {
         let known = self
             .writes
             .as_mut()
-            .map_or(Known::Nothing, |it| it.end(&call, is_given_up));
+            .map_or(Known::Nothing, |writes| writes.end(&call, is_given_up));
 
         let Some(id) = self.checking_group(&answered.operation) else {
             self.record.end(number, answer, OperationStatus::MaybeStale);

@@ -195,6 +195,7 @@ impl State {
         let (true, Some(writer)) = (is_new, writer) else {
             return Some(self.clone());
         };
+
         let mut state = self.clone();
         for (other, known) in self
             .keys
@@ -254,6 +255,7 @@ impl State {
         let Some(effect_index) = context.call.effect_index() else {
             return self.execute(context, operation, response.as_ref());
         };
+
         let touched = Footprint::of(operation);
         let named = touched.keys.iter().filter_map(|key| self.keys.get(*key));
         let listed = touched
@@ -265,6 +267,7 @@ impl State {
         if before.any(|known| effect_index.is_late(known.newest)) {
             return Vec::new();
         }
+
         let mut states = self.execute(context, operation, response.as_ref());
         for state in &mut states {
             for key in touched.keys.iter() {
@@ -465,6 +468,7 @@ impl State {
                 };
                 self.write(context, key, Some(content))
             };
+
             match (response, before, sum) {
                 (None, _, None) => states.push(write(None, None)),
                 (None, _, Some(Some(sum))) => states.push(write(Some(sum), None)),
@@ -546,6 +550,7 @@ impl State {
                 _ => None,
             })
         };
+
         let mut asked = keys.iter().zip(values);
         let state = asked.try_fold(self.clone(), |state, (key, response)| {
             found(&state, key, *response)
@@ -606,6 +611,7 @@ impl State {
             let after = |state: &State| state.execute(context, operation, response.as_ref());
             states.iter().flat_map(after).collect::<Vec<State>>()
         };
+
         let begin = vec![self.clone()];
         match response {
             None => operations

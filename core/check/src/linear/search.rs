@@ -125,6 +125,7 @@ impl Search<'_> {
             from.iter().rev().map(|order| (0, order.clone())).collect();
         let mut later: Vec<SearchNode> = Vec::new();
         let mut seen = SmallSet::new();
+
         loop {
             let next = match first.pop() {
                 Some((at, order)) if at == answered.len() => return SearchResult::Witness(order),
@@ -259,6 +260,7 @@ impl Search<'_> {
         let others = relevant(call, &concurrent.calls);
         let mut seen = SmallSet::from_iter([order.clone()]);
         let mut waiting = vec![order.clone()];
+
         while let Some(order) = waiting.pop() {
             for other in &others {
                 if order.done.contains(&other.number()) {
@@ -354,6 +356,7 @@ fn relevant<'c>(call: &Call, concurrent: &[&'c Arc<Call>]) -> Vec<&'c Arc<Call>>
     let mut newest = index(call);
     let mut rest: Vec<&Arc<Call>> = concurrent.to_vec();
     let mut relevant = Vec::new();
+
     loop {
         let matters = |other: &&Arc<Call>| match other.ended() {
             Some(_) => is_late(other, newest) || Footprint::of(&other.operation).meets(&touched),
@@ -366,6 +369,7 @@ fn relevant<'c>(call: &Call, concurrent: &[&'c Arc<Call>]) -> Vec<&'c Arc<Call>>
         if more.is_empty() {
             return relevant;
         }
+
         for other in &more {
             touched.join(&Footprint::of(&other.operation));
             observed.join(&Footprint::observed(&other.operation));

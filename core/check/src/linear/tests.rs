@@ -483,11 +483,13 @@ fn a_concurrent_touch_may_have_removed_the_expiry() {
         value: "b".into(),
         ttl: Some(Duration::millis(100)),
     };
+
     script.begin("touch", touch);
     script.begin("put", expiring);
     assert_eq!(script.end("put", written(2)), None);
     let existed = applied(Answer::Touched { existed: true });
     assert_eq!(script.end("touch", existed), None);
+
     script.wait(1_000);
     assert_eq!(script.run(get("k"), found("b")), None);
 }
@@ -531,6 +533,7 @@ fn any_number_of_reads_of_one_state_is_decided() {
     };
     assert_eq!(script.run(put("k", "old"), written(5)), None);
     let names: Vec<&'static str> = (0..40).map(|n| &*format!("r{n}").leak()).collect();
+
     script.begin("long", ask());
     for name in &names {
         script.begin(name, ask());
@@ -544,6 +547,7 @@ fn any_number_of_reads_of_one_state_is_decided() {
         assert_eq!(script.end(name, read(Some("new"), 6)), None);
     }
     assert_eq!(script.end("long", read(Some("old"), 5)), None);
+
     assert_eq!(script.history.undecided(), 0);
     assert!(script.run(ask(), read(Some("old"), 6)).is_some());
 }
@@ -557,12 +561,14 @@ fn after_an_undecided_search_answers_to_earlier_calls_are_not_checked() {
     for name in &names {
         script.begin(name, add("n", 1));
     }
+
     let far = applied(Answer::Counted {
         value: 1_000,
         version: 70,
     });
     assert_eq!(script.end("w0", far), None);
     assert_eq!(script.history.undecided(), 1);
+
     assert_eq!(script.run(get("n"), read(Some("77"), 95)), None);
     assert_eq!(script.end("early", written(3)), None);
     assert_eq!(script.run(get("n"), read(Some("77"), 96)), None);
@@ -617,6 +623,7 @@ fn random_history(seed: u64, spoil: bool) -> RandomHistory {
         })
         .collect();
     events.sort_by_key(|(effect, ..)| *effect);
+
     let mut calls = Vec::new();
     let mut version = 0;
     for (effect, began, ended, operation) in events {
@@ -626,6 +633,7 @@ fn random_history(seed: u64, spoil: bool) -> RandomHistory {
         let ended = (!rng.chance(150_000)).then_some((ended, result));
         calls.push((operation, began, ended));
     }
+
     if spoil {
         let place = rng.below(calls.len() as u64) as usize;
         let other = rng.below(calls.len() as u64) as usize;
@@ -734,6 +742,7 @@ fn any_order_explains(random: &RandomHistory, versions: Versions) -> bool {
             _ => None,
         }
     }
+
     fn try_orders(
         (random, order): (&RandomHistory, Versions),
         left: &[usize],
@@ -751,6 +760,7 @@ fn any_order_explains(random: &RandomHistory, versions: Versions) -> bool {
             if is_later {
                 return false;
             }
+
             let answer = end.as_ref().and_then(|(_, result)| version_of(result));
             let of: Vec<String> = match order {
                 Versions::OfAll => vec![String::new()],
@@ -768,6 +778,7 @@ fn any_order_explains(random: &RandomHistory, versions: Versions) -> bool {
                     return false;
                 }
             }
+
             // An unanswered write may have any version.
             let versions = match (answer, end) {
                 (Some(version), _) => vec![version],
@@ -783,6 +794,7 @@ fn any_order_explains(random: &RandomHistory, versions: Versions) -> bool {
             })
         })
     }
+
     let all: Vec<usize> = (0..random.calls.len()).collect();
     try_orders((random, versions), &all, &BTreeMap::new(), &BTreeMap::new())
 }
@@ -795,6 +807,7 @@ fn follow(random: &RandomHistory) -> (Vec<Contradiction>, History) {
         events.extend(end.as_ref().map(|(at, _)| (*at, true, place)));
     }
     events.sort_unstable();
+
     let mut history = History::default();
     let mut seen = Vec::new();
     for (at, ends, place) in events {
@@ -804,6 +817,7 @@ fn follow(random: &RandomHistory) -> (Vec<Contradiction>, History) {
             history.begin(Instant(*began), client, operation.clone().into());
             continue;
         }
+
         let answered = Answered {
             operation: operation.clone().into(),
             invoked_at: Instant(*began),
@@ -880,6 +894,7 @@ fn the_witness_order_explains_all_answers() {
         let random = random_history(seed, false);
         let (seen, history) = follow(&random);
         assert!(seen.is_empty(), "seed {seed}");
+
         let mut order: Vec<&Recorded> = history.record().iter().collect();
         for one in &order {
             let answer = one.answer.as_ref().map(|(ended, _)| *ended);
@@ -902,6 +917,7 @@ fn the_witness_order_explains_all_answers() {
             lost += u32::from(answer.is_none());
             early += u32::from(answer.is_some_and(|ended| point.before < ended));
         }
+
         order.retain(|one| one.point.is_some());
         order.sort_by_key(|one| (one.point, one.call.began));
         assert!(
@@ -909,6 +925,7 @@ fn the_witness_order_explains_all_answers() {
             "seed {seed}: {order:#?}"
         );
     }
+
     assert!(lost > 20 && early > 100, "{lost} and {early}");
 }
 

@@ -262,9 +262,11 @@ mod tests {
                 taken: Execution::Done,
             })
         };
+
         see(&mut watch, &world, configure(Some(20_000)));
         see(&mut watch, &world, configure(None));
         assert!(!watch.environment().may_evict);
+
         see(&mut watch, &world, configure(Some(2_000)));
         assert!(watch.environment().may_evict);
     }
@@ -281,10 +283,12 @@ mod tests {
                 (fastest, slowest)
             );
         }
+
         let from = Instant(5);
         let to = Instant(6);
         see(&mut watch, &world, SimEventKind::ClockSet { from, to });
         assert!(!watch.environment().clocks_set, "there is no leader yet");
+
         let leads = flotilla_raft::internal::Event::BecameLeader {
             term: Term(1),
             votes: Vec::new(),
@@ -320,6 +324,7 @@ mod tests {
         };
         let late = Duration::secs(1);
         let jump = ClockJump::Forward { late };
+
         for (event, since) in [
             (commits.clone(), None),
             (leads.clone(), None),

@@ -114,7 +114,9 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
     /// Starts shrinking, or returns `None` if the scenario does not fail. Shrinking takes at most
     /// `max_runs` runs.
     pub fn new(scenario: Scenario, max_runs: u64, mut fails: F) -> Option<Shrinking<F>> {
-        let first = open::Shrinking::new(scenario.into(), max_runs, |it| fails(&scenario_of(it)))?;
+        let first = open::Shrinking::new(scenario.into(), max_runs, |scenario| {
+            fails(&scenario_of(scenario))
+        })?;
         let best = scenario_of(first.best());
         let runs = first.runs();
         Some(Shrinking {
@@ -140,7 +142,7 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
     pub fn finish(&mut self) -> bool {
         let mut open = open::Shrinking {
             best: self.best.clone().into(),
-            fails: |it: &_| (self.fails)(&scenario_of(it)),
+            fails: |scenario: &_| (self.fails)(&scenario_of(scenario)),
             runs: self.runs,
             max_runs: self.max_runs,
         };

@@ -86,7 +86,7 @@ impl Wrong {
 
 fn recorded<'a>(record: &'a Record, answered: &Arc<Answered>) -> Option<&'a Recorded> {
     let mut newest_first = record.iter().rev();
-    newest_first.find(|one| answer(one).is_some_and(|it| Arc::ptr_eq(it, answered)))
+    newest_first.find(|one| answer(one).is_some_and(|known| Arc::ptr_eq(known, answered)))
 }
 
 fn answer(recorded: &Recorded) -> Option<&Arc<Answered>> {
@@ -118,6 +118,7 @@ fn writes_before<'a>(
         };
         (may_share && request.writes() && !Arc::ptr_eq(answered, except)).then_some((entry, one))
     };
+
     let mut writes = Vec::from_iter(record.iter().filter_map(entry_of));
     writes.sort_by_key(|(entry, _)| *entry);
     let earlier = writes.len().saturating_sub(MAX_WRITES);
@@ -138,11 +139,10 @@ fn keys(operation: &Operation) -> Vec<(u8, Bytes)> {
 
 fn reply_text(answer: &Answer) -> String {
     let whole = match answer {
-        Answer::Reply(bytes) => {
-            Value::decode(&mut &bytes[..]).map_or("no valid reply".into(), |it| it.to_string())
-        }
+        Answer::Reply(bytes) => Value::decode(&mut &bytes[..])
+            .map_or("no valid reply".into(), |value| value.to_string()),
         Answer::Batch(all) => {
-            let replies = all.iter().filter(|it| matches!(it, Answer::Reply(_)));
+            let replies = all.iter().filter(|part| matches!(part, Answer::Reply(_)));
             format!("[{}]", Vec::from_iter(replies.map(reply_text)).join(" "))
         }
         Answer::BatchNotDone { answer, .. } => match **answer {

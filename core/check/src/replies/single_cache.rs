@@ -59,12 +59,14 @@ impl SingleCache {
         let Some(furthest) = replicas.max_by_key(|replica| replica.applied().index) else {
             return;
         };
+
         let applied = furthest.applied().index;
         while self.states.is_empty() || self.applied() < applied {
             let next = self.states.last().and_then(|(last, before)| {
                 let entry = furthest.raft().log().get(last.next())?;
                 Some((last.next(), before.cache.clone(), entry))
             });
+
             // Drop old states first, so that a cache that no state shares changes in place.
             let oldest = oldest_needed();
             while self.states.first().is_some_and(|(first, _)| {
@@ -72,6 +74,7 @@ impl SingleCache {
             }) {
                 self.states.pop_first();
             }
+
             let (index, state) = match next {
                 Some((index, cache, entry)) => {
                     (index, State::after(cache, (index, &entry.payload), world))
@@ -101,13 +104,17 @@ impl SingleCache {
         } else {
             &[]
         };
-        let is_same = |it: &Operation| *it == operation || shown_operation(it) == *request;
-        let mut with_this_answer = in_entry.iter().filter(|(_, it)| it == answer);
-        if with_this_answer.any(|(it, _)| is_same(it) || may_be_withdrawn(it)) {
+        let is_same =
+            |logged: &Operation| *logged == operation || shown_operation(logged) == *request;
+        let mut with_this_answer = in_entry.iter().filter(|(_, given)| given == answer);
+        if with_this_answer.any(|(logged, _)| is_same(logged) || may_be_withdrawn(logged)) {
             return Some(Ok(()));
         }
 
-        let logged = in_entry.iter().rfind(|(it, _)| is_same(it)).cloned();
+        let logged = in_entry
+            .iter()
+            .rfind(|(logged, _)| is_same(logged))
+            .cloned();
         // A connection's read is in the log if it was sent with writes. The request doesn't show
         // whether it was, so also try it as a read outside the log.
         let row = request.redis_command();

@@ -32,8 +32,8 @@ fn scenario(settings: &str, actions: &str) -> String {
 
 fn wrong(checker: &Checker) -> Vec<&str> {
     let failed = checker.failed().iter();
-    let of_replies = failed.filter(|it| it.check == Check::RepliesAreRight);
-    of_replies.map(|it| &it.seen[..]).collect()
+    let of_replies = failed.filter(|violation| violation.check == Check::RepliesAreRight);
+    of_replies.map(|violation| &violation.seen[..]).collect()
 }
 
 #[test]
@@ -63,6 +63,7 @@ fn a_wrong_reply_and_an_outdated_one_are_noticed() {
         wrong(&checker).join("\n")
     };
     let six = |_: &mut u64, answer: &mut Answer| *answer = Answer::Reply(":6\r\n".into());
+
     assert_eq!(changed(0, six), "");
     assert_eq!(
         changed(1, six),
@@ -96,17 +97,23 @@ fn a_known_bug_of_transactions_is_told_with_the_commands_that_contradict_each_ot
             &[2, 1],
         ),
     ];
+
     for (bug, actions, end, clients) in cases {
         let correct = checked(&scenario("", actions), |_| {});
         assert!(correct.failed().is_empty(), "{:?}", correct.failed());
+
         let checker = checked(&scenario(&format!("mutants = ['{bug}']"), actions), |_| {});
         let seen = wrong(&checker);
         assert!(seen.len() == 1 && seen[0].ends_with(end), "{bug}: {seen:?}");
+
         let calls = &checker.wrong_replies().front().expect("one").1.calls;
-        assert!(calls.iter().map(|it| &it.client.0).eq(clients), "{calls:?}");
+        assert!(
+            calls.iter().map(|call| &call.client.0).eq(clients),
+            "{calls:?}"
+        );
         let mut record = checker.record().iter();
-        let marked = record.find(|it| it.status == OperationStatus::Contradicted);
-        assert_eq!(marked.map(|it| &it.call), calls.last());
+        let marked = record.find(|recorded| recorded.status == OperationStatus::Contradicted);
+        assert_eq!(marked.map(|recorded| &recorded.call), calls.last());
     }
 }
 
@@ -141,17 +148,19 @@ fn no_right_reply_is_accused() {
         {{ at = '3500ms', do = 'send', client = 1, lines = ['GET n', 'DBSIZE', 'KEYS *'] }}"#,
         &long[..100]
     );
+
     let mut evictions = 0;
     let checker = checked(&scenario("", &actions), |step| {
         for event in &step.events {
             if let SimEventKind::Replica(Event::KeysRemoved { removed, .. }) = &event.kind {
                 evictions += removed
                     .iter()
-                    .filter(|it| it.why != RemovalReason::Expired)
+                    .filter(|removal| removal.why != RemovalReason::Expired)
                     .count();
             }
         }
     });
+
     assert!(checker.failed().is_empty(), "{:?}", checker.failed());
     assert!(evictions > 0);
     assert!(checker.comparisons(Check::RepliesAreRight) >= 17);
@@ -165,13 +174,15 @@ fn a_pop_that_is_withdrawn_is_not_accused() {
         { at = '1100ms', do = 'send', client = 1, lines = ['BLPOP k 0'] },
         { at = '1200ms', do = 'close', client = 1 },
         { at = '1300ms', do = 'restart', node = 1 }";
+
     let checker = checked(&scenario("", actions), |_| {});
+
     assert_eq!(wrong(&checker), [""; 0]);
     let (_, last) = checker
         .record()
         .iter()
         .next_back()
-        .and_then(|it| it.answer.clone())
+        .and_then(|recorded| recorded.answer.clone())
         .expect("one");
     let pong = Answer::Reply("+PONG\r\n".into());
     assert!(
@@ -206,7 +217,9 @@ fn applications_judge_what_connections_reply_until_another_client_writes() {
             }
         })
     };
+
     assert_eq!(wrong(&with_wrong_lengths(lists)).len(), 1);
+
     let typed =
         format!("{{ at = '500ms', do = 'send', client = 2, lines = ['FLUSHALL'] }}, {lists}");
     assert_eq!(wrong(&with_wrong_lengths(&typed)), [""; 0]);

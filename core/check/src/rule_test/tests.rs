@@ -123,6 +123,7 @@ fn assert_repeats(example: &Counterexample) {
         .expect("the file keeps the rule");
     let said_yes = decided.decision.answer != RuleAnswer::No;
     assert_eq!(rule.holds(&decided.decision.values), said_yes);
+
     let mut world = World::of(Arc::new(scenario));
     let mut checker = Checker::default();
     let expected = SimEventKind::Replica(Event::Raft(RaftEvent::RuleDiffers(
@@ -135,6 +136,7 @@ fn assert_repeats(example: &Counterexample) {
             assert!(step.events.iter().any(|event| event.kind == expected));
         }
     }
+
     if let RuleFailure::CheckFailed(violation) = &example.failure {
         assert_eq!(checker.failed().front(), Some(violation));
     }
@@ -186,8 +188,10 @@ fn right_rules_in_other_words_survive_and_never_differ() {
             "2 * copies > servers and not entry_term < my_term",
         ),
     ]);
+
     let mut test = RuleTest::new(&scenario, RUNS);
     while test.run_next() {}
+
     assert_eq!(test.verdict(), RuleVerdict::Survived { runs: RUNS });
     assert_eq!(test.runs_that_differ(), 0);
 }
@@ -230,6 +234,7 @@ fn the_rules_of_raft_as_expressions_give_the_run_of_raft() {
 fn no_wrong_rule_makes_a_server_panic() {
     let wrong = WRONG.iter().map(|(kind, text, _)| vec![(*kind, *text)]);
     let all_true = vec![("vote", "true"), ("append", "true"), ("commit", "true")];
+
     let mut failed = 0;
     for (rules, seed) in wrong.chain(vec![all_true; 3]).zip(0..) {
         let mut run = FaultyRun::in_mode(RunMode::Storm, seed, with_rules(&rules).mutants);
@@ -242,5 +247,6 @@ fn no_wrong_rule_makes_a_server_panic() {
         }
         failed += u64::from(!checker.failed().is_empty());
     }
+
     assert!(failed >= 3, "only {failed} runs went on after a failure");
 }

@@ -32,9 +32,9 @@ fn disturbs(step: &Step) -> bool {
     };
     matches!(&step.cause, Cause::Action(action) if is_other_client(action))
         || step.events.iter().any(|event| match &event.kind {
-            SimEventKind::Replica(Event::KeysRemoved { removed, .. }) => {
-                removed.iter().any(|it| it.why != RemovalReason::Expired)
-            }
+            SimEventKind::Replica(Event::KeysRemoved { removed, .. }) => removed
+                .iter()
+                .any(|removal| removal.why != RemovalReason::Expired),
             kind => matches!(kind, SimEventKind::ClusterRecreated { .. }),
         })
 }
@@ -73,7 +73,7 @@ impl ScenarioApplications {
 
     /// Returns whether later traffic can be judged.
     fn judge(&mut self, step: &Step) -> Result<bool, String> {
-        for event in step.traffic().filter(|it| !is_sentinel_message(it)) {
+        for event in step.traffic().filter(|event| !is_sentinel_message(event)) {
             let checks = Arc::make_mut(self.checks.get_or_insert_default());
             // Skip scripted dialogues and ignore their verdicts, because the replies that they
             // expect depend on the settings.

@@ -71,6 +71,7 @@ impl Dialogue {
                 (all.split('|').map(String::from).collect(), Vec::new());
             return Ok(());
         }
+
         self.answered.push(line);
         let found = short(reply);
         // After a full cache or a fault, the announced replies no longer hold.
@@ -78,11 +79,16 @@ impl Dialogue {
         if is_full || !is_calm && ["CLUSTERDOWN", "UNCERTAIN"].contains(&&found[..]) {
             self.expected.clear();
         }
+
         // "+" stands for any number above 0.
         let is_met = |expected: &String| {
             *expected == found || expected == "+" && matches!(reply, Reply::Number(1..))
         };
-        match self.expected.pop_front().filter(|it| !is_met(it)) {
+        match self
+            .expected
+            .pop_front()
+            .filter(|expected| !is_met(expected))
+        {
             None => Ok(()),
             Some(expected) => Err(format!(
                 "\"{}\" ends with {reply:?}, and not with {expected}",

@@ -62,6 +62,7 @@ impl Job {
         {
             return Err(format!("{op} gets the job {name}, which was acknowledged"));
         }
+
         // Log time may advance in steps, so only half of the idle time is demanded. Word 4 of
         // XAUTOCLAIM is that time in milliseconds.
         let is_early = |first: &Op| {
@@ -71,6 +72,7 @@ impl Job {
         if let Some(first) = first.filter(|first| reads_new(call) || is_early(first)) {
             return Err(format!("{op} gets the job {name}, which {first} has got"));
         }
+
         if reads_new(call) {
             self.delivered = Some(op.id);
         }
@@ -152,6 +154,7 @@ impl Groups {
         else {
             return Ok(());
         };
+
         let is_before =
             |other: Option<usize>| other.is_some_and(|other| history[other].precedes(op));
         for (id, job) in &self.jobs {

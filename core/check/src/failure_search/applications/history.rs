@@ -180,6 +180,7 @@ impl Reply {
         let kind = input[0];
         let line = text(input.get(1..end)?);
         *input = &input[end + 2..];
+
         Some(match (kind, line.parse::<i64>()) {
             (b'+', _) => Reply::Text(line),
             (b'-', _) => Reply::Error(line),

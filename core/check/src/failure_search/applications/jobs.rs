@@ -112,6 +112,7 @@ impl Jobs {
             {
                 continue;
             }
+
             let takers = unanswered(history, &job.queue);
             // Each unanswered pop excuses one missing job, and a BLMPOP two.
             let most = |pop: &Op| 1 + pop.calls_of("BLMPOP").count();

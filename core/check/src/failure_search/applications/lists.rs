@@ -31,7 +31,7 @@ impl Lists {
         if op.outcome == Outcome::Refused
             && let Some(call) = op
                 .calls_of("RPUSH")
-                .find(|it| self.places.contains_key(it.last_word()))
+                .find(|push| self.places.contains_key(push.last_word()))
         {
             return Err(format!(
                 "{op} is refused, but {} has {}",
@@ -43,7 +43,7 @@ impl Lists {
         for call in op
             .calls
             .iter()
-            .filter(|it| op.is_done() && it.key().starts_with("list:"))
+            .filter(|call| op.is_done() && call.key().starts_with("list:"))
         {
             // Find the list's length before and after the call. Only database 0 has these lists.
             let (before, after) = match (call.name(), &call.reply) {
@@ -141,6 +141,7 @@ impl Lists {
                     earlier.precedes(op)
                 }
         };
+
         let own = known
             .last()
             .filter(|(id, length)| *id == op.id && *length != found);
@@ -164,6 +165,7 @@ impl Lists {
         if reads.is_empty() || op.may_be_stale {
             return Ok(());
         }
+
         for (writer, seen) in self.seen.iter().filter(|(writer, _)| **writer != op.id) {
             let has = |push: &Call| {
                 let read = reads.iter().find(|(list, _)| *list == push.key());

@@ -95,7 +95,7 @@ pub(super) fn judge(history: &History, op: &Op, is_calm: bool) -> Judged {
         ("GET", Reply::Nil) | ("PTTL", Reply::Number(-2)) => {
             let mut holders = lock
                 .takers()
-                .filter(|it| it.precedes(op) && lock.free_from(it) > ended);
+                .filter(|taker| taker.precedes(op) && lock.free_from(taker) > ended);
             return holders.next().map_or(Ok(()), |holder| {
                 Err(format!("{op} finds no lock, but {holder} holds it"))
             });
@@ -105,7 +105,7 @@ pub(super) fn judge(history: &History, op: &Op, is_calm: bool) -> Judged {
 
     let mut takers = lock
         .takers()
-        .filter(|taker| value.is_none_or(|it| taker.calls[0].word(2) == it));
+        .filter(|taker| value.is_none_or(|value| taker.calls[0].word(2) == value));
     if left <= lock.ttl + lock.tolerance
         && takers.any(|taker| op.sent.time + left <= lock.lasts_until(taker))
     {

@@ -197,7 +197,10 @@ impl Messages {
     }
 
     pub(super) fn look(&self, history: &History, now: Instant) -> Judged {
-        let mut awaited = self.subscribers.values().flat_map(|it| it.awaited.keys());
+        let mut awaited = self
+            .subscribers
+            .values()
+            .flat_map(|subscriber| subscriber.awaited.keys());
         let is_late = |text: &&String| {
             history[self.published[*text].0]
                 .ended_at()

@@ -44,12 +44,14 @@ fn judge_reply(op: &Op, is_calm: bool) -> Judged {
     if !op.error.is_empty() && !is_expected(op, is_calm) {
         return Err(format!("{op} gets {}", op.error));
     }
+
     let [call] = &op.calls[..] else {
         return Ok(());
     };
     if call.name() != "PING" && call.reply.texts() == ["PONG"] {
         return Err(format!("{op} gets the reply of another command"));
     }
+
     if op.is_done() && call.blocks() && call.reply == Reply::Nil && !op.is_random() {
         // BLMPOP has its timeout first, where other commands have their key.
         let timeout = if call.name() == "BLMPOP" {
@@ -61,6 +63,7 @@ fn judge_reply(op: &Op, is_calm: bool) -> Judged {
             Some(milliseconds) => milliseconds.parse().unwrap_or(0.0) / 1_000.0,
             None => timeout.parse().unwrap_or(0.0),
         };
+
         // A server's clock may be fast, so demand only 98% of the timeout, in microseconds. A
         // timeout of 0 never ends.
         let earliest = op.sent.time + Duration((seconds * 980_000.0) as u64);
@@ -92,7 +95,11 @@ pub(super) fn judge(history: &History, news: &News, is_calm: bool) -> Judged {
 }
 
 pub(super) fn look(history: &History, now: Instant) -> Judged {
-    for connection in history.open.values().filter(|it| it.since + SOON < now) {
+    for connection in history
+        .open
+        .values()
+        .filter(|connection| connection.since + SOON < now)
+    {
         let oldest = connection
             .pending
             .iter()

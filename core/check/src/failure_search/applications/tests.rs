@@ -16,10 +16,12 @@ fn failure(history: &str) -> Option<&'static str> {
     let mut now = Instant::ZERO;
     let mut known = BTreeSet::new();
     let encoded = |reply: &str| format!("{}\r\n", reply.trim().replace(' ', "\r\n")).into();
+
     history.split(", ").find_map(|part| {
         now = now + Duration::millis(if part == "wait" { 1_000 } else { 1 });
         let (client, rest) = part.split_once(' ').unwrap_or(("1", ""));
         let (command, reply) = rest.split_once(['>', '!']).unwrap_or((rest, ""));
+
         let opened = Traffic::Opened {
             server: NodeId(1),
             has_stale_reads: false,
@@ -36,11 +38,12 @@ fn failure(history: &str) -> Option<&'static str> {
                 .map(Traffic::Sent),
             (!reply.is_empty()).then(|| kind(encoded(reply))),
         ];
+
         let client = ClientId(client.parse().expect("a number"));
         let events = traffic
             .into_iter()
             .flatten()
-            .map(|it| ConnectionEvent::new(client, 1, it));
+            .map(|traffic| ConnectionEvent::new(client, 1, traffic));
         checks
             .observe(now, &Vec::from_iter(events), |_| true)
             .err()
@@ -72,6 +75,7 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
     let [set_a, set_b, expired_a, expired_b] = ["a +set", "b +set", "a +expired", "b +expired"]
         .map(|event| format!("1 ! *2 +__keyspace@0__:noted:{event}"));
     let both_set = noted.replace("{}", &format!("{set_a}, {set_b}, {{}}"));
+
     #[rustfmt::skip]
     let cases = [
         ("Appends", "1 RPUSH list:a x > :1, 2 LRANGE list:a 0 -1 > {}", "*1 +x", "*2 +x +x"),
@@ -112,6 +116,7 @@ fn each_check_tells_a_wrong_history_from_a_right_one() {
         ("Replies", "1 SET k v > {}", "-OOM", "-CLUSTERDOWN"),
         ("Dialogues", "1 ECHO expect:1|2 > +, 1 INCR k > :1, 1 INCR k > {}", ":2", ":3"),
     ];
+
     for (check, history, right, wrong) in cases {
         assert_eq!(failure(&history.replace("{}", right)), None, "{history}");
         assert_eq!(

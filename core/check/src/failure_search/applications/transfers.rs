@@ -24,7 +24,7 @@ pub(super) fn judge_total(op: &Op) -> Judged {
     if !op.is_done() || op.calls.len() < ACCOUNTS || !op.calls.iter().all(reads) {
         return Ok(());
     }
-    let amount = |call: &Call| call.reply.texts().pop().and_then(|it| it.parse().ok());
+    let amount = |call: &Call| call.reply.texts().pop().and_then(|text| text.parse().ok());
     let amounts = Vec::from_iter(op.calls.iter().map(|call| amount(call).unwrap_or(0_i64)));
     match amounts.iter().sum::<i64>() {
         0 => Ok(()),
@@ -44,12 +44,13 @@ pub(super) fn judge_watch(history: &History, exec: &Op) -> Judged {
         if !watch.is_done() {
             return Err(format!("{exec} is done, although its WATCH has failed"));
         }
+
         let keys = &watch.calls[0].words[1..];
         let is_between = |other: &&Op| watch.precedes(other) && other.precedes(exec);
         for other in history
             .of(watch.topic)
             .rev()
-            .take_while(|it| it.id > watch.id)
+            .take_while(|op| op.id > watch.id)
             .filter(is_between)
         {
             let changed = |call: &Call| keys.iter().any(|key| changes(call, key));
@@ -58,6 +59,7 @@ pub(super) fn judge_watch(history: &History, exec: &Op) -> Judged {
                     "{exec} is done, although {other} has changed a watched key"
                 ));
             }
+
             // The transaction must read the same values of watched keys as `other` did. This also
             // catches a key that has expired, which no write shows.
             let first_reads = exec.calls.iter().take_while(|call| reads(call));

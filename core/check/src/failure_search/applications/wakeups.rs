@@ -17,7 +17,7 @@ pub(super) fn look(history: &History, is_late: impl Fn(ClientId, Instant) -> boo
     let (waits, writes): (Vec<_>, Vec<_>) = history
         .of(Topic::Wakeups)
         .partition(|op| op.calls[0].blocks());
-    for wait in waits.iter().filter(|it| it.outcome == Outcome::Open) {
+    for wait in waits.iter().filter(|wait| wait.outcome == Outcome::Open) {
         let may_have_taken = |other: &&Op| {
             key(other) == key(wait) && matches!(other.outcome, Outcome::Done | Outcome::Unknown)
         };

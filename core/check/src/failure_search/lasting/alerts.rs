@@ -126,7 +126,7 @@ impl Alerts {
             match (event.place, &event.kind) {
                 (_, SimEventKind::Sent { message, .. }) => {
                     if let Some(Payload::Peer(envelope)) =
-                        world.network().get(*message).map(|it| &it.payload)
+                        world.network().get(*message).map(|sent| &sent.payload)
                         && let Message::AppendRequest(_)
                         | Message::AppendResponse(_)
                         | Message::SnapshotRequest(_)
@@ -155,6 +155,7 @@ impl Alerts {
                     },
                 ) => {
                     self.heard.insert((to, *from), now);
+
                     let raft = |node| world.node(node).replica().map(Replica::raft);
                     let current = raft(*from)
                         .zip(raft(to))
@@ -244,6 +245,7 @@ impl Alerts {
             (answers && lacks > limits.follower_lag)
                 .then(|| (follower, self.behind.get(&follower).copied().unwrap_or(now)))
         };
+
         self.behind = world
             .nodes()
             .iter()
@@ -265,19 +267,23 @@ impl Alerts {
                     && (node == leader.0 || !(link(node).is_cut || link(node).is_lossy))
             };
             let is_near = |node| node == leader.0 || link(node).delay < raft.election_timeout_min;
-            let is_unhindered =
-                works(leader.0) && works(id) && are_majority(world, |it| works(it) && is_near(it));
-            let known = self.unhindered.get(&id).filter(|it| it.0 == leader);
+            let is_unhindered = works(leader.0)
+                && works(id)
+                && are_majority(world, |node| works(node) && is_near(node));
+            let known = self.unhindered.get(&id).filter(|known| known.0 == leader);
             is_unhindered.then(|| (id, known.copied().unwrap_or((leader, now))))
         };
         self.unhindered = ids().filter_map(since).collect();
 
         // This relies on alerts, but those are checked too.
         let is_impaired = |node: &Node| {
-            let mut kinds = node.raised_alerts().iter().map(|it| it.alert.kind());
-            kinds.any(|it| {
+            let mut kinds = node
+                .raised_alerts()
+                .iter()
+                .map(|raised| raised.alert.kind());
+            kinds.any(|kind| {
                 matches!(
-                    it,
+                    kind,
                     AlertKind::NoProgress | AlertKind::NoLeader | AlertKind::DiskStalled
                 )
             }) || node.device().hangs_anywhere()
@@ -346,7 +352,7 @@ impl Alerts {
                 let stored = world
                     .node(*follower)
                     .replica()
-                    .map(|it| it.raft().durable_last());
+                    .map(|replica| replica.raft().durable_last());
                 // A follower that still needs a snapshot has not caught up, however few entries it
                 // lacks.
                 let is_near = stored.is_some_and(|stored| {
@@ -394,7 +400,8 @@ impl Alerts {
             Alert::NoProgress { .. } => (is_unhindered, "nothing stops its work"),
             Alert::WritesStalled { .. } => {
                 let mut messages = world.network().in_flight();
-                let is_link_slow = messages.any(|it| it.arrives_at > it.sent_at + SLOW_TRANSFER);
+                let is_link_slow =
+                    messages.any(|message| message.arrives_at > message.sent_at + SLOW_TRANSFER);
                 (
                     is_unhindered && !is_link_slow,
                     "nothing holds up its writes",
@@ -426,7 +433,7 @@ impl Alerts {
         let since = since.collect::<Option<Vec<Instant>>>()?.into_iter().max()?;
         let mut raised = running().flat_map(Node::raised_alerts);
         (world.now() > since + THROTTLING_LASTS
-            && !raised.any(|it| it.alert.key().kind == AlertKind::ClockJumped))
+            && !raised.any(|raised| raised.alert.key().kind == AlertKind::ClockJumped))
         .then(|| {
             format!("all servers have been throttled since {since}, and none has an alert for that")
         })
@@ -444,22 +451,25 @@ impl Alerts {
         {
             return None;
         }
+
         let has = |kind| {
             node.raised_alerts()
                 .iter()
-                .any(|it| it.alert.kind() == kind)
+                .any(|raised| raised.alert.kind() == kind)
         };
         let link = |one, other| Link::round_trip(world, one, other);
         let mut others = members.voters.clone();
-        others.retain(|it| {
-            *it != id
-                && runs_freely(world.node(*it))
-                && !link(id, *it).is_cut
-                && !link(id, *it).is_lossy
+        others.retain(|other| {
+            *other != id
+                && runs_freely(world.node(*other))
+                && !link(id, *other).is_cut
+                && !link(id, *other).is_lossy
         });
 
         let timeout = world.current_scenario().server.raft.election_timeout_max;
-        let far = others.iter().find(|it| link(id, **it).delay > timeout);
+        let far = others
+            .iter()
+            .find(|other| link(id, **other).delay > timeout);
         if let Some(far) = far.filter(|_| !has(AlertKind::TooFar)) {
             return Some(format!(
                 "{id} is too far from {far}, and has no alert for that"
@@ -468,9 +478,10 @@ impl Alerts {
         if leads.is_none() || has(AlertKind::QuorumAtRisk) || has(AlertKind::QuorumLost) {
             return None;
         }
-        let has_hung = |it: &&NodeId| {
+
+        let has_hung = |follower: &&NodeId| {
             self.stuck
-                .get(it)
+                .get(follower)
                 .is_some_and(|at| *at + DISK_STALLS < world.now())
         };
         // This many voters may fail without the loss of the majority.
@@ -495,11 +506,12 @@ impl Alerts {
         let config = &world.current_scenario().server;
         let (leads, since) = *self.roles.get(&id)?;
         let lacks = |kind, follower| {
-            let mut raised = node.raised_alerts().iter().map(|it| it.alert.key());
+            let mut raised = node.raised_alerts().iter().map(|raised| raised.alert.key());
             !raised.any(|key| key == AlertKey { kind, follower } || key.kind == AlertKind::Removed)
         };
         let has_lasted =
             |from: Instant, limit| world.now() > from.max(since) + limit + RAISED_WITHIN;
+
         if let Some(stuck) = self
             .stuck
             .get(&id)

@@ -62,11 +62,12 @@ impl CatchUp {
             .leader
             .filter(|(leader, _)| health.well.contains_key(leader));
         let Some((leader, raft)) =
-            leader.and_then(|it| Some((it, world.node(it.0).replica()?.raft())))
+            leader.and_then(|leader| Some((leader, world.node(leader.0).replica()?.raft())))
         else {
             self.rounds.clear();
             return None;
         };
+
         for index in self.totals.len() as u64 + 1..=raft.log().last().index.0 {
             let payload = raft
                 .log()
@@ -75,6 +76,7 @@ impl CatchUp {
             self.totals
                 .push(self.total(Index(index)) + payload + HEADER_BYTES);
         }
+
         let mut followers = raft.membership().members();
         followers.retain(|node| {
             let link = Link::round_trip(world, leader.0, *node);
@@ -119,11 +121,13 @@ impl CatchUp {
         if let Some(snapshot) = raft.snapshot().filter(|_| last < raft.log().base().index) {
             round.snapshot_bytes = round.snapshot_bytes.max(snapshot.data.len());
         }
+
         let time_for = |bytes| transfer_time(world, health, (leader.0, node), bytes);
         let written = self
             .total(raft.commit())
             .saturating_sub(self.total(round.target));
         let is_link_fast = times(2, time_for(written)) <= now.since(round.began);
+
         let first = round.from.max(if round.snapshot_bytes > 0 {
             raft.log().base().index
         } else {
@@ -135,6 +139,7 @@ impl CatchUp {
             + times(START.1, exchange)
             + times(2, time_for(lacking))
             + times(MAX_SNAPSHOTS + 1, time_for(round.snapshot_bytes));
+
         let began = round.began;
         let target = round.target;
         let wrong = if last >= target {

@@ -76,7 +76,7 @@ impl Elections {
             // no longer count when it ends.
             let own = world.node(leader).replica();
             if has_settled(world, health, since)
-                && own.is_some_and(|it| it.raft().handing_over_to().is_some())
+                && own.is_some_and(|replica| replica.raft().handing_over_to().is_some())
                 && self.tries_another(world, leader)
             {
                 self.healthy = None;
@@ -88,7 +88,7 @@ impl Elections {
                 .nodes()
                 .iter()
                 .filter_map(Node::replica)
-                .all(|it| it.term() <= term);
+                .all(|replica| replica.term() <= term);
             if health.leader == Some((leader, term))
                 && (is_newest || has_settled(world, health, since))
             {
@@ -136,7 +136,7 @@ impl Elections {
             world
                 .node(node)
                 .replica()
-                .map(|it| it.raft().durable_last())
+                .map(|replica| replica.raft().durable_last())
         };
         let leader = health.leader.map(|(leader, _)| leader).filter(|leader| {
             let reaches = |node: NodeId| {
@@ -150,6 +150,7 @@ impl Elections {
         });
         self.overtaken = leader.map(|_| self.overtaken.unwrap_or(world.now()));
         let (leader, since) = leader.zip(self.overtaken)?;
+
         // A leader waits three election timeouts before it hands over, and distant servers have
         // long ones. So allow at least twice that time.
         let timeout = world.current_scenario().server.raft.election_timeout_max;
@@ -174,7 +175,7 @@ impl Elections {
         };
         let leads = |node: &Node| {
             node.replica()
-                .is_some_and(|it| matches!(it.raft().role(), Role::Leader(_)))
+                .is_some_and(|replica| matches!(replica.raft().role(), Role::Leader(_)))
         };
         let able = Vec::from_iter(world.nodes().iter().filter(is_able));
         let is_close = |one: &&Node| {
@@ -185,7 +186,7 @@ impl Elections {
 
         let could_elect = !able.iter().copied().any(leads)
             && able.iter().all(is_close)
-            && are_majority(world, |node| able.iter().any(|it| it.id() == node))
+            && are_majority(world, |node| able.iter().any(|server| server.id() == node))
             && world
                 .nodes()
                 .iter()
@@ -198,8 +199,8 @@ impl Elections {
                 ELECTION_TIMEOUTS,
                 raft.election_timeout_max + health.longest_sync(node.id()),
             );
-            node.throttle().map_or(running, |it| {
-                Duration(running.0 * (it.runs + it.stands).0 / it.runs.0)
+            node.throttle().map_or(running, |throttle| {
+                Duration(running.0 * (throttle.runs + throttle.stands).0 / throttle.runs.0)
             })
         };
         let allowed = able.iter().map(allowed).max()?;

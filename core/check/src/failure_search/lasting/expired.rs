@@ -110,7 +110,7 @@ fn lasting_keys(world: &World) -> u64 {
     let counts = caches.map(|cache| {
         cache
             .iter()
-            .filter(|(_, it)| it.database() == 0 && it.expires.is_none())
+            .filter(|(_, entry)| entry.database() == 0 && entry.expires.is_none())
             .count()
     });
     counts.max().unwrap_or(0) as u64

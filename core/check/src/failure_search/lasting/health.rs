@@ -135,7 +135,7 @@ fn is_well(node: &Node) -> bool {
 pub(super) fn memberships(world: &World) -> Option<[&Arc<Membership>; 2]> {
     let running = world.nodes().iter().filter_map(Node::replica);
     let raft = running
-        .map(|it| it.raft())
+        .map(|replica| replica.raft())
         .max_by_key(|raft| (raft.commit(), raft.log().last()))?;
     Some([raft.membership_at(raft.commit()), raft.membership()])
 }
@@ -148,7 +148,7 @@ pub(super) fn are_majority(world: &World, has: impl Fn(NodeId) -> bool) -> bool 
             let is_enough = |voters: &Vec<NodeId>| {
                 let counted = voters
                     .iter()
-                    .filter(|it| has(**it) && has_vote(world, members, **it));
+                    .filter(|voter| has(**voter) && has_vote(world, members, **voter));
                 2 * counted.count() > voters.len()
             };
             is_enough(&members.voters)
@@ -259,19 +259,27 @@ impl Health {
         self.leader = leader.and_then(|id| Some((id, world.node(id).replica()?.term())));
         self.follow_transfer(world);
 
-        let well = Vec::from_iter(world.nodes().iter().filter(|it| is_well(it)).map(Node::id));
+        let well = Vec::from_iter(
+            world
+                .nodes()
+                .iter()
+                .filter(|node| is_well(node))
+                .map(Node::id),
+        );
         update(&mut self.well, &well, now);
         let usual = longest(&world.current_scenario().disk.sync_latency);
         for node in world.nodes() {
             let device = node.device();
-            let writing = device.bandwidth().map(|it| it.time_for(self.largest_entry));
+            let writing = device
+                .bandwidth()
+                .map(|bandwidth| bandwidth.time_for(self.largest_entry));
             let sync = times(device.slowness().into(), usual) + writing.unwrap_or_default();
             if device.hangs_in(DiskPart::Snapshot) && !device.hangs_in(DiskPart::Log) {
                 self.hung_snapshots.insert(node.id());
             }
             let known = self.syncs.get_or_default(node.id());
-            let raft = node.replica().map(|it| it.raft());
-            let is_idle = raft.is_none_or(|it| it.durable_last() >= it.log().last().index);
+            let raft = node.replica().map(|replica| replica.raft());
+            let is_idle = raft.is_none_or(|raft| raft.durable_last() >= raft.log().last().index);
             if sync >= known.0 || (now > known.1 && is_idle) {
                 *known = (sync, now + sync);
             }
@@ -279,11 +287,11 @@ impl Health {
 
         let members = memberships(world);
         let votes = |node: &NodeId| {
-            members.is_some_and(|both| both.iter().all(|it| has_vote(world, it, *node)))
+            members.is_some_and(|both| both.iter().all(|members| has_vote(world, members, *node)))
         };
         let voters = Vec::from_iter(well.into_iter().filter(votes));
         let firsts = leader
-            .filter(|it| voters.contains(it))
+            .filter(|leader| voters.contains(leader))
             .into_iter()
             .chain(voters.clone());
         let mut groups = firsts.map(|first| self.group(world, first, &voters));
@@ -291,7 +299,7 @@ impl Health {
         update(&mut self.majority, &majority.unwrap_or_default(), now);
         let was_majority = |at: &Instant| {
             are_majority(world, |node| {
-                self.majority.get(&node).is_some_and(|it| it <= at)
+                self.majority.get(&node).is_some_and(|joined| joined <= at)
             })
         };
         self.majority_since = self

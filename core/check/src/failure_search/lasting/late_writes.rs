@@ -48,7 +48,7 @@ impl LateWrites {
                 (_, SimEventKind::Connection(event)) => {
                     let is_paused = world
                         .server_of(event.client)
-                        .is_some_and(|it| self.paused.contains_key(&it));
+                        .is_some_and(|server| self.paused.contains_key(&server));
                     let connection = self
                         .connections
                         .get_or_default((event.client, event.connection));

@@ -64,6 +64,7 @@ impl Overload {
         if let Cause::Action(action) = &step.cause {
             self.on_action(world, action);
         }
+
         let load = *self.loads.last().filter(|_| !self.has_fault)?;
         for event in &step.events {
             let wrong = match &event.kind {
@@ -77,6 +78,7 @@ impl Overload {
             };
             self.wrong = self.wrong.take().or(wrong);
         }
+
         if step.time <= load.began + load.duration {
             return None;
         }
@@ -122,6 +124,7 @@ impl Overload {
             (_, Some(load)) => self.has_fault |= now < load.began + load.duration,
             (_, None) => {}
         }
+
         if self.loads.first().is_some_and(|first| first.began == now) {
             self.elections = world.elections().max(1);
         }
@@ -137,8 +140,14 @@ impl Overload {
             }
             return None;
         };
+
         let running = world.nodes().iter().filter_map(Node::replica);
-        self.last_reply = Some((now, running.map(|it| it.raft().log().last().index).max()?));
+        self.last_reply = Some((
+            now,
+            running
+                .map(|replica| replica.raft().log().last().index)
+                .max()?,
+        ));
         let load = self.loads.last_mut()?;
         let is_slow = self.slow.contains(&(client, event.connection));
         // A transaction or a script that succeeds replies with an array.
@@ -150,8 +159,8 @@ impl Overload {
     }
 
     fn too_little_work(&self, load: Load) -> Option<String> {
-        let smaller = (self.loads.iter()).filter(|it| it.connections < load.connections);
-        let best = smaller.max_by_key(|it| it.per_minute())?;
+        let smaller = (self.loads.iter()).filter(|other| other.connections < load.connections);
+        let best = smaller.max_by_key(|other| other.per_minute())?;
         (100 * load.per_minute() < LEAST_PERCENT * best.per_minute()).then(|| {
             format!(
                 "{} connections get {} writes done in a minute, and {} got {} done",
@@ -170,7 +179,7 @@ impl Overload {
             world
                 .node(node)
                 .replica()
-                .is_some_and(|it| it.applied().index >= last)
+                .is_some_and(|replica| replica.applied().index >= last)
         };
         (!are_majority(world, has_it)).then(|| {
             format!("{NORMAL_WITHIN} after the last reply, no majority has applied entry {last}")

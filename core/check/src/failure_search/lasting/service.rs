@@ -133,7 +133,7 @@ fn exchange(world: &World, health: &Health) -> Duration {
         world
             .node(node)
             .throttle()
-            .map_or(Duration::ZERO, |it| it.stands)
+            .map_or(Duration::ZERO, |throttle| throttle.stands)
     };
     let of_pair = |(one, other)| {
         let link = Link::round_trip(world, one, other);

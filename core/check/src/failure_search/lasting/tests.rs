@@ -12,7 +12,10 @@ fn failure(scenario: Scenario, (name, until): (&str, Instant)) -> Option<String>
     let mut lasting = Lasting::of(&scenario);
     let mut world = World::of(Arc::new(scenario));
     while let Some(step) = world.take_step().filter(|step| step.time < until) {
-        if let Some((_, seen)) = lasting.observe(&world, &step).filter(|(it, _)| *it == name) {
+        if let Some((_, seen)) = lasting
+            .observe(&world, &step)
+            .filter(|(failed, _)| *failed == name)
+        {
             return Some(seen);
         }
     }
@@ -188,6 +191,7 @@ fn a_cluster_without_a_healthy_majority_owes_nothing() {
         );
         let scenario = Scenario::parse(&text).expect("well-formed");
         let mut run = CheckedRun::of_scenario(scenario, Some(RunMode::Minority));
+
         assert_eq!(run.run_to_end(), Verdict::Passed, "{one}");
         let waits = |client: &flotilla_sim::Client| client.queued() > 10;
         assert!(run.world().clients().iter().all(waits), "{one}");
@@ -214,7 +218,9 @@ fn runs_repair_an_altered_cache_and_give_up_a_half_stored_snapshot() {
                 let has = names.any(|name| name.starts_with("snapshot-"));
                 if std::mem::replace(had, has)
                     && !has
-                    && node.replica().is_some_and(|it| it.raft().commit().0 > 0)
+                    && node
+                        .replica()
+                        .is_some_and(|replica| replica.raft().commit().0 > 0)
                 {
                     return true;
                 }

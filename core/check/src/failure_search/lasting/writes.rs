@@ -99,6 +99,7 @@ impl Writes {
         if replies > 0 {
             return;
         }
+
         self.open.remove(&connection);
         if let Some(size) = size.filter(|_| !reply.starts_with(b"-")) {
             self.failing.remove(&(server, size));
@@ -108,7 +109,7 @@ impl Writes {
 
     fn waits(&self, server: NodeId, is_meant: impl Fn(Size) -> bool) -> bool {
         let mut open = self.open.values();
-        open.any(|it| it.server == server && it.size.is_some_and(&is_meant))
+        open.any(|open| open.server == server && open.size.is_some_and(&is_meant))
     }
 
     /// Returns at which server of a healthy majority writes fail for too long.
@@ -119,10 +120,11 @@ impl Writes {
         }
         let faulty = health.leader.filter(|_| !health.has_healthy_leader());
         self.faulty_leaders.extend(faulty.map(|(leader, _)| leader));
+
         let owed_since = self.owed_since(health)?;
         self.failing.iter().find_map(|((server, size), first)| {
             let since = owed_since.max(*first).max(*health.majority.get(server)?);
-            (now > since + SERVES_WITHIN && self.waits(*server, |it| it == *size)).then(|| {
+            (now > since + SERVES_WITHIN && self.waits(*server, |waiting| waiting == *size)).then(|| {
                 let majority = flotilla_types::words::list(health.majority.keys());
                 let size = match size {
                     Size::Small => "small",
@@ -166,15 +168,17 @@ impl Writes {
     pub(super) fn unreported(&mut self, world: &World, health: &Health) -> Option<String> {
         let now = world.now();
         let passed = now.since(std::mem::replace(&mut self.looked_at, now));
-        self.silences
-            .retain(|node, it| runs_freely(world.node(*node)) && it.since >= health.acted_at);
+        self.silences.retain(|node, silence| {
+            runs_freely(world.node(*node)) && silence.since >= health.acted_at
+        });
 
         let mut raised = world.nodes().iter().flat_map(Node::raised_alerts);
-        let is_critical = raised.any(|it| it.alert.kind().severity() == Severity::Critical);
+        let is_critical = raised.any(|raised| raised.alert.kind().severity() == Severity::Critical);
         world.nodes().iter().map(Node::id).find_map(|id| {
             if !self.waits(id, |_| true) {
                 return None;
             }
+
             let new = || Silence {
                 since: now,
                 hidden: Duration::ZERO,
@@ -183,6 +187,7 @@ impl Writes {
             if now <= silence.since + SAYS_SO_WITHIN {
                 return None;
             }
+
             let wrong = match (world.not_ready(id), is_critical) {
                 (None, _) => "it is ready",
                 (_, false) => "no server has a critical alert",

@@ -113,6 +113,7 @@ impl Writes {
             self.remove(number);
             return Known::Nothing;
         }
+
         let Some(write) = self.unapplied.get_mut(&number) else {
             return sent.map_or(Known::Nothing, Known::Answer);
         };
@@ -166,7 +167,7 @@ impl History {
                 .of_part
                 .get(&part)
                 .copied()
-                .and_then(|it| writes.remove(it))
+                .and_then(|number| writes.remove(number))
             else {
                 continue;
             };
@@ -207,6 +208,7 @@ impl History {
                     answer: Answer::Series(vec![own.clone()]),
                 },
             };
+
             if call.is_outcome_unknown() {
                 contradiction =
                     contradiction.or(self.add_late_answer((now, environment), &call, result));

@@ -67,6 +67,7 @@ fn an_overflow_must_match_the_present_number() {
             assert_eq!(same, None, "it stays what it is");
         }
     }
+
     // An unknown value may be that number.
     let mut script = Script::default();
     make_unknown(&mut script, "n");
@@ -103,6 +104,7 @@ fn compare_and_set_fails_on_an_absent_key_only_if_it_expects_a_version() {
         let operation = swap("k", expected, "b");
         script.run(operation, not_swapped(None)).is_none()
     };
+
     assert!(absent(Some(3), false));
     assert!(!absent(None, false), "it would have been written");
     assert!(!absent(Some(2), true), "there is something");
@@ -176,6 +178,7 @@ fn a_page_reveals_all_keys_from_its_start_to_its_end() {
         };
         script.run(asked, answer).is_none()
     };
+
     assert!(page(None, &["n1", "n2", "n3"], false));
     assert!(!page(None, &["n1", "n2"], false), "one is missing");
     assert!(page(None, &["n1", "n2"], true));
@@ -325,10 +328,12 @@ fn footprints_separate_observed_and_changed_keys() {
     let observed = Footprint::observed(&all);
     assert_eq!(keys_of(&observed), ["b", "c"]);
     assert_eq!(observed.prefixes.to_vec(), ["d"]);
+
     let changed = Footprint::changed(&all);
     assert_eq!(keys_of(&changed), ["a", "c"]);
     assert!(changed.prefixes.is_empty());
     assert_eq!(keys_of(&Footprint::of(&all)), ["a", "b", "c"]);
+
     let call = |operation: Operation| Call {
         client: ClientId(1),
         operation: operation.into(),

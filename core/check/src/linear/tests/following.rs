@@ -67,9 +67,11 @@ fn an_answer_belongs_to_the_call_with_its_invocation_time() {
         );
         assert_eq!(seen, None, "{key}");
     };
+
     end(late, "b", "1");
     end(early, "b", "1");
     end(early, "a", "");
+
     let statuses = script.history.record().iter().map(|one| one.status);
     assert!(statuses.eq([OperationStatus::Explained; 4]));
 }
@@ -179,6 +181,7 @@ fn calls_to_other_keys_of_a_group_cost_no_search() {
         staleness: None,
     };
     assert_eq!(script.run(all.clone(), nothing.clone()), None);
+
     for key in &keys {
         script.begin(key, delete(key));
     }
@@ -187,6 +190,7 @@ fn calls_to_other_keys_of_a_group_cost_no_search() {
         let deleted = applied(Answer::Deleted { existed });
         assert_eq!(script.end(key, deleted), None);
     }
+
     assert_eq!(script.history.undecided(), 0);
     assert_eq!(script.run(all, nothing), None);
 }
@@ -226,6 +230,7 @@ fn a_read_at_an_index_sees_the_writes_up_to_it() {
         }
         script.end("read", read(value, index)).is_none()
     };
+
     assert!(at(3, None) && at(4, Some("1")) && at(5, Some("1")) && at(6, Some("2")));
     assert!(!at(4, None) && !at(3, Some("1")) && !at(6, Some("1")) && !at(5, Some("2")));
 }

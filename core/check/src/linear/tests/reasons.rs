@@ -45,12 +45,14 @@ fn an_explanation_names_a_contradicting_index() {
              explains the other answers, an operation that must come before it takes effect later."
         )
     };
+
     let mut script = Script::default();
     assert_eq!(script.run(put("k", "c"), written(6)), None);
     assert_eq!(
         why(&mut script, put("k", "d"), written(3)),
         of_index("c1", "written as version 3", 3)
     );
+
     let mut script = Script::default();
     assert_eq!(script.run(put("k", "b"), written(12)), None);
     let by_lease = Operation::Get {
@@ -80,6 +82,7 @@ fn an_explanation_omits_unknown_values() {
         index: 0,
         staleness: None,
     };
+
     assert_eq!(
         why(&mut script, both, answer),
         "In every order that respects the times of the operations, one of them gets another answer. \
