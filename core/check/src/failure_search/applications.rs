@@ -59,8 +59,6 @@ pub(super) struct Applications {
     next_look: Instant,
     /// The latest look at which a client was not [served](is_served).
     faulty_at: BTreeMap<ClientId, Instant>,
-    looked_at: Instant,
-    pub judged_time: JudgedTime,
 }
 
 fn named(name: &'static str, judged: Judged) -> Result<(), (&'static str, String)> {
@@ -115,7 +113,7 @@ impl Applications {
             return Ok(());
         }
         self.next_look = now + Duration(SOON.0 / 4);
-        self.count_judged_time(now);
+
         if self.is_calm {
             named(
                 "Sleeping",
@@ -142,16 +140,26 @@ impl Applications {
         Ok(())
     }
 
-    fn count_judged_time(&mut self, now: Instant) {
-        let span = now.since(std::mem::replace(&mut self.looked_at, now));
-        let has_recovered = self.history.open.keys().any(|(client, _)| {
-            self.faulty_at.get(client).copied().unwrap_or_default() + AFTER_FAULTS < now
-        });
+    pub(super) fn count_judged_time(&self, world: &World, span: Duration, time: &mut JudgedTime) {
+        if self.discovery.has_clients() {
+            time.count(span, "Discovery", self.discovery.is_judging(world));
+        }
+
         if self.is_calm {
-            self.judged_time
-                .count(span, &[("Overtaken", true), ("Sleeping", true)]);
+            // A calm run has no exemptions, but nothing is due without a connection.
+            for name in [
+                "Overtaken",
+                "Sleeping",
+                "Numbered messages",
+                "Notifications",
+            ] {
+                time.count(span, name, !self.history.open.is_empty());
+            }
         } else {
-            self.judged_time.count(span, &[("Sleeping", has_recovered)]);
+            let has_recovered = self.history.open.keys().any(|(client, _)| {
+                self.faulty_at.get(client).copied().unwrap_or_default() + AFTER_FAULTS < world.now()
+            });
+            time.count(span, "Sleeping", has_recovered);
         }
     }
 

@@ -65,6 +65,24 @@ fn line(bytes: &[u8], place: usize) -> &str {
 }
 
 impl Discovery {
+    pub(super) fn has_clients(&self) -> bool {
+        !self.connections.is_empty()
+    }
+
+    /// Tells whether the server of some Sentinel client must name its leader or a substitute.
+    pub(super) fn is_judging(&self, world: &World) -> bool {
+        self.connections
+            .keys()
+            .filter_map(|(client, _)| self.servers.get(&world.server_of(*client)?))
+            .any(|server| {
+                let lasted = world.now().since(server.since);
+                match server.leader {
+                    Some(_) => lasted > NAMES_LEADER,
+                    None => lasted > NAMES_OTHER && server.substitutes_for.is_some(),
+                }
+            })
+    }
+
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let now = world.now();
         let release = world.current_scenario().release;

@@ -3,6 +3,10 @@
 //! Such an invariant demands nothing without a healthy majority, or for a while after a fault. If
 //! these exemptions grow, it passes without checking anything. So a moment counts as *judged* only
 //! if a cluster that had made no progress for long would fail the invariant then.
+//!
+//! A share refers to the whole time of the runs that have the invariant's subject. For example, a
+//! run without an altered cache doesn't count for "Repair". Waiting for a deadline is not judged
+//! time, so an invariant with a deadline of 10 s judges only 4 s of a fault that lasts for 14 s.
 
 use flotilla_types::{Duration, SmallMap};
 
@@ -18,14 +22,19 @@ struct Share {
 }
 
 impl JudgedTime {
-    /// Counts `span` for each of the invariants, which come with whether they have judged it.
-    pub(super) fn count(&mut self, span: Duration, invariants: &[(&'static str, bool)]) {
-        for &(name, is_judged) in invariants {
-            let share = self.0.get_or_default(name);
-            share.watched = share.watched + span;
-            if is_judged {
-                share.judged = share.judged + span;
-            }
+    /// Records whether the invariant `name` has judged `span`. A run has the invariants that it has
+    /// counted at least once.
+    pub(super) fn count(&mut self, span: Duration, name: &'static str, is_judged: bool) {
+        let share = self.0.get_or_default(name);
+        if is_judged {
+            share.judged = share.judged + span;
+        }
+    }
+
+    /// Sets the length of the run, which includes any time in which an invariant was turned off.
+    pub(super) fn set_run_length(&mut self, length: Duration) {
+        for share in self.0.values_mut() {
+            share.watched = length;
         }
     }
 

@@ -33,13 +33,11 @@ use health::Health;
 
 /// The checks of states and deadlines look this often, and after each action. All their bounds are
 /// longer.
-const LOOK_EVERY: Duration = Duration::millis(10);
+pub(super) const LOOK_EVERY: Duration = Duration::millis(10);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Lasting {
     next_look: Instant,
-    looked_at: Instant,
-    pub judged_time: JudgedTime,
     health: Health,
     service: service::Service,
     work: work::Work,
@@ -79,7 +77,10 @@ impl Lasting {
             ("Overload", self.overload.observe(world, step)),
         ]);
         let is_due = step.time >= self.next_look || matches!(step.cause, Cause::Action(_));
-        wrong.or_else(|| is_due.then(|| self.look(world))?)
+        if wrong.is_some() || !is_due {
+            return wrong;
+        }
+        self.look(world)
     }
 
     fn too_large_folder(&self, world: &World, step: &Step) -> Option<String> {
@@ -91,7 +92,7 @@ impl Lasting {
         self.next_look = world.now() + LOOK_EVERY;
         self.health.look(world);
         let health = &self.health;
-        let wrong = first([
+        first([
             ("Service", self.service.look(world, health)),
             ("Writes", self.writes.unserved(world, health)),
             ("Readiness", self.writes.unreported(world, health)),
@@ -99,22 +100,36 @@ impl Lasting {
             ("Elections", self.elections.look(world, health)),
             ("True alerts", self.alerts.look(world, health)),
             ("Stored commit", self.commits.look(world, health)),
-        ]);
+        ])
+    }
 
+    /// Counts `span` for the liveness invariants that have a subject in this run.
+    pub(super) fn count_judged_time(&self, world: &World, span: Duration, time: &mut JudgedTime) {
         let now = world.now();
-        let span = now.since(std::mem::replace(&mut self.looked_at, now));
-        let invariants = [
-            ("Service", self.service.is_judging(world, health)),
-            ("Writes", self.writes.is_judging_service(now, health)),
-            ("Readiness", self.writes.is_judging_readiness(world, health)),
-            ("Catch-up", self.catch_up.is_judging(now, health)),
-            ("Elections", self.elections.is_judging(world, health)),
-            ("True alerts", self.alerts.is_judging(now, health)),
-            ("Stored commit", self.commits.is_judging(now, health)),
-            ("Overload", self.overload.is_judging(now)),
-        ];
-        self.judged_time.count(span, &invariants);
-        wrong
+        let health = &self.health;
+        let mut count = |name, is_judging| time.count(span, name, is_judging);
+        if self.repair.is_cache_altered() {
+            // The other invariants are off from then on.
+            count("Repair", self.repair.is_judging(world));
+            return;
+        }
+
+        count("Service", self.service.is_judging(world, health));
+        count("Catch-up", self.catch_up.is_judging(now, health));
+        count("Elections", self.elections.is_judging(world, health));
+        count("True alerts", self.alerts.is_judging(now, health));
+        count("Stored commit", self.commits.is_judging(now, health));
+
+        if self.writes.has_writers() {
+            count("Writes", self.writes.is_judging_service(now, health));
+            count("Readiness", self.writes.is_judging_readiness(world, health));
+        }
+        if self.overload.has_load() {
+            count("Overload", self.overload.is_judging(now));
+        }
+        if self.orders.has_orders() {
+            count("Orders", self.orders.is_judging(world));
+        }
     }
 }
 

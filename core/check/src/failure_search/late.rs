@@ -13,6 +13,7 @@
 //! compares them with these limits.
 
 use super::clocks::Clocks;
+use super::judged::JudgedTime;
 use flotilla_cache::{Answer, Command, Refusal};
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{Message, Role};
@@ -77,6 +78,29 @@ impl Late {
 
         self.late_client(world)
             .or_else(|| self.late_server(world, clocks))
+    }
+
+    /// Counts `span` for leaders, followers and clients apart, because their exemptions differ.
+    pub(super) fn count_judged_time(
+        &self,
+        world: &World,
+        clocks: &Clocks,
+        span: Duration,
+        time: &mut JudgedTime,
+    ) {
+        let judges_leader = responsive_servers(world, clocks).any(is_leader);
+        let judges_follower = responsive_servers(world, clocks)
+            .any(|replica| !is_leader(replica) && self.is_caught_up(replica));
+        time.count(span, "Late (leaders)", judges_leader);
+        time.count(span, "Late (followers)", judges_follower);
+
+        let mut clients = direct_clients(world)
+            .filter(|client| self.clients.contains_key(&client.id()))
+            .peekable();
+        if clients.peek().is_some() {
+            let judges_client = clients.any(|client| could_have_acted(client, world.now()));
+            time.count(span, "Late (clients)", judges_client);
+        }
     }
 
     fn on_event(&mut self, world: &World, now: Instant, event: &SimEvent) {

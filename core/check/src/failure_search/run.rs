@@ -8,7 +8,7 @@ use super::disks::Disks;
 use super::expiry::Expiry;
 use super::histories::Histories;
 use super::judged::JudgedTime;
-use super::lasting::Lasting;
+use super::lasting::{LOOK_EVERY, Lasting};
 use super::late::Late;
 use super::leases::Leases;
 use super::log_time::LogTimes;
@@ -58,6 +58,9 @@ pub struct CheckedRun {
     messages: Messages,
     reads: Reads,
     coverage: Coverage,
+    judged_time: JudgedTime,
+    /// Up to when `judged_time` has been counted.
+    counted_until: Instant,
     idle_test_at: Instant,
     max_steps: u64,
 }
@@ -141,6 +144,8 @@ impl CheckedRun {
             messages: Messages::default(),
             reads: Reads::default(),
             coverage: Coverage::default(),
+            judged_time: JudgedTime::default(),
+            counted_until: Instant::ZERO,
             idle_test_at: ends + IDLE_TEST_INTERVAL,
             max_steps: MAX_STEPS,
         }
@@ -202,15 +207,7 @@ impl CheckedRun {
         }
 
         let step = self.run.step()?;
-        if !self
-            .histories
-            .as_ref()
-            .is_some_and(|histories| histories.is_majority_wrong)
-            && !self
-                .lasting
-                .as_ref()
-                .is_some_and(|lasting| lasting.repair.is_cache_altered())
-        {
+        if self.are_invariants_on() {
             self.checker.observe(self.run.world(), &step);
         }
         self.coverage.observe(self.run.world(), &step);
@@ -219,9 +216,45 @@ impl CheckedRun {
         if let Some(failure) = self.failure(&step) {
             return Some(Verdict::Failed(failure));
         }
-        (step.number >= self.max_steps).then_some(Verdict::Failed(Failure::TooManySteps {
-            steps: step.number,
-        }))
+        self.count_judged_time();
+        if step.number >= self.max_steps {
+            return Some(Verdict::Failed(Failure::TooManySteps {
+                steps: step.number,
+            }));
+        }
+        None
+    }
+
+    /// Tells whether the usual invariants apply. They don't once a majority has wrong data, or a
+    /// cache was altered.
+    fn are_invariants_on(&self) -> bool {
+        let histories = self.histories.as_ref();
+        let lasting = self.lasting.as_ref();
+        let is_majority_wrong = histories.is_some_and(|histories| histories.is_majority_wrong);
+        let is_cache_altered = lasting.is_some_and(|lasting| lasting.repair.is_cache_altered());
+        !is_majority_wrong && !is_cache_altered
+    }
+
+    /// Samples periodically which liveness invariants are judging.
+    fn count_judged_time(&mut self) {
+        let world = self.run.world();
+        let span = world.now().since(self.counted_until);
+        if span < LOOK_EVERY {
+            return;
+        }
+        self.counted_until = world.now();
+
+        let are_invariants_on = self.are_invariants_on();
+        let time = &mut self.judged_time;
+        if let Some(lasting) = &self.lasting {
+            lasting.count_judged_time(world, span, time);
+        }
+        if are_invariants_on {
+            self.late.count_judged_time(world, &self.clocks, span, time);
+            if let Some(applications) = &self.applications {
+                applications.count_judged_time(world, span, time);
+            }
+        }
     }
 
     fn failure(&mut self, step: &Step) -> Option<Failure> {
@@ -357,13 +390,8 @@ impl CheckedRun {
     #[must_use]
     #[doc(hidden)]
     pub fn judged_time(&self) -> JudgedTime {
-        let mut time = JudgedTime::default();
-        if let Some(lasting) = &self.lasting {
-            time.add(&lasting.judged_time);
-        }
-        if let Some(applications) = &self.applications {
-            time.add(&applications.judged_time);
-        }
+        let mut time = self.judged_time.clone();
+        time.set_run_length(self.counted_until.since(Instant::ZERO));
         time
     }
 

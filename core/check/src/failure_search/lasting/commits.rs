@@ -83,23 +83,36 @@ mod tests {
     use flotilla_sim::internal::Scenario;
     use flotilla_types::internal::with_header;
 
+    /// A wiped server is not looked at until it knows the feature level again. Over a slow link,
+    /// that takes longer than `STORED_WITHIN`, and it then has the same commit index as before.
     #[test]
-    fn the_timer_restarts_with_its_server_although_the_commit_index_stays() {
+    fn the_timer_restarts_after_a_wipe_although_the_commit_index_stays() {
         let text = with_header!(
             "name = 'n'\nend = '9s'\nnodes = 3\nactions = [
             { at = '700ms', do = 'transfer_leadership', to = 1 },
-            { at = '1100ms', do = 'crash', node = 3 }, { at = '1200ms', do = 'restart', node = 3 }]"
+            { at = '1100ms', do = 'crash', node = 3 },
+            { at = '1150ms', do = 'wipe_disk', node = 3 },
+            { at = '1150ms', do = 'set_link', from = 1, to = 3, latency = '600ms' },
+            { at = '1200ms', do = 'restart', node = 3 }]"
         );
         let mut world = World::of(Scenario::parse(text).expect("well-formed").into());
         let mut health = Health::default();
         let mut commits = Commits::default();
 
-        let [before, after] = [1_000_000, 1_500_000].map(|micros| {
-            while world.now() < Instant(micros) && world.take_step().is_some() {}
+        let mut timers = SmallMap::new();
+        while world.now() < Instant(6_000_000) && timers.len() < 2 {
+            let step = world.take_step().expect("timers never end");
+            health.observe(&world, &step);
             health.look(&world);
             assert_eq!(commits.look(&world, &health), None);
-            commits.0.get_or_default(NodeId(3)).clone()
-        });
+            if let Some(timer) = commits.0.get(&NodeId(3)) {
+                timers.insert(timer.run, timer.clone());
+            }
+        }
+
+        let [before, after] = Vec::from_iter(timers.values())[..] else {
+            panic!("each run of n3 has a timer: {timers:?}");
+        };
         assert_eq!(before.commit, after.commit);
         assert_eq!(after.since, Some(world.now()));
     }

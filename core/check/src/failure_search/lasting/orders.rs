@@ -54,6 +54,18 @@ impl Order {
 }
 
 impl Orders {
+    pub(super) fn has_orders(&self) -> bool {
+        // The first element of `asked` is the initial membership.
+        self.accepted.is_some() || self.asked.len() > 1
+    }
+
+    /// Tells whether an accepted order would have to begin. Only a leader that stays owes that.
+    pub(super) fn is_judging(&self, world: &World) -> bool {
+        self.before
+            .as_ref()
+            .is_some_and(|((leader, _), _)| world.leader() == Some(*leader))
+    }
+
     /// Returns which members are wrong.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         for event in &step.events {

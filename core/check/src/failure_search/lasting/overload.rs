@@ -91,6 +91,10 @@ impl Overload {
             .or_else(|| self.still_behind(world))
     }
 
+    pub(super) fn has_load(&self) -> bool {
+        !self.loads.is_empty()
+    }
+
     pub(super) fn is_judging(&self, now: Instant) -> bool {
         let latest = self.loads.last();
         !self.has_fault && latest.is_some_and(|load| now <= load.began + load.duration)

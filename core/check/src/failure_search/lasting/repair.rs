@@ -56,11 +56,23 @@ impl Repair {
             }
         }
 
-        let (node, key) = self.altered.as_ref().filter(|_| !self.has_noticed)?;
-        let read_at = self.read_at.filter(|at| *at + NOTICED_WITHIN < step.time)?;
+        let (node, key) = self.altered.as_ref()?;
+        let read_at = self.read_at?;
+        if self.has_noticed || !self.is_judging(world) {
+            return None;
+        }
+        Some(format!(
+            "{node} has read its altered key {key} at {read_at}, and has not noticed that its \
+             results differ"
+        ))
+    }
+
+    /// Tells whether the server must have noticed by now.
+    pub fn is_judging(&self, world: &World) -> bool {
+        let is_due = self
+            .read_at
+            .is_some_and(|at| at + NOTICED_WITHIN < world.now());
         // Only a majority can tell which server is wrong.
-        let could_notice =
-            world.nodes().len() > 2 && world.nodes().iter().all(super::health::runs_freely);
-        could_notice.then(|| format!("{node} has read its altered key {key} at {read_at}, and has not noticed that its results differ"))
+        is_due && world.nodes().len() > 2 && world.nodes().iter().all(super::health::runs_freely)
     }
 }

@@ -5,6 +5,7 @@ use flotilla_sim::internal::{Scenario, SimEventKind};
 use flotilla_sim::{FaultyRun, RunMode, World};
 use flotilla_types::internal::{HEADER, Release};
 use flotilla_types::{Instant, Mutants};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The first failure of the check with this name. The others don't end the run.
@@ -159,6 +160,66 @@ fn time_without_a_healthy_majority_is_not_judged() {
         early == 0.0 && (55.0..80.0).contains(&late),
         "{early}, {late}"
     );
+}
+
+/// Returns the percentage of a run of about 20 s that each invariant has judged.
+fn judged_percentages(actions: &str) -> BTreeMap<&'static str, f64> {
+    let mut scenario = led_by_n1(&format!("{actions}, {{ at = '20s', do = 'heal' }}"), "");
+    scenario.end = Instant(21_000_000);
+    scenario.clients.connections = 0;
+
+    let mut run = CheckedRun::of_scenario(scenario, Some(RunMode::Minority));
+    assert_eq!(run.run_to_end(), Verdict::Passed);
+    run.judged_time().percentages().collect()
+}
+
+#[track_caller]
+fn assert_about(judged: &BTreeMap<&str, f64>, name: &str, percent: f64) {
+    assert!((judged[name] - percent).abs() < 6.0, "{name}: {judged:?}");
+}
+
+const PUT: &str = "{ at = '1s', do = 'put', client = 1, key = 'k', value = 'v' }";
+
+#[test]
+fn a_run_counts_only_for_invariants_whose_subject_it_has() {
+    let judged = judged_percentages(PUT);
+
+    for name in ["Writes", "Readiness", "Overload", "Orders", "Repair"] {
+        assert!(!judged.contains_key(name), "{name}: {judged:?}");
+    }
+}
+
+#[test]
+fn paused_servers_are_not_judged_as_late() {
+    let pauses = [1, 2, 3].map(|node| format!("{{ at = '10s', do = 'pause', node = {node} }}"));
+
+    let judged = judged_percentages(&format!("{PUT}, {}", pauses.join(", ")));
+
+    assert_about(&judged, "Late (leaders)", 50.0);
+    assert_about(&judged, "Late (followers)", 50.0);
+    assert_about(&judged, "Late (clients)", 95.0);
+}
+
+#[test]
+fn orders_are_judged_only_under_a_leader() {
+    let judged = judged_percentages(
+        "{ at = '2s', do = 'order_members', remove = [3] },
+        { at = '10s', do = 'crash', node = 1 }, { at = '10s', do = 'crash', node = 2 }",
+    );
+
+    assert_about(&judged, "Orders", 40.0);
+}
+
+#[test]
+fn after_a_cache_is_altered_only_its_repair_is_judged() {
+    let judged = judged_percentages(&format!(
+        "{PUT}, {{ at = '4s', do = 'alter_state', node = 3, key = 'k' }},
+        {{ at = '5s', do = 'get', client = 1, key = 'k', path = 'log' }}"
+    ));
+
+    assert_about(&judged, "Repair", 50.0);
+    assert_about(&judged, "Late (leaders)", 20.0);
+    assert_about(&judged, "Elections", 10.0);
 }
 
 /// Shrinking leads to such runs.

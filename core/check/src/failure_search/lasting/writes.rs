@@ -145,15 +145,18 @@ impl Writes {
         Some(health.majority_since.max(health.acted_at))
     }
 
+    pub(super) fn has_writers(&self) -> bool {
+        !self.servers.is_empty()
+    }
+
     pub(super) fn is_judging_service(&self, now: Instant, health: &Health) -> bool {
-        let is_due = self
-            .owed_since(health)
-            .is_some_and(|since| now > since + SERVES_WITHIN);
-        is_due
-            && self
-                .servers
-                .iter()
-                .any(|server| health.majority.contains_key(server))
+        let Some(owed_since) = self.owed_since(health) else {
+            return false;
+        };
+        self.servers
+            .iter()
+            .filter_map(|server| health.majority.get(server))
+            .any(|joined| now > owed_since.max(*joined) + SERVES_WITHIN)
     }
 
     pub(super) fn is_judging_readiness(&self, world: &World, health: &Health) -> bool {
