@@ -115,13 +115,13 @@ impl Answers {
         let unused = received.unused;
         let given_up = received.given_up;
         // Each request that the client has given up excuses one unused answer.
-        let lost = (unused > given_up).then(|| {
-            format!(
+        if wrong.is_none() && unused > given_up {
+            wrong = Some(format!(
                 "{client} ignores the answer to its request {request}: it has ignored {unused} answers, and \
                  given up {given_up} requests"
-            )
-        });
-        (1, wrong.or(lost))
+            ));
+        }
+        (1, wrong)
     }
 
     fn received(&mut self, client: ClientId) -> &mut Received {
@@ -160,10 +160,13 @@ fn given_up_early(world: &World, client: ClientId, answered: &Answered) -> Optio
     let deadline = world.current_scenario().clients.deadline;
     let waited = answered.answered_at.since(answered.invoked_at);
     let early = matches!(answered.result, OperationResult::GivenUp { .. }) && waited < deadline;
-    early.then(|| {
+    if early {
         let operation = &answered.operation;
-        format!("{client} gives up \"{operation}\" after {waited}, and its deadline is {deadline}")
-    })
+        return Some(format!(
+            "{client} gives up \"{operation}\" after {waited}, and its deadline is {deadline}"
+        ));
+    }
+    None
 }
 
 /// Reports a client that is told that its answer was forgotten. A session must remember each answer

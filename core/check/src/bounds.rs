@@ -23,7 +23,10 @@ struct Measure {
 impl Measure {
     fn exceeded(&self) -> Option<String> {
         let Measure { amount, what, max } = self;
-        (amount > max).then(|| format!("{amount} {what}, and the limit is {max}"))
+        if amount > max {
+            return Some(format!("{amount} {what}, and the limit is {max}"));
+        }
+        None
     }
 }
 
@@ -61,7 +64,11 @@ impl Bounds {
 /// Returns the match index of a leader's slowest follower.
 fn lowest_match(replica: &Replica) -> Option<Index> {
     match replica.raft().role() {
-        Role::Leader(leader) => leader.progress.iter().map(|one| one.matched).min(),
+        Role::Leader(leader) => leader
+            .progress
+            .iter()
+            .map(|progress| progress.matched)
+            .min(),
         _ => None,
     }
 }
@@ -237,7 +244,8 @@ mod tests {
                         panic!("{found:?}")
                     };
                     assert_eq!((keys.max, open.max), (5_000, 1_000));
-                    (bytes, sessions) = (bytes.max(keys.amount), sessions.max(open.amount));
+                    bytes = bytes.max(keys.amount);
+                    sessions = sessions.max(open.amount);
                 }
                 Event::Raft(flotilla_raft::internal::Event::LogCompacted {
                     first, covers, ..

@@ -17,9 +17,10 @@ pub(super) fn missing(
     let leading = world.node(leader).replica()?.raft();
     let committed = Position::new(leading.log().term_at(index)?, index);
     let has_stored = |node: NodeId| {
-        let running = world.nodes().iter().find(|one| one.id() == node);
-        let running = running.and_then(|one| world.member(one.id()));
-        damaged.contains(&node) || running.is_none_or(|one| is_durable(one.raft(), committed))
+        let running = world.nodes().iter().find(|server| server.id() == node);
+        let running = running.and_then(|server| world.member(server.id()));
+        damaged.contains(&node)
+            || running.is_none_or(|replica| is_durable(replica.raft(), committed))
     };
     let stored_index = |node| if has_stored(node) { index } else { Index::ZERO };
     // A leader may propose a membership change in the same step in which it commits, so a majority

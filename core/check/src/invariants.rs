@@ -125,9 +125,10 @@ const MAX_VIOLATIONS: usize = 100;
 const MAX_FACTS: usize = 1 << 13;
 
 fn forget_oldest<K: Ord + Clone, V: Clone>(facts: &mut Map<K, V>) -> Option<(K, V)> {
-    (facts.len() > MAX_FACTS)
-        .then(|| facts.pop_first())
-        .flatten()
+    if facts.len() <= MAX_FACTS {
+        return None;
+    }
+    facts.pop_first()
 }
 
 impl Observer for Checker {
@@ -150,7 +151,7 @@ impl Observer for Checker {
                         ..
                     },
                 ) => {
-                    self.on_sent(world, (*node, *to), *message, &mut failures);
+                    self.on_sent(world, *node, *to, *message, &mut failures);
                     if matches!(step.cause, Cause::Recorded(_)) {
                         self.on_sent_unrecorded(world, *node, *message);
                     }
@@ -208,7 +209,7 @@ impl Observer for Checker {
                 }
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
                     let known = self.end_operation((*client, answered.invoked_at));
-                    self.on_answered((*client, known), answered, &mut failures);
+                    self.on_answered(*client, known, answered, &mut failures);
                     let answer = answer(step);
                     let sent = Sent {
                         step: answer.map(|(_, sent_step)| sent_step),
@@ -220,10 +221,10 @@ impl Observer for Checker {
             }
         }
 
-        let moment = (step.time, self.watch.environment());
-        let contradiction = self
-            .history
-            .use_answers(moment, |index| sent_answer(world, step, index));
+        let environment = self.watch.environment();
+        let contradiction = self.history.use_answers(step.time, environment, |index| {
+            sent_answer(world, step, index)
+        });
         self.note_contradiction(contradiction, &mut failures);
 
         let (answers, wrong) = self.answers.observe(world, step);
@@ -239,11 +240,10 @@ impl Observer for Checker {
                 if nodes.is_empty() {
                     nodes.extend(answer(step).map(|(node, _)| node));
                 }
-                let (step, time) = (step.number, step.time);
                 self.violations.push_back(Violation {
                     check,
-                    step,
-                    time,
+                    step: step.number,
+                    time: step.time,
                     nodes,
                     seen,
                 });

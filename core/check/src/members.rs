@@ -51,18 +51,15 @@ impl Members {
             .or_else(|| self.before(on_disk, committed))?;
 
         let used = raft.membership();
-        let wrong = || {
-            let node = raft.id();
-            let from = raft.membership_index();
-            format!(
-                "{node} uses the members {used:?} of entry {from}, and entry {at} says {expected:?}"
-            )
-        };
-        Some(if used == expected {
-            Ok(())
-        } else {
-            Err(wrong())
-        })
+        if used == expected {
+            return Some(Ok(()));
+        }
+
+        let node = raft.id();
+        let from = raft.membership_index();
+        Some(Err(format!(
+            "{node} uses the members {used:?} of entry {from}, and entry {at} says {expected:?}"
+        )))
     }
 
     /// The latest committed membership up to an index.

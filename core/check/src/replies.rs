@@ -111,7 +111,7 @@ impl Replies {
                     };
                     compared.count += 1;
                     if let Err(wrong) = verdict {
-                        compared.contradiction = Some(wrong.explain((client, answered), record));
+                        compared.contradiction = Some(wrong.explain(client, answered, record));
                         // Start over, or one lost write would make all later replies wrong.
                         *self = Replies::default();
                         break;
@@ -150,6 +150,6 @@ impl Replies {
             self.newest = Some((index, Arc::clone(answered)));
         }
         let single = self.single.as_ref()?;
-        single.judge(&answered.operation, known.applied, (index, answer))
+        single.judge(&answered.operation, known.applied, index, answer)
     }
 }

@@ -20,13 +20,8 @@ struct Acknowledgement {
 }
 
 impl Acknowledged {
-    pub(super) fn on_sent(
-        &mut self,
-        world: &World,
-        (node, to): (NodeId, NodeId),
-        message: &Message,
-    ) {
-        self.note_term((node, to), message);
+    pub(super) fn on_sent(&mut self, world: &World, node: NodeId, to: NodeId, message: &Message) {
+        self.note_term(node, to, message);
         let Message::AppendResponse(response) = message else {
             return;
         };
@@ -47,7 +42,7 @@ impl Acknowledged {
         }
     }
 
-    fn note_term(&mut self, (node, to): (NodeId, NodeId), message: &Message) {
+    fn note_term(&mut self, node: NodeId, to: NodeId, message: &Message) {
         let vote = match message {
             Message::VoteRequest(_) => Some(node),
             Message::VoteResponse(response) => response.granted.then_some(to),
@@ -77,7 +72,12 @@ impl Acknowledged {
         // replay doesn't compare them once the term has grown.
         let is_later = |known: &Acknowledgement| raft.term() > known.last.term;
         let is_unknown = world.is_replay() && self.entries.get(&node).is_some_and(is_later);
-        let entries = self.compare_entries(node, raft).filter(|_| !is_unknown);
+        let entries = if is_unknown {
+            None
+        } else {
+            self.compare_entries(node, raft)
+        };
+
         match self.terms.get(&node) {
             _ if matches!(entries, Some(Err(_))) => entries,
             Some((term, _)) if raft.term() < *term => Some(Err(format!(

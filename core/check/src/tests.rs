@@ -41,7 +41,7 @@ fn a_new_cluster_is_not_compared_with_the_old_one() {
     let world = timeline.world();
     assert!(matches!(world.node(NodeId(3)).status(), Status::Down));
     let all = expectations(world, timeline.observer());
-    let unmet = all.into_iter().find(|one| !one.met);
+    let unmet = all.into_iter().find(|expectation| !expectation.met);
     assert_eq!(
         unmet, None,
         "one write failed the client that its session is over"
@@ -74,7 +74,7 @@ fn a_leader_may_lack_entries_committed_in_later_terms() {
     let mut terms = Vec::new();
     let timeline = watch(text, |step| {
         let happened = step.events.iter().map(|event| &event.kind);
-        terms.extend(happened.filter_map(|what| match what {
+        terms.extend(happened.filter_map(|kind| match kind {
             SimEventKind::Replica(Event::Raft(flotilla_raft::internal::Event::BecameLeader {
                 term,
                 ..
@@ -150,7 +150,7 @@ fn concurrent_requests_over_a_bad_network_pass_all_checks() {
     let violations = timeline.observer().failed();
     assert!(violations.is_empty(), "{violations:?}");
     let all = expectations(timeline.world(), timeline.observer());
-    let unmet: Vec<_> = all.iter().filter(|one| !one.met).collect();
+    let unmet: Vec<_> = all.iter().filter(|expectation| !expectation.met).collect();
     assert!(unmet.is_empty(), "{unmet:?}");
 }
 
@@ -195,7 +195,7 @@ fn a_start_from_an_uncommitted_snapshot_fails() {
     let failed = |text: &str| {
         let timeline = run(text);
         let mut violations = timeline.observer().failed().iter();
-        let failed = violations.find(|one| one.check == Check::AppliedIsCommitted);
+        let failed = violations.find(|violation| violation.check == Check::AppliedIsCommitted);
         failed.map(|failed| failed.nodes.clone())
     };
 
@@ -466,7 +466,9 @@ fn a_read_of_an_expired_key_fails() {
     let broken = |text: &str| {
         let timeline = run(text);
         let violations = timeline.observer().failed().iter();
-        violations.map(|one| one.check).collect::<Vec<_>>()
+        violations
+            .map(|violation| violation.check)
+            .collect::<Vec<_>>()
     };
 
     assert_eq!(broken(late), [Check::Linearizable]);

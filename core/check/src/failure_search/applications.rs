@@ -30,18 +30,18 @@ use super::judged::JudgedTime;
 use flotilla_replica::ClientId;
 use flotilla_sim::{ConnectionEvent, RunMode, World, all_faults_undone};
 use flotilla_types::{Duration, Instant};
-use history::{History, News, Topic};
+use history::{History, HistoryEvent, Topic};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The time within which a reply or a wake-up is due in a run without faults.
-const SOON: Duration = Duration::millis(600);
+const CALM_DEADLINE: Duration = Duration::millis(600);
 
 /// The time within which a wake-up is due after the last fault has ended: servers must start, catch
 /// up, and repeat lost requests.
-const AFTER_FAULTS: Duration = Duration::secs(8);
+const RECOVERY_DEADLINE: Duration = Duration::secs(8);
 
 /// The result of a check. The error describes the violation.
-type Judged = Result<(), String>;
+type CheckResult = Result<(), String>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Applications {
@@ -61,7 +61,7 @@ pub(super) struct Applications {
     faulty_at: BTreeMap<ClientId, Instant>,
 }
 
-fn named(name: &'static str, judged: Judged) -> Result<(), (&'static str, String)> {
+fn named(name: &'static str, judged: CheckResult) -> Result<(), (&'static str, String)> {
     judged.map_err(|seen| (name, seen))
 }
 
@@ -104,20 +104,20 @@ impl Applications {
                 named("Dialogues", judged)?;
                 continue;
             }
-            for news in self.history.add(now, event) {
-                self.judge(&news)?;
+            for history_event in self.history.add(now, event) {
+                self.judge(&history_event)?;
             }
         }
 
         if now < self.next_look {
             return Ok(());
         }
-        self.next_look = now + Duration(SOON.0 / 4);
+        self.next_look = now + Duration(CALM_DEADLINE.0 / 4);
 
         if self.is_calm {
             named(
                 "Sleeping",
-                wakeups::look(&self.history, |_, since| since + SOON < now),
+                wakeups::look(&self.history, |_, since| since + CALM_DEADLINE < now),
             )?;
             named("Overtaken", progress::look(&self.history, now))?;
             named("Sleeping", self.jobs.look(&self.history, now))?;
@@ -133,7 +133,8 @@ impl Applications {
                 }
             }
             let is_late = |client, since: Instant| {
-                since.max(faulty_at.get(&client).copied().unwrap_or_default()) + AFTER_FAULTS < now
+                since.max(faulty_at.get(&client).copied().unwrap_or_default()) + RECOVERY_DEADLINE
+                    < now
             };
             named("Sleeping", wakeups::look(history, is_late))?;
         }
@@ -157,46 +158,51 @@ impl Applications {
             }
         } else {
             let has_recovered = self.history.open.keys().any(|(client, _)| {
-                self.faulty_at.get(client).copied().unwrap_or_default() + AFTER_FAULTS < world.now()
+                self.faulty_at.get(client).copied().unwrap_or_default() + RECOVERY_DEADLINE
+                    < world.now()
             });
             time.count(span, "Sleeping", has_recovered);
         }
     }
 
-    fn judge(&mut self, news: &News) -> Result<(), (&'static str, String)> {
+    fn judge(&mut self, history_event: &HistoryEvent) -> Result<(), (&'static str, String)> {
         let history = &self.history;
         let is_calm = self.is_calm;
-        named("Replies", progress::judge(history, news, is_calm))?;
-        if let News::Ended(op) = *news {
+        named("Replies", progress::judge(history, history_event, is_calm))?;
+        if let HistoryEvent::Ended(op) = *history_event {
             match history[op].topic {
                 Topic::Locks => named("Locks", locks::judge(history, &history[op], is_calm))?,
                 Topic::Shares if is_calm => named("Shares", progress::judge_shares(history))?,
                 _ => {}
             }
         }
-        self.judge_data(news)
+        self.judge_data(history_event)
     }
 
     /// Runs the checks of the data itself. Unless the run is calm, they don't depend on timing.
-    fn judge_data(&mut self, news: &News) -> Result<(), (&'static str, String)> {
+    fn judge_data(&mut self, history_event: &HistoryEvent) -> Result<(), (&'static str, String)> {
         let history = &self.history;
         let is_calm = self.is_calm;
         named(
             "Numbered messages",
-            self.messages.judge(history, news, is_calm),
+            self.messages.judge(history, history_event, is_calm),
         )?;
         named(
             "Notifications",
-            self.notifications.judge(history, news, is_calm),
+            self.notifications.judge(history, history_event, is_calm),
         )?;
 
-        match *news {
-            News::Sent(op) if history[op].topic == Topic::Lists => self.lists.on_sent(&history[op]),
-            News::Sent(op) if history[op].topic == Topic::Jobs => self.jobs.on_sent(&history[op]),
-            News::Sent(op) if history[op].topic == Topic::Groups => {
+        match *history_event {
+            HistoryEvent::Sent(op) if history[op].topic == Topic::Lists => {
+                self.lists.on_sent(&history[op])
+            }
+            HistoryEvent::Sent(op) if history[op].topic == Topic::Jobs => {
+                self.jobs.on_sent(&history[op])
+            }
+            HistoryEvent::Sent(op) if history[op].topic == Topic::Groups => {
                 self.groups.on_sent(&history[op])
             }
-            News::Ended(op) => {
+            HistoryEvent::Ended(op) => {
                 let op = &history[op];
                 named("Watch", transfers::judge_watch(history, op))?;
                 match op.topic {

@@ -33,7 +33,7 @@ impl Clocks {
     }
 
     /// Whether the times that the server has measured mean something.
-    pub(super) fn are_known_to(&self, node: NodeId) -> bool {
+    pub(super) fn is_trusted(&self, node: NodeId) -> bool {
         !self.set.contains(&node)
     }
 }
@@ -65,10 +65,10 @@ mod tests {
         let mut unknown = 0;
         while let Some(step) = world.take_step().filter(|step| step.time.0 < 2_000_000) {
             clocks.observe(&step);
-            unknown += u64::from(!clocks.are_known_to(node));
-            assert!(clocks.are_known_to(NodeId(2)));
+            unknown += u64::from(!clocks.is_trusted(node));
+            assert!(clocks.is_trusted(NodeId(2)));
         }
 
-        assert!(unknown > 0 && clocks.are_known_to(node), "{unknown}");
+        assert!(unknown > 0 && clocks.is_trusted(node), "{unknown}");
     }
 }

@@ -59,7 +59,7 @@ impl Contents {
                         Some(SimEventKind::Replica(Event::KeysRemoved { removed, .. })) => removed,
                         _ => &[],
                     };
-                    if let Some(wrong) = self.apply(world, (node, *index), removed) {
+                    if let Some(wrong) = self.apply(world, node, *index, removed) {
                         return Some(wrong);
                     }
                     changed = Some(node);
@@ -114,8 +114,12 @@ impl Contents {
                     let is_current = *index == replica.applied().index;
                     let is_right = (!is_comparable || self.naive.may_find(&query, now, found))
                         && (!is_current || pages::is_right(replica.cache(), &query, found));
-                    (!is_right)
-                        .then(|| format!("{node} answers \"{query}\" wrongly after entry {index}"))
+                    if is_right {
+                        return None;
+                    }
+                    Some(format!(
+                        "{node} answers \"{query}\" wrongly after entry {index}"
+                    ))
                 }
                 _ => None,
             }
@@ -125,7 +129,8 @@ impl Contents {
     fn apply(
         &mut self,
         world: &World,
-        (node, index): (NodeId, Index),
+        node: NodeId,
+        index: Index,
         removed: &[Removed],
     ) -> Option<String> {
         let log = world.node(node).replica()?.raft().log();
@@ -199,8 +204,10 @@ impl Contents {
             let Outcome::Applied { index, answer } = &response.outcome else {
                 return None;
             };
-            (self.answers.get(index)? != answer)
-                .then(|| format!("{client} is told a wrong answer for entry {index}"))
+            if self.answers.get(index)? != answer {
+                return Some(format!("{client} is told a wrong answer for entry {index}"));
+            }
+            None
         })
     }
 }

@@ -305,7 +305,7 @@ impl Coverage {
                 .cache()
                 .iter()
                 .filter_map(|(_, entry)| entry.collection());
-            if all.any(|one| one.kind() == kind) {
+            if all.any(|candidate| candidate.kind() == kind) {
                 self.count_one(restored);
             }
         }
@@ -379,8 +379,8 @@ impl Coverage {
             Event::SnapshotTaken { .. } => self.count_one(CoverageMark::SnapshotTaken),
             Event::SnapshotAbandoned { .. } => self.count_one(CoverageMark::SnapshotAbandoned),
             Event::KeysRemoved { removed, .. } => {
-                for one in removed {
-                    self.count_one(match one.why {
+                for removal in removed {
+                    self.count_one(match removal.why {
                         RemovalReason::Expired => CoverageMark::KeysExpired,
                         RemovalReason::Evicted(_) => CoverageMark::KeysEvicted,
                         RemovalReason::EvictedByModel => CoverageMark::ModelChose,

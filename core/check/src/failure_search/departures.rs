@@ -63,8 +63,9 @@ pub(super) fn left_subscriptions(world: &World) -> Option<String> {
 impl Departures {
     /// Returns which pop should not have been sent.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
-        for event in step.events.iter().filter(|_| !self.left.is_empty()) {
-            if let SimEventKind::Sent { message, .. } = &event.kind
+        for event in &step.events {
+            if !self.left.is_empty()
+                && let SimEventKind::Sent { message, .. } = &event.kind
                 && let Some(Payload::Request(request)) =
                     world.network().get(*message).map(|sent| &sent.payload)
                 && let RequestBody::Command(Command::Apply(apply)) = &request.body
@@ -88,8 +89,11 @@ impl Departures {
                     // A paused server doesn't notice the disconnect yet, and so may still send the
                     // pop.
                     let is_seen = server.is_some_and(|node| !node.input_queue().is_paused());
-                    self.left
-                        .extend(self.popped.remove(&connection).filter(|_| is_seen));
+                    if let Some(key) = self.popped.remove(&connection)
+                        && is_seen
+                    {
+                        self.left.insert(key);
+                    }
                 }
                 _ => {}
             }
@@ -99,11 +103,11 @@ impl Departures {
 
     fn late_pop<'a>(&self, operation: &'a Operation) -> Option<&'a Operation> {
         match operation {
-            Operation::Series(all) => all.iter().find_map(|one| self.late_pop(one)),
-            Operation::Redis(command) => self
-                .left
-                .contains(own_key(&command.words)?)
-                .then_some(operation),
+            Operation::Series(all) => all.iter().find_map(|part| self.late_pop(part)),
+            Operation::Redis(command) => {
+                let key = own_key(&command.words)?;
+                self.left.contains(key).then_some(operation)
+            }
             _ => None,
         }
     }

@@ -13,9 +13,9 @@ use std::collections::{BTreeMap, VecDeque};
 
 /// How soon a server must name a new leader. This and the following times are those of
 /// `docs/use/failover.md`, with a margin.
-const NAMES_LEADER: Duration = Duration::millis(300);
+const NAMES_LEADER_WITHIN: Duration = Duration::millis(300);
 /// How soon a server without a leader must name a substitute.
-const NAMES_OTHER: Duration = Duration::millis(1_300);
+const NAMES_SUBSTITUTE_WITHIN: Duration = Duration::millis(1_300);
 /// How long a server must keep naming the same substitute.
 const SHORTEST_TURN: Duration = Duration::millis(700);
 /// A server without a leader closes its Sentinel clients between this time and the next.
@@ -77,8 +77,8 @@ impl Discovery {
             .any(|server| {
                 let lasted = world.now().since(server.since);
                 match server.leader {
-                    Some(_) => lasted > NAMES_LEADER,
-                    None => lasted > NAMES_OTHER && server.substitutes_for.is_some(),
+                    Some(_) => lasted > NAMES_LEADER_WITHIN,
+                    None => lasted > NAMES_SUBSTITUTE_WITHIN && server.substitutes_for.is_some(),
                 }
             })
     }
@@ -90,9 +90,9 @@ impl Discovery {
         for node in world.nodes() {
             let server = self.servers.entry(node.id()).or_default();
             let raft = node.replica().map(|replica| replica.raft());
-            let raft = raft
-                .filter(|raft| raft.standing() == Standing::Voter)
-                .filter(|_| !node.input_queue().is_paused());
+            let raft = raft.filter(|raft| {
+                raft.standing() == Standing::Voter && !node.input_queue().is_paused()
+            });
             let has_others = raft.is_some_and(|raft| raft.membership().all_voters().len() > 1);
             server.substitutes_for = (has_others && names_substitutes).then_some(node.id());
 
@@ -100,7 +100,7 @@ impl Discovery {
             if std::mem::replace(&mut server.leader, leader) != leader || raft.is_none() {
                 server.since = now;
             }
-            if leader.is_some() && now.since(server.since) > NAMES_LEADER {
+            if leader.is_some() && now.since(server.since) > NAMES_LEADER_WITHIN {
                 server.had_leader_at = now;
             }
         }
@@ -145,16 +145,20 @@ impl Discovery {
                 // A server that has had a leader or has started meanwhile begins anew.
                 let began = since
                     .replace(now)
-                    .filter(|began| *began > server.since + NAMES_OTHER)?;
+                    .filter(|began| *began > server.since + NAMES_SUBSTITUTE_WITHIN)?;
                 let lasted = now.since(began);
                 (lasted < SHORTEST_TURN).then(|| format!("gets another master after {lasted}"))
             }
             Traffic::Closed(by) => {
                 self.connections.remove(&key);
                 let lasted = now.since(server.had_leader_at);
-                (matches!(by, ClosedBy::CutOff(why) if why.contains("Sentinel"))
-                    && lasted < CLOSES_EARLIEST)
-                    .then(|| format!("is closed, and its server had a leader {lasted} ago"))
+                let is_cut_off = matches!(by, ClosedBy::CutOff(why) if why.contains("Sentinel"));
+                if !is_cut_off || lasted >= CLOSES_EARLIEST {
+                    return None;
+                }
+                Some(format!(
+                    "is closed, and its server had a leader {lasted} ago"
+                ))
             }
             _ => None,
         }
@@ -171,15 +175,23 @@ impl Connection {
             return Some(format!("gets \"{text}\" in {channel} from a Sentinel"));
         }
 
-        let words = (channel == "+switch-master").then(|| Vec::from_iter(text.split(' ')))?;
+        if channel != "+switch-master" {
+            return None;
+        }
+
+        let words = Vec::from_iter(text.split(' '));
         // The words are the master's name, its old host and port, and its new host and port.
         let old = *words.get(1)?;
         let new = *words.get(3)?;
         let known = self.master.replace(new.into())?;
         // The client may already know the new master: after a substitute, a switch is announced
         // even if the leader has stayed the same.
-        (known != old && known != new || old == new)
-            .then(|| format!("hears of a switch from {old} to {new}, and knows {known}"))
+        if known != old && known != new || old == new {
+            return Some(format!(
+                "hears of a switch from {old} to {new}, and knows {known}"
+            ));
+        }
+        None
     }
 
     fn judge(&mut self, now: Instant, reply: &[u8], server: Server) -> Option<String> {
@@ -199,16 +211,19 @@ impl Connection {
         let has_asked = command == "SENTINEL";
         let worked_before = (self.works_since).is_some_and(|since| since < server.had_leader_at);
         let right = match server.leader {
-            Some(leader) if lasted > NAMES_LEADER => leader.to_string(),
+            Some(leader) if lasted > NAMES_LEADER_WITHIN => leader.to_string(),
             None if lasted > CLOSES_LATEST && worked_before => {
                 return Some(format!("stays at a server without a leader for {lasted}"));
             }
-            None if lasted > NAMES_OTHER && has_asked => {
+            None if lasted > NAMES_SUBSTITUTE_WITHIN && has_asked => {
                 let own = server.substitutes_for?.to_string();
                 let found = line(reply, 2);
-                return (found.is_empty() || found == own).then(|| {
-                    format!("gets no other member from {own}, which has had no leader for {lasted}")
-                });
+                if !found.is_empty() && found != own {
+                    return None;
+                }
+                return Some(format!(
+                    "gets no other member from {own}, which has had no leader for {lasted}"
+                ));
             }
             Some(_) | None => return None,
         };
@@ -217,8 +232,12 @@ impl Connection {
             (false, true) => self.master.get_or_insert_with(|| right.clone()),
             (false, false) => return None,
         };
-        (found != right).then(|| {
-            format!("takes \"{found}\" for the master, and its server has followed \"{right}\" for {lasted}")
-        })
+        if found != right {
+            return Some(format!(
+                "takes \"{found}\" for the master, and its server has followed \
+                 \"{right}\" for {lasted}"
+            ));
+        }
+        None
     }
 }

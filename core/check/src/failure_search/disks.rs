@@ -86,7 +86,12 @@ fn missing(disk: &SimDisk, raft: &Raft) -> Option<String> {
     let stored = raft.durable_last();
     let last = found.entries.last();
     let last = last.map_or_else(|| covered(&found), |entry| entry.position);
-    (last.index < stored).then(|| format!("its log would end at {last}, and {stored} is stored"))
+    if last.index < stored {
+        return Some(format!(
+            "its log would end at {last}, and {stored} is stored"
+        ));
+    }
+    None
 }
 
 /// What a server would start with; the error says why it could not go on as before. `None` if it

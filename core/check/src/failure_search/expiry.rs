@@ -105,8 +105,12 @@ impl Expiry {
 
         let time = replica.log_time(world.node(node).clock().at(world.now()));
         let late = world.now().since(Instant((epoch + Duration(time.0)).0));
-        (late > self.tolerance(world) + reading_error(world))
-            .then(|| format!("{node} answers a read by a time that is {late} late"))
+        if late > self.tolerance(world) + reading_error(world) {
+            return Some(format!(
+                "{node} answers a read by a time that is {late} late"
+            ));
+        }
+        None
     }
 
     /// Checks the timestamps of the requests that the server has proposed in this step.
@@ -136,8 +140,13 @@ impl Expiry {
             // An epoch above 0 was read from a calendar after a start at level 1. If any calendar
             // was wrong, the epoch may be too, and the times can't be compared.
             let is_shifted = epoch.0 > 0 && !(self.ahead.is_empty() && self.behind.is_empty());
-            (is_request && !is_shifted && (is_early || is_late))
-                .then(|| format!("{id} gives entry {} the time {time}", entry.position.index))
+            if is_request && !is_shifted && (is_early || is_late) {
+                return Some(format!(
+                    "{id} gives entry {} the time {time}",
+                    entry.position.index
+                ));
+            }
+            None
         })
     }
 

@@ -17,9 +17,12 @@ pub(super) fn observe(
     is_bounded: impl Fn(NodeId) -> bool,
 ) -> Option<String> {
     let is_paced = world.current_scenario().server.level > Level::ONE;
+    if !is_paced {
+        return None;
+    }
+
     step.events
         .iter()
-        .filter(|_| is_paced)
         .find_map(|event| match (event.place, &event.kind) {
             (Place::Node(node), SimEventKind::Replica(Event::SnapshotDurable { .. }))
                 if is_bounded(node) =>
@@ -45,12 +48,13 @@ pub(super) fn too_large(world: &World, node: &Node, entry_bytes: u64) -> Option<
         entry_bytes * u64::from(clients.count * clients.window.max(clients.connections));
     let bound =
         3 * (replica.log_allowance() + in_flight) + 4 * scenario.server.storage.segment_bytes;
-    (log > bound).then(|| {
-        format!(
+    if log > bound {
+        return Some(format!(
             "{} has {log} bytes of log, and the bound is {bound}",
             node.id()
-        )
-    })
+        ));
+    }
+    None
 }
 
 /// Reports temporary snapshot files. An idle server writes no snapshot, so such a file is left over

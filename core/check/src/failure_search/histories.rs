@@ -51,7 +51,11 @@ impl Histories {
         let before = self.applied.remove(&node)?;
         let replica = world.node(node).replica()?;
         let after = self.known.get(&replica.applied_digest())?;
-        let index = first_difference(&before, after).filter(|_| replica.level() > Level::ONE)?;
+        if replica.level() <= Level::ONE {
+            return None;
+        }
+
+        let index = first_difference(&before, after)?;
         Some(format!(
             "{node} gives up its committed entry {index} for a snapshot"
         ))
@@ -93,7 +97,10 @@ impl Histories {
         self.applied.iter().find_map(|(node, own)| {
             let replica = world.node(*node).replica()?;
             let follows = replica.raft().leader() == Some(leader) && replica.level() > Level::ONE;
-            let index = first_difference(own, theirs).filter(|_| follows)?;
+            if !follows {
+                return None;
+            }
+            let index = first_difference(own, theirs)?;
             Some(format!(
                 "{node} follows {leader}, which has applied another entry {index}"
             ))

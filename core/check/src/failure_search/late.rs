@@ -406,7 +406,7 @@ fn responsive_servers<'a>(world: &'a World, clocks: &Clocks) -> impl Iterator<It
     let is_responsive = |node: &&Node| {
         let queue = node.input_queue();
         let is_delayed = queue.is_paused() || queue.slowness() > 1 || queue.waiting() > 0;
-        !is_delayed && clocks.are_known_to(node.id())
+        !is_delayed && clocks.is_trusted(node.id())
     };
     world
         .nodes()

@@ -51,7 +51,7 @@ impl Leases {
         let raft = node.replica()?.raft();
         let now = node.clock().at(world.now());
         let until = raft.lease_until().filter(|until| now < *until)?;
-        if !clocks.are_known_to(id) {
+        if !clocks.is_trusted(id) {
             return None;
         }
 
@@ -64,16 +64,17 @@ impl Leases {
 
         let free = |voter: NodeId| {
             let voter = world.node(voter);
-            let knows_time = clocks.are_known_to(voter.id());
+            let knows_time = clocks.is_trusted(voter.id());
             voter
                 .replica()
-                .is_some_and(|one| knows_time && is_free(world, voter, one.raft()))
+                .is_some_and(|replica| knows_time && is_free(world, voter, replica.raft()))
         };
-        raft.membership().quorum().is_quorum(free).then(|| {
-            format!(
-                "{id} has a lease for another {left}, but enough others could elect a new leader"
-            )
-        })
+        if !raft.membership().quorum().is_quorum(free) {
+            return None;
+        }
+        Some(format!(
+            "{id} has a lease for another {left}, but enough others could elect a new leader"
+        ))
     }
 }
 

@@ -191,7 +191,7 @@ fn under_load(tables: &str, actions: &str) -> (World, bool) {
     let mut is_too_large = false;
     while world.next_time().is_some_and(|next| next < scenario.end) {
         world.take_step();
-        is_too_large |= world.steps() % 50 == 0
+        is_too_large |= world.steps().is_multiple_of(50)
             && world.nodes().iter().any(|node| {
                 super::folders::too_large(&world, node, super::folders::ENTRY_BYTES).is_some()
             });

@@ -16,12 +16,12 @@ use flotilla_types::{Index, Instant, LogTime, NodeId, SmallMap};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct LogTimes {
-    servers: SmallMap<NodeId, Known>,
+    servers: SmallMap<NodeId, ServerTime>,
 }
 
 /// What is known of a server since its latest step.
 #[derive(Clone, Copy, Debug)]
-struct Known {
+struct ServerTime {
     /// The log time that the server should have.
     time: LogTime,
     /// The same moment on its own clock.
@@ -57,7 +57,7 @@ impl LogTimes {
                     let time = replica.cache().time();
                     let last = replica.raft().log().last().index;
                     let at = now;
-                    self.servers.insert(node, Known { time, at, last });
+                    self.servers.insert(node, ServerTime { time, at, last });
                 }
                 // If a step batches inputs and changes the role, it is unknown in which role the
                 // server applied an entry. So stop checking that server.
@@ -122,14 +122,17 @@ impl LogTimes {
             Some((client, expired))
         });
 
-        let (client, expired) = found.filter(|_| !leads(replica))?;
+        let (client, expired) = found?;
+        if leads(replica) {
+            return None;
+        }
         Some(format!(
             "{node} answers {client} with a value that expired at log time {expired}, and it is {time}"
         ))
     }
 }
 
-impl Known {
+impl ServerTime {
     fn rounded(self, replica: &Replica, time: LogTime) -> LogTime {
         let resolution = replica.config().log_time.resolution.as_micros();
         LogTime(time.0 - time.0 % resolution)
@@ -147,9 +150,12 @@ impl Known {
             let node = replica.id();
             let index = entry.position.index;
             let time = stamp(replica, index)?;
-            (time < least || most < time).then(|| {
-                format!("{node} proposes entry {index} at log time {time}, and it is {least}")
-            })
+            if time < least || most < time {
+                return Some(format!(
+                    "{node} proposes entry {index} at log time {time}, and it is {least}"
+                ));
+            }
+            None
         })
     }
 }

@@ -21,29 +21,29 @@ struct Sent {
     from: NodeId,
     incarnation: Incarnation,
     term: Term,
-    what: What,
+    purpose: Purpose,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum What {
+enum Purpose {
     FromLeader,
     /// A request for a vote or pre-vote. It changes no term while the server hears from a leader,
     /// and one for a pre-vote never does.
-    AsksForVote,
+    VoteRequest,
     /// A request for a vote in a leadership transfer. The leader gave up its lease before.
-    TakesOver,
+    TransferVoteRequest,
     Other,
 }
 
-impl What {
-    fn of(message: &Message) -> What {
+impl Purpose {
+    fn of(message: &Message) -> Purpose {
         match message {
-            Message::AppendRequest(_) | Message::SnapshotRequest(_) => What::FromLeader,
+            Message::AppendRequest(_) | Message::SnapshotRequest(_) => Purpose::FromLeader,
             Message::VoteRequest(asked) if asked.campaign == CampaignType::Transfer => {
-                What::TakesOver
+                Purpose::TransferVoteRequest
             }
-            Message::VoteRequest(_) | Message::PreVoteRequest(_) => What::AsksForVote,
-            _ => What::Other,
+            Message::VoteRequest(_) | Message::PreVoteRequest(_) => Purpose::VoteRequest,
+            _ => Purpose::Other,
         }
     }
 }
@@ -79,7 +79,7 @@ impl Messages {
                             from: envelope.from,
                             incarnation: envelope.from_incarnation,
                             term: envelope.message.term(),
-                            what: What::of(&envelope.message),
+                            purpose: Purpose::of(&envelope.message),
                         };
                         self.in_flight.insert(*message, sent);
                     }
@@ -111,37 +111,59 @@ impl Messages {
             voted = None;
         }
         let (node, sent) = arrived?;
-        let wrong = self.voted_early(world, step.time, (node, sent.what), voted);
-        wrong.or(self.hear(world, step.time, node, sent))
+        let wrong = self.voted_early(world, step.time, node, sent.purpose, voted);
+        wrong.or(self.on_delivered(world, step.time, node, sent))
     }
 
     /// Notes when the server heard from its leader, and reports it if it has not adopted the
     /// message's newer term.
-    fn hear(&mut self, world: &World, now: Instant, node: NodeId, sent: Sent) -> Option<String> {
+    fn on_delivered(
+        &mut self,
+        world: &World,
+        now: Instant,
+        node: NodeId,
+        sent: Sent,
+    ) -> Option<String> {
         let Sent {
             from, term: heard, ..
         } = sent;
         let raft = |node| Some(world.member(node)?.raft());
         // A server ignores what another one sent before it lost its data.
         let is_current = raft(from).is_some_and(|sender| sender.incarnation() == sent.incarnation);
-        let own = raft(node).filter(|_| is_current)?;
-        if sent.what == What::FromLeader && own.term() == heard {
+        if !is_current {
+            return None;
+        }
+
+        let own = raft(node)?;
+        if sent.purpose == Purpose::FromLeader && own.term() == heard {
             self.heard.insert(node, (own.incarnation(), now));
         }
-        let counts = !matches!(sent.what, What::AsksForVote | What::TakesOver);
+        let counts = !matches!(
+            sent.purpose,
+            Purpose::VoteRequest | Purpose::TransferVoteRequest
+        );
         let term = own.term();
-        (counts && term < heard)
-            .then(|| format!("{node} is in term {term}, and hears of term {heard} from {from}"))
+        if counts && term < heard {
+            return Some(format!(
+                "{node} is in term {term}, and hears of term {heard} from {from}"
+            ));
+        }
+        None
     }
 
     fn voted_early(
         &self,
         world: &World,
         now: Instant,
-        (node, asked): (NodeId, What),
+        node: NodeId,
+        asked: Purpose,
         voted: Option<NodeId>,
     ) -> Option<String> {
-        let candidate = voted.filter(|_| asked == What::AsksForVote)?;
+        if asked != Purpose::VoteRequest {
+            return None;
+        }
+
+        let candidate = voted?;
         let (incarnation, heard) = self.heard.get(&node)?;
         let raft = world.node(node).replica()?.raft();
         let config = &world.current_scenario().server.raft;
@@ -150,8 +172,12 @@ impl Messages {
         let least =
             config.election_timeout_min.0 * 1_000_000 / (1_000_000 + config.clock_drift_ppm);
         let ago = now.since(*heard);
-        (comparable && config.check_quorum && ago.0 < least)
-            .then(|| format!("{node} votes for {candidate}, and heard from a leader {ago} before"))
+        if comparable && config.check_quorum && ago.0 < least {
+            return Some(format!(
+                "{node} votes for {candidate}, and heard from a leader {ago} before"
+            ));
+        }
+        None
     }
 }
 

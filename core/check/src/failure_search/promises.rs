@@ -80,7 +80,7 @@ impl Promises {
                     if let Some(Payload::Peer(envelope)) = sent
                         && let Some(promise) = Promise::of(world, envelope)
                         && let Some(why) = unknown_to_leader(world, *to, promise)
-                            .or_else(|| self.broken(world, (node, promise), checker))
+                            .or_else(|| self.broken(world, node, promise, checker))
                     {
                         return Some(format!("{node} sends {kind:?} to {to}, but {why}"));
                     }
@@ -102,10 +102,11 @@ impl Promises {
     /// Reports a server that takes an entry for durable which its disk lacks. The disk's report may
     /// be about entries that were overwritten since it began to write them.
     fn wrongly_stored(&mut self, world: &World, node: NodeId, checker: &Checker) -> Option<String> {
-        let raft = world
-            .member(node)
-            .filter(|_| self.overwrote.contains(&node))?
-            .raft();
+        if !self.overwrote.contains(&node) {
+            return None;
+        }
+
+        let raft = world.member(node)?.raft();
         let log = raft.log();
         let index = raft.durable_last();
         if index == log.last().index {
@@ -115,13 +116,11 @@ impl Promises {
         let stored = Position::new(log.term_at(index)?, index);
         let why = self.broken(
             world,
-            (
-                node,
-                Promise {
-                    stored,
-                    ..Promise::default()
-                },
-            ),
+            node,
+            Promise {
+                stored,
+                ..Promise::default()
+            },
             checker,
         )?;
         Some(format!("{node} takes entry {stored} for stored, but {why}"))
@@ -132,7 +131,8 @@ impl Promises {
     fn broken(
         &mut self,
         world: &World,
-        (node, promise): (NodeId, Promise),
+        node: NodeId,
+        promise: Promise,
         checker: &Checker,
     ) -> Option<String> {
         let kept = self.kept.get_or_default(node);
@@ -181,7 +181,7 @@ impl Promise {
         };
 
         // An acknowledgement of an earlier term says nothing about the log of this one.
-        let stored = stored.filter(|_| term == raft.term());
+        let stored = if term == raft.term() { stored } else { None };
         // An entry that a snapshot covers has no known term, so it gets term 0.
         let position =
             |index| Position::new(raft.log().term_at(index).unwrap_or(Term::ZERO), index);
@@ -219,8 +219,10 @@ impl Promise {
             Some(format!("it is in term {}, not {term}", known.term))
         } else if vote.is_some() && known.term == term && known.vote != vote {
             Some(format!("it does not know its vote in term {term}"))
+        } else if !is_stored {
+            Some(format!("it does not have entry {stored}"))
         } else {
-            (!is_stored).then(|| format!("it does not have entry {stored}"))
+            None
         }
     }
 }
@@ -233,7 +235,10 @@ fn unknown_to_leader(world: &World, leader: NodeId, promise: Promise) -> Option<
     let known = !leads
         || stored.term == Term::ZERO
         || matches!(raft.log().fit(stored), Fit::Matches | Fit::BelowBase);
-    (!known).then(|| format!("the log of {leader} does not have entry {stored}"))
+    if !known {
+        return Some(format!("the log of {leader} does not have entry {stored}"));
+    }
+    None
 }
 
 #[cfg(test)]
@@ -274,7 +279,7 @@ mod tests {
         let broken = |promise| {
             let seen = promises
                 .clone()
-                .broken(&world, (*follower, promise), &Checker::default());
+                .broken(&world, *follower, promise, &Checker::default());
             seen.expect("it never promised that")
         };
         let term = Term(kept.term.0 + 1);

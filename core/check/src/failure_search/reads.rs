@@ -19,12 +19,13 @@ impl Reads {
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let mut outdated = None;
         for event in &step.events {
-            let (Place::Client(client), SimEventKind::Client(what)) = (event.place, &event.kind)
+            let (Place::Client(client), SimEventKind::Client(client_event)) =
+                (event.place, &event.kind)
             else {
                 continue;
             };
 
-            match what {
+            match client_event {
                 ClientEvent::Invoked(_) => {
                     let running = world.nodes().iter().filter_map(|node| node.replica());
                     let newest = running.map(|replica| replica.raft().commit()).max();

@@ -113,9 +113,12 @@ impl Returns {
         let round_trip = slowest + slowest + config.heartbeat_interval;
         let is_behind = last.since(stored) > config.promotion_lag
             && world.now().since(*appended).0 > ROUND_TRIPS * round_trip.0;
-        (raft.incarnation() == address.incarnation && is_behind).then(|| {
-            format!("the vote of {node} counts again, and it has only {stored} of {last} entries")
-        })
+        if raft.incarnation() == address.incarnation && is_behind {
+            return Some(format!(
+                "the vote of {node} counts again, and it has only {stored} of {last} entries"
+            ));
+        }
+        None
     }
 
     fn on_sent(&mut self, world: &World, node: NodeId, message: MessageId) {

@@ -174,36 +174,7 @@ impl CheckedRun {
     /// Takes one step, or tests whether the cluster is idle. Returns the verdict once there is one.
     fn step(&mut self) -> Option<Verdict> {
         if self.are_faults_over() && self.is_idle_test_due() {
-            let unnoticed = self
-                .histories
-                .as_ref()
-                .and_then(|histories| histories.unnoticed(self.world()));
-            let mut why = reasons_not_idle(self.world());
-            if self.applications.is_some() {
-                why.extend(departures::left_subscriptions(self.world()));
-            }
-            if self.lasting.is_some() {
-                why.extend(folders::half_stored_snapshots(self.world()));
-            }
-
-            let survivable = self.mode.is_none_or(RunMode::is_survivable);
-            let end = self.world().current_scenario().end;
-            let over = self.idle_test_at >= end || self.run.next_time().is_none();
-            let demanded = (survivable && self.must_become_idle()) || unnoticed.is_some();
-            why.extend(unnoticed);
-            if why.is_empty() || (over && !demanded) {
-                return Some(Verdict::Passed);
-            }
-            if over {
-                let at = self.world().now();
-                return Some(Verdict::Failed(Failure::NotIdle { at, why }));
-            }
-
-            // At a fixed interval, every test could meet the keep-alive of a client, and never find
-            // the cluster idle. So the interval is random.
-            let wait = Rng::new(self.idle_test_at.0).between(1, 2 * IDLE_TEST_INTERVAL.0);
-            self.idle_test_at = self.idle_test_at + Duration(wait);
-            return None;
+            return self.test_idleness();
         }
 
         let step = self.run.step()?;
@@ -222,6 +193,40 @@ impl CheckedRun {
                 steps: step.number,
             }));
         }
+        None
+    }
+
+    /// Ends the run if the cluster is idle or its time is up. Otherwise schedules the next test.
+    fn test_idleness(&mut self) -> Option<Verdict> {
+        let unnoticed = self
+            .histories
+            .as_ref()
+            .and_then(|histories| histories.unnoticed(self.world()));
+        let mut why = reasons_not_idle(self.world());
+        if self.applications.is_some() {
+            why.extend(departures::left_subscriptions(self.world()));
+        }
+        if self.lasting.is_some() {
+            why.extend(folders::half_stored_snapshots(self.world()));
+        }
+
+        let survivable = self.mode.is_none_or(RunMode::is_survivable);
+        let end = self.world().current_scenario().end;
+        let over = self.idle_test_at >= end || self.run.next_time().is_none();
+        let demanded = (survivable && self.must_become_idle()) || unnoticed.is_some();
+        why.extend(unnoticed);
+        if why.is_empty() || (over && !demanded) {
+            return Some(Verdict::Passed);
+        }
+        if over {
+            let at = self.world().now();
+            return Some(Verdict::Failed(Failure::NotIdle { at, why }));
+        }
+
+        // At a fixed interval, every test could meet the keep-alive of a client, and never find
+        // the cluster idle. So the interval is random.
+        let wait = Rng::new(self.idle_test_at.0).between(1, 2 * IDLE_TEST_INTERVAL.0);
+        self.idle_test_at = self.idle_test_at + Duration(wait);
         None
     }
 
@@ -281,13 +286,13 @@ impl CheckedRun {
         let mut violations = self.checker.failed().iter();
         match violations.find(|seen| !verdict::is_allowed(self.mode, seen.check)) {
             Some(violation) => Some(Failure::CheckFailed(violation.clone())),
-            None => self.wrong(step).map(wrong),
+            None => self.slow_checks(step).map(wrong),
         }
     }
 
     /// Runs the checks that are too slow for the page. Returns the name of the first that fails,
     /// and what it saw.
-    fn wrong(&mut self, step: &Step) -> Option<(&'static str, String)> {
+    fn slow_checks(&mut self, step: &Step) -> Option<(&'static str, String)> {
         let world = self.run.world();
         let checker = &self.checker;
         if let Some(applications) = &mut self.applications
@@ -306,7 +311,13 @@ impl CheckedRun {
         let is_survivable = self.mode.is_none_or(RunMode::is_survivable);
         let clocks_keep_bound = self.mode != Some(RunMode::ClocksBeyond);
         let is_calm = self.mode == Some(RunMode::Calm);
-        let calm = is_calm.then(|| verdict::disturbance(world, step)).flatten();
+        let mut calm = None;
+        let mut folder = None;
+        if is_calm {
+            calm = verdict::disturbance(world, step);
+            folder = folders::observe(world, step, folders::ENTRY_BYTES, |_| true);
+        }
+
         self.clocks.observe(step);
         let clocks = &self.clocks;
         let leases = self.leases.observe(world, step, clocks);
@@ -319,19 +330,14 @@ impl CheckedRun {
             ("Departures", self.departures.observe(world, step)),
             ("Restart", self.disks.observe(world, step, checker)),
             ("Snapshots", self.snapshots.observe(world, step, checker)),
-            ("Promises", promises.filter(|_| is_survivable)),
-            ("Messages", messages.filter(|_| clocks_keep_bound)),
-            ("Leases", leases.filter(|_| clocks_keep_bound)),
+            ("Promises", if is_survivable { promises } else { None }),
+            ("Messages", if clocks_keep_bound { messages } else { None }),
+            ("Leases", if clocks_keep_bound { leases } else { None }),
             ("Log time", self.log_times.observe(world, step)),
             ("Late", self.late.observe(world, step, clocks)),
-            ("Reads", reads.filter(|_| is_survivable)),
+            ("Reads", if is_survivable { reads } else { None }),
             ("Calm", calm),
-            (
-                "Folder",
-                is_calm
-                    .then(|| folders::observe(world, step, folders::ENTRY_BYTES, |_| true))
-                    .flatten(),
-            ),
+            ("Folder", folder),
             ("Expiry", self.expiry.observe(world, step)),
             ("Returns", self.returns.observe(world, step)),
         ];

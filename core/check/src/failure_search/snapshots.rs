@@ -52,8 +52,8 @@ impl Snapshots {
                 Event::SnapshotAbandoned { covers } => drop(self.sources.remove(&(node, *covers))),
                 Event::SnapshotTaken { covers, .. } => {
                     let replica = world.node(node).replica()?;
-                    // Skip runs with injected bugs below level 3. Their seeds are there to test other
-                    // checks, so this one must not fail first.
+                    // Skip runs with injected bugs below level 3. Their seeds are there to test
+                    // other checks, so this one must not fail first.
                     if replica.level() >= Level::THREE || !world.current_scenario().mutants.any() {
                         let source = Source::of(replica, covers.index)?;
                         self.sources.insert((node, *covers), source);
@@ -63,8 +63,10 @@ impl Snapshots {
                     let source = self.sources.remove(&(node, *covers))?;
                     self.sources
                         .retain(|(of, other), _| *of != node || other.index > covers.index);
-                    let wrong = source.differs_from_file(world.node(node), *covers);
-                    let wrong = wrong.filter(|_| !checker.is_disk_damaged(node))?;
+                    let wrong = source.differs_from_file(world.node(node), *covers)?;
+                    if checker.is_disk_damaged(node) {
+                        return None;
+                    }
                     return Some(format!("the snapshot of {node} at {covers} {wrong}"));
                 }
                 _ => {}

@@ -114,7 +114,11 @@ pub(super) fn disturbance(world: &World, step: &Step) -> Option<String> {
         _ => None,
     });
     let elections = world.elections();
-    let seen = failed.or((elections > 1).then(|| format!("{elections} leaders were elected")))?;
+    let seen = match failed {
+        Some(seen) => seen,
+        None if elections > 1 => format!("{elections} leaders were elected"),
+        None => return None,
+    };
     Some(format!("{seen}, and nothing has failed"))
 }
 
@@ -122,9 +126,11 @@ pub(super) fn disturbance(world: &World, step: &Step) -> Option<String> {
 /// server has not finished. Empty if it is idle.
 #[must_use]
 pub fn reasons_not_idle(world: &World) -> Vec<String> {
-    let unmet = expectations(world).into_iter().filter(|one| !one.met);
+    let unmet = expectations(world)
+        .into_iter()
+        .filter(|expectation| !expectation.met);
     let mut why: Vec<String> = unmet
-        .map(|one| format!("expected {}, found {}", one.what, one.found))
+        .map(|expectation| format!("expected {}, found {}", expectation.what, expectation.found))
         .collect();
     why.extend(
         world
@@ -203,7 +209,7 @@ fn unfinished(world: &World, node: &Node) -> Vec<String> {
     let lasting = lasting.filter(|alert| !is_justified(world, alert));
     why.extend(lasting.map(|alert| format!("the alert {} lasts", alert.key().kind.name())));
     why.into_iter()
-        .map(|one| format!("{}: {one}", node.id()))
+        .map(|reason| format!("{}: {reason}", node.id()))
         .collect()
 }
 

@@ -30,7 +30,8 @@ impl Checker {
     /// highest index that was acknowledged before the operation began.
     pub(super) fn on_answered(
         &mut self,
-        (client, known): (ClientId, Index),
+        client: ClientId,
+        known: Index,
         Answered {
             operation, result, ..
         }: &Answered,
@@ -46,9 +47,10 @@ impl Checker {
             _ => None,
         };
         let path = replied.and_then(|_| operation.read()).map(|(_, path)| path);
-        if let Some(index) =
-            read_at(result).or(replied.filter(|_| path.is_some_and(|path| path != ReadPath::Stale)))
-        {
+        let is_fresh_read = path.is_some_and(|path| path != ReadPath::Stale);
+        let redis_read_at = if is_fresh_read { replied } else { None };
+
+        if let Some(index) = read_at(result).or(redis_read_at) {
             if known > Index::ZERO {
                 self.count(Check::FreshReads);
             }

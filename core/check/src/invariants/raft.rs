@@ -39,8 +39,8 @@ impl Checker {
                     }
                 };
                 if let Some(replica) = world.node(node).replica().filter(has_counted) {
-                    let voter = (node, replica.raft().incarnation());
-                    self.on_vote(voter, replica.raft().term(), node, failures);
+                    let raft = replica.raft();
+                    self.on_vote(node, raft.incarnation(), raft.term(), node, failures);
                 }
             }
             flotilla_raft::internal::Event::EntriesAppended { first, last, .. } => {
@@ -94,7 +94,8 @@ impl Checker {
     pub(super) fn on_sent(
         &mut self,
         world: &World,
-        (from, to): (NodeId, NodeId),
+        from: NodeId,
+        to: NodeId,
         message: MessageId,
         failures: &mut Failures,
     ) {
@@ -105,10 +106,9 @@ impl Checker {
         if let Message::VoteResponse(response) = &envelope.message
             && response.granted
         {
-            let voter = (from, envelope.from_incarnation);
-            self.on_vote(voter, response.term, to, failures);
+            self.on_vote(from, envelope.from_incarnation, response.term, to, failures);
         }
-        self.stored.on_sent(world, (from, to), &envelope.message);
+        self.stored.on_sent(world, from, to, &envelope.message);
     }
 
     /// Records an acknowledgement whose step the recording lacks. In a live recording, a paused
@@ -125,7 +125,8 @@ impl Checker {
 
     fn on_vote(
         &mut self,
-        (voter, incarnation): (NodeId, Incarnation),
+        voter: NodeId,
+        incarnation: Incarnation,
         term: Term,
         candidate: NodeId,
         failures: &mut Failures,
@@ -325,15 +326,7 @@ impl Checker {
     /// Checks a lease after each event of its leader, and all leases after an election.
     pub(super) fn compare_leases(&mut self, world: &World, step: &Step, failures: &mut Failures) {
         let newest = self.leaders.last().map(|(term, node)| (Term(term), *node));
-        let is_concerned = |node: &NodeId| {
-            step.events.iter().any(|event| match &event.kind {
-                SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
-                    flotilla_raft::internal::Event::BecameLeader { .. },
-                )) => true,
-                SimEventKind::Replica(_) => event.place == Place::Node(*node),
-                _ => false,
-            })
-        };
+        let is_concerned = |node: &NodeId| may_affect_lease(step, *node);
         for node in world.nodes().iter().map(Node::id).filter(is_concerned) {
             let result = self.leases.compare(world, node, newest);
             if result.is_some() {
@@ -348,4 +341,15 @@ impl Checker {
 fn is_leader(world: &World, node: NodeId) -> bool {
     let replica = world.node(node).replica();
     replica.is_some_and(|replica| matches!(replica.raft().role(), Role::Leader(_)))
+}
+
+/// Tells whether `node` has acted in this step, or any server has become the leader.
+fn may_affect_lease(step: &Step, node: NodeId) -> bool {
+    step.events.iter().any(|event| match &event.kind {
+        SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
+            flotilla_raft::internal::Event::BecameLeader { .. },
+        )) => true,
+        SimEventKind::Replica(_) => event.place == Place::Node(node),
+        _ => false,
+    })
 }

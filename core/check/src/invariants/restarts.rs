@@ -31,7 +31,9 @@ impl Checker {
         self.leases.on_noticed(node);
 
         let stored = self.stored.on_started(world, node);
-        if let Some(result) = stored.filter(|_| !self.damaged.contains(&node)) {
+        if let Some(result) = stored
+            && !self.damaged.contains(&node)
+        {
             self.count(Check::AcknowledgedSurvives);
             let failure = |seen| (Check::AcknowledgedSurvives, vec![node], seen);
             failures.extend(result.err().map(failure));

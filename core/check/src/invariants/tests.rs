@@ -47,7 +47,10 @@ fn applied_world(text: &str) -> World {
 fn world_with_an_unreplicated_entry() -> (World, NodeId) {
     let world = world_when(ONE_WRITE, |world, step| {
         let end = |node: &NodeId| log_end(world, *node).index;
-        let leader = world.leader().filter(|_| step.time > Instant(1_000_000));
+        if step.time <= Instant(1_000_000) {
+            return false;
+        }
+        let leader = world.leader();
         let others = |leader| followers(world, leader).into_iter();
         leader.is_some_and(|leader| others(leader).all(|other| end(&other) < end(&leader)))
     });
@@ -180,7 +183,7 @@ fn a_vote(world: &World, step: &Step) -> Option<(NodeId, MessageId, NodeId)> {
     };
     step.events
         .iter()
-        .find_map(|one| match (one.place, &one.kind) {
+        .find_map(|event| match (event.place, &event.kind) {
             (
                 Place::Node(voter),
                 SimEventKind::Sent {

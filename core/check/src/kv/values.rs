@@ -88,10 +88,13 @@ pub(super) struct Values<'a> {
 impl<'a> Values<'a> {
     /// The steps of all calls, as if only some of them had an answer.
     pub(super) fn new(calls: &[&'a Call], is_answered: &[bool]) -> (Values<'a>, Vec<Step>) {
-        let answers = calls.iter().zip(is_answered).map(|(call, is_answered)| {
-            let ended = call.ended.as_ref().filter(|_| *is_answered);
-            (*call, ended.map(|(_, answer)| answer))
-        });
+        let answers = calls
+            .iter()
+            .zip(is_answered)
+            .map(|(call, is_answered)| match &call.ended {
+                Some((_, answer)) if *is_answered => (*call, Some(answer)),
+                _ => (*call, None),
+            });
         let mut values = Values {
             // Placeholders for `ABSENT` and `UNSEEN`.
             texts: vec![Cow::default(); 2],

@@ -212,9 +212,12 @@ impl<'a> Response<'a> {
             OperationResult::Found { value, .. } => {
                 Response::Values(vec![value.as_ref().map(plain)])
             }
-            OperationResult::FoundMany { values, .. } => {
-                Response::Values(values.iter().map(|one| one.as_ref().map(plain)).collect())
-            }
+            OperationResult::FoundMany { values, .. } => Response::Values(
+                values
+                    .iter()
+                    .map(|value| value.as_ref().map(plain))
+                    .collect(),
+            ),
             OperationResult::Listed { keys, more, .. } => {
                 Response::Page(keys.iter().map(|key| &key[..]).collect(), *more)
             }
@@ -326,15 +329,15 @@ impl<'a> Footprint<'a> {
     /// The keys whose present state influences its answer or effect.
     pub(super) fn observed(operation: &'a Operation) -> Footprint<'a> {
         let mut footprint = Footprint::default();
-        footprint.add(operation, &|one| !matches!(one, Operation::Put { .. }));
+        footprint.add(operation, &|part| !matches!(part, Operation::Put { .. }));
         footprint
     }
 
     fn add(&mut self, operation: &'a Operation, counts: &dyn Fn(&Operation) -> bool) {
         match operation {
             Operation::Batch { operations } => {
-                for one in operations {
-                    self.add(one, counts);
+                for part in operations {
+                    self.add(part, counts);
                 }
             }
             one if !counts(one) => {}

@@ -24,13 +24,17 @@ const PARTS: usize = 1_500;
 /// Finds the fewest answers that contradict the answer to `call`. The answers before it must have a
 /// linearization. `writers` are the earlier calls that wrote the values in `orders`.
 pub(super) fn smallest(
-    (search, orders): (&Search<'_>, &[Linearization]),
+    search: &Search<'_>,
+    orders: &[Linearization],
     call: &Call,
     writers: &Calls,
 ) -> Contradiction {
     let answered = search.answered();
-    let earlier = answered.iter().map(|one| one.number());
-    let others: Vec<u64> = earlier.filter(|one| *one != call.number()).rev().collect();
+    let earlier = answered.iter().map(|call| call.number());
+    let others: Vec<u64> = earlier
+        .filter(|number| *number != call.number())
+        .rev()
+        .collect();
     let contradicts = |kept: &[u64]| {
         let mut kept: SmallSet<u64> = kept.iter().copied().collect();
         kept.insert(call.number());
@@ -45,14 +49,18 @@ pub(super) fn smallest(
     // Try the call alone, then with one other answer, and then with two.
     let small = [Vec::new()]
         .into_iter()
-        .chain(others.iter().map(|one| vec![*one]))
+        .chain(others.iter().map(|number| vec![*number]))
         .chain(pairs(&others))
         .take(PARTS)
         .find(|kept| contradicts(kept));
     let kept = small.unwrap_or_else(|| {
         let mut kept = others.clone();
-        for one in &others {
-            let fewer: Vec<u64> = kept.iter().copied().filter(|other| other != one).collect();
+        for number in &others {
+            let fewer: Vec<u64> = kept
+                .iter()
+                .copied()
+                .filter(|other| other != number)
+                .collect();
             if contradicts(&fewer) {
                 kept = fewer;
             }
@@ -60,7 +68,7 @@ pub(super) fn smallest(
         kept
     });
 
-    let why = why((search, orders), call, &kept);
+    let why = why(search, orders, call, &kept);
     let mut calls: Vec<Arc<Call>> = kept
         .iter()
         .chain([&call.number()])
@@ -92,12 +100,12 @@ pub(super) fn smallest(
 const MAX_KEYS: usize = 3;
 
 /// Explains why the call contradicts the answers in `kept`.
-fn why((search, orders): (&Search<'_>, &[Linearization]), call: &Call, kept: &[u64]) -> String {
+fn why(search: &Search<'_>, orders: &[Linearization], call: &Call, kept: &[u64]) -> String {
     let client = call.client;
     let response = call
         .response()
         .map_or(String::new(), |response| response.to_string());
-    match possible((search, orders), call, kept) {
+    match possible(search, orders, call, kept) {
         Some(contents)
             if !contents.is_empty()
                 && !contents.iter().any(|(_, contents)| fits(call, contents)) =>
@@ -139,7 +147,8 @@ fn fits(call: &Call, contents: &SmallSet<String>) -> bool {
 /// The possible contents of the call's keys immediately before it; `None` if there are too many
 /// orders or a key is unknown.
 fn possible(
-    (search, orders): (&Search<'_>, &[Linearization]),
+    search: &Search<'_>,
+    orders: &[Linearization],
     call: &Call,
     kept: &[u64],
 ) -> Option<Vec<(String, SmallSet<String>)>> {

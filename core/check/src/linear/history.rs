@@ -14,7 +14,7 @@ use command_keys::CommandKeys;
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, Operation, ReadPath};
 use flotilla_types::{Instant, Map, NumberMap, SmallMap, SmallSet};
-use given_up::{Known, Writes};
+use given_up::{WriteFate, Writes};
 use std::sync::Arc;
 
 /// The maximum number of search steps for one answer.
@@ -154,8 +154,8 @@ impl History {
                 .iter()
                 .filter(|(key, _)| key.starts_with(*prefix));
             ids.extend(keys.map(|(_, id)| *id));
-            let nested = |one: &str| one.starts_with(*prefix) || prefix.starts_with(one);
-            let prefixes = self.of_prefix.iter().filter(|(one, _)| nested(one));
+            let nested = |known: &str| known.starts_with(*prefix) || prefix.starts_with(known);
+            let prefixes = self.of_prefix.iter().filter(|(known, _)| nested(known));
             ids.extend(prefixes.map(|(_, id)| *id));
         }
         if footprint.keys.is_empty() && footprint.prefixes.is_empty() {
@@ -233,7 +233,7 @@ impl History {
         let known = self
             .writes
             .as_mut()
-            .map_or(Known::Nothing, |writes| writes.end(&call, is_given_up));
+            .map_or(WriteFate::Unknown, |writes| writes.end(&call, is_given_up));
 
         let Some(id) = self.checking_group(&answered.operation) else {
             self.record.end(number, answer, OperationStatus::MaybeStale);
@@ -251,23 +251,23 @@ impl History {
                 led_since: sent.led_since,
             },
             AnswerKind::OutcomeUnknown => match known {
-                Known::Nothing => Outcome::Unknown,
-                Known::NotApplied => {
+                WriteFate::Unknown => Outcome::Unknown,
+                WriteFate::NotApplied => {
                     self.record
                         .end(number, answer, OperationStatus::OutcomeUnknown);
                     group.remove_call(number);
-                    return self.finish_answer((id, number), Ok(None), environment);
+                    return self.finish_answer(id, number, Ok(None), environment);
                 }
-                Known::Answer(result) => {
+                WriteFate::Answer(result) => {
                     self.record
                         .end(number, answer, OperationStatus::OutcomeUnknown);
-                    return self.add_unheard_answer((time, environment), (id, &call), result);
+                    return self.add_unheard_answer(time, environment, id, &call, result);
                 }
             },
             AnswerKind::NotApplied => {
                 self.record.end(number, answer, OperationStatus::NotApplied);
                 group.remove_call(number);
-                return self.finish_answer((id, number), Ok(None), environment);
+                return self.finish_answer(id, number, Ok(None), environment);
             }
         };
 
@@ -281,7 +281,7 @@ impl History {
         self.record.end(number, answer, status);
         call.outcome = outcome;
         let seen = group.add_outcome(Arc::new(call), environment);
-        self.finish_answer((id, number), seen, environment)
+        self.finish_answer(id, number, seen, environment)
     }
 
     /// The group that checks an operation; `None` if it is not checked.
@@ -297,7 +297,8 @@ impl History {
     /// Updates the record after a search, and folds calls if it succeeded.
     fn finish_answer(
         &mut self,
-        (id, number): (u64, u64),
+        id: u64,
+        number: u64,
         seen: Result<Option<Contradiction>, BudgetSpent>,
         environment: Environment,
     ) -> Option<Contradiction> {
@@ -456,7 +457,7 @@ impl Group {
                 SearchResult::Undecided => return Err(BudgetSpent),
                 SearchResult::NoOrder => {
                     let smallest =
-                        contradiction::smallest((&search, &self.orders), &call, &self.writers);
+                        contradiction::smallest(&search, &self.orders, &call, &self.writers);
                     return Ok(Some(smallest));
                 }
             };
@@ -494,8 +495,7 @@ impl Group {
                 after.extend(search.extensions(order, &call, &mut budget)?);
             }
             if after.is_empty() {
-                let smallest =
-                    contradiction::smallest((&search, &self.orders), &call, &self.writers);
+                let smallest = contradiction::smallest(&search, &self.orders, &call, &self.writers);
                 return Ok(Some(smallest));
             }
             self.orders = self.without_redundant(after);

@@ -17,13 +17,13 @@ mod conditions;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct State {
     /// Keys about which something is known.
-    keys: Map<Arc<str>, Arc<Known>>,
+    keys: Map<Arc<str>, Arc<KeyState>>,
     /// Whether all other keys are unknown. If not, they are absent.
     others_unknown: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Known {
+struct KeyState {
     /// `None` if the key is absent.
     content: Option<Content>,
     /// The call that wrote it; `None` if that is unknown.
@@ -118,7 +118,7 @@ impl State {
     fn with_prefix<'s>(
         &'s self,
         prefix: &'s str,
-    ) -> impl Iterator<Item = (&'s Arc<str>, &'s Arc<Known>)> {
+    ) -> impl Iterator<Item = (&'s Arc<str>, &'s Arc<KeyState>)> {
         let onward = self.keys.range(Arc::from(prefix)..);
         onward.take_while(move |(key, _)| key.starts_with(prefix))
     }
@@ -126,7 +126,7 @@ impl State {
     /// Whether both states have the same contents of these keys, written by the same calls.
     pub(super) fn agrees_on(&self, other: &State, touched: &Footprint<'_>) -> bool {
         fn compared<'s>(
-            (key, known): (&'s Arc<str>, &'s Arc<Known>),
+            (key, known): (&'s Arc<str>, &'s Arc<KeyState>),
         ) -> (&'s str, &'s Option<Content>, Option<u64>) {
             (key, &known.content, known.writer)
         }
@@ -176,7 +176,7 @@ impl State {
         let newest = known.map_or(0, |known| known.newest);
         self.set(
             key,
-            Known {
+            KeyState {
                 content,
                 writer,
                 newest,
@@ -192,8 +192,9 @@ impl State {
         let is_new = known
             .and_then(|known| known.content.as_ref()?.version)
             .is_none();
-        let (true, Some(writer)) = (is_new, writer) else {
-            return Some(self.clone());
+        let writer = match writer {
+            Some(writer) if is_new => writer,
+            _ => return Some(self.clone()),
         };
 
         let mut state = self.clone();
@@ -219,7 +220,7 @@ impl State {
         let newest = self.keys.get(key).map_or(0, |known| known.newest);
         self.set(
             key,
-            Known {
+            KeyState {
                 content,
                 writer,
                 newest,
@@ -227,7 +228,7 @@ impl State {
         )
     }
 
-    fn set(&self, key: &str, known: Known) -> State {
+    fn set(&self, key: &str, known: KeyState) -> State {
         let mut state = self.clone();
         match self.keys.get_key_value(key) {
             Some((_, former)) if **former == known => None,
@@ -299,7 +300,7 @@ impl State {
                 ttl,
             } => {
                 let written = context.written(value, *ttl, response);
-                self.swap(context, (key, *expected, written), response)
+                self.swap(context, key, *expected, written, response)
             }
             Operation::Delete { key } => {
                 let is_told = |existed: bool| match response {
@@ -314,7 +315,7 @@ impl State {
                     .collect()
             }
             Operation::Touch { key, ttl } => {
-                self.touch(context, (key, context.expiry(*ttl)), response)
+                self.touch(context, key, context.expiry(*ttl), response)
             }
             Operation::ExpireAt { key, .. } => {
                 // At level 1, a time in the past deletes the key.
@@ -322,11 +323,7 @@ impl State {
                     Response::Deleted(existed) => Some(Response::Touched(*existed)),
                     _ => None,
                 });
-                self.touch(
-                    context,
-                    (key, Expiry::Unknown),
-                    deleted.as_ref().or(response),
-                )
+                self.touch(context, key, Expiry::Unknown, deleted.as_ref().or(response))
             }
             Operation::PutWhen {
                 key,
@@ -339,9 +336,9 @@ impl State {
                 if at_time.is_some() {
                     written.expiry = Expiry::Unknown;
                 }
-                self.put_when(context, (key, *exists, written), response)
+                self.put_when(context, key, *exists, written, response)
             }
-            Operation::Expect { key, version } => self.expect(context, (key, *version), response),
+            Operation::Expect { key, version } => self.expect(context, key, *version, response),
             Operation::Describe { of } => match response {
                 None => vec![self.clone()],
                 Some(Response::Described(all)) => Vec::from_iter(self.describe(context, of, all)),
@@ -355,8 +352,8 @@ impl State {
             | Operation::Watch { .. }
             | Operation::Unchanged { .. }
             | Operation::RaiseLevel {} => vec![self.clone()],
-            Operation::Increment { key, add } => self.add(context, (key, *add), response),
-            Operation::Append { key, value } => self.append(context, (key, value), response),
+            Operation::Increment { key, add } => self.add(context, key, *add, response),
+            Operation::Append { key, value } => self.append(context, key, value, response),
             Operation::Get { key, .. } => match response {
                 None => vec![self.clone()],
                 Some(Response::Values(values)) => self.read(context, &[key.as_str()], values),
@@ -373,7 +370,7 @@ impl State {
             Operation::List { prefix, after, .. } => match response {
                 None => vec![self.clone()],
                 Some(Response::Page(keys, more)) => {
-                    self.list(context, (prefix, after.as_deref()), (keys, *more))
+                    self.list(context, prefix, after.as_deref(), keys, *more)
                 }
                 Some(_) => Vec::new(),
             },
@@ -384,7 +381,9 @@ impl State {
     fn swap(
         &self,
         context: &Context<'_>,
-        (key, expected, written): (&str, Option<u64>, Content),
+        key: &str,
+        expected: Option<u64>,
+        written: Content,
         response: Option<&Response<'_>>,
     ) -> Vec<State> {
         let mut states = Vec::new();
@@ -423,7 +422,8 @@ impl State {
     fn touch(
         &self,
         context: &Context<'_>,
-        (key, expiry): (&str, Expiry),
+        key: &str,
+        expiry: Expiry,
         response: Option<&Response<'_>>,
     ) -> Vec<State> {
         let after = |content: Possible| match (response, content) {
@@ -444,7 +444,8 @@ impl State {
     fn add(
         &self,
         context: &Context<'_>,
-        (key, by): (&str, i64),
+        key: &str,
+        by: i64,
         response: Option<&Response<'_>>,
     ) -> Vec<State> {
         let mut states = Vec::new();
@@ -493,7 +494,8 @@ impl State {
     fn append(
         &self,
         context: &Context<'_>,
-        (key, value): (&str, &str),
+        key: &str,
+        value: &str,
         response: Option<&Response<'_>>,
     ) -> Vec<State> {
         let after = |content: Possible| {
@@ -535,27 +537,34 @@ impl State {
         if keys.len() != values.len() {
             return Vec::new();
         }
-        let found = |state: &State, key: &str, response: Option<Value<'_>>| {
-            let mut possible = state.possible(key, context).into_iter();
-            possible.find_map(|content| match (content, response) {
-                (Possible::Absent, None) => Some(state.learn(key, None)),
-                (Possible::Present(content), Some(response)) => {
-                    let content = content.known_as(response)?;
-                    let state = match response.version {
-                        Some(version) => state.with_version(key, version)?,
-                        None => state.clone(),
-                    };
-                    Some(state.learn(key, Some(content)))
-                }
-                _ => None,
-            })
-        };
 
         let mut asked = keys.iter().zip(values);
         let state = asked.try_fold(self.clone(), |state, (key, response)| {
-            found(&state, key, *response)
+            state.read_key(context, key, *response)
         });
         state.into_iter().collect()
+    }
+
+    /// Returns the state after a read of one key, or `None` if it can't get this response.
+    fn read_key(
+        &self,
+        context: &Context<'_>,
+        key: &str,
+        response: Option<Value<'_>>,
+    ) -> Option<State> {
+        let mut possible = self.possible(key, context).into_iter();
+        possible.find_map(|content| match (content, response) {
+            (Possible::Absent, None) => Some(self.learn(key, None)),
+            (Possible::Present(content), Some(response)) => {
+                let content = content.known_as(response)?;
+                let state = match response.version {
+                    Some(version) => self.with_version(key, version)?,
+                    None => self.clone(),
+                };
+                Some(state.learn(key, Some(content)))
+            }
+            _ => None,
+        })
     }
 
     /// Returns the states that agree with a page of a listing. A page reveals every key from its
@@ -563,8 +572,10 @@ impl State {
     fn list(
         &self,
         context: &Context<'_>,
-        (prefix, after): (&str, Option<&str>),
-        (response, more): (&[&[u8]], bool),
+        prefix: &str,
+        after: Option<&str>,
+        response: &[&[u8]],
+        more: bool,
     ) -> Vec<State> {
         let is_meant = |key: &[u8]| {
             let follows = after.is_none_or(|after| key > after.as_bytes());
@@ -606,21 +617,22 @@ impl State {
         operations: &[Operation],
         response: Option<&Response<'_>>,
     ) -> Vec<State> {
-        let each = |states: Vec<State>, operation: &Operation, response: Option<&Answer>| {
-            let response = response.map(Response::of_answer);
-            let after = |state: &State| state.execute(context, operation, response.as_ref());
-            states.iter().flat_map(after).collect::<Vec<State>>()
-        };
+        let execute_on_all =
+            |states: Vec<State>, operation: &Operation, response: Option<&Answer>| {
+                let response = response.map(Response::of_answer);
+                let after = |state: &State| state.execute(context, operation, response.as_ref());
+                states.iter().flat_map(after).collect::<Vec<State>>()
+            };
 
         let begin = vec![self.clone()];
         match response {
-            None => operations
-                .iter()
-                .fold(begin, |states, operation| each(states, operation, None)),
+            None => operations.iter().fold(begin, |states, operation| {
+                execute_on_all(states, operation, None)
+            }),
             Some(Response::Batch(answers)) if answers.len() == operations.len() => {
                 let all = operations.iter().zip(*answers);
                 all.fold(begin, |states, (operation, answer)| {
-                    each(states, operation, Some(answer))
+                    execute_on_all(states, operation, Some(answer))
                 })
             }
             Some(Response::BatchNotDone(at, answer)) => {
@@ -628,9 +640,9 @@ impl State {
                     return Vec::new();
                 };
                 let response = Response::of_answer(answer);
-                let before = operations[..*at]
-                    .iter()
-                    .fold(begin, |states, operation| each(states, operation, None));
+                let before = operations[..*at].iter().fold(begin, |states, operation| {
+                    execute_on_all(states, operation, None)
+                });
                 // The failed operation's answer must be possible after the operations before it.
                 // `Nothing` stands for a refusal that depends on no key, and so always fits.
                 let fits = matches!(response, Response::Nothing)
@@ -639,7 +651,7 @@ impl State {
                             .execute(context, operation, Some(&response))
                             .is_empty()
                     });
-                fits.then(|| self.clone()).into_iter().collect()
+                if fits { vec![self.clone()] } else { Vec::new() }
             }
             Some(_) => Vec::new(),
         }
@@ -660,7 +672,11 @@ impl Content {
             && response
                 .version
                 .is_none_or(|version| self.may_have(version));
-        fits.then(|| Content {
+        if !fits {
+            return None;
+        }
+
+        Some(Content {
             value: Some(response.value.clone()),
             version: response.version.or(self.version),
             expiry: self.expiry,

@@ -96,20 +96,23 @@ impl Record {
         answer: (EventTime, Arc<Answered>),
         status: OperationStatus,
     ) {
-        self.change(number, |one| {
-            (one.answer, one.status) = (Some(answer), status);
+        self.change(number, |recorded| {
+            (recorded.answer, recorded.status) = (Some(answer), status);
             if status == OperationStatus::NotApplied {
-                one.point = None;
+                recorded.point = None;
             }
         });
     }
 
     pub(super) fn set_sent_step(&mut self, number: u64, step: Option<u64>) {
-        self.change(number, |one| one.sent_step = step);
+        self.change(number, |recorded| recorded.sent_step = step);
     }
 
     pub(super) fn set_status(&mut self, number: u64, status: OperationStatus) {
-        self.change(number, |one| (one.status, one.point) = (status, None));
+        self.change(number, |recorded| {
+            recorded.status = status;
+            recorded.point = None;
+        });
     }
 
     /// Removes the point of a call that the new witness order does not contain.
@@ -117,16 +120,16 @@ impl Record {
         if self
             .calls
             .get(number)
-            .is_some_and(|one| one.point.is_some())
+            .is_some_and(|recorded| recorded.point.is_some())
         {
-            self.change(number, |one| one.point = None);
+            self.change(number, |recorded| recorded.point = None);
         }
     }
 
     /// Takes the linearization points from a witness order.
     pub(super) fn set_points(&mut self, order: &WitnessOrder) {
         for effect in order.iter() {
-            self.change(effect.call, |one| one.point = Some(effect.point));
+            self.change(effect.call, |recorded| recorded.point = Some(effect.point));
         }
     }
 }
@@ -251,7 +254,7 @@ mod tests {
         }
         record.set_points(order);
         let point = |point: LinearizationPoint| (point.before.number, point.place);
-        let all = record.iter().map(|one| one.point.map(point));
+        let all = record.iter().map(|recorded| recorded.point.map(point));
         all.collect()
     }
 
@@ -265,11 +268,11 @@ mod tests {
 
     #[test]
     fn a_union_sets_the_points_of_both_orders() {
-        let one = WitnessOrder::default().then(1, at(5)).then(2, at(6));
+        let recorded = WitnessOrder::default().then(1, at(5)).then(2, at(6));
         let other = WitnessOrder::default().then(4, at(7)).then(3, at(8));
         let places = [Some((5, 0)), Some((6, 0)), Some((8, 0)), Some((7, 0))];
-        assert_eq!(shown(&one.union(&other)), places);
-        assert_eq!(shown(&other.union(&one)), places);
+        assert_eq!(shown(&recorded.union(&other)), places);
+        assert_eq!(shown(&other.union(&recorded)), places);
     }
 
     /// Otherwise the search would repeat its work for each order that leads to a state.

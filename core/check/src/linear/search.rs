@@ -175,7 +175,7 @@ impl Search<'_> {
         }
         budget.spend()?;
         let concurrent = self.concurrent_with(order, call);
-        let orders = self.apply_next(order, (call, call), &concurrent);
+        let orders = self.apply_next(order, call, call, &concurrent);
         Ok(orders.map(|order| order.without_answered(call)).collect())
     }
 
@@ -202,19 +202,19 @@ impl Search<'_> {
             let left = others.iter().map(|other| &***other);
             let left = left.filter(|other| !order.done.contains(&other.number()));
             let mut all = iter::once(call).chain(left.clone());
-            if let Some(next) =
-                all.find_map(|one| self.apply_without_effect(&order, (one, call), &concurrent))
-            {
+            if let Some(next) = all.find_map(|candidate| {
+                self.apply_without_effect(&order, candidate, call, &concurrent)
+            }) {
                 waiting.extend(seen.insert(next.clone()).then_some(next));
                 continue;
             }
             found.extend(
-                self.apply_next(&order, (call, call), &concurrent)
+                self.apply_next(&order, call, call, &concurrent)
                     .map(|order| order.without_answered(call)),
             );
             for other in left {
                 budget.spend()?;
-                for next in self.apply_next(&order, (other, call), &concurrent) {
+                for next in self.apply_next(&order, other, call, &concurrent) {
                     if seen.insert(next.clone()) {
                         waiting.push(next);
                     }
@@ -232,7 +232,8 @@ impl Search<'_> {
     fn apply_without_effect(
         &self,
         order: &Linearization,
-        (call, until): (&Call, &Call),
+        call: &Call,
+        until: &Call,
         concurrent: &Concurrent<'_>,
     ) -> Option<Linearization> {
         let here = call
@@ -241,7 +242,7 @@ impl Search<'_> {
         if !here || call.ended().is_none() || call.writes() {
             return None;
         }
-        let mut orders = self.apply_next(order, (call, until), concurrent);
+        let mut orders = self.apply_next(order, call, until, concurrent);
         let next = orders.next()?;
         let other = orders.next();
         let touched = Footprint::of(&call.operation);
@@ -267,7 +268,7 @@ impl Search<'_> {
                     continue;
                 }
                 budget.spend()?;
-                for next in self.apply_next(&order, (other, call), &concurrent) {
+                for next in self.apply_next(&order, other, call, &concurrent) {
                     if seen.insert(next.clone()) {
                         waiting.push(next);
                     }
@@ -294,7 +295,8 @@ impl Search<'_> {
     fn apply_next<'w>(
         &self,
         order: &'w Linearization,
-        (call, until): (&Call, &Call),
+        call: &Call,
+        until: &Call,
         concurrent: &Concurrent<'_>,
     ) -> impl Iterator<Item = Linearization> + 'w {
         let context = Context {
@@ -304,9 +306,8 @@ impl Search<'_> {
         };
         let newest = match call.effect_index() {
             None => Some(order.newest),
-            Some(effect_index) => {
-                (!effect_index.is_late(order.newest)).then_some(effect_index.index())
-            }
+            Some(effect_index) if effect_index.is_late(order.newest) => None,
+            Some(effect_index) => Some(effect_index.index()),
         };
         // Don't pass over a call with a lower index, because it could not take effect afterwards.
         let newest = newest.filter(|newest| !concurrent.skips_earlier_index(order, call, *newest));

@@ -626,8 +626,7 @@ fn random_history(seed: u64, spoil: bool) -> RandomHistory {
 
     let mut calls = Vec::new();
     let mut version = 0;
-    for (effect, began, ended, operation) in events {
-        let _ = effect;
+    for (_, began, ended, operation) in events {
         version += 1;
         let result = apply(&mut keys, &operation, version);
         let ended = (!rng.chance(150_000)).then_some((ended, result));
@@ -718,7 +717,7 @@ fn apply(
             };
             let answers = operations
                 .iter()
-                .map(|one| answer(apply(keys, one, version)));
+                .map(|part| answer(apply(keys, part, version)));
             let answers = answers.collect();
             applied(Answer::Batch(answers))
         }
@@ -744,18 +743,19 @@ fn any_order_explains(random: &RandomHistory, versions: Versions) -> bool {
     }
 
     fn try_orders(
-        (random, order): (&RandomHistory, Versions),
+        random: &RandomHistory,
+        order: Versions,
         left: &[usize],
         keys: &BTreeMap<String, (String, u64)>,
         newest: &BTreeMap<String, u64>,
     ) -> bool {
-        let answered = |one: &usize| random.calls[*one].2.as_ref();
-        if left.iter().all(|one| answered(one).is_none()) {
+        let answered = |place: &usize| random.calls[*place].2.as_ref();
+        if left.iter().all(|place| answered(place).is_none()) {
             return true;
         }
-        left.iter().any(|one| {
-            let (operation, began, end) = &random.calls[*one];
-            let mut others = left.iter().filter(|other| *other != one);
+        left.iter().any(|place| {
+            let (operation, began, end) = &random.calls[*place];
+            let mut others = left.iter().filter(|other| *other != place);
             let is_later = others.any(|other| answered(other).is_some_and(|(at, _)| at < began));
             if is_later {
                 return false;
@@ -789,14 +789,18 @@ fn any_order_explains(random: &RandomHistory, versions: Versions) -> bool {
                 let mut keys = keys.clone();
                 let result = apply(&mut keys, operation, version);
                 let fits = end.as_ref().is_none_or(|(_, answer)| *answer == result);
-                let rest: Vec<usize> = left.iter().copied().filter(|other| other != one).collect();
-                fits && try_orders((random, order), &rest, &keys, &after)
+                let rest: Vec<usize> = left
+                    .iter()
+                    .copied()
+                    .filter(|other| other != place)
+                    .collect();
+                fits && try_orders(random, order, &rest, &keys, &after)
             })
         })
     }
 
     let all: Vec<usize> = (0..random.calls.len()).collect();
-    try_orders((random, versions), &all, &BTreeMap::new(), &BTreeMap::new())
+    try_orders(random, versions, &all, &BTreeMap::new(), &BTreeMap::new())
 }
 
 /// All contradictions, and the history.
@@ -852,7 +856,8 @@ fn the_checker_agrees_with_an_exhaustive_search() {
                 "seed {seed}: {random:#?}\n{seen:#?}"
             );
         }
-        let contradicts = |one: &Contradiction| one.calls.iter().any(|call| call.ended().is_some());
+        let contradicts =
+            |found: &Contradiction| found.calls.iter().any(|call| call.ended().is_some());
         assert!(seen.iter().all(contradicts), "seed {seed}: {seen:#?}");
         explained += u32::from(expected);
         contradicted += u32::from(!expected);
@@ -896,30 +901,33 @@ fn the_witness_order_explains_all_answers() {
         assert!(seen.is_empty(), "seed {seed}");
 
         let mut order: Vec<&Recorded> = history.record().iter().collect();
-        for one in &order {
-            let answer = one.answer.as_ref().map(|(ended, _)| *ended);
+        for recorded in &order {
+            let answer = recorded.answer.as_ref().map(|(ended, _)| *ended);
             if answer.is_some() {
                 assert_eq!(
-                    one.status,
+                    recorded.status,
                     OperationStatus::Explained,
-                    "seed {seed}: {one:?}"
+                    "seed {seed}: {recorded:?}"
                 );
             }
-            let Some(point) = one.point else {
-                assert!(answer.is_none(), "seed {seed}: no point for {one:?}");
+            let Some(point) = recorded.point else {
+                assert!(answer.is_none(), "seed {seed}: no point for {recorded:?}");
                 continue;
             };
-            assert!(one.call.began < point.before, "seed {seed}: {one:?}");
+            assert!(
+                recorded.call.began < point.before,
+                "seed {seed}: {recorded:?}"
+            );
             assert!(
                 answer.is_none_or(|ended| point.before <= ended),
-                "seed {seed}: {one:?}"
+                "seed {seed}: {recorded:?}"
             );
             lost += u32::from(answer.is_none());
             early += u32::from(answer.is_some_and(|ended| point.before < ended));
         }
 
-        order.retain(|one| one.point.is_some());
-        order.sort_by_key(|one| (one.point, one.call.began));
+        order.retain(|recorded| recorded.point.is_some());
+        order.sort_by_key(|recorded| (recorded.point, recorded.call.began));
         assert!(
             explains(&order, &BTreeMap::new()),
             "seed {seed}: {order:#?}"

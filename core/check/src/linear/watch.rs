@@ -39,7 +39,7 @@ impl Watch {
     #[must_use]
     pub fn led_since(&self, node: Option<NodeId>) -> Option<Instant> {
         let (leader, since) = self.leader?;
-        since.filter(|_| node == Some(leader))
+        if node == Some(leader) { since } else { None }
     }
 
     /// Tracks since when the leader knows log time, the cluster's clock for expiry. A leader knows
@@ -86,8 +86,9 @@ impl Watch {
             SimEventKind::Replica(Event::KeysRemoved { removed, .. })
                 if self.has_commands || has_maxmemory(world) =>
             {
-                self.environment.may_evict |=
-                    removed.iter().any(|one| one.why != RemovalReason::Expired);
+                self.environment.may_evict |= removed
+                    .iter()
+                    .any(|removal| removal.why != RemovalReason::Expired);
             }
             SimEventKind::ClockDrifts { ppm } => {
                 let faster = *ppm.max(&0);
@@ -137,8 +138,8 @@ impl Watch {
                 (key, before + value.len() as u64)
             }
             Operation::Batch { operations } => {
-                for one in operations {
-                    self.count(one);
+                for part in operations {
+                    self.count(part);
                 }
                 return;
             }
@@ -215,7 +216,7 @@ mod tests {
 
     /// Writes a key of ten bytes and a value of this length; returns whether keys may be evicted
     /// then.
-    fn write(watch: &mut Watch, world: &World, (key, value): (u64, usize)) -> bool {
+    fn write(watch: &mut Watch, world: &World, key: u64, value: usize) -> bool {
         let operation = Operation::Put {
             key: format!("{key:010}"),
             value: "v".repeat(value),
@@ -230,10 +231,10 @@ mod tests {
     fn keys_may_be_evicted_once_more_than_half_of_the_cache_was_written() {
         let world = world(1_024);
         let mut watch = Watch::default();
-        assert!(!write(&mut watch, &world, (1, 300)));
-        assert!(!write(&mut watch, &world, (2, 192)), "that is a half");
-        assert!(write(&mut watch, &world, (3, 0)), "that is more");
-        assert!(write(&mut watch, &world, (1, 0)), "and stays so");
+        assert!(!write(&mut watch, &world, 1, 300));
+        assert!(!write(&mut watch, &world, 2, 192), "that is a half");
+        assert!(write(&mut watch, &world, 3, 0), "that is more");
+        assert!(write(&mut watch, &world, 1, 0), "and stays so");
     }
 
     #[test]
@@ -241,9 +242,9 @@ mod tests {
         let world = world(1_024);
         let mut watch = Watch::default();
         for value in [200, 100, 400, 502, 1, 502] {
-            assert!(!write(&mut watch, &world, (1, value)), "{value}");
+            assert!(!write(&mut watch, &world, 1, value), "{value}");
         }
-        assert!(write(&mut watch, &world, (1, 503)));
+        assert!(write(&mut watch, &world, 1, 503));
     }
 
     /// Both a later reduction and the capacity before an increase count.
@@ -251,7 +252,7 @@ mod tests {
     fn the_lowest_capacity_counts() {
         let world = world(10_000);
         let mut watch = Watch::default();
-        assert!(!write(&mut watch, &world, (1, 1_000)));
+        assert!(!write(&mut watch, &world, 1, 1_000));
         let configure = |capacity| {
             SimEventKind::Replica(Event::Applied {
                 index: Index(9),

@@ -37,7 +37,8 @@ impl Wrong {
     /// Explains the wrong reply, and lists the commands involved that `record` still has.
     pub(super) fn explain(
         self,
-        (client, answered): (ClientId, &Arc<Answered>),
+        client: ClientId,
+        answered: &Arc<Answered>,
         record: &Record,
     ) -> Contradiction {
         let got = reply(answered).map_or(String::new(), |(_, answer)| reply_text(answer));
@@ -48,7 +49,7 @@ impl Wrong {
                 operation,
                 right,
             } => {
-                let writes = writes_before(record, (index, &operation), answered);
+                let writes = writes_before(record, index, &operation, answered);
                 let named = Vec::from_iter(writes.iter().map(|write| named(write)));
                 let after = if named.is_empty() {
                     String::new()
@@ -78,7 +79,7 @@ impl Wrong {
         let command = &answered.operation;
         let calls = others.into_iter().chain(own);
         Contradiction {
-            calls: calls.map(|one| Arc::clone(&one.call)).collect(),
+            calls: calls.map(|recorded| Arc::clone(&recorded.call)).collect(),
             why: format!("{client} gets {got} for \"{command}\". {but}."),
         }
     }
@@ -86,7 +87,7 @@ impl Wrong {
 
 fn recorded<'a>(record: &'a Record, answered: &Arc<Answered>) -> Option<&'a Recorded> {
     let mut newest_first = record.iter().rev();
-    newest_first.find(|one| answer(one).is_some_and(|known| Arc::ptr_eq(known, answered)))
+    newest_first.find(|recorded| answer(recorded).is_some_and(|known| Arc::ptr_eq(known, answered)))
 }
 
 fn answer(recorded: &Recorded) -> Option<&Arc<Answered>> {
@@ -101,13 +102,14 @@ fn named(recorded: &Recorded) -> String {
 /// The latest writes up to an entry that may have changed the keys of an operation, oldest first.
 fn writes_before<'a>(
     record: &'a Record,
-    (index, operation): (Index, &Operation),
+    index: Index,
+    operation: &Operation,
     except: &Arc<Answered>,
 ) -> Vec<&'a Recorded> {
     let wanted = keys(operation);
-    let entry_of = |one: &'a Recorded| {
-        let answered = answer(one)?;
-        let request = &*one.call.operation;
+    let entry_of = |recorded: &'a Recorded| {
+        let answered = answer(recorded)?;
+        let request = &*recorded.call.operation;
         let (entry, _) = reply(answered).filter(|(entry, _)| *entry <= index)?;
         let written = keys(&request.into());
         // FLUSHALL and scripts write keys that they don't name.
@@ -116,13 +118,17 @@ fn writes_before<'a>(
         } else {
             wanted.is_empty() || written.iter().any(|key| wanted.contains(key))
         };
-        (may_share && request.writes() && !Arc::ptr_eq(answered, except)).then_some((entry, one))
+        (may_share && request.writes() && !Arc::ptr_eq(answered, except))
+            .then_some((entry, recorded))
     };
 
     let mut writes = Vec::from_iter(record.iter().filter_map(entry_of));
     writes.sort_by_key(|(entry, _)| *entry);
     let earlier = writes.len().saturating_sub(MAX_WRITES);
-    writes.drain(earlier..).map(|(_, one)| one).collect()
+    writes
+        .drain(earlier..)
+        .map(|(_, recorded)| recorded)
+        .collect()
 }
 
 /// Returns the keys of an operation, with their databases.

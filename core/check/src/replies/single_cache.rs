@@ -77,7 +77,7 @@ impl SingleCache {
 
             let (index, state) = match next {
                 Some((index, cache, entry)) => {
-                    (index, State::after(cache, (index, &entry.payload), world))
+                    (index, State::after(cache, index, &entry.payload, world))
                 }
                 None => {
                     let cache = furthest.cache().clone();
@@ -95,7 +95,8 @@ impl SingleCache {
         &self,
         request: &Request,
         sent_after: Index,
-        (index, answer): (Index, &Answer),
+        index: Index,
+        answer: &Answer,
     ) -> Option<Result<(), Wrong>> {
         let state = self.states.get(&index)?;
         let operation = Operation::from(request);
@@ -151,7 +152,7 @@ impl SingleCache {
 }
 
 impl State {
-    fn after(mut cache: Cache, (index, payload): (Index, &Payload), world: &World) -> State {
+    fn after(mut cache: Cache, index: Index, payload: &Payload, world: &World) -> State {
         let mut answers = Vec::new();
         if let Payload::Command(bytes) = payload
             && let Ok(stamped) = StampedCommand::decode(bytes)

@@ -5,7 +5,7 @@
 //! that out by their settings.
 
 use super::super::discovery::is_sentinel_message;
-use super::history::{News, Topic};
+use super::history::{HistoryEvent, Topic};
 use super::{Applications, progress};
 use flotilla_cache::internal::RemovalReason;
 use flotilla_replica::internal::Event;
@@ -80,19 +80,22 @@ impl ScenarioApplications {
             if checks.dialogues.judge(event, false).is_some() {
                 continue;
             }
-            for news in checks.history.add(step.time, event) {
+            for history_event in checks.history.add(step.time, event) {
                 // Under WATCH, a stale read may be older than what WATCH has seen, so a correct
                 // transaction could write a wrong value. That ends the checks.
-                let watches_stale = matches!(news, News::Sent(op) if {
+                let watches_stale = matches!(history_event, HistoryEvent::Sent(op) if {
                     let op = &checks.history[op];
                     op.may_be_stale && matches!(op.topic, Topic::Accounts | Topic::Flags)
                 });
                 // An unexpected error also ends them without a violation, because a limit of the
                 // scenario may have caused it.
-                if watches_stale || progress::judge(&checks.history, &news, false).is_err() {
+                if watches_stale || progress::judge(&checks.history, &history_event, false).is_err()
+                {
                     return Ok(false);
                 }
-                checks.judge_data(&news).map_err(|(_, seen)| seen)?;
+                checks
+                    .judge_data(&history_event)
+                    .map_err(|(_, seen)| seen)?;
             }
         }
         Ok(true)

@@ -1,7 +1,7 @@
 //! Checks scripted dialogues: a connection that has announced its next replies, with
 //! `ECHO expect:…`, gets exactly those.
 
-use super::Judged;
+use super::CheckResult;
 use super::history::Reply;
 use flotilla_replica::ClientId;
 use flotilla_sim::{ClosedBy, ConnectionEvent, Traffic};
@@ -34,7 +34,7 @@ fn short(reply: &Reply) -> String {
 
 impl Dialogues {
     /// Checks an event, or returns `None` if it is not part of a dialogue.
-    pub(super) fn judge(&mut self, event: &ConnectionEvent, is_calm: bool) -> Option<Judged> {
+    pub(super) fn judge(&mut self, event: &ConnectionEvent, is_calm: bool) -> Option<CheckResult> {
         let key = (event.client, event.connection);
         match &event.traffic {
             Traffic::Sent(words) if words[0] == "ECHO" || self.open.contains_key(&key) => {
@@ -55,8 +55,10 @@ impl Dialogues {
             }
             Traffic::Closed(by) => {
                 let line = self.open.remove(&key)?.unanswered.pop_front()?;
-                (is_calm || *by == ClosedBy::Server)
-                    .then(|| Err(format!("\"{line}\" gets no reply")))
+                if !is_calm && *by != ClosedBy::Server {
+                    return None;
+                }
+                Some(Err(format!("\"{line}\" gets no reply")))
             }
             _ => None,
         }
@@ -64,11 +66,11 @@ impl Dialogues {
 }
 
 impl Dialogue {
-    fn judge(&mut self, reply: &Reply, is_calm: bool) -> Judged {
+    fn judge(&mut self, reply: &Reply, is_calm: bool) -> CheckResult {
         let line = self.unanswered.pop_front().unwrap_or_default();
         if let Some(all) = line.strip_prefix(ANNOUNCEMENT) {
-            (self.expected, self.answered) =
-                (all.split('|').map(String::from).collect(), Vec::new());
+            self.expected = all.split('|').map(String::from).collect();
+            self.answered = Vec::new();
             return Ok(());
         }
 

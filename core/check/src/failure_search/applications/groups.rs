@@ -3,7 +3,7 @@
 //! while a job is available.
 
 use super::history::{Call, History, Op, Outcome, Reply, Topic};
-use super::{Judged, SOON};
+use super::{CALM_DEADLINE, CheckResult};
 use flotilla_types::{Duration, Instant};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -53,7 +53,13 @@ impl Job {
         self.acknowledged.is_some() || self.acknowledgements.iter().any(is_unanswered)
     }
 
-    fn judge_delivery(&mut self, history: &History, op: &Op, call: &Call, is_calm: bool) -> Judged {
+    fn judge_delivery(
+        &mut self,
+        history: &History,
+        op: &Op,
+        call: &Call,
+        is_calm: bool,
+    ) -> CheckResult {
         let name = &self.name;
         let first = self.delivered.map(|first| &history[first]);
         if self
@@ -79,7 +85,7 @@ impl Job {
         Ok(())
     }
 
-    fn judge_acknowledgement(&mut self, history: &History, op: &Op, reply: &Reply) -> Judged {
+    fn judge_acknowledgement(&mut self, history: &History, op: &Op, reply: &Reply) -> CheckResult {
         let is_right = match reply {
             Reply::Number(1) => self.acknowledged.replace(op.id).is_none(),
             _ => self.may_be_acknowledged(history, op),
@@ -116,7 +122,7 @@ impl Groups {
         is_same.then_some(job).ok_or_else(wrong)
     }
 
-    pub(super) fn judge(&mut self, history: &History, op: &Op, is_calm: bool) -> Judged {
+    pub(super) fn judge(&mut self, history: &History, op: &Op, is_calm: bool) -> CheckResult {
         if !op.is_done() {
             return Ok(());
         }
@@ -147,7 +153,7 @@ impl Groups {
 
     /// Checks that every job is where it belongs, if `op` has listed the group's position, its
     /// pending entries and the stream at one moment.
-    fn judge_listing(&self, history: &History, op: &Op) -> Judged {
+    fn judge_listing(&self, history: &History, op: &Op) -> CheckResult {
         let listed = |name: &str| Some(ids(&op.calls_of(name).next()?.reply));
         let [Some(position), Some(pending), Some(stored)] =
             ["XINFO", "XPENDING", "XRANGE"].map(listed)
@@ -175,8 +181,8 @@ impl Groups {
     }
 
     /// Fails if a consumer stays blocked although a job is available.
-    pub(super) fn look(&self, history: &History, now: Instant) -> Judged {
-        let is_old = |at: Instant| at + SOON < now;
+    pub(super) fn look(&self, history: &History, now: Instant) -> CheckResult {
+        let is_old = |at: Instant| at + CALM_DEADLINE < now;
         let reads = history
             .of(Topic::Groups)
             .filter(|op| op.calls.iter().any(reads_new));
@@ -192,20 +198,20 @@ impl Groups {
             .filter_map(Op::ended_at)
             .max();
         let is_waiting = |job: &&Job| {
-            let added = job
-                .added
-                .map(|added| &history[added])
-                .filter(|_| job.delivered.is_none());
+            if job.delivered.is_some() {
+                return false;
+            }
+            let added = job.added.map(|added| &history[added]);
             // A consumer that left without a reply may have got the job, so count only jobs that
             // were added well after the last one left.
             added.is_some_and(|added| {
                 added.ended_at().is_some_and(is_old)
-                    && last_left.is_none_or(|left| left + SOON < added.sent.time)
+                    && last_left.is_none_or(|left| left + CALM_DEADLINE < added.sent.time)
             })
         };
         match self.jobs.values().find(is_waiting) {
             Some(job) => Err(format!(
-                "{sleeper} still waits, although the job {} has been there for {SOON}",
+                "{sleeper} still waits, although the job {} has been there for {CALM_DEADLINE}",
                 job.name
             )),
             None => Ok(()),

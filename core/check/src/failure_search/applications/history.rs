@@ -119,7 +119,7 @@ pub(super) struct Connection {
 
 /// A change of the history that the checks must see. Operations are named by their ids.
 #[derive(Clone, Debug)]
-pub(super) enum News {
+pub(super) enum HistoryEvent {
     Sent(usize),
     Ended(usize),
     Message {
@@ -154,16 +154,16 @@ pub(super) struct History {
     events: u64,
 }
 
-impl News {
-    fn of_message(connection: usize, at: Instant, message: &Reply) -> News {
+impl HistoryEvent {
+    fn of_message(connection: usize, at: Instant, message: &Reply) -> HistoryEvent {
         let mut words = message.texts();
         let text = words.pop().unwrap_or_default().into();
         let (key, event) = match words.pop().and_then(|channel| channel.split_once(':')) {
             Some(("__keyspace@0__", key)) => (key.into(), text),
             Some(("__keyevent@0__", event)) => (text, event.into()),
-            _ => return News::Message { connection, text },
+            _ => return HistoryEvent::Message { connection, text },
         };
-        News::Notified {
+        HistoryEvent::Notified {
             connection,
             at,
             key,
@@ -344,8 +344,12 @@ fn calls(words: Vec<String>) -> (Vec<Call>, Option<usize>) {
         words,
         reply: Reply::Nil,
     };
-    let source = words.get(1).filter(|_| words[0] == "EVAL");
-    match source.and_then(|source| source.strip_prefix("calls:")) {
+    let script = match &words[..] {
+        [name, source, ..] if name == "EVAL" => source.strip_prefix("calls:"),
+        _ => None,
+    };
+
+    match script {
         None => (vec![call(words)], None),
         Some(list) => {
             let all = list
@@ -371,7 +375,7 @@ impl History {
         earlier.filter(|other| other.connection == op.connection)
     }
 
-    pub fn add(&mut self, time: Instant, event: &ConnectionEvent) -> Vec<News> {
+    pub fn add(&mut self, time: Instant, event: &ConnectionEvent) -> Vec<HistoryEvent> {
         self.events += 1;
         let number = self.events;
         let key = (event.client, event.connection);
@@ -400,25 +404,29 @@ impl History {
                     .iter()
                     .map(|word| String::from_utf8_lossy(word).into_owned());
                 let op = open.send(self.ops.len(), event.client, words.collect(), now);
-                let news = Vec::from_iter(op.iter().map(|op| News::Sent(op.id)));
+                let history_event = Vec::from_iter(op.iter().map(|op| HistoryEvent::Sent(op.id)));
                 if let Some(op) = op {
                     self.by_topic.entry(op.topic).or_default().push(op.id);
                     self.ops.push(op.into());
                 }
-                news
+                history_event
             }
             Traffic::Reply(bytes) => {
                 open.since = time;
                 match open.pending.pop_front() {
-                    None => vec![News::Unasked(Reply::of(bytes))],
+                    None => vec![HistoryEvent::Unasked(Reply::of(bytes))],
                     Some(None) => Vec::new(),
                     Some(Some(id)) => {
                         Arc::make_mut(&mut self.ops[id]).end(Reply::of(bytes), now);
-                        vec![News::Ended(id)]
+                        vec![HistoryEvent::Ended(id)]
                     }
                 }
             }
-            Traffic::Message(bytes) => vec![News::of_message(connection, time, &Reply::of(bytes))],
+            Traffic::Message(bytes) => vec![HistoryEvent::of_message(
+                connection,
+                time,
+                &Reply::of(bytes),
+            )],
             Traffic::Closed(by) => {
                 let ids = Vec::from_iter(open.pending.iter().flatten().copied());
                 self.open.remove(&key);
@@ -428,9 +436,9 @@ impl History {
                 }
                 let by = *by;
                 let unanswered = ids.first().copied();
-                let ended = ids.into_iter().map(News::Ended);
+                let ended = ids.into_iter().map(HistoryEvent::Ended);
                 ended
-                    .chain([News::Closed {
+                    .chain([HistoryEvent::Closed {
                         connection,
                         at: time,
                         by,
@@ -452,7 +460,10 @@ impl Connection {
         self.pending.push_back(None);
 
         let (commands, is_transaction) = match (&words[0][..], &mut self.queued) {
-            ("MULTI", _) => return self.queued.replace(Vec::new()).and(None),
+            ("MULTI", _) => {
+                self.queued = Some(Vec::new());
+                return None;
+            }
             ("EXEC" | "DISCARD", queued @ Some(_)) => (queued.take().unwrap_or_default(), true),
             (_, Some(queued)) => {
                 queued.push(words);
@@ -474,19 +485,16 @@ impl Connection {
         let calls = calls.concat();
         // Random commands have keys of all names, so their keys select no topic.
         let is_random = RANDOM_DATABASES.contains(&&self.database[..]);
-        let words = calls
-            .iter()
-            .flat_map(|call| &call.words)
-            .filter(|_| !is_random);
-        let topic_of = |word: &String| PREFIXES.iter().find(|(prefix, _)| word.starts_with(prefix));
+        let topic = if is_random {
+            Topic::Other
+        } else {
+            topic_of(&calls)
+        };
         Some(Op {
             id,
             client,
             connection: self.id,
-            topic: words
-                .filter_map(topic_of)
-                .next()
-                .map_or(Topic::Other, |(_, topic)| *topic),
+            topic,
             database: self.database.clone(),
             // `[None]` is a single command that is not a script.
             may_be_stale: self.has_stale_reads && !is_transaction && commands == [None],
@@ -504,4 +512,13 @@ impl Connection {
             error: String::new(),
         })
     }
+}
+
+/// Returns the topic of the first word that has a known prefix.
+fn topic_of(calls: &[Call]) -> Topic {
+    calls
+        .iter()
+        .flat_map(|call| &call.words)
+        .find_map(|word| PREFIXES.iter().find(|(prefix, _)| word.starts_with(prefix)))
+        .map_or(Topic::Other, |(_, topic)| *topic)
 }

@@ -3,7 +3,7 @@
 //! while a job is available.
 
 use super::history::{Call, History, Op, Outcome, Topic};
-use super::{Judged, SOON};
+use super::{CALM_DEADLINE, CheckResult};
 use flotilla_types::Instant;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,7 +45,7 @@ fn may_take(pop: &Op, push: &Op, is_calm: bool) -> bool {
     !is_calm
         || pop
             .ended_at()
-            .is_none_or(|ended| push.sent.time < ended + SOON)
+            .is_none_or(|ended| push.sent.time < ended + CALM_DEADLINE)
 }
 
 impl Jobs {
@@ -61,7 +61,7 @@ impl Jobs {
         }
     }
 
-    pub(super) fn judge(&mut self, history: &History, op: &Op, is_calm: bool) -> Judged {
+    pub(super) fn judge(&mut self, history: &History, op: &Op, is_calm: bool) -> CheckResult {
         let mut listed = BTreeSet::new();
         for call in &op.calls {
             for name in call.reply.texts() {
@@ -103,7 +103,7 @@ impl Jobs {
         op: &Op,
         listed: &BTreeSet<&str>,
         is_calm: bool,
-    ) -> Judged {
+    ) -> CheckResult {
         let mut lost: BTreeMap<&str, usize> = BTreeMap::new();
         for (name, job) in &self.all {
             let push = &history[job.push];
@@ -131,8 +131,8 @@ impl Jobs {
     }
 
     /// Fails if a worker stays blocked although its queue has a job.
-    pub(super) fn look(&self, history: &History, now: Instant) -> Judged {
-        let is_old = |at: Instant| at + SOON < now;
+    pub(super) fn look(&self, history: &History, now: Instant) -> CheckResult {
+        let is_old = |at: Instant| at + CALM_DEADLINE < now;
         let waiting = self.all.iter().filter(|(_, job)| job.taker.is_none());
         for (name, job) in waiting {
             let push = &history[job.push];
@@ -146,7 +146,7 @@ impl Jobs {
                 && !left.iter().any(|pop| may_take(pop, push, true))
             {
                 return Err(format!(
-                    "{pop} still waits, although the job {name} has been there for {SOON}"
+                    "{pop} still waits, although the job {name} has been there for {CALM_DEADLINE}"
                 ));
             }
         }

@@ -2,7 +2,7 @@
 //! real time. No value appears twice, no refused value appears, and a transaction or a script
 //! appears whole or not at all.
 
-use super::Judged;
+use super::CheckResult;
 use super::history::{Call, History, Moment, Op, Outcome, Reply};
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ impl Lists {
         }
     }
 
-    pub(super) fn judge(&mut self, history: &History, op: &Op) -> Judged {
+    pub(super) fn judge(&mut self, history: &History, op: &Op) -> CheckResult {
         if op.outcome == Outcome::Refused
             && let Some(call) = op
                 .calls_of("RPUSH")
@@ -81,7 +81,7 @@ impl Lists {
         call: &Call,
         place: usize,
         value: &str,
-    ) -> Judged {
+    ) -> CheckResult {
         let list = call.key();
         let seen = || format!("{op} finds {value} at place {place} of {list}");
         let Some(writer) = self.sent.get(value).filter(|(_, to)| to == list) else {
@@ -113,7 +113,7 @@ impl Lists {
 
     /// Checks that a connection's writes take effect in their order, also those whose outcome it
     /// has not learned.
-    fn judge_order(&self, history: &History, op: &Op, read: &Call) -> Judged {
+    fn judge_order(&self, history: &History, op: &Op, read: &Call) -> CheckResult {
         let mut latest = BTreeMap::new();
         for value in read.reply.texts() {
             let writer = &history[self.sent[value].0];
@@ -128,7 +128,7 @@ impl Lists {
 
     /// Checks that a list of length `found` is no shorter than an earlier operation has left it.
     /// Within one operation, the length must be exactly what the previous call left.
-    fn judge_length(&self, history: &History, op: &Op, call: &Call, found: usize) -> Judged {
+    fn judge_length(&self, history: &History, op: &Op, call: &Call, found: usize) -> CheckResult {
         let known = self.lengths.get(call.key()).map_or(&[][..], |known| known);
         let is_stale = op.may_be_stale && call.name() != "RPUSH";
         let contradicts = |(earlier, length): &&(usize, usize)| {
@@ -157,12 +157,13 @@ impl Lists {
 
     /// Checks atomicity: once a value of a transaction or script was seen, the other ones are there
     /// too.
-    fn judge_wholeness(&self, history: &History, op: &Op) -> Judged {
-        let reads = op
-            .calls_of("LRANGE")
-            .filter(|_| op.is_done() && op.database == "0");
+    fn judge_wholeness(&self, history: &History, op: &Op) -> CheckResult {
+        if !op.is_done() || op.database != "0" || op.may_be_stale {
+            return Ok(());
+        }
+        let reads = op.calls_of("LRANGE");
         let reads = Vec::from_iter(reads.map(|call| (call.key(), call.reply.texts())));
-        if reads.is_empty() || op.may_be_stale {
+        if reads.is_empty() {
             return Ok(());
         }
 

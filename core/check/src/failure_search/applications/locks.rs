@@ -1,7 +1,7 @@
 //! Checks that a lock has one holder, and is gone when it has expired. Both hold within the
 //! tolerance of log time, the cluster's clock for expiry.
 
-use super::Judged;
+use super::CheckResult;
 use super::history::{History, Op, Outcome, Reply, Topic};
 use flotilla_types::{Duration, Instant};
 
@@ -57,10 +57,15 @@ impl<'a> Lock<'a> {
     }
 }
 
-pub(super) fn judge(history: &History, op: &Op, is_calm: bool) -> Judged {
-    let (call, Some(ended)) = (&op.calls[0], op.ended_at().filter(|_| op.is_done())) else {
+pub(super) fn judge(history: &History, op: &Op, is_calm: bool) -> CheckResult {
+    let call = &op.calls[0];
+    let Some(ended) = op.ended_at() else {
         return Ok(());
     };
+    if !op.is_done() {
+        return Ok(());
+    }
+
     // A lock's key ends with its time to live in milliseconds.
     let ttl = call
         .key()

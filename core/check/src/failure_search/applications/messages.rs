@@ -1,16 +1,16 @@
 //! Checks Pub/Sub: as long as its connection is open, a subscriber gets each message once, in order
 //! and without a gap. For the same time, the reply to PUBLISH counts that subscriber.
 
-use super::history::{Call, History, News, Op, Outcome, Reply};
-use super::{Judged, SOON};
+use super::history::{Call, History, HistoryEvent, Op, Outcome, Reply};
+use super::{CALM_DEADLINE, CheckResult};
 use flotilla_types::Instant;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Messages {
     feed: Feed,
-    /// By text: the operation that publishes it, and its place among the calls.
-    published: BTreeMap<String, (usize, usize)>,
+    /// The call that publishes each message, by its text.
+    published: BTreeMap<String, Publication>,
     /// The operations whose messages a subscriber has got.
     delivered: BTreeSet<usize>,
     /// The subscribers by connection, from the reply to SUBSCRIBE until that to RESET.
@@ -61,6 +61,13 @@ impl Feed {
     }
 }
 
+#[derive(Clone, Copy, Debug)]
+struct Publication {
+    op: usize,
+    /// The position among the calls of that operation.
+    place: usize,
+}
+
 impl Messages {
     pub(super) fn of(feed: Feed) -> Messages {
         Messages {
@@ -69,9 +76,14 @@ impl Messages {
         }
     }
 
-    pub(super) fn judge(&mut self, history: &History, news: &News, is_calm: bool) -> Judged {
-        match news {
-            News::Sent(op) => {
+    pub(super) fn judge(
+        &mut self,
+        history: &History,
+        history_event: &HistoryEvent,
+        is_calm: bool,
+    ) -> CheckResult {
+        match history_event {
+            HistoryEvent::Sent(op) => {
                 if history[*op]
                     .calls
                     .iter()
@@ -83,18 +95,19 @@ impl Messages {
                     let Some(text) = self.feed.message_of(call) else {
                         continue;
                     };
-                    self.published.insert(text.into(), (*op, place));
+                    self.published
+                        .insert(text.into(), Publication { op: *op, place });
                     for subscriber in self.subscribers.values_mut() {
                         subscriber.awaited.insert(text.into(), false);
                     }
                 }
             }
-            News::Ended(op) => return self.on_ended(&history[*op], is_calm),
-            News::Message { connection, text } => {
+            HistoryEvent::Ended(op) => return self.on_ended(&history[*op], is_calm),
+            HistoryEvent::Message { connection, text } => {
                 return self.on_message(history, *connection, text);
             }
-            News::Closed { connection, at, .. } => self.end(*connection, *at),
-            News::Notified { .. } | News::Unasked(_) => {}
+            HistoryEvent::Closed { connection, at, .. } => self.end(*connection, *at),
+            HistoryEvent::Notified { .. } | HistoryEvent::Unasked(_) => {}
         }
         Ok(())
     }
@@ -107,12 +120,15 @@ impl Messages {
 
     /// Checks the number of subscribers that PUBLISH returns. The upper limit holds only without
     /// faults, because the subscribers of a failed server may still count for a long time.
-    fn judge_count(&self, op: &Op, call: &Call, is_calm: bool) -> Judged {
+    fn judge_count(&self, op: &Op, call: &Call, is_calm: bool) -> CheckResult {
         let Reply::Number(count) = call.reply else {
             return Ok(());
         };
         let least = self.receivers.get(call.last_word()).copied().unwrap_or(0);
-        let recent = self.ended.iter().filter(|at| **at + SOON > op.sent.time);
+        let recent = self
+            .ended
+            .iter()
+            .filter(|at| **at + CALM_DEADLINE > op.sent.time);
         let most = (self.subscribing.len() + recent.count()) as i64;
         if count < least || is_calm && count > most {
             Err(format!(
@@ -123,7 +139,7 @@ impl Messages {
         }
     }
 
-    fn on_ended(&mut self, op: &Op, is_calm: bool) -> Judged {
+    fn on_ended(&mut self, op: &Op, is_calm: bool) -> CheckResult {
         if op.outcome == Outcome::Refused && self.delivered.contains(&op.id) {
             return Err(format!(
                 "{op} is refused, but a subscriber has got its message"
@@ -158,11 +174,10 @@ impl Messages {
         history: &History,
         connection: usize,
         text: &str,
-    ) -> Judged {
-        let (Some(subscriber), Some(&(op, place))) = (
-            self.subscribers.get_mut(&connection),
-            self.published.get(text),
-        ) else {
+    ) -> CheckResult {
+        let subscriber = self.subscribers.get_mut(&connection);
+        let publication = self.published.get(text);
+        let Some((subscriber, &Publication { op, place })) = subscriber.zip(publication) else {
             return Err(format!(
                 "a connection gets the message {text}, which it has not subscribed to"
             ));
@@ -176,15 +191,16 @@ impl Messages {
         if !subscriber.received.insert(text.into()) {
             return Err(format!("a subscriber gets {text} twice"));
         }
-        if subscriber.awaited.remove(text) == Some(true) && op.is_done() {
+        let was_overtaken = subscriber.awaited.remove(text).unwrap_or(false);
+        if was_overtaken && op.is_done() {
             return Err(format!("a subscriber gets {text} after a later message"));
         }
 
         for (missing, is_overtaken) in &mut subscriber.awaited {
-            let (earlier, at) = self.published[missing];
-            let earlier = &history[earlier];
-            let is_earlier =
-                earlier.connection == op.connection && (earlier.id, at) < (op.id, place);
+            let publication = self.published[missing];
+            let earlier = &history[publication.op];
+            let is_earlier = earlier.connection == op.connection
+                && (earlier.id, publication.place) < (op.id, place);
             *is_overtaken |= is_earlier || earlier.precedes(op);
             if *is_overtaken && earlier.is_done() {
                 return Err(format!(
@@ -196,18 +212,20 @@ impl Messages {
         self.judge_count(op, &op.calls[place], false)
     }
 
-    pub(super) fn look(&self, history: &History, now: Instant) -> Judged {
+    pub(super) fn look(&self, history: &History, now: Instant) -> CheckResult {
         let mut awaited = self
             .subscribers
             .values()
             .flat_map(|subscriber| subscriber.awaited.keys());
         let is_late = |text: &&String| {
-            history[self.published[*text].0]
+            history[self.published[*text].op]
                 .ended_at()
-                .is_some_and(|at| at + SOON < now)
+                .is_some_and(|at| at + CALM_DEADLINE < now)
         };
         match awaited.find(is_late) {
-            Some(text) => Err(format!("a subscriber has not got {text} within {SOON}")),
+            Some(text) => Err(format!(
+                "a subscriber has not got {text} within {CALM_DEADLINE}"
+            )),
             None => Ok(()),
         }
     }

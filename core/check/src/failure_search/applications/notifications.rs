@@ -4,9 +4,9 @@
 //! Each key `noted:…` is written once, and all have the same time to live. So they expire in the
 //! order of their writes, which reveals a gap even while faults delay everything.
 
-use super::history::{History, News};
+use super::history::{History, HistoryEvent};
 use super::messages::{Feed, Messages};
-use super::{Judged, SOON};
+use super::{CALM_DEADLINE, CheckResult};
 use flotilla_types::{Duration, Instant};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,7 +36,7 @@ impl Default for Notifications {
 }
 
 impl Listener {
-    fn on_event(&mut self, key: &str, event: &str, at: Instant) -> Judged {
+    fn on_event(&mut self, key: &str, event: &str, at: Instant) -> CheckResult {
         if self.removed.contains(key) {
             return Err(format!(
                 "a subscriber gets `{event}` for {key} after its removal"
@@ -63,9 +63,14 @@ impl Listener {
 }
 
 impl Notifications {
-    pub(super) fn judge(&mut self, history: &History, news: &News, is_calm: bool) -> Judged {
-        match news {
-            News::Notified {
+    pub(super) fn judge(
+        &mut self,
+        history: &History,
+        history_event: &HistoryEvent,
+        is_calm: bool,
+    ) -> CheckResult {
+        match history_event {
+            HistoryEvent::Notified {
                 connection,
                 at,
                 key,
@@ -79,23 +84,27 @@ impl Notifications {
                     .or_default()
                     .on_event(key, event, *at)
             }
-            News::Closed { connection, .. } => {
+            HistoryEvent::Closed { connection, .. } => {
                 self.listeners.remove(connection);
-                self.writes.judge(history, news, is_calm)
+                self.writes.judge(history, history_event, is_calm)
             }
-            News::Sent(_) | News::Ended(_) => self.writes.judge(history, news, is_calm),
-            News::Notified { .. } | News::Message { .. } | News::Unasked(_) => Ok(()),
+            HistoryEvent::Sent(_) | HistoryEvent::Ended(_) => {
+                self.writes.judge(history, history_event, is_calm)
+            }
+            HistoryEvent::Notified { .. }
+            | HistoryEvent::Message { .. }
+            | HistoryEvent::Unasked(_) => Ok(()),
         }
     }
 
-    pub(super) fn look(&self, history: &History, now: Instant) -> Judged {
+    pub(super) fn look(&self, history: &History, now: Instant) -> CheckResult {
         let mut oldest = self
             .listeners
             .values()
             .filter_map(|listener| listener.live.first());
-        match oldest.find(|(_, set_at)| *set_at + TIME_TO_LIVE + SOON < now) {
+        match oldest.find(|(_, set_at)| *set_at + TIME_TO_LIVE + CALM_DEADLINE < now) {
             Some((key, _)) => Err(format!(
-                "a subscriber has not got the expiry of {key} within {SOON}"
+                "a subscriber has not got the expiry of {key} within {CALM_DEADLINE}"
             )),
             None => self.writes.look(history, now),
         }

@@ -1,8 +1,8 @@
 //! Checks that each command gets one reply. Without faults, the reply comes soon, however many
 //! other commands are sent meanwhile, and each idle worker gets a share of the jobs.
 
-use super::history::{Call, History, News, Op, Reply, Topic};
-use super::{Judged, SOON};
+use super::history::{Call, History, HistoryEvent, Op, Reply, Topic};
+use super::{CALM_DEADLINE, CheckResult};
 use flotilla_sim::ClosedBy;
 use flotilla_types::{Duration, Instant};
 use std::collections::BTreeMap;
@@ -40,7 +40,7 @@ fn is_expected(op: &Op, is_calm: bool) -> bool {
     }
 }
 
-fn judge_reply(op: &Op, is_calm: bool) -> Judged {
+fn judge_reply(op: &Op, is_calm: bool) -> CheckResult {
     if !op.error.is_empty() && !is_expected(op, is_calm) {
         return Err(format!("{op} gets {}", op.error));
     }
@@ -74,11 +74,13 @@ fn judge_reply(op: &Op, is_calm: bool) -> Judged {
     Ok(())
 }
 
-pub(super) fn judge(history: &History, news: &News, is_calm: bool) -> Judged {
-    match *news {
-        News::Unasked(ref reply) => Err(format!("a client gets {reply:?}, and has asked nothing")),
-        News::Ended(op) => judge_reply(&history[op], is_calm),
-        News::Closed {
+pub(super) fn judge(history: &History, history_event: &HistoryEvent, is_calm: bool) -> CheckResult {
+    match *history_event {
+        HistoryEvent::Unasked(ref reply) => {
+            Err(format!("a client gets {reply:?}, and has asked nothing"))
+        }
+        HistoryEvent::Ended(op) => judge_reply(&history[op], is_calm),
+        HistoryEvent::Closed {
             by: ClosedBy::Server,
             unanswered: Some(op),
             ..
@@ -86,7 +88,7 @@ pub(super) fn judge(history: &History, news: &News, is_calm: bool) -> Judged {
             "the server closes the connection, and {} gets no reply",
             history[op]
         )),
-        News::Closed {
+        HistoryEvent::Closed {
             by: ClosedBy::CutOff(why),
             ..
         } if is_calm => Err(format!("a subscriber is closed: {why}")),
@@ -94,11 +96,11 @@ pub(super) fn judge(history: &History, news: &News, is_calm: bool) -> Judged {
     }
 }
 
-pub(super) fn look(history: &History, now: Instant) -> Judged {
+pub(super) fn look(history: &History, now: Instant) -> CheckResult {
     for connection in history
         .open
         .values()
-        .filter(|connection| connection.since + SOON < now)
+        .filter(|connection| connection.since + CALM_DEADLINE < now)
     {
         let oldest = connection
             .pending
@@ -108,14 +110,14 @@ pub(super) fn look(history: &History, now: Instant) -> Judged {
             .map(|op| &history[*op]);
         if let Some(op) = oldest.filter(|op| !may_block(history, op, true)) {
             return Err(format!(
-                "{op} has no reply after {SOON}, and nothing has failed"
+                "{op} has no reply after {CALM_DEADLINE}, and nothing has failed"
             ));
         }
     }
     Ok(())
 }
 
-pub(super) fn judge_shares(history: &History) -> Judged {
+pub(super) fn judge_shares(history: &History) -> CheckResult {
     let mut shares = BTreeMap::new();
     for pop in history
         .of(Topic::Shares)

@@ -1,13 +1,20 @@
 //! Checks that a scan lists each key or member that exists from the scan's start to its end.
 
-use super::Judged;
+use super::CheckResult;
 use super::history::{Call, History, Op, Topic};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Scans {
-    /// By connection: the operation with which its scan began, and what that has listed since.
-    unfinished: BTreeMap<usize, (usize, BTreeSet<String>)>,
+    /// The scan in progress, by connection.
+    unfinished: BTreeMap<usize, Scan>,
+}
+
+#[derive(Clone, Debug)]
+struct Scan {
+    /// The operation with which it began.
+    first: usize,
+    listed: BTreeSet<String>,
 }
 
 /// The collection that a call is about. Empty for the keys of the database.
@@ -20,21 +27,24 @@ fn collection(call: &Call) -> &str {
 }
 
 impl Scans {
-    pub(super) fn judge(&mut self, history: &History, op: &Op) -> Judged {
+    pub(super) fn judge(&mut self, history: &History, op: &Op) -> CheckResult {
         let call = &op.calls[0];
         if !call.name().ends_with("SCAN") || !op.is_done() {
             return Ok(());
         }
         // A scan begins with the cursor 0, and ends when a reply has that cursor.
         if call.word(if call.name() == "SCAN" { 1 } else { 2 }) == "0" {
-            self.unfinished
-                .insert(op.connection, (op.id, BTreeSet::new()));
+            let scan = Scan {
+                first: op.id,
+                listed: BTreeSet::new(),
+            };
+            self.unfinished.insert(op.connection, scan);
         }
-        let (texts, Some((first, listed))) =
-            (call.reply.texts(), self.unfinished.get_mut(&op.connection))
-        else {
+
+        let Some(Scan { first, listed }) = self.unfinished.get_mut(&op.connection) else {
             return Ok(());
         };
+        let texts = call.reply.texts();
         listed.extend(texts.iter().map(|text| text.to_string()));
         if texts.first() != Some(&"0") {
             return Ok(());

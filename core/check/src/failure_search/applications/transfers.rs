@@ -1,7 +1,7 @@
 //! Checks transactions: transfers keep the total of all accounts, and EXEC fails if a watched key
 //! has changed.
 
-use super::Judged;
+use super::CheckResult;
 use super::history::{Call, History, Op, Reply};
 
 const ACCOUNTS: usize = 6;
@@ -20,7 +20,7 @@ fn changes(call: &Call, key: &str) -> bool {
 }
 
 /// Checks that an operation that reads all accounts finds a total of 0, with which they began.
-pub(super) fn judge_total(op: &Op) -> Judged {
+pub(super) fn judge_total(op: &Op) -> CheckResult {
     if !op.is_done() || op.calls.len() < ACCOUNTS || !op.calls.iter().all(reads) {
         return Ok(());
     }
@@ -34,13 +34,12 @@ pub(super) fn judge_total(op: &Op) -> Judged {
     }
 }
 
-pub(super) fn judge_watch(history: &History, exec: &Op) -> Judged {
-    for watch in exec
-        .watches
-        .iter()
-        .filter(|_| exec.is_done())
-        .map(|id| &history[*id])
-    {
+pub(super) fn judge_watch(history: &History, exec: &Op) -> CheckResult {
+    if !exec.is_done() {
+        return Ok(());
+    }
+
+    for watch in exec.watches.iter().map(|id| &history[*id]) {
         if !watch.is_done() {
             return Err(format!("{exec} is done, although its WATCH has failed"));
         }
@@ -65,11 +64,8 @@ pub(super) fn judge_watch(history: &History, exec: &Op) -> Judged {
             let first_reads = exec.calls.iter().take_while(|call| reads(call));
             for read in first_reads.filter(|read| keys.iter().any(|key| key == read.key())) {
                 let differs = |call: &&Call| call.words == read.words && call.reply != read.reply;
-                if let Some(call) = other
-                    .calls
-                    .iter()
-                    .find(differs)
-                    .filter(|_| !other.may_be_stale)
+                if let Some(call) = other.calls.iter().find(differs)
+                    && !other.may_be_stale
                 {
                     return Err(format!(
                         "{exec} is done, although the watched {} has changed from {:?} to {:?}",

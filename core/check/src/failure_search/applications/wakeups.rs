@@ -1,7 +1,7 @@
 //! Checks that a blocked client wakes up when its key gets an element, whatever has happened to its
 //! server meanwhile. Each key `once:…` gets only one element.
 
-use super::Judged;
+use super::CheckResult;
 use super::history::{History, Op, Outcome, Topic};
 use flotilla_replica::ClientId;
 use flotilla_types::Instant;
@@ -13,7 +13,7 @@ fn key(op: &Op) -> Option<&String> {
 
 /// Fails if a client stays blocked for too long. `is_late` says whether a client should have got an
 /// element that it could have had since this time.
-pub(super) fn look(history: &History, is_late: impl Fn(ClientId, Instant) -> bool) -> Judged {
+pub(super) fn look(history: &History, is_late: impl Fn(ClientId, Instant) -> bool) -> CheckResult {
     let (waits, writes): (Vec<_>, Vec<_>) = history
         .of(Topic::Wakeups)
         .partition(|op| op.calls[0].blocks());
@@ -22,10 +22,11 @@ pub(super) fn look(history: &History, is_late: impl Fn(ClientId, Instant) -> boo
             key(other) == key(wait) && matches!(other.outcome, Outcome::Done | Outcome::Unknown)
         };
         let is_old = |write: &&&Op| {
-            let since = write
-                .ended_at()
-                .filter(|_| write.is_done() && key(write) == key(wait));
-            since.is_some_and(|since| is_late(wait.client, since.max(wait.sent.time)))
+            write.is_done()
+                && key(write) == key(wait)
+                && write
+                    .ended_at()
+                    .is_some_and(|since| is_late(wait.client, since.max(wait.sent.time)))
         };
         if let Some(write) = writes.iter().find(is_old)
             && !waits.iter().any(may_have_taken)

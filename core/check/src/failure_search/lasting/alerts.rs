@@ -36,9 +36,7 @@ pub(super) struct Alerts {
     replicated: SmallMap<(NodeId, NodeId), Instant>,
     /// When each server last got any message from each other one.
     heard: SmallMap<(NodeId, NodeId), Instant>,
-    /// The term that each server leads, if any, and since when it has run in that role without a
-    /// pause.
-    roles: SmallMap<NodeId, (Option<Term>, Instant)>,
+    roles: SmallMap<NodeId, Tenure>,
     /// Since when a write has been stuck on each server's hanging disk.
     stuck: SmallMap<NodeId, Instant>,
     /// Since when a follower that answers has lacked too many of the leader's entries.
@@ -55,6 +53,14 @@ pub(super) struct Alerts {
     was_clock_set: bool,
     /// Since when each raised alert has been false.
     false_since: SmallMap<(NodeId, AlertKey), Instant>,
+}
+
+/// A period in which a server has run in one role, without a pause.
+#[derive(Clone, Copy, Debug)]
+struct Tenure {
+    /// The term that it leads, if any.
+    leads: Option<Term>,
+    since: Instant,
 }
 
 /// Returns when a server that has had its role `since` then must warn of a lasting fault.
@@ -84,14 +90,14 @@ impl Alerts {
                     let key = (node.id(), raised.alert.key());
                     let since = self.false_since.get(&key).copied().unwrap_or(now);
                     // The news of what a follower has stored has to arrive first.
-                    let news = match raised.alert {
+                    let history_event = match raised.alert {
                         Alert::FollowerBehind { follower, .. } => {
                             Link::of(world, follower, node.id()).delay
                         }
                         Alert::WritesStalled { .. } => RECOVERS_WITHIN,
                         _ => Duration::ZERO,
                     };
-                    if now > since + news + CLEARED_WITHIN {
+                    if now > since + history_event + CLEARED_WITHIN {
                         return Some(format!(
                             "{} has the alert {}, but {truth}",
                             node.id(),
@@ -117,7 +123,7 @@ impl Alerts {
     /// Tells whether all alerts are demanded of some server. False ones are always reported.
     pub(super) fn is_judging(&self, now: Instant, health: &Health) -> bool {
         let mut roles = self.roles.values();
-        !self.was_clock_set && roles.any(|(_, since)| now >= warnings_due_at(*since, health))
+        !self.was_clock_set && roles.any(|tenure| now >= warnings_due_at(tenure.since, health))
     }
 
     pub(super) fn observe(&mut self, world: &World, step: &Step) {
@@ -210,21 +216,22 @@ impl Alerts {
 
     fn follow_roles(&mut self, world: &World) {
         for node in world.nodes() {
-            let Some(raft) = node
-                .replica()
-                .map(Replica::raft)
-                .filter(|_| runs_freely(node))
-            else {
-                self.roles.remove(&node.id());
-                continue;
+            let raft = match node.replica() {
+                Some(replica) if runs_freely(node) => replica.raft(),
+                _ => {
+                    self.roles.remove(&node.id());
+                    continue;
+                }
             };
+
             let leads = matches!(raft.role(), Role::Leader(_)).then(|| raft.term());
             if self
                 .roles
                 .get(&node.id())
-                .is_none_or(|(before, _)| *before != leads)
+                .is_none_or(|tenure| tenure.leads != leads)
             {
-                self.roles.insert(node.id(), (leads, world.now()));
+                let since = world.now();
+                self.roles.insert(node.id(), Tenure { leads, since });
             }
         }
     }
@@ -242,8 +249,10 @@ impl Alerts {
                 .since(raft(follower)?.log().last().index);
             let answers =
                 now.since(*self.replicated.get(&(leader, follower))?) < limits.follower_silence;
-            (answers && lacks > limits.follower_lag)
-                .then(|| (follower, self.behind.get(&follower).copied().unwrap_or(now)))
+            if !answers || lacks <= limits.follower_lag {
+                return None;
+            }
+            Some((follower, self.behind.get(&follower).copied().unwrap_or(now)))
         };
 
         self.behind = world
@@ -275,19 +284,6 @@ impl Alerts {
         };
         self.unhindered = ids().filter_map(since).collect();
 
-        // This relies on alerts, but those are checked too.
-        let is_impaired = |node: &Node| {
-            let mut kinds = node
-                .raised_alerts()
-                .iter()
-                .map(|raised| raised.alert.kind());
-            kinds.any(|kind| {
-                matches!(
-                    kind,
-                    AlertKind::NoProgress | AlertKind::NoLeader | AlertKind::DiskStalled
-                )
-            }) || node.device().hangs_anywhere()
-        };
         if world.network().cuts().next().is_some() || world.nodes().iter().any(is_impaired) {
             self.impaired_at = Some(now);
         }
@@ -432,11 +428,14 @@ impl Alerts {
             running().map(|node| Some(node.last_start()?.at.max(*self.throttled.get(&node.id())?)));
         let since = since.collect::<Option<Vec<Instant>>>()?.into_iter().max()?;
         let mut raised = running().flat_map(Node::raised_alerts);
-        (world.now() > since + THROTTLING_LASTS
-            && !raised.any(|raised| raised.alert.key().kind == AlertKind::ClockJumped))
-        .then(|| {
-            format!("all servers have been throttled since {since}, and none has an alert for that")
-        })
+        if world.now() > since + THROTTLING_LASTS
+            && !raised.any(|raised| raised.alert.key().kind == AlertKind::ClockJumped)
+        {
+            return Some(format!(
+                "all servers have been throttled since {since}, and none has an alert for that"
+            ));
+        }
+        None
     }
 
     /// Reports a missing alert about a distant voter, or about followers that answer their leader
@@ -444,7 +443,7 @@ impl Alerts {
     fn missing_warning(&self, world: &World, health: &Health, node: &Node) -> Option<String> {
         let id = node.id();
         let members = node.replica()?.raft().membership();
-        let (leads, since) = *self.roles.get(&id)?;
+        let Tenure { leads, since } = *self.roles.get(&id)?;
         if world.now() < warnings_due_at(since, health)
             || members.is_joint()
             || !members.is_voter(id)
@@ -470,7 +469,9 @@ impl Alerts {
         let far = others
             .iter()
             .find(|other| link(id, **other).delay > timeout);
-        if let Some(far) = far.filter(|_| !has(AlertKind::TooFar)) {
+        if let Some(far) = far
+            && !has(AlertKind::TooFar)
+        {
             return Some(format!(
                 "{id} is too far from {far}, and has no alert for that"
             ));
@@ -504,7 +505,7 @@ impl Alerts {
         let id = node.id();
         let raft = node.replica()?.raft();
         let config = &world.current_scenario().server;
-        let (leads, since) = *self.roles.get(&id)?;
+        let Tenure { leads, since } = *self.roles.get(&id)?;
         let lacks = |kind, follower| {
             let mut raised = node.raised_alerts().iter().map(|raised| raised.alert.key());
             !raised.any(|key| key == AlertKey { kind, follower } || key.kind == AlertKind::Removed)
@@ -541,12 +542,15 @@ impl Alerts {
                 last,
                 config.raft.election_timeout_max + config.alerts.leaderless,
             );
-            return (is_due && lacks(AlertKind::NoLeader, None)).then(|| {
-                format!("{id} has heard from no server since {last}, and has no alert for that")
-            });
+            if !is_due || !lacks(AlertKind::NoLeader, None) {
+                return None;
+            }
+            return Some(format!(
+                "{id} has heard from no server since {last}, and has no alert for that"
+            ));
         }
 
-        let voters = others.filter(|other| members.is_voter(*other));
+        let mut voters = others.filter(|other| members.is_voter(*other));
         let is_silent = |other: &NodeId| has_lasted(heard(*other), config.alerts.follower_silence);
         let silent = Vec::from_iter(voters.clone().filter(is_silent));
         if let Some(other) = silent
@@ -569,10 +573,32 @@ impl Alerts {
             ));
         }
 
-        voters.filter(|_| world.leader() == Some(id)).find_map(|other| {
+        if world.leader() != Some(id) {
+            return None;
+        }
+        voters.find_map(|other| {
             let since = *self.behind.get(&other)?;
-            (has_lasted(since, config.alerts.follower_lag_for) && lacks(AlertKind::FollowerBehind, Some(other)))
-                .then(|| format!("{other} has been far behind {id} since {since}, which has no alert for that"))
+            if has_lasted(since, config.alerts.follower_lag_for)
+                && lacks(AlertKind::FollowerBehind, Some(other))
+            {
+                return Some(format!(
+                    "{other} has been far behind {id} since {since}, which \
+                     has no alert for that"
+                ));
+            }
+            None
         })
     }
+}
+
+/// Tells whether a server may be of no use to a majority. This relies on alerts, but those are
+/// checked too.
+fn is_impaired(node: &Node) -> bool {
+    let has_alert = node.raised_alerts().iter().any(|raised| {
+        matches!(
+            raised.alert.kind(),
+            AlertKind::NoProgress | AlertKind::NoLeader | AlertKind::DiskStalled
+        )
+    });
+    has_alert || node.device().hangs_anywhere()
 }

@@ -19,7 +19,8 @@ const HEADER_BYTES: u64 = 20;
 const MAX_SNAPSHOTS: u64 = 2;
 /// The time, plus a number of round trips, in which the leader finds out what the follower lacks,
 /// and how fast the link is.
-const START: (Duration, u64) = (Duration::secs(1), 12);
+const PROBE_TIME: Duration = Duration::secs(1);
+const PROBE_ROUND_TRIPS: u64 = 12;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct CatchUp {
@@ -87,11 +88,11 @@ impl CatchUp {
         });
         followers
             .into_iter()
-            .find_map(|node| self.follow(world, health, (leader, raft), node))
+            .find_map(|node| self.follow(world, health, leader, raft, node))
     }
 
     pub(super) fn is_judging(&self, now: Instant, health: &Health) -> bool {
-        !self.rounds.is_empty() && now > health.acted_at + START.0
+        !self.rounds.is_empty() && now > health.acted_at + PROBE_TIME
     }
 
     fn total(&self, upto: Index) -> u64 {
@@ -103,7 +104,8 @@ impl CatchUp {
         &mut self,
         world: &World,
         health: &Health,
-        (leader, raft): ((NodeId, Term), &Raft),
+        leader: (NodeId, Term),
+        raft: &Raft,
         node: NodeId,
     ) -> Option<String> {
         let now = world.now();
@@ -118,11 +120,13 @@ impl CatchUp {
             snapshots: 0,
         };
         let mut round = self.rounds.get(&node).copied().unwrap_or(new);
-        if let Some(snapshot) = raft.snapshot().filter(|_| last < raft.log().base().index) {
+        if let Some(snapshot) = raft.snapshot()
+            && last < raft.log().base().index
+        {
             round.snapshot_bytes = round.snapshot_bytes.max(snapshot.data.len());
         }
 
-        let time_for = |bytes| transfer_time(world, health, (leader.0, node), bytes);
+        let time_for = |bytes| transfer_time(world, health, leader.0, node, bytes);
         let written = self
             .total(raft.commit())
             .saturating_sub(self.total(round.target));
@@ -135,8 +139,8 @@ impl CatchUp {
         });
         let lacking = self.total(round.target).saturating_sub(self.total(first));
         let exchange = Link::round_trip(world, leader.0, node).delay + health.longest_sync(node);
-        let allowed = START.0
-            + times(START.1, exchange)
+        let allowed = PROBE_TIME
+            + times(PROBE_ROUND_TRIPS, exchange)
             + times(2, time_for(lacking))
             + times(MAX_SNAPSHOTS + 1, time_for(round.snapshot_bytes));
 
@@ -168,7 +172,8 @@ impl CatchUp {
 fn transfer_time(
     world: &World,
     health: &Health,
-    (leader, node): (NodeId, NodeId),
+    leader: NodeId,
+    node: NodeId,
     bytes: u64,
 ) -> Duration {
     let link = Link::round_trip(world, leader, node);

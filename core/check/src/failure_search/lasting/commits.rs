@@ -9,10 +9,10 @@ use flotilla_types::{Duration, Index, Instant, Level, NodeId, SmallMap};
 const STORED_WITHIN: Duration = Duration::secs(1);
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Commits(SmallMap<NodeId, Known>);
+pub(super) struct Commits(SmallMap<NodeId, CommitTimer>);
 
 #[derive(Clone, Debug, Default)]
-struct Known {
+struct CommitTimer {
     /// The server's run. After a restart, it may learn the same commit index again.
     run: u64,
     commit: Index,
@@ -36,9 +36,9 @@ impl Commits {
             .filter(|replica| replica.level() >= Level::THREE)?;
         let commit = replica.raft().commit();
         let run = node.runs();
-        let known = self.0.get_or_default(id);
-        if known.commit != commit || known.run != run {
-            *known = Known {
+        let timer = self.0.get_or_default(id);
+        if timer.commit != commit || timer.run != run {
+            *timer = CommitTimer {
                 run,
                 commit,
                 since: Some(world.now()),
@@ -46,30 +46,34 @@ impl Commits {
             };
         }
 
-        known.sync = known.sync.max(health.longest_sync(id));
-        let since = known.since?;
-        if world.now() <= known.due_at(since.max(*health.well.get(&id)?), health) {
+        timer.sync = timer.sync.max(health.longest_sync(id));
+        let since = timer.since?;
+        if world.now() <= timer.due_at(since.max(*health.well.get(&id)?), health) {
             return None;
         }
-        known.since = None;
+        timer.since = None;
 
         let mut disk = node.device().disk().clone();
         disk.crash(&Survivors::default());
         let stored = recovered(&disk)?.ok()?.commit;
-        (stored < commit).then(|| {
-            format!("{id} has known since {since} that entry {commit} is committed, and after a power cut it knows of {stored}")
-        })
+        if stored < commit {
+            return Some(format!(
+                "{id} has known since {since} that entry {commit} is committed, and \
+                 after a power cut it knows of {stored}"
+            ));
+        }
+        None
     }
 
     pub(super) fn is_judging(&self, now: Instant, health: &Health) -> bool {
         health.well.iter().any(|(id, well_since)| {
-            let known = self.0.get(id);
-            known.is_some_and(|known| now > known.due_at(*well_since, health))
+            let timer = self.0.get(id);
+            timer.is_some_and(|timer| now > timer.due_at(*well_since, health))
         })
     }
 }
 
-impl Known {
+impl CommitTimer {
     /// Returns when the index must be on disk, if the server could store it `since` then. Another
     /// write may be in progress, with several syncs, so this allows the time of four.
     fn due_at(&self, since: Instant, health: &Health) -> Instant {

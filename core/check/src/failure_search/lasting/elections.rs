@@ -2,7 +2,7 @@
 //! running majority elects a leader. `health.rs` defines what is healthy.
 
 use super::health::{Health, Link, are_majority, runs_freely, times};
-use super::service::HANDS_OVER;
+use super::service::TRANSFERS_WITHIN;
 use flotilla_raft::Role;
 use flotilla_sim::internal::DiskPart;
 use flotilla_sim::{Latency, Node, World};
@@ -12,15 +12,15 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet, Term};
 /// answer late, so more elections fail than otherwise.
 const ELECTION_TIMEOUTS: u64 = 12;
 /// The time allowed for the election that a leadership transfer starts.
-const TAKES_OVER: Duration = Duration::millis(500);
+const TRANSFER_ELECTION_TIME: Duration = Duration::millis(500);
 /// How long a follower's stall may justify a hand-over. After a fault ends, a follower needs up to
 /// 1.5 s to connect and report again. Until then, its leader can't know that the stall is over.
-const STALL_COUNTS_FOR: Duration = Duration::millis(1_500);
+const STALL_GRACE: Duration = Duration::millis(1_500);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Elections {
-    /// A leader that must stay once it has settled, and since when.
-    healthy: Option<((NodeId, Term), Instant)>,
+    /// A leader that must stay once it has settled.
+    healthy: Option<Leadership>,
     /// The followers for whose sake a healthy leader has handed over since the latest action.
     tried_for: SmallSet<NodeId>,
     /// When each follower last had a fault that may stall its work.
@@ -31,42 +31,54 @@ pub(super) struct Elections {
     leaderless: Option<Instant>,
 }
 
+#[derive(Clone, Copy, Debug)]
+struct Leadership {
+    leader: NodeId,
+    term: Term,
+    since: Instant,
+}
+
 impl Elections {
     /// Reports a change of leader that is needless or overdue.
     pub(super) fn look(&mut self, world: &World, health: &Health) -> Option<String> {
-        let needless = self.needless(world, health);
-        needless
-            .or(self.hanging(world, health))
-            .or(self.missing(world, health))
+        let needless_change = self.needless_change(world, health);
+        needless_change
+            .or(self.hanging_leader(world, health))
+            .or(self.missing_leader(world, health))
     }
 
     /// Tells whether the leader must stay, or the time for a change of leader is running.
     pub(super) fn is_judging(&self, world: &World, health: &Health) -> bool {
-        let must_stay = self.healthy.is_some_and(|((leader, _), since)| {
-            may_stay(world, health, leader)
-                && has_settled(world, health, since)
-                && self.untried_follower(world, leader).is_none()
-        });
+        let must_stay = self
+            .healthy
+            .is_some_and(|Leadership { leader, since, .. }| {
+                may_stay(world, health, leader)
+                    && has_settled(world, health, since)
+                    && self.untried_follower(world, leader).is_none()
+            });
         let must_change = self.overtaken.or(self.leaderless).is_some();
         must_stay || (must_change && health.acted_at < world.now())
     }
 
-    fn needless(&mut self, world: &World, health: &Health) -> Option<String> {
+    fn needless_change(&mut self, world: &World, health: &Health) -> Option<String> {
         let now = world.now();
         if health.acted_at >= now {
             self.tried_for = SmallSet::new();
         }
-        if let Some(((leader, _), _)) = self.healthy {
+        if let Some(Leadership { leader, .. }) = self.healthy {
             self.note_stalls(world, leader);
         }
 
-        if let Some(((leader, term), since)) = self
-            .healthy
-            .filter(|(leader, _)| may_stay(world, health, leader.0))
+        if let Some(Leadership {
+            leader,
+            term,
+            since,
+        }) = self.healthy
+            && may_stay(world, health, leader)
         {
             if has_settled(world, health, since)
                 && health.leader != Some((leader, term))
-                && !self.tries_another(world, leader)
+                && !self.use_stall_excuse(world, leader)
             {
                 return Some(format!(
                     "{leader} has led a healthy majority since {since}, and its term {term} ends"
@@ -77,7 +89,7 @@ impl Elections {
             let own = world.node(leader).replica();
             if has_settled(world, health, since)
                 && own.is_some_and(|replica| replica.raft().handing_over_to().is_some())
-                && self.tries_another(world, leader)
+                && self.use_stall_excuse(world, leader)
             {
                 self.healthy = None;
                 return None;
@@ -96,7 +108,11 @@ impl Elections {
             }
         }
 
-        self.healthy = health.leader.map(|leader| (leader, now));
+        self.healthy = health.leader.map(|(leader, term)| Leadership {
+            leader,
+            term,
+            since: now,
+        });
         None
     }
 
@@ -116,22 +132,20 @@ impl Elections {
 
     /// Tells whether a recently stalled follower excuses a change of leader, which each does once.
     /// The stall may be the follower's fault or the leader's, and one hand-over shows which.
-    fn tries_another(&mut self, world: &World, leader: NodeId) -> bool {
+    fn use_stall_excuse(&mut self, world: &World, leader: NodeId) -> bool {
         let follower = self.untried_follower(world, leader);
         follower.is_some_and(|node| self.tried_for.insert(node))
     }
 
     fn untried_follower(&self, world: &World, leader: NodeId) -> Option<NodeId> {
         let found = self.stalled_at.iter().find(|(node, at)| {
-            **node != leader
-                && world.now() <= **at + STALL_COUNTS_FOR
-                && !self.tried_for.contains(node)
+            **node != leader && world.now() <= **at + STALL_GRACE && !self.tried_for.contains(node)
         });
         found.map(|(node, _)| *node)
     }
 
     /// Reports a leader that stays although its disk hangs.
-    fn hanging(&mut self, world: &World, health: &Health) -> Option<String> {
+    fn hanging_leader(&mut self, world: &World, health: &Health) -> Option<String> {
         let stored = |node| {
             world
                 .node(node)
@@ -154,25 +168,19 @@ impl Elections {
         // A leader waits three election timeouts before it hands over, and distant servers have
         // long ones. So allow at least twice that time.
         let timeout = world.current_scenario().server.raft.election_timeout_max;
-        (world.now() > since.max(health.acted_at) + HANDS_OVER.max(times(6, timeout)) + TAKES_OVER)
-            .then(|| format!("{leader} still leads, and since {since} a majority has stored what its disk has not"))
+        let allowed = TRANSFERS_WITHIN.max(times(6, timeout)) + TRANSFER_ELECTION_TIME;
+        if world.now() > since.max(health.acted_at) + allowed {
+            return Some(format!(
+                "{leader} still leads, and since {since} a majority has stored what \
+                 its disk has not"
+            ));
+        }
+        None
     }
 
-    /// Reports a majority that elects no leader in time. Throttled servers count too, if they run
-    /// for two heartbeats at a time.
-    fn missing(&mut self, world: &World, health: &Health) -> Option<String> {
-        let raft = &world.current_scenario().server.raft;
-        let is_able = |node: &&Node| match node.throttle() {
-            Some(throttle) => {
-                let is_paused =
-                    node.input_queue().is_paused() && !node.input_queue().is_paused_by_throttle();
-                node.replica().is_some()
-                    && !node.device().hangs_anywhere()
-                    && !is_paused
-                    && throttle.runs >= times(2, raft.heartbeat_interval)
-            }
-            None => health.well.contains_key(&node.id()),
-        };
+    /// Reports a majority that elects no leader in time.
+    fn missing_leader(&mut self, world: &World, health: &Health) -> Option<String> {
+        let is_able = |node: &&Node| can_elect(world, health, node);
         let leads = |node: &Node| {
             node.replica()
                 .is_some_and(|replica| matches!(replica.raft().role(), Role::Leader(_)))
@@ -194,18 +202,43 @@ impl Elections {
         self.leaderless = could_elect.then(|| self.leaderless.unwrap_or(world.now()));
         let since = self.leaderless?.max(health.acted_at);
 
-        let allowed = |node: &&Node| {
-            let running = times(
-                ELECTION_TIMEOUTS,
-                raft.election_timeout_max + health.longest_sync(node.id()),
-            );
-            node.throttle().map_or(running, |throttle| {
-                Duration(running.0 * (throttle.runs + throttle.stands).0 / throttle.runs.0)
-            })
-        };
-        let allowed = able.iter().map(allowed).max()?;
-        (world.now() > since + allowed)
-            .then(|| format!("a majority has run since {since}, and has elected no leader"))
+        let allowed = able
+            .iter()
+            .map(|node| election_time(world, health, node))
+            .max()?;
+        if world.now() > since + allowed {
+            return Some(format!(
+                "a majority has run since {since}, and has elected no leader"
+            ));
+        }
+        None
+    }
+}
+
+/// Tells whether a server can take part in an election. A throttled one can, if it runs for two
+/// heartbeats at a time.
+fn can_elect(world: &World, health: &Health, node: &Node) -> bool {
+    let Some(throttle) = node.throttle() else {
+        return health.well.contains_key(&node.id());
+    };
+
+    let raft = &world.current_scenario().server.raft;
+    let is_paused = node.input_queue().is_paused() && !node.input_queue().is_paused_by_throttle();
+    node.replica().is_some()
+        && !node.device().hangs_anywhere()
+        && !is_paused
+        && throttle.runs >= times(2, raft.heartbeat_interval)
+}
+
+/// Returns how long a server may need to elect a leader, including its throttling pauses.
+fn election_time(world: &World, health: &Health, node: &Node) -> Duration {
+    let timeout = world.current_scenario().server.raft.election_timeout_max;
+    let running = times(ELECTION_TIMEOUTS, timeout + health.longest_sync(node.id()));
+    match node.throttle() {
+        Some(throttle) => {
+            Duration(running.0 * (throttle.runs + throttle.stands).0 / throttle.runs.0)
+        }
+        None => running,
     }
 }
 

@@ -41,8 +41,14 @@ pub(super) struct Health {
     /// The servers whose log has worked while their snapshot hung. Their logs may outgrow the
     /// bound, because only a leader can hold writes back.
     pub hung_snapshots: SmallSet<NodeId>,
-    /// The longest sync of each disk, and when the last such sync ends.
-    syncs: SmallMap<NodeId, (Duration, Instant)>,
+    syncs: SmallMap<NodeId, LongestSync>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct LongestSync {
+    duration: Duration,
+    /// When the last sync of that duration ends.
+    ends_at: Instant,
 }
 
 /// A leadership transfer, which first waits for the writes before it.
@@ -277,11 +283,12 @@ impl Health {
             if device.hangs_in(DiskPart::Snapshot) && !device.hangs_in(DiskPart::Log) {
                 self.hung_snapshots.insert(node.id());
             }
-            let known = self.syncs.get_or_default(node.id());
+            let longest_sync = self.syncs.get_or_default(node.id());
             let raft = node.replica().map(|replica| replica.raft());
             let is_idle = raft.is_none_or(|raft| raft.durable_last() >= raft.log().last().index);
-            if sync >= known.0 || (now > known.1 && is_idle) {
-                *known = (sync, now + sync);
+            if sync >= longest_sync.duration || (now > longest_sync.ends_at && is_idle) {
+                longest_sync.duration = sync;
+                longest_sync.ends_at = now + sync;
             }
         }
 
@@ -339,7 +346,13 @@ impl Health {
     pub(super) fn longest_sync(&self, node: NodeId) -> Duration {
         self.syncs
             .get(&node)
-            .map_or(Duration::ZERO, |(sync, _)| *sync)
+            .map_or(Duration::ZERO, |sync| sync.duration)
+    }
+
+    /// Returns the leader if it is outside the healthy majority.
+    pub(super) fn faulty_leader(&self) -> Option<(NodeId, Term)> {
+        self.leader
+            .filter(|(leader, _)| !self.majority.contains_key(leader))
     }
 
     pub(super) fn has_healthy_leader(&self) -> bool {

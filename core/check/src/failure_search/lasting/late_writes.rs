@@ -71,8 +71,9 @@ impl Connection {
             Traffic::Closed(_) => *self = Connection::default(),
             Traffic::Reply(reply) => {
                 let is_late = self.unanswered.pop_front()? && self.has_given_up;
-                return (is_late && !reply.starts_with(b"-"))
-                    .then_some("has given up during a pause, and its write is applied after it");
+                if is_late && !reply.starts_with(b"-") {
+                    return Some("has given up during a pause, and its write is applied after it");
+                }
             }
             Traffic::LateWriteRefused { .. } if !self.has_given_up => {
                 return Some("has a write refused as late, and has not given up");

@@ -40,7 +40,7 @@ fn goal(members: &Membership) -> &[NodeId] {
 }
 
 impl Order {
-    fn new(at: Instant, members: &Membership, (add, remove): (&[NodeId], &[NodeId])) -> Order {
+    fn new(at: Instant, members: &Membership, add: &[NodeId], remove: &[NodeId]) -> Order {
         let mut voters = [&members.voters, add].concat();
         voters.retain(|node| !remove.contains(node));
         voters.sort();
@@ -71,7 +71,7 @@ impl Orders {
         for event in &step.events {
             match (&event.kind, &self.before) {
                 (SimEventKind::OrderAccepted { add, remove, .. }, Some((_, members))) => {
-                    self.accepted = Some(Order::new(step.time, members, (add, remove)));
+                    self.accepted = Some(Order::new(step.time, members, add, remove));
                 }
                 // The operator learns of the refusal, so the order no longer counts.
                 (SimEventKind::Replica(Event::OperatorRefused { .. }), _) => self.accepted = None,
@@ -90,12 +90,13 @@ impl Orders {
         };
         if earlier != leader {
             self.accepted = None;
-            return (!self.asked.iter().any(|asked| asked == voters)).then(|| {
-                format!(
-                    "{id} leads toward the voters {}, for which no order has asked",
-                    list(voters)
-                )
-            });
+            if self.asked.iter().any(|asked| asked == voters) {
+                return None;
+            }
+            return Some(format!(
+                "{id} leads toward the voters {}, for which no order has asked",
+                list(voters)
+            ));
         }
         if members.wanted.is_none() && !members.learners.is_empty() {
             return Some(format!(
@@ -109,8 +110,13 @@ impl Orders {
             .accepted
             .take_if(|order| has_changed || order.at + BEGINS_WITHIN < step.time);
         let Some(order) = order else {
-            return has_changed
-                .then(|| format!("{id} makes {} the voters without an order", list(voters)));
+            if !has_changed {
+                return None;
+            }
+            return Some(format!(
+                "{id} makes {} the voters without an order",
+                list(voters)
+            ));
         };
 
         self.asked.push(order.voters.clone());
@@ -119,12 +125,13 @@ impl Orders {
                 "{id} accepts an order while another one is unfinished"
             ));
         }
-        (order.voters != voters).then(|| {
-            format!(
+        if order.voters != voters {
+            return Some(format!(
                 "the operator has asked for the voters {}, and gets {}",
                 list(&order.voters),
                 list(voters)
-            )
-        })
+            ));
+        }
+        None
     }
 }

@@ -48,9 +48,12 @@ impl Load {
             ..
         } = *self;
         let name = self.application.name();
-        (uncertain > 0).then(|| {
-            format!("{uncertain} writes of `{name}` are uncertain, and {successes} succeed")
-        })
+        if uncertain > 0 {
+            return Some(format!(
+                "{uncertain} writes of `{name}` are uncertain, and {successes} succeed"
+            ));
+        }
+        None
     }
 
     fn per_minute(&self) -> u64 {
@@ -65,7 +68,10 @@ impl Overload {
             self.on_action(world, action);
         }
 
-        let load = *self.loads.last().filter(|_| !self.has_fault)?;
+        if self.has_fault {
+            return None;
+        }
+        let load = *self.loads.last()?;
         for event in &step.events {
             let wrong = match &event.kind {
                 SimEventKind::Connection(event) => self.on_traffic(world, event),
@@ -158,22 +164,25 @@ impl Overload {
         let is_success = is_slow && reply.starts_with(b"*") && now <= load.began + load.duration;
         load.successes += u64::from(is_success);
         load.uncertain += u64::from(reply.starts_with(b"-UNCERTAIN"));
-        (reply.starts_with(b"-CLUSTERDOWN") && !is_slow)
-            .then(|| format!("a small write of {client} is refused"))
+        if reply.starts_with(b"-CLUSTERDOWN") && !is_slow {
+            return Some(format!("a small write of {client} is refused"));
+        }
+        None
     }
 
     fn too_little_work(&self, load: Load) -> Option<String> {
         let smaller = (self.loads.iter()).filter(|other| other.connections < load.connections);
         let best = smaller.max_by_key(|other| other.per_minute())?;
-        (100 * load.per_minute() < LEAST_PERCENT * best.per_minute()).then(|| {
-            format!(
+        if 100 * load.per_minute() < LEAST_PERCENT * best.per_minute() {
+            return Some(format!(
                 "{} connections get {} writes done in a minute, and {} got {} done",
                 load.connections,
                 load.per_minute(),
                 best.connections,
                 best.per_minute()
-            )
-        })
+            ));
+        }
+        None
     }
 
     fn still_behind(&mut self, world: &World) -> Option<String> {
@@ -185,8 +194,11 @@ impl Overload {
                 .replica()
                 .is_some_and(|replica| replica.applied().index >= last)
         };
-        (!are_majority(world, has_it)).then(|| {
-            format!("{NORMAL_WITHIN} after the last reply, no majority has applied entry {last}")
-        })
+        if !are_majority(world, has_it) {
+            return Some(format!(
+                "{NORMAL_WITHIN} after the last reply, no majority has applied entry {last}"
+            ));
+        }
+        None
     }
 }

@@ -16,7 +16,7 @@ use flotilla_sim::{ClientEvent, Place, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, Term};
 
 /// A leader whose disk hangs hands over within this time.
-pub(super) const HANDS_OVER: Duration = Duration::secs(5);
+pub(super) const TRANSFERS_WITHIN: Duration = Duration::secs(5);
 /// How many election timeouts a cluster gets to elect a leader. Votes may split several times.
 const ELECTION_TIMEOUTS: u64 = 10;
 
@@ -57,7 +57,7 @@ impl Service {
     /// Returns which client waits for too long.
     pub(super) fn look(&mut self, world: &World, health: &Health) -> Option<String> {
         let now = world.now();
-        let faulty = health.leader.filter(|_| !health.has_healthy_leader());
+        let faulty = health.faulty_leader();
         let has_lost_faulty = self.faulty_leader.is_some() && self.faulty_leader != faulty;
         let is_hit = health.acted_at >= now && !health.has_healthy_leader();
         self.faulty_leader = faulty;
@@ -81,10 +81,14 @@ impl Service {
         self.allowed = self.allowed.max(answer_time(world, health));
         waiting.find_map(|(client, server, began, joined)| {
             let due = began.max(self.owed_from(world, health, joined)) + self.allowed;
-            (now > due).then(|| {
+            if now > due {
                 let majority = flotilla_types::words::list(health.majority.keys());
-                format!("{client} at {server} has waited since {began}, and {majority} are healthy. Its answer was due at {due}")
-            })
+                return Some(format!(
+                    "{client} at {server} has waited since {began}, and {majority} are \
+                     healthy. Its answer was due at {due}"
+                ));
+            }
+            None
         })
     }
 
@@ -105,7 +109,7 @@ impl Service {
 /// Tells whether answers can be demanded under the current leader. One outside the healthy majority
 /// may stay, and is excused if it loses messages or reaches only part of that majority.
 fn is_reliable(world: &World, health: &Health) -> bool {
-    let Some((leader, _)) = health.leader.filter(|_| !health.has_healthy_leader()) else {
+    let Some((leader, _)) = health.faulty_leader() else {
         return true;
     };
     let links = || {
@@ -174,5 +178,5 @@ fn recovery_time(world: &World, health: &Health) -> Duration {
             faulty as u64 + 1,
             scenario.clients.timeout + scenario.clients.backoff_max,
         )
-        + times(hangs.into(), HANDS_OVER)
+        + times(hangs.into(), TRANSFERS_WITHIN)
 }

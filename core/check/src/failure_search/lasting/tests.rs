@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The first failure of the check with this name. The others don't end the run.
-fn failure(scenario: Scenario, (name, until): (&str, Instant)) -> Option<String> {
+fn failure(scenario: Scenario, name: &str, until: Instant) -> Option<String> {
     let mut lasting = Lasting::of(&scenario);
     let mut world = World::of(Arc::new(scenario));
     while let Some(step) = world.take_step().filter(|step| step.time < until) {
@@ -30,16 +30,16 @@ fn assert_found(mode: RunMode, name: &str, words: &str) {
 }
 
 fn assert_found_in(release: Release, mode: RunMode, name: &str, words: &str) {
-    let is_found = (0..40).any(|seed| is_found(release, (mode, seed), name, words));
+    let is_found = (0..40).any(|seed| is_found(release, mode, seed, name, words));
     assert!(is_found, "{name}: {words}");
 }
 
-fn is_found(release: Release, (mode, seed): (RunMode, u64), name: &str, words: &str) -> bool {
+fn is_found(release: Release, mode: RunMode, seed: u64, name: &str, words: &str) -> bool {
     let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
     while run.world().now() < run.ends() && run.take_step().is_some() {}
     let mut scenario = (**run.world().current_scenario()).clone();
     scenario.release = release;
-    failure(scenario, (name, run.ends())).is_some_and(|seen| seen.contains(words))
+    failure(scenario, name, run.ends()).is_some_and(|seen| seen.contains(words))
 }
 
 /// Every 13th seed has the same fault, so it tries only those from `first` on.
@@ -57,7 +57,7 @@ fn each_half_broken_server_of_release_0_4_is_found() {
     ];
     let missed = Vec::from_iter(rows.iter().filter(|(_, first, name, words)| {
         let mut seeds = (*first..260).step_by(13);
-        !seeds.any(|seed| is_found(Release::V0_4, (RunMode::HalfBroken, seed), name, words))
+        !seeds.any(|seed| is_found(Release::V0_4, RunMode::HalfBroken, seed, name, words))
     }));
     assert!(missed.is_empty(), "{missed:?}");
 }
@@ -138,7 +138,7 @@ fn an_endless_transfer_is_found() {
     let are_found = ["300ms", "60s"].map(|timeout| {
         let scenario = led_by_n1(&actions, &format!("raft.transfer_timeout = '{timeout}'"));
         let end = scenario.end;
-        failure(scenario, ("Service", end)).is_some()
+        failure(scenario, "Service", end).is_some()
     });
     assert_eq!(are_found, [false, true]);
 }
@@ -270,24 +270,25 @@ fn runs_repair_an_altered_cache_and_give_up_a_half_stored_snapshot() {
         events.any(|event| matches!(event.kind, SimEventKind::Replica(Event::Diverged { .. })))
     );
 
-    let gives_up = |seed| {
-        let mut run = FaultyRun::in_mode(RunMode::SlowLinks, seed, Mutants::default());
-        let mut had = [false; 5];
-        while run.world().now() < run.ends() && run.take_step().is_some() {
-            for (node, had) in run.world().nodes().iter().zip(&mut had) {
-                let mut names = node.device().disk().files().map(|file| file.info.name);
-                let has = names.any(|name| name.starts_with("snapshot-"));
-                if std::mem::replace(had, has)
-                    && !has
-                    && node
-                        .replica()
-                        .is_some_and(|replica| replica.raft().commit().0 > 0)
-                {
-                    return true;
-                }
+    assert!((0..40).any(abandons_snapshot));
+}
+
+fn abandons_snapshot(seed: u64) -> bool {
+    let mut run = FaultyRun::in_mode(RunMode::SlowLinks, seed, Mutants::default());
+    let mut had = [false; 5];
+    while run.world().now() < run.ends() && run.take_step().is_some() {
+        for (node, had) in run.world().nodes().iter().zip(&mut had) {
+            let mut names = node.device().disk().files().map(|file| file.info.name);
+            let has = names.any(|name| name.starts_with("snapshot-"));
+            if std::mem::replace(had, has)
+                && !has
+                && node
+                    .replica()
+                    .is_some_and(|replica| replica.raft().commit().0 > 0)
+            {
+                return true;
             }
         }
-        false
-    };
-    assert!((0..40).any(gives_up));
+    }
+    false
 }

@@ -11,10 +11,10 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet};
 
 const SERVES_WITHIN: Duration = Duration::secs(10);
 /// How long writes may fail at a server before it must report that it is not ready.
-const SAYS_SO_WITHIN: Duration = Duration::secs(10);
+const UNREADY_WITHIN: Duration = Duration::secs(10);
 /// How long in all a failing server may seem healthy. A server looks twice a second, and is rightly
 /// ready just before its first write succeeds.
-const MAY_SEEM_WELL: Duration = Duration::millis(1_500);
+const READINESS_GRACE: Duration = Duration::millis(1_500);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Size {
@@ -25,19 +25,19 @@ enum Size {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Writes {
     /// The connections that wait for replies.
-    open: SmallMap<(ClientId, u32), Open>,
+    open: SmallMap<(ClientId, u32), PendingReplies>,
     /// When the first write was sent after the last success.
     failing: SmallMap<(NodeId, Size), Instant>,
     /// The servers at which clients have written.
     servers: SmallSet<NodeId>,
-    silences: SmallMap<NodeId, Silence>,
+    outages: SmallMap<NodeId, Outage>,
     /// The servers that have led from outside the healthy majority since the latest action.
     faulty_leaders: SmallSet<NodeId>,
     looked_at: Instant,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Open {
+struct PendingReplies {
     server: NodeId,
     replies: u32,
     /// The size of the connection's write, or `None` if it does not write.
@@ -46,7 +46,7 @@ struct Open {
 
 /// A period in which no write has succeeded at a server that runs freely.
 #[derive(Clone, Copy, Debug)]
-struct Silence {
+struct Outage {
     since: Instant,
     /// For how long it has seemed well while a write waited, after it should have said so.
     hidden: Duration,
@@ -58,7 +58,7 @@ impl Writes {
             let connection = (event.client, event.connection);
             match (&event.traffic, world.server_of(event.client)) {
                 (Traffic::Sent(words), Some(server)) => {
-                    let new = || Open {
+                    let new = || PendingReplies {
                         server,
                         replies: 0,
                         size: None,
@@ -91,7 +91,7 @@ impl Writes {
             return;
         };
         open.replies -= 1;
-        let Open {
+        let PendingReplies {
             server,
             replies,
             size,
@@ -101,9 +101,11 @@ impl Writes {
         }
 
         self.open.remove(&connection);
-        if let Some(size) = size.filter(|_| !reply.starts_with(b"-")) {
+        if let Some(size) = size
+            && !reply.starts_with(b"-")
+        {
             self.failing.remove(&(server, size));
-            self.silences.remove(&server);
+            self.outages.remove(&server);
         }
     }
 
@@ -118,20 +120,24 @@ impl Writes {
         if health.acted_at >= now {
             self.faulty_leaders = SmallSet::new();
         }
-        let faulty = health.leader.filter(|_| !health.has_healthy_leader());
+        let faulty = health.faulty_leader();
         self.faulty_leaders.extend(faulty.map(|(leader, _)| leader));
 
         let owed_since = self.owed_since(health)?;
         self.failing.iter().find_map(|((server, size), first)| {
             let since = owed_since.max(*first).max(*health.majority.get(server)?);
-            (now > since + SERVES_WITHIN && self.waits(*server, |waiting| waiting == *size)).then(|| {
+            if now > since + SERVES_WITHIN && self.waits(*server, |waiting| waiting == *size) {
                 let majority = flotilla_types::words::list(health.majority.keys());
                 let size = match size {
                     Size::Small => "small",
                     Size::Large => "large",
                 };
-                format!("no {size} write has succeeded at {server} since {since}, and {majority} are healthy")
-            })
+                return Some(format!(
+                    "no {size} write has succeeded at {server} since {since}, and \
+                     {majority} are healthy"
+                ));
+            }
+            None
         })
     }
 
@@ -160,7 +166,7 @@ impl Writes {
     }
 
     pub(super) fn is_judging_readiness(&self, world: &World, health: &Health) -> bool {
-        world.now() > health.acted_at + SAYS_SO_WITHIN + MAY_SEEM_WELL
+        world.now() > health.acted_at + UNREADY_WITHIN + READINESS_GRACE
             && self
                 .servers
                 .iter()
@@ -171,8 +177,8 @@ impl Writes {
     pub(super) fn unreported(&mut self, world: &World, health: &Health) -> Option<String> {
         let now = world.now();
         let passed = now.since(std::mem::replace(&mut self.looked_at, now));
-        self.silences.retain(|node, silence| {
-            runs_freely(world.node(*node)) && silence.since >= health.acted_at
+        self.outages.retain(|node, outage| {
+            runs_freely(world.node(*node)) && outage.since >= health.acted_at
         });
 
         let mut raised = world.nodes().iter().flat_map(Node::raised_alerts);
@@ -182,12 +188,12 @@ impl Writes {
                 return None;
             }
 
-            let new = || Silence {
+            let new = || Outage {
                 since: now,
                 hidden: Duration::ZERO,
             };
-            let silence = self.silences.get_or_insert_with(id, new);
-            if now <= silence.since + SAYS_SO_WITHIN {
+            let outage = self.outages.get_or_insert_with(id, new);
+            if now <= outage.since + UNREADY_WITHIN {
                 return None;
             }
 
@@ -196,13 +202,14 @@ impl Writes {
                 (_, false) => "no server has a critical alert",
                 (Some(_), true) => return None,
             };
-            silence.hidden = silence.hidden + passed;
-            (silence.hidden > MAY_SEEM_WELL).then(|| {
-                format!(
+            outage.hidden = outage.hidden + passed;
+            if outage.hidden > READINESS_GRACE {
+                return Some(format!(
                     "no write has succeeded at {id} since {}, and {wrong}",
-                    silence.since
-                )
-            })
+                    outage.since
+                ));
+            }
+            None
         })
     }
 }

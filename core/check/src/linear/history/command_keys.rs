@@ -22,7 +22,7 @@ impl CommandKeys {
     pub(super) fn add(&mut self, operation: &Operation) {
         match operation {
             _ if self.is_all => {}
-            Operation::Batch { operations } => operations.iter().for_each(|one| self.add(one)),
+            Operation::Batch { operations } => operations.iter().for_each(|part| self.add(part)),
             Operation::Redis {
                 command, database, ..
             } => self.add_command(command, *database),
@@ -68,11 +68,11 @@ impl CommandKeys {
     fn add_script(&mut self, source: &str, database: u32) {
         // Quotes mean nothing in that list, unlike in a command line.
         let is_plain = !source.contains(['"', '\'']) && !source.to_lowercase().contains("select");
-        match source.strip_prefix("calls:").filter(|_| is_plain) {
-            Some(calls) => calls
+        match source.strip_prefix("calls:") {
+            Some(calls) if is_plain => calls
                 .split(';')
                 .for_each(|call| self.add_command(call, database)),
-            None => self.is_all = true,
+            _ => self.is_all = true,
         }
     }
 

@@ -45,26 +45,29 @@ struct Write {
 }
 
 /// What is known of a write when its client gives it up.
-pub(super) enum Known {
+pub(super) enum WriteFate {
     NotApplied,
     Answer(OperationResult),
-    Nothing,
+    Unknown,
 }
 
 /// Returns the digest by which a write is recognized in a request. `None` for a read, and if the
 /// log may have the operation in another form.
 fn digest(call: &Call) -> Option<u64> {
-    let operation = call.writes().then(|| Operation::from(&*call.operation))?;
+    if !call.writes() {
+        return None;
+    }
+    let operation = Operation::from(&*call.operation);
     (operation.level() == Level::ONE).then(|| Fingerprint::of(&operation))
 }
 
 fn parts(apply: &Apply) -> impl Iterator<Item = (Part, &Operation)> {
     let all = match &apply.operation {
         Operation::Series(all) => all,
-        one => std::slice::from_ref(one),
+        operation => std::slice::from_ref(operation),
     };
     let places = all.iter().enumerate();
-    places.map(|(place, one)| ((apply.session, apply.sequence, place), one))
+    places.map(|(place, operation)| ((apply.session, apply.sequence, place), operation))
 }
 
 impl Writes {
@@ -80,7 +83,7 @@ impl Writes {
 
     /// Notes which call a part of a request is. A client sends equal operations in the order of
     /// their calls. If its session has expired, it sends the refused operations again in a new one.
-    fn send(&mut self, client: ClientId, (part, operation): (Part, &Operation)) {
+    fn send(&mut self, client: ClientId, part: Part, operation: &Operation) {
         let wanted = (client, Fingerprint::of(operation));
         let is_unsent = |write: &Write| write.part.is_none_or(|(session, ..)| session < part.0);
         let found = self.open.iter().find(|(number, open)| {
@@ -104,25 +107,27 @@ impl Writes {
         Some(write.call)
     }
 
-    pub(super) fn end(&mut self, call: &Call, is_given_up: bool) -> Known {
+    pub(super) fn end(&mut self, call: &Call, is_given_up: bool) -> WriteFate {
         let number = call.number();
         let sent = self.sent.remove(&number);
         self.open.remove(&number);
         self.unsure.remove(&number);
         if !is_given_up {
             self.remove(number);
-            return Known::Nothing;
+            return WriteFate::Unknown;
         }
 
         let Some(write) = self.unapplied.get_mut(&number) else {
-            return sent.map_or(Known::Nothing, Known::Answer);
+            return sent.map_or(WriteFate::Unknown, WriteFate::Answer);
         };
         write.call = Arc::new(call.without_answer());
         let oldest = self.unapplied.first().map(|(oldest, _)| *oldest);
-        if let Some(oldest) = oldest.filter(|_| self.unapplied.len() > MAX_WRITES) {
+        if let Some(oldest) = oldest
+            && self.unapplied.len() > MAX_WRITES
+        {
             self.remove(oldest);
         }
-        Known::NotApplied
+        WriteFate::NotApplied
     }
 
     /// Returns what the search must keep of an unanswered call when it restarts from an unknown
@@ -153,7 +158,9 @@ impl History {
             if writes.newest.len() > MAX_WRITES {
                 writes.newest.pop_first();
             }
-            parts(apply).for_each(|part| writes.send(client, part));
+            for (part, operation) in parts(apply) {
+                writes.send(client, part, operation);
+            }
         }
     }
 
@@ -172,10 +179,10 @@ impl History {
                 continue;
             };
             writes.applied.insert((index, part.2), Arc::clone(&call));
-            let id = self
-                .checking_group(&call.operation)
-                .filter(|_| call.is_outcome_unknown());
-            if let Some(group) = id.and_then(|id| self.groups.get_mut(id)) {
+            if let Some(id) = self.checking_group(&call.operation)
+                && call.is_outcome_unknown()
+                && let Some(group) = self.groups.get_mut(id)
+            {
                 Arc::make_mut(group).calls.insert(call.number(), call);
             }
         }
@@ -184,7 +191,8 @@ impl History {
     /// Ends a step. `answer` is what a server has answered in it for an entry.
     pub(crate) fn use_answers<'a>(
         &mut self,
-        (now, environment): (Instant, Environment),
+        now: Instant,
+        environment: Environment,
         answer: impl Fn(Index) -> Option<&'a Answer>,
     ) -> Option<Contradiction> {
         let mut contradiction = None;
@@ -192,7 +200,8 @@ impl History {
             let own = answer(index).and_then(|answer| match answer {
                 Answer::Series(all) => all.get(place),
                 Answer::Refused(Refusal::TooMany { .. } | Refusal::BatchTooLarge { .. }) => None,
-                one => Some(one).filter(|_| place == 0),
+                single if place == 0 => Some(single),
+                _ => None,
             });
             let result = match own {
                 None => {
@@ -211,7 +220,7 @@ impl History {
 
             if call.is_outcome_unknown() {
                 contradiction =
-                    contradiction.or(self.add_late_answer((now, environment), &call, result));
+                    contradiction.or(self.add_late_answer(now, environment, &call, result));
             } else if let Some(writes) = &mut self.writes {
                 writes.sent.insert(call.number(), result);
             }
@@ -221,7 +230,8 @@ impl History {
 
     fn add_late_answer(
         &mut self,
-        (now, environment): (Instant, Environment),
+        now: Instant,
+        environment: Environment,
         call: &Call,
         result: OperationResult,
     ) -> Option<Contradiction> {
@@ -234,14 +244,16 @@ impl History {
         Arc::make_mut(self.groups.get_mut(id)?)
             .calls
             .insert(call.number(), open);
-        self.add_unheard_answer((now, environment), (id, call), result)
+        self.add_unheard_answer(now, environment, id, call, result)
     }
 
     /// Checks an answer that the client never got. The call must be open in its group.
     pub(super) fn add_unheard_answer(
         &mut self,
-        (now, environment): (Instant, Environment),
-        (id, call): (u64, &Call),
+        now: Instant,
+        environment: Environment,
+        id: u64,
+        call: &Call,
         result: OperationResult,
     ) -> Option<Contradiction> {
         let ended = self.next_event(now);
@@ -274,6 +286,6 @@ impl History {
                 Ok(None)
             }
         };
-        self.finish_answer((id, call.number()), seen, environment)
+        self.finish_answer(id, call.number(), seen, environment)
     }
 }

@@ -26,7 +26,9 @@ impl State {
     pub(super) fn put_when(
         &self,
         context: &Context<'_>,
-        (key, exists, written): (&str, Option<bool>, Content),
+        key: &str,
+        exists: Option<bool>,
+        written: Content,
         response: Option<&Response<'_>>,
     ) -> Vec<State> {
         let holds = |is_present: bool| exists.is_none_or(|wanted| wanted == is_present);
@@ -68,7 +70,8 @@ impl State {
     pub(super) fn expect(
         &self,
         context: &Context<'_>,
-        (key, expected): (&str, Option<u64>),
+        key: &str,
+        expected: Option<u64>,
         response: Option<&Response<'_>>,
     ) -> Vec<State> {
         Vec::from_iter(match response {
@@ -86,14 +89,20 @@ impl State {
         keys: &[String],
         found: &[Option<Description>],
     ) -> Option<State> {
-        let mut both = keys.iter().zip(found);
-        let state = both.try_fold(self.clone(), |state, (key, found)| {
-            let state = state.seen(context, key, found.map(|found| found.version))?;
-            let lengths = state.value_of(key).flatten().zip(*found);
-            lengths
-                .is_none_or(|(value, found)| value.len() as u64 == found.bytes)
-                .then_some(state)
-        });
-        state.filter(|_| keys.len() == found.len())
+        if keys.len() != found.len() {
+            return None;
+        }
+
+        let mut state = self.clone();
+        for (key, found) in keys.iter().zip(found) {
+            state = state.seen(context, key, found.map(|found| found.version))?;
+            if let Some(value) = state.value_of(key).flatten()
+                && let Some(found) = found
+                && value.len() as u64 != found.bytes
+            {
+                return None;
+            }
+        }
+        Some(state)
     }
 }

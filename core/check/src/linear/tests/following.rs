@@ -72,7 +72,11 @@ fn an_answer_belongs_to_the_call_with_its_invocation_time() {
     end(early, "b", "1");
     end(early, "a", "");
 
-    let statuses = script.history.record().iter().map(|one| one.status);
+    let statuses = script
+        .history
+        .record()
+        .iter()
+        .map(|recorded| recorded.status);
     assert!(statuses.eq([OperationStatus::Explained; 4]));
 }
 
