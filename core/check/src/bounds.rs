@@ -23,7 +23,10 @@ struct Measure {
 impl Measure {
     fn exceeded(&self) -> Option<String> {
         let Measure { amount, what, max } = self;
-        (amount > max).then(|| format!("{amount} {what}, and the limit is {max}"))
+        if amount > max {
+            return Some(format!("{amount} {what}, and the limit is {max}"));
+        }
+        None
     }
 }
 
@@ -61,7 +64,11 @@ impl Bounds {
 /// Returns the match index of a leader's slowest follower.
 fn lowest_match(replica: &Replica) -> Option<Index> {
     match replica.raft().role() {
-        Role::Leader(leader) => leader.progress.iter().map(|one| one.matched).min(),
+        Role::Leader(leader) => leader
+            .progress
+            .iter()
+            .map(|progress| progress.matched)
+            .min(),
         _ => None,
     }
 }
@@ -215,8 +222,9 @@ mod tests {
             });
             files
         };
+
         assert_eq!(
-            [Release::V0_4, Release::NEWEST].map(|it| most_files(it) > MAX_SNAPSHOTS),
+            [Release::V0_4, Release::NEWEST].map(|release| most_files(release) > MAX_SNAPSHOTS),
             [true, false]
         );
     }
@@ -227,6 +235,7 @@ mod tests {
         let mut sessions = 0;
         let mut trailing = 0;
         let mut files = 0;
+
         each(GROWING, |world, node, event, found| {
             let replica = world.node(node).replica().expect("nothing stops");
             match event {
@@ -235,7 +244,8 @@ mod tests {
                         panic!("{found:?}")
                     };
                     assert_eq!((keys.max, open.max), (5_000, 1_000));
-                    (bytes, sessions) = (bytes.max(keys.amount), sessions.max(open.amount));
+                    bytes = bytes.max(keys.amount);
+                    sessions = sessions.max(open.amount);
                 }
                 Event::Raft(flotilla_raft::internal::Event::LogCompacted {
                     first, covers, ..
@@ -256,6 +266,7 @@ mod tests {
                 _ => assert_eq!(found, []),
             }
         });
+
         // 60 keys of two or three bytes, with values of the same length.
         let digits = (1..=60).map(|n: u64| n.to_string().len() as u64);
         assert_eq!(bytes, digits.map(|digits| 2 * (1 + digits)).sum::<u64>());

@@ -59,7 +59,7 @@ impl Contents {
                         Some(SimEventKind::Replica(Event::KeysRemoved { removed, .. })) => removed,
                         _ => &[],
                     };
-                    if let Some(wrong) = self.apply(world, (node, *index), removed) {
+                    if let Some(wrong) = self.apply(world, node, *index, removed) {
                         return Some(wrong);
                     }
                     changed = Some(node);
@@ -67,6 +67,7 @@ impl Contents {
                 _ => {}
             }
         }
+
         let differs = changed.and_then(|node| self.compare(world, node));
         let differs = differs.or_else(|| self.compare_answers(world, step));
         differs.or_else(|| self.compare_reads(world, step))
@@ -113,8 +114,12 @@ impl Contents {
                     let is_current = *index == replica.applied().index;
                     let is_right = (!is_comparable || self.naive.may_find(&query, now, found))
                         && (!is_current || pages::is_right(replica.cache(), &query, found));
-                    (!is_right)
-                        .then(|| format!("{node} answers \"{query}\" wrongly after entry {index}"))
+                    if is_right {
+                        return None;
+                    }
+                    Some(format!(
+                        "{node} answers \"{query}\" wrongly after entry {index}"
+                    ))
                 }
                 _ => None,
             }
@@ -124,7 +129,8 @@ impl Contents {
     fn apply(
         &mut self,
         world: &World,
-        (node, index): (NodeId, Index),
+        node: NodeId,
+        index: Index,
         removed: &[Removed],
     ) -> Option<String> {
         let log = world.node(node).replica()?.raft().log();
@@ -132,6 +138,7 @@ impl Contents {
             self.is_comparable = false;
             return None;
         };
+
         let stamped = StampedCommand::decode(bytes).ok()?;
         self.applied = index;
         match self.naive.apply_entry(index.0, &stamped, removed) {
@@ -155,6 +162,7 @@ impl Contents {
         if !self.is_comparable || replica.applied().index < self.applied {
             return None;
         }
+
         let cache = replica.cache();
         let time = self.naive.time();
         let live = cache.iter().filter(|(_, cached)| !cached.is_expired(time));
@@ -167,6 +175,7 @@ impl Contents {
                 "after entry {applied}, {node} is at log time {shown:?}, not {time:?}"
             ));
         }
+
         let keys: SmallMap<_, _> = same.collect();
         let all = keys.keys().chain(self.naive.keys().keys());
         let differs = all
@@ -195,8 +204,10 @@ impl Contents {
             let Outcome::Applied { index, answer } = &response.outcome else {
                 return None;
             };
-            (self.answers.get(index)? != answer)
-                .then(|| format!("{client} is told a wrong answer for entry {index}"))
+            if self.answers.get(index)? != answer {
+                return Some(format!("{client} is told a wrong answer for entry {index}"));
+            }
+            None
         })
     }
 }

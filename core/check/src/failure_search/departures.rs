@@ -32,9 +32,9 @@ pub(super) fn left_subscriptions(world: &World) -> Option<String> {
     let mut actions = scenario.actions.iter();
     if cache.config().session_timeout < IDLE_WITHIN
         || scenario.voters.is_some()
-        || actions.any(|it| {
+        || actions.any(|timed| {
             matches!(
-                it.action,
+                timed.action,
                 Action::ChangeMembership { .. }
                     | Action::WipeDisk { .. }
                     | Action::Corrupt { .. }
@@ -50,7 +50,7 @@ pub(super) fn left_subscriptions(world: &World) -> Option<String> {
         world
             .clients()
             .iter()
-            .any(|it| world.server_of(it.id()) == Some(server))
+            .any(|client| world.server_of(client.id()) == Some(server))
     };
     let (_, server) = cache
         .subscriptions()
@@ -63,10 +63,11 @@ pub(super) fn left_subscriptions(world: &World) -> Option<String> {
 impl Departures {
     /// Returns which pop should not have been sent.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
-        for event in step.events.iter().filter(|_| !self.left.is_empty()) {
-            if let SimEventKind::Sent { message, .. } = &event.kind
+        for event in &step.events {
+            if !self.left.is_empty()
+                && let SimEventKind::Sent { message, .. } = &event.kind
                 && let Some(Payload::Request(request)) =
-                    world.network().get(*message).map(|it| &it.payload)
+                    world.network().get(*message).map(|sent| &sent.payload)
                 && let RequestBody::Command(Command::Apply(apply)) = &request.body
                 && let Some(pop) = self.late_pop(&apply.operation)
             {
@@ -76,6 +77,7 @@ impl Departures {
                 ));
             }
         }
+
         for event in step.traffic() {
             let connection = (event.client, event.connection);
             match &event.traffic {
@@ -83,12 +85,15 @@ impl Departures {
                     .popped
                     .extend(own_key(words).map(|key| (connection, key.clone()))),
                 Traffic::Closed(ClosedBy::Client) => {
-                    let server = world.server_of(event.client).map(|it| world.node(it));
+                    let server = world.server_of(event.client).map(|id| world.node(id));
                     // A paused server doesn't notice the disconnect yet, and so may still send the
                     // pop.
-                    let is_seen = server.is_some_and(|it| !it.input_queue().is_paused());
-                    self.left
-                        .extend(self.popped.remove(&connection).filter(|_| is_seen));
+                    let is_seen = server.is_some_and(|node| !node.input_queue().is_paused());
+                    if let Some(key) = self.popped.remove(&connection)
+                        && is_seen
+                    {
+                        self.left.insert(key);
+                    }
                 }
                 _ => {}
             }
@@ -98,11 +103,11 @@ impl Departures {
 
     fn late_pop<'a>(&self, operation: &'a Operation) -> Option<&'a Operation> {
         match operation {
-            Operation::Series(all) => all.iter().find_map(|one| self.late_pop(one)),
-            Operation::Redis(command) => self
-                .left
-                .contains(own_key(&command.words)?)
-                .then_some(operation),
+            Operation::Series(all) => all.iter().find_map(|part| self.late_pop(part)),
+            Operation::Redis(command) => {
+                let key = own_key(&command.words)?;
+                self.left.contains(key).then_some(operation)
+            }
             _ => None,
         }
     }

@@ -41,6 +41,7 @@ impl Histories {
                 _ => {}
             }
         }
+
         let running = world.nodes().iter().filter_map(|node| node.replica());
         running.for_each(|replica| self.follow(replica));
         wrong
@@ -50,7 +51,11 @@ impl Histories {
         let before = self.applied.remove(&node)?;
         let replica = world.node(node).replica()?;
         let after = self.known.get(&replica.applied_digest())?;
-        let index = first_difference(&before, after).filter(|_| replica.level() > Level::ONE)?;
+        if replica.level() <= Level::ONE {
+            return None;
+        }
+
+        let index = first_difference(&before, after)?;
         Some(format!(
             "{node} gives up its committed entry {index} for a snapshot"
         ))
@@ -66,6 +71,7 @@ impl Histories {
         if before.is_some_and(|history| history.len() as u64 == applied.0) {
             return;
         }
+
         let mut history = before
             .or(self.known.get(&digest))
             .cloned()
@@ -75,6 +81,7 @@ impl Histories {
             .log()
             .range(Index(history.len() as u64), applied);
         history.extend(new.map(Fingerprint::of));
+
         if history.len() as u64 == applied.0 {
             self.known.insert(digest, history.clone());
             self.applied.insert(id, history);
@@ -90,7 +97,10 @@ impl Histories {
         self.applied.iter().find_map(|(node, own)| {
             let replica = world.node(*node).replica()?;
             let follows = replica.raft().leader() == Some(leader) && replica.level() > Level::ONE;
-            let index = first_difference(own, theirs).filter(|_| follows)?;
+            if !follows {
+                return None;
+            }
+            let index = first_difference(own, theirs)?;
             Some(format!(
                 "{node} follows {leader}, which has applied another entry {index}"
             ))

@@ -51,27 +51,30 @@ impl Leases {
         let raft = node.replica()?.raft();
         let now = node.clock().at(world.now());
         let until = raft.lease_until().filter(|until| now < *until)?;
-        if !clocks.are_known_to(id) {
+        if !clocks.is_trusted(id) {
             return None;
         }
+
         let left = until.since(now);
         if self.gave_up.contains(&(id, raft.term())) {
             return Some(format!(
                 "{id} has a lease for another {left}, and has asked a successor to take over"
             ));
         }
+
         let free = |voter: NodeId| {
             let voter = world.node(voter);
-            let knows_time = clocks.are_known_to(voter.id());
+            let knows_time = clocks.is_trusted(voter.id());
             voter
                 .replica()
-                .is_some_and(|one| knows_time && is_free(world, voter, one.raft()))
+                .is_some_and(|replica| knows_time && is_free(world, voter, replica.raft()))
         };
-        raft.membership().quorum().is_quorum(free).then(|| {
-            format!(
-                "{id} has a lease for another {left}, but enough others could elect a new leader"
-            )
-        })
+        if !raft.membership().quorum().is_quorum(free) {
+            return None;
+        }
+        Some(format!(
+            "{id} has a lease for another {left}, but enough others could elect a new leader"
+        ))
     }
 }
 
@@ -120,9 +123,11 @@ mod tests {
     fn while_a_lease_lasts_most_voters_stick_to_the_leader() {
         let (nothing, world) = observe(Vec::new(), None);
         assert_eq!(nothing, None);
+
         let node = world.leader().expect("nothing fails");
         let isolate = Action::Isolate { node };
         assert_eq!(observe(vec![isolate.clone()], None).0, None);
+
         // Clocks differ far more than leases allow.
         let drift = |other: u32| Action::DriftClock {
             node: NodeId(other),
@@ -135,6 +140,7 @@ mod tests {
         let (wrong, _) = observe((1..=3).map(drift).chain([isolate]).collect(), None);
         let wrong = wrong.expect("the others elect a new leader");
         assert!(wrong.contains("enough others could elect"), "{wrong}");
+
         let term = world.node(node).replica().expect("it runs").term();
         let (wrong, _) = observe(Vec::new(), Some((node, term)));
         let wrong = wrong.expect("it has a lease");

@@ -8,7 +8,7 @@ use super::disks::Disks;
 use super::expiry::Expiry;
 use super::histories::Histories;
 use super::judged::JudgedTime;
-use super::lasting::Lasting;
+use super::lasting::{LOOK_EVERY, Lasting};
 use super::late::Late;
 use super::leases::Leases;
 use super::log_time::LogTimes;
@@ -58,6 +58,9 @@ pub struct CheckedRun {
     messages: Messages,
     reads: Reads,
     coverage: Coverage,
+    judged_time: JudgedTime,
+    /// Up to when `judged_time` has been counted.
+    counted_until: Instant,
     idle_test_at: Instant,
     max_steps: u64,
 }
@@ -141,6 +144,8 @@ impl CheckedRun {
             messages: Messages::default(),
             reads: Reads::default(),
             coverage: Coverage::default(),
+            judged_time: JudgedTime::default(),
+            counted_until: Instant::ZERO,
             idle_test_at: ends + IDLE_TEST_INTERVAL,
             max_steps: MAX_STEPS,
         }
@@ -169,46 +174,11 @@ impl CheckedRun {
     /// Takes one step, or tests whether the cluster is idle. Returns the verdict once there is one.
     fn step(&mut self) -> Option<Verdict> {
         if self.are_faults_over() && self.is_idle_test_due() {
-            let unnoticed = self
-                .histories
-                .as_ref()
-                .and_then(|it| it.unnoticed(self.world()));
-            let mut why = reasons_not_idle(self.world());
-            if self.applications.is_some() {
-                why.extend(departures::left_subscriptions(self.world()));
-            }
-            if self.lasting.is_some() {
-                why.extend(folders::half_stored_snapshots(self.world()));
-            }
-            let survivable = self.mode.is_none_or(RunMode::is_survivable);
-            let end = self.world().current_scenario().end;
-            let over = self.idle_test_at >= end || self.run.next_time().is_none();
-            let demanded = (survivable && self.must_become_idle()) || unnoticed.is_some();
-            why.extend(unnoticed);
-            if why.is_empty() || (over && !demanded) {
-                return Some(Verdict::Passed);
-            }
-            if over {
-                let at = self.world().now();
-                return Some(Verdict::Failed(Failure::NotIdle { at, why }));
-            }
-            // At a fixed interval, every test could meet the keep-alive of a client, and never find
-            // the cluster idle. So the interval is random.
-            let wait = Rng::new(self.idle_test_at.0).between(1, 2 * IDLE_TEST_INTERVAL.0);
-            self.idle_test_at = self.idle_test_at + Duration(wait);
-            return None;
+            return self.test_idleness();
         }
 
         let step = self.run.step()?;
-        if !self
-            .histories
-            .as_ref()
-            .is_some_and(|it| it.is_majority_wrong)
-            && !self
-                .lasting
-                .as_ref()
-                .is_some_and(|it| it.repair.is_cache_altered())
-        {
+        if self.are_invariants_on() {
             self.checker.observe(self.run.world(), &step);
         }
         self.coverage.observe(self.run.world(), &step);
@@ -217,9 +187,79 @@ impl CheckedRun {
         if let Some(failure) = self.failure(&step) {
             return Some(Verdict::Failed(failure));
         }
-        (step.number >= self.max_steps).then_some(Verdict::Failed(Failure::TooManySteps {
-            steps: step.number,
-        }))
+        self.count_judged_time();
+        if step.number >= self.max_steps {
+            return Some(Verdict::Failed(Failure::TooManySteps {
+                steps: step.number,
+            }));
+        }
+        None
+    }
+
+    /// Ends the run if the cluster is idle or its time is up. Otherwise schedules the next test.
+    fn test_idleness(&mut self) -> Option<Verdict> {
+        let unnoticed = self
+            .histories
+            .as_ref()
+            .and_then(|histories| histories.unnoticed(self.world()));
+        let mut why = reasons_not_idle(self.world());
+        if self.applications.is_some() {
+            why.extend(departures::left_subscriptions(self.world()));
+        }
+        if self.lasting.is_some() {
+            why.extend(folders::half_stored_snapshots(self.world()));
+        }
+
+        let survivable = self.mode.is_none_or(RunMode::is_survivable);
+        let end = self.world().current_scenario().end;
+        let over = self.idle_test_at >= end || self.run.next_time().is_none();
+        let demanded = (survivable && self.must_become_idle()) || unnoticed.is_some();
+        why.extend(unnoticed);
+        if why.is_empty() || (over && !demanded) {
+            return Some(Verdict::Passed);
+        }
+        if over {
+            let at = self.world().now();
+            return Some(Verdict::Failed(Failure::NotIdle { at, why }));
+        }
+
+        // At a fixed interval, every test could meet the keep-alive of a client, and never find
+        // the cluster idle. So the interval is random.
+        let wait = Rng::new(self.idle_test_at.0).between(1, 2 * IDLE_TEST_INTERVAL.0);
+        self.idle_test_at = self.idle_test_at + Duration(wait);
+        None
+    }
+
+    /// Tells whether the usual invariants apply. They don't once a majority has wrong data, or a
+    /// cache was altered.
+    fn are_invariants_on(&self) -> bool {
+        let histories = self.histories.as_ref();
+        let lasting = self.lasting.as_ref();
+        let is_majority_wrong = histories.is_some_and(|histories| histories.is_majority_wrong);
+        let is_cache_altered = lasting.is_some_and(|lasting| lasting.repair.is_cache_altered());
+        !is_majority_wrong && !is_cache_altered
+    }
+
+    /// Samples periodically which liveness invariants are judging.
+    fn count_judged_time(&mut self) {
+        let world = self.run.world();
+        let span = world.now().since(self.counted_until);
+        if span < LOOK_EVERY {
+            return;
+        }
+        self.counted_until = world.now();
+
+        let are_invariants_on = self.are_invariants_on();
+        let time = &mut self.judged_time;
+        if let Some(lasting) = &self.lasting {
+            lasting.count_judged_time(world, span, time);
+        }
+        if are_invariants_on {
+            self.late.count_judged_time(world, &self.clocks, span, time);
+            if let Some(applications) = &self.applications {
+                applications.count_judged_time(world, span, time);
+            }
+        }
     }
 
     fn failure(&mut self, step: &Step) -> Option<Failure> {
@@ -228,28 +268,31 @@ impl CheckedRun {
             at: step.time,
             seen,
         };
+
         if let Some(histories) = &mut self.histories {
             let lost = histories.observe(self.run.world(), step);
             if lost.is_some() || histories.is_majority_wrong {
                 return lost.map(|seen| wrong(("Histories", seen)));
             }
         }
+
         if let Some(lasting) = &mut self.lasting {
             let unnoticed = lasting.repair.observe(self.run.world(), step);
             if lasting.repair.is_cache_altered() {
                 return unnoticed.map(|seen| wrong(("Repair", seen)));
             }
         }
+
         let mut violations = self.checker.failed().iter();
         match violations.find(|seen| !verdict::is_allowed(self.mode, seen.check)) {
             Some(violation) => Some(Failure::CheckFailed(violation.clone())),
-            None => self.wrong(step).map(wrong),
+            None => self.slow_checks(step).map(wrong),
         }
     }
 
     /// Runs the checks that are too slow for the page. Returns the name of the first that fails,
     /// and what it saw.
-    fn wrong(&mut self, step: &Step) -> Option<(&'static str, String)> {
+    fn slow_checks(&mut self, step: &Step) -> Option<(&'static str, String)> {
         let world = self.run.world();
         let checker = &self.checker;
         if let Some(applications) = &mut self.applications
@@ -268,7 +311,13 @@ impl CheckedRun {
         let is_survivable = self.mode.is_none_or(RunMode::is_survivable);
         let clocks_keep_bound = self.mode != Some(RunMode::ClocksBeyond);
         let is_calm = self.mode == Some(RunMode::Calm);
-        let calm = is_calm.then(|| verdict::disturbance(world, step)).flatten();
+        let mut calm = None;
+        let mut folder = None;
+        if is_calm {
+            calm = verdict::disturbance(world, step);
+            folder = folders::observe(world, step, folders::ENTRY_BYTES, |_| true);
+        }
+
         self.clocks.observe(step);
         let clocks = &self.clocks;
         let leases = self.leases.observe(world, step, clocks);
@@ -281,19 +330,14 @@ impl CheckedRun {
             ("Departures", self.departures.observe(world, step)),
             ("Restart", self.disks.observe(world, step, checker)),
             ("Snapshots", self.snapshots.observe(world, step, checker)),
-            ("Promises", promises.filter(|_| is_survivable)),
-            ("Messages", messages.filter(|_| clocks_keep_bound)),
-            ("Leases", leases.filter(|_| clocks_keep_bound)),
+            ("Promises", if is_survivable { promises } else { None }),
+            ("Messages", if clocks_keep_bound { messages } else { None }),
+            ("Leases", if clocks_keep_bound { leases } else { None }),
             ("Log time", self.log_times.observe(world, step)),
             ("Late", self.late.observe(world, step, clocks)),
-            ("Reads", reads.filter(|_| is_survivable)),
+            ("Reads", if is_survivable { reads } else { None }),
             ("Calm", calm),
-            (
-                "Folder",
-                is_calm
-                    .then(|| folders::observe(world, step, folders::ENTRY_BYTES, |_| true))
-                    .flatten(),
-            ),
+            ("Folder", folder),
             ("Expiry", self.expiry.observe(world, step)),
             ("Returns", self.returns.observe(world, step)),
         ];
@@ -352,13 +396,8 @@ impl CheckedRun {
     #[must_use]
     #[doc(hidden)]
     pub fn judged_time(&self) -> JudgedTime {
-        let mut time = JudgedTime::default();
-        if let Some(lasting) = &self.lasting {
-            time.add(&lasting.judged_time);
-        }
-        if let Some(applications) = &self.applications {
-            time.add(&applications.judged_time);
-        }
+        let mut time = self.judged_time.clone();
+        time.set_run_length(self.counted_until.since(Instant::ZERO));
         time
     }
 

@@ -125,6 +125,7 @@ impl Search<'_> {
             from.iter().rev().map(|order| (0, order.clone())).collect();
         let mut later: Vec<SearchNode> = Vec::new();
         let mut seen = SmallSet::new();
+
         loop {
             let next = match first.pop() {
                 Some((at, order)) if at == answered.len() => return SearchResult::Witness(order),
@@ -174,7 +175,7 @@ impl Search<'_> {
         }
         budget.spend()?;
         let concurrent = self.concurrent_with(order, call);
-        let orders = self.apply_next(order, (call, call), &concurrent);
+        let orders = self.apply_next(order, call, call, &concurrent);
         Ok(orders.map(|order| order.without_answered(call)).collect())
     }
 
@@ -201,19 +202,19 @@ impl Search<'_> {
             let left = others.iter().map(|other| &***other);
             let left = left.filter(|other| !order.done.contains(&other.number()));
             let mut all = iter::once(call).chain(left.clone());
-            if let Some(next) =
-                all.find_map(|one| self.apply_without_effect(&order, (one, call), &concurrent))
-            {
+            if let Some(next) = all.find_map(|candidate| {
+                self.apply_without_effect(&order, candidate, call, &concurrent)
+            }) {
                 waiting.extend(seen.insert(next.clone()).then_some(next));
                 continue;
             }
             found.extend(
-                self.apply_next(&order, (call, call), &concurrent)
+                self.apply_next(&order, call, call, &concurrent)
                     .map(|order| order.without_answered(call)),
             );
             for other in left {
                 budget.spend()?;
-                for next in self.apply_next(&order, (other, call), &concurrent) {
+                for next in self.apply_next(&order, other, call, &concurrent) {
                     if seen.insert(next.clone()) {
                         waiting.push(next);
                     }
@@ -231,7 +232,8 @@ impl Search<'_> {
     fn apply_without_effect(
         &self,
         order: &Linearization,
-        (call, until): (&Call, &Call),
+        call: &Call,
+        until: &Call,
         concurrent: &Concurrent<'_>,
     ) -> Option<Linearization> {
         let here = call
@@ -240,7 +242,7 @@ impl Search<'_> {
         if !here || call.ended().is_none() || call.writes() {
             return None;
         }
-        let mut orders = self.apply_next(order, (call, until), concurrent);
+        let mut orders = self.apply_next(order, call, until, concurrent);
         let next = orders.next()?;
         let other = orders.next();
         let touched = Footprint::of(&call.operation);
@@ -259,13 +261,14 @@ impl Search<'_> {
         let others = relevant(call, &concurrent.calls);
         let mut seen = SmallSet::from_iter([order.clone()]);
         let mut waiting = vec![order.clone()];
+
         while let Some(order) = waiting.pop() {
             for other in &others {
                 if order.done.contains(&other.number()) {
                     continue;
                 }
                 budget.spend()?;
-                for next in self.apply_next(&order, (other, call), &concurrent) {
+                for next in self.apply_next(&order, other, call, &concurrent) {
                     if seen.insert(next.clone()) {
                         waiting.push(next);
                     }
@@ -292,7 +295,8 @@ impl Search<'_> {
     fn apply_next<'w>(
         &self,
         order: &'w Linearization,
-        (call, until): (&Call, &Call),
+        call: &Call,
+        until: &Call,
         concurrent: &Concurrent<'_>,
     ) -> impl Iterator<Item = Linearization> + 'w {
         let context = Context {
@@ -302,9 +306,8 @@ impl Search<'_> {
         };
         let newest = match call.effect_index() {
             None => Some(order.newest),
-            Some(effect_index) => {
-                (!effect_index.is_late(order.newest)).then_some(effect_index.index())
-            }
+            Some(effect_index) if effect_index.is_late(order.newest) => None,
+            Some(effect_index) => Some(effect_index.index()),
         };
         // Don't pass over a call with a lower index, because it could not take effect afterwards.
         let newest = newest.filter(|newest| !concurrent.skips_earlier_index(order, call, *newest));
@@ -354,6 +357,7 @@ fn relevant<'c>(call: &Call, concurrent: &[&'c Arc<Call>]) -> Vec<&'c Arc<Call>>
     let mut newest = index(call);
     let mut rest: Vec<&Arc<Call>> = concurrent.to_vec();
     let mut relevant = Vec::new();
+
     loop {
         let matters = |other: &&Arc<Call>| match other.ended() {
             Some(_) => is_late(other, newest) || Footprint::of(&other.operation).meets(&touched),
@@ -366,6 +370,7 @@ fn relevant<'c>(call: &Call, concurrent: &[&'c Arc<Call>]) -> Vec<&'c Arc<Call>>
         if more.is_empty() {
             return relevant;
         }
+
         for other in &more {
             touched.join(&Footprint::of(&other.operation));
             observed.join(&Footprint::observed(&other.operation));

@@ -5,7 +5,7 @@
 //! that out by their settings.
 
 use super::super::discovery::is_sentinel_message;
-use super::history::{News, Topic};
+use super::history::{HistoryEvent, Topic};
 use super::{Applications, progress};
 use flotilla_cache::internal::RemovalReason;
 use flotilla_replica::internal::Event;
@@ -32,9 +32,9 @@ fn disturbs(step: &Step) -> bool {
     };
     matches!(&step.cause, Cause::Action(action) if is_other_client(action))
         || step.events.iter().any(|event| match &event.kind {
-            SimEventKind::Replica(Event::KeysRemoved { removed, .. }) => {
-                removed.iter().any(|it| it.why != RemovalReason::Expired)
-            }
+            SimEventKind::Replica(Event::KeysRemoved { removed, .. }) => removed
+                .iter()
+                .any(|removal| removal.why != RemovalReason::Expired),
             kind => matches!(kind, SimEventKind::ClusterRecreated { .. }),
         })
 }
@@ -73,26 +73,29 @@ impl ScenarioApplications {
 
     /// Returns whether later traffic can be judged.
     fn judge(&mut self, step: &Step) -> Result<bool, String> {
-        for event in step.traffic().filter(|it| !is_sentinel_message(it)) {
+        for event in step.traffic().filter(|event| !is_sentinel_message(event)) {
             let checks = Arc::make_mut(self.checks.get_or_insert_default());
             // Skip scripted dialogues and ignore their verdicts, because the replies that they
             // expect depend on the settings.
             if checks.dialogues.judge(event, false).is_some() {
                 continue;
             }
-            for news in checks.history.add(step.time, event) {
+            for history_event in checks.history.add(step.time, event) {
                 // Under WATCH, a stale read may be older than what WATCH has seen, so a correct
                 // transaction could write a wrong value. That ends the checks.
-                let watches_stale = matches!(news, News::Sent(op) if {
+                let watches_stale = matches!(history_event, HistoryEvent::Sent(op) if {
                     let op = &checks.history[op];
                     op.may_be_stale && matches!(op.topic, Topic::Accounts | Topic::Flags)
                 });
                 // An unexpected error also ends them without a violation, because a limit of the
                 // scenario may have caused it.
-                if watches_stale || progress::judge(&checks.history, &news, false).is_err() {
+                if watches_stale || progress::judge(&checks.history, &history_event, false).is_err()
+                {
                     return Ok(false);
                 }
-                checks.judge_data(&news).map_err(|(_, seen)| seen)?;
+                checks
+                    .judge_data(&history_event)
+                    .map_err(|(_, seen)| seen)?;
             }
         }
         Ok(true)

@@ -1,7 +1,7 @@
 //! Checks transactions: transfers keep the total of all accounts, and EXEC fails if a watched key
 //! has changed.
 
-use super::Judged;
+use super::CheckResult;
 use super::history::{Call, History, Op, Reply};
 
 const ACCOUNTS: usize = 6;
@@ -20,11 +20,11 @@ fn changes(call: &Call, key: &str) -> bool {
 }
 
 /// Checks that an operation that reads all accounts finds a total of 0, with which they began.
-pub(super) fn judge_total(op: &Op) -> Judged {
+pub(super) fn judge_total(op: &Op) -> CheckResult {
     if !op.is_done() || op.calls.len() < ACCOUNTS || !op.calls.iter().all(reads) {
         return Ok(());
     }
-    let amount = |call: &Call| call.reply.texts().pop().and_then(|it| it.parse().ok());
+    let amount = |call: &Call| call.reply.texts().pop().and_then(|text| text.parse().ok());
     let amounts = Vec::from_iter(op.calls.iter().map(|call| amount(call).unwrap_or(0_i64)));
     match amounts.iter().sum::<i64>() {
         0 => Ok(()),
@@ -34,22 +34,22 @@ pub(super) fn judge_total(op: &Op) -> Judged {
     }
 }
 
-pub(super) fn judge_watch(history: &History, exec: &Op) -> Judged {
-    for watch in exec
-        .watches
-        .iter()
-        .filter(|_| exec.is_done())
-        .map(|id| &history[*id])
-    {
+pub(super) fn judge_watch(history: &History, exec: &Op) -> CheckResult {
+    if !exec.is_done() {
+        return Ok(());
+    }
+
+    for watch in exec.watches.iter().map(|id| &history[*id]) {
         if !watch.is_done() {
             return Err(format!("{exec} is done, although its WATCH has failed"));
         }
+
         let keys = &watch.calls[0].words[1..];
         let is_between = |other: &&Op| watch.precedes(other) && other.precedes(exec);
         for other in history
             .of(watch.topic)
             .rev()
-            .take_while(|it| it.id > watch.id)
+            .take_while(|op| op.id > watch.id)
             .filter(is_between)
         {
             let changed = |call: &Call| keys.iter().any(|key| changes(call, key));
@@ -58,16 +58,14 @@ pub(super) fn judge_watch(history: &History, exec: &Op) -> Judged {
                     "{exec} is done, although {other} has changed a watched key"
                 ));
             }
+
             // The transaction must read the same values of watched keys as `other` did. This also
             // catches a key that has expired, which no write shows.
             let first_reads = exec.calls.iter().take_while(|call| reads(call));
             for read in first_reads.filter(|read| keys.iter().any(|key| key == read.key())) {
                 let differs = |call: &&Call| call.words == read.words && call.reply != read.reply;
-                if let Some(call) = other
-                    .calls
-                    .iter()
-                    .find(differs)
-                    .filter(|_| !other.may_be_stale)
+                if let Some(call) = other.calls.iter().find(differs)
+                    && !other.may_be_stale
                 {
                     return Err(format!(
                         "{exec} is done, although the watched {} has changed from {:?} to {:?}",

@@ -36,9 +36,7 @@ pub(super) struct Alerts {
     replicated: SmallMap<(NodeId, NodeId), Instant>,
     /// When each server last got any message from each other one.
     heard: SmallMap<(NodeId, NodeId), Instant>,
-    /// The term that each server leads, if any, and since when it has run in that role without a
-    /// pause.
-    roles: SmallMap<NodeId, (Option<Term>, Instant)>,
+    roles: SmallMap<NodeId, Tenure>,
     /// Since when a write has been stuck on each server's hanging disk.
     stuck: SmallMap<NodeId, Instant>,
     /// Since when a follower that answers has lacked too many of the leader's entries.
@@ -55,6 +53,14 @@ pub(super) struct Alerts {
     was_clock_set: bool,
     /// Since when each raised alert has been false.
     false_since: SmallMap<(NodeId, AlertKey), Instant>,
+}
+
+/// A period in which a server has run in one role, without a pause.
+#[derive(Clone, Copy, Debug)]
+struct Tenure {
+    /// The term that it leads, if any.
+    leads: Option<Term>,
+    since: Instant,
 }
 
 /// Returns when a server that has had its role `since` then must warn of a lasting fault.
@@ -84,14 +90,14 @@ impl Alerts {
                     let key = (node.id(), raised.alert.key());
                     let since = self.false_since.get(&key).copied().unwrap_or(now);
                     // The news of what a follower has stored has to arrive first.
-                    let news = match raised.alert {
+                    let history_event = match raised.alert {
                         Alert::FollowerBehind { follower, .. } => {
                             Link::of(world, follower, node.id()).delay
                         }
                         Alert::WritesStalled { .. } => RECOVERS_WITHIN,
                         _ => Duration::ZERO,
                     };
-                    if now > since + news + CLEARED_WITHIN {
+                    if now > since + history_event + CLEARED_WITHIN {
                         return Some(format!(
                             "{} has the alert {}, but {truth}",
                             node.id(),
@@ -117,7 +123,7 @@ impl Alerts {
     /// Tells whether all alerts are demanded of some server. False ones are always reported.
     pub(super) fn is_judging(&self, now: Instant, health: &Health) -> bool {
         let mut roles = self.roles.values();
-        !self.was_clock_set && roles.any(|(_, since)| now >= warnings_due_at(*since, health))
+        !self.was_clock_set && roles.any(|tenure| now >= warnings_due_at(tenure.since, health))
     }
 
     pub(super) fn observe(&mut self, world: &World, step: &Step) {
@@ -126,7 +132,7 @@ impl Alerts {
             match (event.place, &event.kind) {
                 (_, SimEventKind::Sent { message, .. }) => {
                     if let Some(Payload::Peer(envelope)) =
-                        world.network().get(*message).map(|it| &it.payload)
+                        world.network().get(*message).map(|sent| &sent.payload)
                         && let Message::AppendRequest(_)
                         | Message::AppendResponse(_)
                         | Message::SnapshotRequest(_)
@@ -155,6 +161,7 @@ impl Alerts {
                     },
                 ) => {
                     self.heard.insert((to, *from), now);
+
                     let raft = |node| world.node(node).replica().map(Replica::raft);
                     let current = raft(*from)
                         .zip(raft(to))
@@ -209,21 +216,22 @@ impl Alerts {
 
     fn follow_roles(&mut self, world: &World) {
         for node in world.nodes() {
-            let Some(raft) = node
-                .replica()
-                .map(Replica::raft)
-                .filter(|_| runs_freely(node))
-            else {
-                self.roles.remove(&node.id());
-                continue;
+            let raft = match node.replica() {
+                Some(replica) if runs_freely(node) => replica.raft(),
+                _ => {
+                    self.roles.remove(&node.id());
+                    continue;
+                }
             };
+
             let leads = matches!(raft.role(), Role::Leader(_)).then(|| raft.term());
             if self
                 .roles
                 .get(&node.id())
-                .is_none_or(|(before, _)| *before != leads)
+                .is_none_or(|tenure| tenure.leads != leads)
             {
-                self.roles.insert(node.id(), (leads, world.now()));
+                let since = world.now();
+                self.roles.insert(node.id(), Tenure { leads, since });
             }
         }
     }
@@ -241,9 +249,12 @@ impl Alerts {
                 .since(raft(follower)?.log().last().index);
             let answers =
                 now.since(*self.replicated.get(&(leader, follower))?) < limits.follower_silence;
-            (answers && lacks > limits.follower_lag)
-                .then(|| (follower, self.behind.get(&follower).copied().unwrap_or(now)))
+            if !answers || lacks <= limits.follower_lag {
+                return None;
+            }
+            Some((follower, self.behind.get(&follower).copied().unwrap_or(now)))
         };
+
         self.behind = world
             .nodes()
             .iter()
@@ -265,23 +276,14 @@ impl Alerts {
                     && (node == leader.0 || !(link(node).is_cut || link(node).is_lossy))
             };
             let is_near = |node| node == leader.0 || link(node).delay < raft.election_timeout_min;
-            let is_unhindered =
-                works(leader.0) && works(id) && are_majority(world, |it| works(it) && is_near(it));
-            let known = self.unhindered.get(&id).filter(|it| it.0 == leader);
+            let is_unhindered = works(leader.0)
+                && works(id)
+                && are_majority(world, |node| works(node) && is_near(node));
+            let known = self.unhindered.get(&id).filter(|known| known.0 == leader);
             is_unhindered.then(|| (id, known.copied().unwrap_or((leader, now))))
         };
         self.unhindered = ids().filter_map(since).collect();
 
-        // This relies on alerts, but those are checked too.
-        let is_impaired = |node: &Node| {
-            let mut kinds = node.raised_alerts().iter().map(|it| it.alert.kind());
-            kinds.any(|it| {
-                matches!(
-                    it,
-                    AlertKind::NoProgress | AlertKind::NoLeader | AlertKind::DiskStalled
-                )
-            }) || node.device().hangs_anywhere()
-        };
         if world.network().cuts().next().is_some() || world.nodes().iter().any(is_impaired) {
             self.impaired_at = Some(now);
         }
@@ -346,7 +348,7 @@ impl Alerts {
                 let stored = world
                     .node(*follower)
                     .replica()
-                    .map(|it| it.raft().durable_last());
+                    .map(|replica| replica.raft().durable_last());
                 // A follower that still needs a snapshot has not caught up, however few entries it
                 // lacks.
                 let is_near = stored.is_some_and(|stored| {
@@ -394,7 +396,8 @@ impl Alerts {
             Alert::NoProgress { .. } => (is_unhindered, "nothing stops its work"),
             Alert::WritesStalled { .. } => {
                 let mut messages = world.network().in_flight();
-                let is_link_slow = messages.any(|it| it.arrives_at > it.sent_at + SLOW_TRANSFER);
+                let is_link_slow =
+                    messages.any(|message| message.arrives_at > message.sent_at + SLOW_TRANSFER);
                 (
                     is_unhindered && !is_link_slow,
                     "nothing holds up its writes",
@@ -425,11 +428,14 @@ impl Alerts {
             running().map(|node| Some(node.last_start()?.at.max(*self.throttled.get(&node.id())?)));
         let since = since.collect::<Option<Vec<Instant>>>()?.into_iter().max()?;
         let mut raised = running().flat_map(Node::raised_alerts);
-        (world.now() > since + THROTTLING_LASTS
-            && !raised.any(|it| it.alert.key().kind == AlertKind::ClockJumped))
-        .then(|| {
-            format!("all servers have been throttled since {since}, and none has an alert for that")
-        })
+        if world.now() > since + THROTTLING_LASTS
+            && !raised.any(|raised| raised.alert.key().kind == AlertKind::ClockJumped)
+        {
+            return Some(format!(
+                "all servers have been throttled since {since}, and none has an alert for that"
+            ));
+        }
+        None
     }
 
     /// Reports a missing alert about a distant voter, or about followers that answer their leader
@@ -437,30 +443,35 @@ impl Alerts {
     fn missing_warning(&self, world: &World, health: &Health, node: &Node) -> Option<String> {
         let id = node.id();
         let members = node.replica()?.raft().membership();
-        let (leads, since) = *self.roles.get(&id)?;
+        let Tenure { leads, since } = *self.roles.get(&id)?;
         if world.now() < warnings_due_at(since, health)
             || members.is_joint()
             || !members.is_voter(id)
         {
             return None;
         }
+
         let has = |kind| {
             node.raised_alerts()
                 .iter()
-                .any(|it| it.alert.kind() == kind)
+                .any(|raised| raised.alert.kind() == kind)
         };
         let link = |one, other| Link::round_trip(world, one, other);
         let mut others = members.voters.clone();
-        others.retain(|it| {
-            *it != id
-                && runs_freely(world.node(*it))
-                && !link(id, *it).is_cut
-                && !link(id, *it).is_lossy
+        others.retain(|other| {
+            *other != id
+                && runs_freely(world.node(*other))
+                && !link(id, *other).is_cut
+                && !link(id, *other).is_lossy
         });
 
         let timeout = world.current_scenario().server.raft.election_timeout_max;
-        let far = others.iter().find(|it| link(id, **it).delay > timeout);
-        if let Some(far) = far.filter(|_| !has(AlertKind::TooFar)) {
+        let far = others
+            .iter()
+            .find(|other| link(id, **other).delay > timeout);
+        if let Some(far) = far
+            && !has(AlertKind::TooFar)
+        {
             return Some(format!(
                 "{id} is too far from {far}, and has no alert for that"
             ));
@@ -468,9 +479,10 @@ impl Alerts {
         if leads.is_none() || has(AlertKind::QuorumAtRisk) || has(AlertKind::QuorumLost) {
             return None;
         }
-        let has_hung = |it: &&NodeId| {
+
+        let has_hung = |follower: &&NodeId| {
             self.stuck
-                .get(it)
+                .get(follower)
                 .is_some_and(|at| *at + DISK_STALLS < world.now())
         };
         // This many voters may fail without the loss of the majority.
@@ -493,13 +505,14 @@ impl Alerts {
         let id = node.id();
         let raft = node.replica()?.raft();
         let config = &world.current_scenario().server;
-        let (leads, since) = *self.roles.get(&id)?;
+        let Tenure { leads, since } = *self.roles.get(&id)?;
         let lacks = |kind, follower| {
-            let mut raised = node.raised_alerts().iter().map(|it| it.alert.key());
+            let mut raised = node.raised_alerts().iter().map(|raised| raised.alert.key());
             !raised.any(|key| key == AlertKey { kind, follower } || key.kind == AlertKind::Removed)
         };
         let has_lasted =
             |from: Instant, limit| world.now() > from.max(since) + limit + RAISED_WITHIN;
+
         if let Some(stuck) = self
             .stuck
             .get(&id)
@@ -529,12 +542,15 @@ impl Alerts {
                 last,
                 config.raft.election_timeout_max + config.alerts.leaderless,
             );
-            return (is_due && lacks(AlertKind::NoLeader, None)).then(|| {
-                format!("{id} has heard from no server since {last}, and has no alert for that")
-            });
+            if !is_due || !lacks(AlertKind::NoLeader, None) {
+                return None;
+            }
+            return Some(format!(
+                "{id} has heard from no server since {last}, and has no alert for that"
+            ));
         }
 
-        let voters = others.filter(|other| members.is_voter(*other));
+        let mut voters = others.filter(|other| members.is_voter(*other));
         let is_silent = |other: &NodeId| has_lasted(heard(*other), config.alerts.follower_silence);
         let silent = Vec::from_iter(voters.clone().filter(is_silent));
         if let Some(other) = silent
@@ -557,10 +573,32 @@ impl Alerts {
             ));
         }
 
-        voters.filter(|_| world.leader() == Some(id)).find_map(|other| {
+        if world.leader() != Some(id) {
+            return None;
+        }
+        voters.find_map(|other| {
             let since = *self.behind.get(&other)?;
-            (has_lasted(since, config.alerts.follower_lag_for) && lacks(AlertKind::FollowerBehind, Some(other)))
-                .then(|| format!("{other} has been far behind {id} since {since}, which has no alert for that"))
+            if has_lasted(since, config.alerts.follower_lag_for)
+                && lacks(AlertKind::FollowerBehind, Some(other))
+            {
+                return Some(format!(
+                    "{other} has been far behind {id} since {since}, which \
+                     has no alert for that"
+                ));
+            }
+            None
         })
     }
+}
+
+/// Tells whether a server may be of no use to a majority. This relies on alerts, but those are
+/// checked too.
+fn is_impaired(node: &Node) -> bool {
+    let has_alert = node.raised_alerts().iter().any(|raised| {
+        matches!(
+            raised.alert.kind(),
+            AlertKind::NoProgress | AlertKind::NoLeader | AlertKind::DiskStalled
+        )
+    });
+    has_alert || node.device().hangs_anywhere()
 }

@@ -40,7 +40,7 @@ fn goal(members: &Membership) -> &[NodeId] {
 }
 
 impl Order {
-    fn new(at: Instant, members: &Membership, (add, remove): (&[NodeId], &[NodeId])) -> Order {
+    fn new(at: Instant, members: &Membership, add: &[NodeId], remove: &[NodeId]) -> Order {
         let mut voters = [&members.voters, add].concat();
         voters.retain(|node| !remove.contains(node));
         voters.sort();
@@ -54,12 +54,24 @@ impl Order {
 }
 
 impl Orders {
+    pub(super) fn has_orders(&self) -> bool {
+        // The first element of `asked` is the initial membership.
+        self.accepted.is_some() || self.asked.len() > 1
+    }
+
+    /// Tells whether an accepted order would have to begin. Only a leader that stays owes that.
+    pub(super) fn is_judging(&self, world: &World) -> bool {
+        self.before
+            .as_ref()
+            .is_some_and(|((leader, _), _)| world.leader() == Some(*leader))
+    }
+
     /// Returns which members are wrong.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         for event in &step.events {
             match (&event.kind, &self.before) {
                 (SimEventKind::OrderAccepted { add, remove, .. }, Some((_, members))) => {
-                    self.accepted = Some(Order::new(step.time, members, (add, remove)));
+                    self.accepted = Some(Order::new(step.time, members, add, remove));
                 }
                 // The operator learns of the refusal, so the order no longer counts.
                 (SimEventKind::Replica(Event::OperatorRefused { .. }), _) => self.accepted = None,
@@ -78,12 +90,13 @@ impl Orders {
         };
         if earlier != leader {
             self.accepted = None;
-            return (!self.asked.iter().any(|asked| asked == voters)).then(|| {
-                format!(
-                    "{id} leads toward the voters {}, for which no order has asked",
-                    list(voters)
-                )
-            });
+            if self.asked.iter().any(|asked| asked == voters) {
+                return None;
+            }
+            return Some(format!(
+                "{id} leads toward the voters {}, for which no order has asked",
+                list(voters)
+            ));
         }
         if members.wanted.is_none() && !members.learners.is_empty() {
             return Some(format!(
@@ -97,8 +110,13 @@ impl Orders {
             .accepted
             .take_if(|order| has_changed || order.at + BEGINS_WITHIN < step.time);
         let Some(order) = order else {
-            return has_changed
-                .then(|| format!("{id} makes {} the voters without an order", list(voters)));
+            if !has_changed {
+                return None;
+            }
+            return Some(format!(
+                "{id} makes {} the voters without an order",
+                list(voters)
+            ));
         };
 
         self.asked.push(order.voters.clone());
@@ -107,12 +125,13 @@ impl Orders {
                 "{id} accepts an order while another one is unfinished"
             ));
         }
-        (order.voters != voters).then(|| {
-            format!(
+        if order.voters != voters {
+            return Some(format!(
                 "the operator has asked for the voters {}, and gets {}",
                 list(&order.voters),
                 list(voters)
-            )
-        })
+            ));
+        }
+        None
     }
 }

@@ -48,9 +48,12 @@ impl Load {
             ..
         } = *self;
         let name = self.application.name();
-        (uncertain > 0).then(|| {
-            format!("{uncertain} writes of `{name}` are uncertain, and {successes} succeed")
-        })
+        if uncertain > 0 {
+            return Some(format!(
+                "{uncertain} writes of `{name}` are uncertain, and {successes} succeed"
+            ));
+        }
+        None
     }
 
     fn per_minute(&self) -> u64 {
@@ -64,7 +67,11 @@ impl Overload {
         if let Cause::Action(action) = &step.cause {
             self.on_action(world, action);
         }
-        let load = *self.loads.last().filter(|_| !self.has_fault)?;
+
+        if self.has_fault {
+            return None;
+        }
+        let load = *self.loads.last()?;
         for event in &step.events {
             let wrong = match &event.kind {
                 SimEventKind::Connection(event) => self.on_traffic(world, event),
@@ -77,6 +84,7 @@ impl Overload {
             };
             self.wrong = self.wrong.take().or(wrong);
         }
+
         if step.time <= load.began + load.duration {
             return None;
         }
@@ -87,6 +95,10 @@ impl Overload {
             .or_else(|| has_elected.then(|| "the load has caused an election".into()))
             .or_else(|| self.wrong.take())
             .or_else(|| self.still_behind(world))
+    }
+
+    pub(super) fn has_load(&self) -> bool {
+        !self.loads.is_empty()
     }
 
     pub(super) fn is_judging(&self, now: Instant) -> bool {
@@ -122,6 +134,7 @@ impl Overload {
             (_, Some(load)) => self.has_fault |= now < load.began + load.duration,
             (_, None) => {}
         }
+
         if self.loads.first().is_some_and(|first| first.began == now) {
             self.elections = world.elections().max(1);
         }
@@ -137,30 +150,39 @@ impl Overload {
             }
             return None;
         };
+
         let running = world.nodes().iter().filter_map(Node::replica);
-        self.last_reply = Some((now, running.map(|it| it.raft().log().last().index).max()?));
+        self.last_reply = Some((
+            now,
+            running
+                .map(|replica| replica.raft().log().last().index)
+                .max()?,
+        ));
         let load = self.loads.last_mut()?;
         let is_slow = self.slow.contains(&(client, event.connection));
         // A transaction or a script that succeeds replies with an array.
         let is_success = is_slow && reply.starts_with(b"*") && now <= load.began + load.duration;
         load.successes += u64::from(is_success);
         load.uncertain += u64::from(reply.starts_with(b"-UNCERTAIN"));
-        (reply.starts_with(b"-CLUSTERDOWN") && !is_slow)
-            .then(|| format!("a small write of {client} is refused"))
+        if reply.starts_with(b"-CLUSTERDOWN") && !is_slow {
+            return Some(format!("a small write of {client} is refused"));
+        }
+        None
     }
 
     fn too_little_work(&self, load: Load) -> Option<String> {
-        let smaller = (self.loads.iter()).filter(|it| it.connections < load.connections);
-        let best = smaller.max_by_key(|it| it.per_minute())?;
-        (100 * load.per_minute() < LEAST_PERCENT * best.per_minute()).then(|| {
-            format!(
+        let smaller = (self.loads.iter()).filter(|other| other.connections < load.connections);
+        let best = smaller.max_by_key(|other| other.per_minute())?;
+        if 100 * load.per_minute() < LEAST_PERCENT * best.per_minute() {
+            return Some(format!(
                 "{} connections get {} writes done in a minute, and {} got {} done",
                 load.connections,
                 load.per_minute(),
                 best.connections,
                 best.per_minute()
-            )
-        })
+            ));
+        }
+        None
     }
 
     fn still_behind(&mut self, world: &World) -> Option<String> {
@@ -170,10 +192,13 @@ impl Overload {
             world
                 .node(node)
                 .replica()
-                .is_some_and(|it| it.applied().index >= last)
+                .is_some_and(|replica| replica.applied().index >= last)
         };
-        (!are_majority(world, has_it)).then(|| {
-            format!("{NORMAL_WITHIN} after the last reply, no majority has applied entry {last}")
-        })
+        if !are_majority(world, has_it) {
+            return Some(format!(
+                "{NORMAL_WITHIN} after the last reply, no majority has applied entry {last}"
+            ));
+        }
+        None
     }
 }

@@ -5,14 +5,18 @@ use flotilla_sim::internal::{Scenario, SimEventKind};
 use flotilla_sim::{FaultyRun, RunMode, World};
 use flotilla_types::internal::{HEADER, Release};
 use flotilla_types::{Instant, Mutants};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The first failure of the check with this name. The others don't end the run.
-fn failure(scenario: Scenario, (name, until): (&str, Instant)) -> Option<String> {
+fn failure(scenario: Scenario, name: &str, until: Instant) -> Option<String> {
     let mut lasting = Lasting::of(&scenario);
     let mut world = World::of(Arc::new(scenario));
     while let Some(step) = world.take_step().filter(|step| step.time < until) {
-        if let Some((_, seen)) = lasting.observe(&world, &step).filter(|(it, _)| *it == name) {
+        if let Some((_, seen)) = lasting
+            .observe(&world, &step)
+            .filter(|(failed, _)| *failed == name)
+        {
             return Some(seen);
         }
     }
@@ -26,16 +30,16 @@ fn assert_found(mode: RunMode, name: &str, words: &str) {
 }
 
 fn assert_found_in(release: Release, mode: RunMode, name: &str, words: &str) {
-    let is_found = (0..40).any(|seed| is_found(release, (mode, seed), name, words));
+    let is_found = (0..40).any(|seed| is_found(release, mode, seed, name, words));
     assert!(is_found, "{name}: {words}");
 }
 
-fn is_found(release: Release, (mode, seed): (RunMode, u64), name: &str, words: &str) -> bool {
+fn is_found(release: Release, mode: RunMode, seed: u64, name: &str, words: &str) -> bool {
     let mut run = FaultyRun::in_mode(mode, seed, Mutants::default());
     while run.world().now() < run.ends() && run.take_step().is_some() {}
     let mut scenario = (**run.world().current_scenario()).clone();
     scenario.release = release;
-    failure(scenario, (name, run.ends())).is_some_and(|seen| seen.contains(words))
+    failure(scenario, name, run.ends()).is_some_and(|seen| seen.contains(words))
 }
 
 /// Every 13th seed has the same fault, so it tries only those from `first` on.
@@ -53,7 +57,7 @@ fn each_half_broken_server_of_release_0_4_is_found() {
     ];
     let missed = Vec::from_iter(rows.iter().filter(|(_, first, name, words)| {
         let mut seeds = (*first..260).step_by(13);
-        !seeds.any(|seed| is_found(Release::V0_4, (RunMode::HalfBroken, seed), name, words))
+        !seeds.any(|seed| is_found(Release::V0_4, RunMode::HalfBroken, seed, name, words))
     }));
     assert!(missed.is_empty(), "{missed:?}");
 }
@@ -134,7 +138,7 @@ fn an_endless_transfer_is_found() {
     let are_found = ["300ms", "60s"].map(|timeout| {
         let scenario = led_by_n1(&actions, &format!("raft.transfer_timeout = '{timeout}'"));
         let end = scenario.end;
-        failure(scenario, ("Service", end)).is_some()
+        failure(scenario, "Service", end).is_some()
     });
     assert_eq!(are_found, [false, true]);
 }
@@ -156,6 +160,66 @@ fn time_without_a_healthy_majority_is_not_judged() {
         early == 0.0 && (55.0..80.0).contains(&late),
         "{early}, {late}"
     );
+}
+
+/// Returns the percentage of a run of about 20 s that each invariant has judged.
+fn judged_percentages(actions: &str) -> BTreeMap<&'static str, f64> {
+    let mut scenario = led_by_n1(&format!("{actions}, {{ at = '20s', do = 'heal' }}"), "");
+    scenario.end = Instant(21_000_000);
+    scenario.clients.connections = 0;
+
+    let mut run = CheckedRun::of_scenario(scenario, Some(RunMode::Minority));
+    assert_eq!(run.run_to_end(), Verdict::Passed);
+    run.judged_time().percentages().collect()
+}
+
+#[track_caller]
+fn assert_about(judged: &BTreeMap<&str, f64>, name: &str, percent: f64) {
+    assert!((judged[name] - percent).abs() < 6.0, "{name}: {judged:?}");
+}
+
+const PUT: &str = "{ at = '1s', do = 'put', client = 1, key = 'k', value = 'v' }";
+
+#[test]
+fn a_run_counts_only_for_invariants_whose_subject_it_has() {
+    let judged = judged_percentages(PUT);
+
+    for name in ["Writes", "Readiness", "Overload", "Orders", "Repair"] {
+        assert!(!judged.contains_key(name), "{name}: {judged:?}");
+    }
+}
+
+#[test]
+fn paused_servers_are_not_judged_as_late() {
+    let pauses = [1, 2, 3].map(|node| format!("{{ at = '10s', do = 'pause', node = {node} }}"));
+
+    let judged = judged_percentages(&format!("{PUT}, {}", pauses.join(", ")));
+
+    assert_about(&judged, "Late (leaders)", 50.0);
+    assert_about(&judged, "Late (followers)", 50.0);
+    assert_about(&judged, "Late (clients)", 95.0);
+}
+
+#[test]
+fn orders_are_judged_only_under_a_leader() {
+    let judged = judged_percentages(
+        "{ at = '2s', do = 'order_members', remove = [3] },
+        { at = '10s', do = 'crash', node = 1 }, { at = '10s', do = 'crash', node = 2 }",
+    );
+
+    assert_about(&judged, "Orders", 40.0);
+}
+
+#[test]
+fn after_a_cache_is_altered_only_its_repair_is_judged() {
+    let judged = judged_percentages(&format!(
+        "{PUT}, {{ at = '4s', do = 'alter_state', node = 3, key = 'k' }},
+        {{ at = '5s', do = 'get', client = 1, key = 'k', path = 'log' }}"
+    ));
+
+    assert_about(&judged, "Repair", 50.0);
+    assert_about(&judged, "Late (leaders)", 20.0);
+    assert_about(&judged, "Elections", 10.0);
 }
 
 /// Shrinking leads to such runs.
@@ -188,6 +252,7 @@ fn a_cluster_without_a_healthy_majority_owes_nothing() {
         );
         let scenario = Scenario::parse(&text).expect("well-formed");
         let mut run = CheckedRun::of_scenario(scenario, Some(RunMode::Minority));
+
         assert_eq!(run.run_to_end(), Verdict::Passed, "{one}");
         let waits = |client: &flotilla_sim::Client| client.queued() > 10;
         assert!(run.world().clients().iter().all(waits), "{one}");
@@ -205,22 +270,25 @@ fn runs_repair_an_altered_cache_and_give_up_a_half_stored_snapshot() {
         events.any(|event| matches!(event.kind, SimEventKind::Replica(Event::Diverged { .. })))
     );
 
-    let gives_up = |seed| {
-        let mut run = FaultyRun::in_mode(RunMode::SlowLinks, seed, Mutants::default());
-        let mut had = [false; 5];
-        while run.world().now() < run.ends() && run.take_step().is_some() {
-            for (node, had) in run.world().nodes().iter().zip(&mut had) {
-                let mut names = node.device().disk().files().map(|file| file.info.name);
-                let has = names.any(|name| name.starts_with("snapshot-"));
-                if std::mem::replace(had, has)
-                    && !has
-                    && node.replica().is_some_and(|it| it.raft().commit().0 > 0)
-                {
-                    return true;
-                }
+    assert!((0..40).any(abandons_snapshot));
+}
+
+fn abandons_snapshot(seed: u64) -> bool {
+    let mut run = FaultyRun::in_mode(RunMode::SlowLinks, seed, Mutants::default());
+    let mut had = [false; 5];
+    while run.world().now() < run.ends() && run.take_step().is_some() {
+        for (node, had) in run.world().nodes().iter().zip(&mut had) {
+            let mut names = node.device().disk().files().map(|file| file.info.name);
+            let has = names.any(|name| name.starts_with("snapshot-"));
+            if std::mem::replace(had, has)
+                && !has
+                && node
+                    .replica()
+                    .is_some_and(|replica| replica.raft().commit().0 > 0)
+            {
+                return true;
             }
         }
-        false
-    };
-    assert!((0..40).any(gives_up));
+    }
+    false
 }

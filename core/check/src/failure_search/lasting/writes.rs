@@ -11,10 +11,10 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet};
 
 const SERVES_WITHIN: Duration = Duration::secs(10);
 /// How long writes may fail at a server before it must report that it is not ready.
-const SAYS_SO_WITHIN: Duration = Duration::secs(10);
+const UNREADY_WITHIN: Duration = Duration::secs(10);
 /// How long in all a failing server may seem healthy. A server looks twice a second, and is rightly
 /// ready just before its first write succeeds.
-const MAY_SEEM_WELL: Duration = Duration::millis(1_500);
+const READINESS_GRACE: Duration = Duration::millis(1_500);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Size {
@@ -25,19 +25,19 @@ enum Size {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Writes {
     /// The connections that wait for replies.
-    open: SmallMap<(ClientId, u32), Open>,
+    open: SmallMap<(ClientId, u32), PendingReplies>,
     /// When the first write was sent after the last success.
     failing: SmallMap<(NodeId, Size), Instant>,
     /// The servers at which clients have written.
     servers: SmallSet<NodeId>,
-    silences: SmallMap<NodeId, Silence>,
+    outages: SmallMap<NodeId, Outage>,
     /// The servers that have led from outside the healthy majority since the latest action.
     faulty_leaders: SmallSet<NodeId>,
     looked_at: Instant,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Open {
+struct PendingReplies {
     server: NodeId,
     replies: u32,
     /// The size of the connection's write, or `None` if it does not write.
@@ -46,7 +46,7 @@ struct Open {
 
 /// A period in which no write has succeeded at a server that runs freely.
 #[derive(Clone, Copy, Debug)]
-struct Silence {
+struct Outage {
     since: Instant,
     /// For how long it has seemed well while a write waited, after it should have said so.
     hidden: Duration,
@@ -58,7 +58,7 @@ impl Writes {
             let connection = (event.client, event.connection);
             match (&event.traffic, world.server_of(event.client)) {
                 (Traffic::Sent(words), Some(server)) => {
-                    let new = || Open {
+                    let new = || PendingReplies {
                         server,
                         replies: 0,
                         size: None,
@@ -91,7 +91,7 @@ impl Writes {
             return;
         };
         open.replies -= 1;
-        let Open {
+        let PendingReplies {
             server,
             replies,
             size,
@@ -99,16 +99,19 @@ impl Writes {
         if replies > 0 {
             return;
         }
+
         self.open.remove(&connection);
-        if let Some(size) = size.filter(|_| !reply.starts_with(b"-")) {
+        if let Some(size) = size
+            && !reply.starts_with(b"-")
+        {
             self.failing.remove(&(server, size));
-            self.silences.remove(&server);
+            self.outages.remove(&server);
         }
     }
 
     fn waits(&self, server: NodeId, is_meant: impl Fn(Size) -> bool) -> bool {
         let mut open = self.open.values();
-        open.any(|it| it.server == server && it.size.is_some_and(&is_meant))
+        open.any(|open| open.server == server && open.size.is_some_and(&is_meant))
     }
 
     /// Returns at which server of a healthy majority writes fail for too long.
@@ -117,19 +120,24 @@ impl Writes {
         if health.acted_at >= now {
             self.faulty_leaders = SmallSet::new();
         }
-        let faulty = health.leader.filter(|_| !health.has_healthy_leader());
+        let faulty = health.faulty_leader();
         self.faulty_leaders.extend(faulty.map(|(leader, _)| leader));
+
         let owed_since = self.owed_since(health)?;
         self.failing.iter().find_map(|((server, size), first)| {
             let since = owed_since.max(*first).max(*health.majority.get(server)?);
-            (now > since + SERVES_WITHIN && self.waits(*server, |it| it == *size)).then(|| {
+            if now > since + SERVES_WITHIN && self.waits(*server, |waiting| waiting == *size) {
                 let majority = flotilla_types::words::list(health.majority.keys());
                 let size = match size {
                     Size::Small => "small",
                     Size::Large => "large",
                 };
-                format!("no {size} write has succeeded at {server} since {since}, and {majority} are healthy")
-            })
+                return Some(format!(
+                    "no {size} write has succeeded at {server} since {since}, and \
+                     {majority} are healthy"
+                ));
+            }
+            None
         })
     }
 
@@ -143,19 +151,22 @@ impl Writes {
         Some(health.majority_since.max(health.acted_at))
     }
 
+    pub(super) fn has_writers(&self) -> bool {
+        !self.servers.is_empty()
+    }
+
     pub(super) fn is_judging_service(&self, now: Instant, health: &Health) -> bool {
-        let is_due = self
-            .owed_since(health)
-            .is_some_and(|since| now > since + SERVES_WITHIN);
-        is_due
-            && self
-                .servers
-                .iter()
-                .any(|server| health.majority.contains_key(server))
+        let Some(owed_since) = self.owed_since(health) else {
+            return false;
+        };
+        self.servers
+            .iter()
+            .filter_map(|server| health.majority.get(server))
+            .any(|joined| now > owed_since.max(*joined) + SERVES_WITHIN)
     }
 
     pub(super) fn is_judging_readiness(&self, world: &World, health: &Health) -> bool {
-        world.now() > health.acted_at + SAYS_SO_WITHIN + MAY_SEEM_WELL
+        world.now() > health.acted_at + UNREADY_WITHIN + READINESS_GRACE
             && self
                 .servers
                 .iter()
@@ -166,35 +177,39 @@ impl Writes {
     pub(super) fn unreported(&mut self, world: &World, health: &Health) -> Option<String> {
         let now = world.now();
         let passed = now.since(std::mem::replace(&mut self.looked_at, now));
-        self.silences
-            .retain(|node, it| runs_freely(world.node(*node)) && it.since >= health.acted_at);
+        self.outages.retain(|node, outage| {
+            runs_freely(world.node(*node)) && outage.since >= health.acted_at
+        });
 
         let mut raised = world.nodes().iter().flat_map(Node::raised_alerts);
-        let is_critical = raised.any(|it| it.alert.kind().severity() == Severity::Critical);
+        let is_critical = raised.any(|raised| raised.alert.kind().severity() == Severity::Critical);
         world.nodes().iter().map(Node::id).find_map(|id| {
             if !self.waits(id, |_| true) {
                 return None;
             }
-            let new = || Silence {
+
+            let new = || Outage {
                 since: now,
                 hidden: Duration::ZERO,
             };
-            let silence = self.silences.get_or_insert_with(id, new);
-            if now <= silence.since + SAYS_SO_WITHIN {
+            let outage = self.outages.get_or_insert_with(id, new);
+            if now <= outage.since + UNREADY_WITHIN {
                 return None;
             }
+
             let wrong = match (world.not_ready(id), is_critical) {
                 (None, _) => "it is ready",
                 (_, false) => "no server has a critical alert",
                 (Some(_), true) => return None,
             };
-            silence.hidden = silence.hidden + passed;
-            (silence.hidden > MAY_SEEM_WELL).then(|| {
-                format!(
+            outage.hidden = outage.hidden + passed;
+            if outage.hidden > READINESS_GRACE {
+                return Some(format!(
                     "no write has succeeded at {id} since {}, and {wrong}",
-                    silence.since
-                )
-            })
+                    outage.since
+                ));
+            }
+            None
         })
     }
 }
