@@ -36,17 +36,17 @@ pub struct Config {
 settings! {
     /// When a server takes snapshots, and how it writes them.
     pub struct SnapshotConfig {
-        /// A server takes a snapshot after it has applied this many entries since the last one.
-        /// From level 3 on, a large cache waits for this many for each 64 MiB that it has.
+        /// The number of applied entries that triggers a snapshot. From level 3 on, a large cache
+        /// waits for this many entries per 64 MiB of its size.
         entries: u64 = 1_000, in 1..=100_000_000, "entries";
-        /// It also takes one after it has applied this many payload bytes, because a start has to
-        /// apply them again. From level 2 on, 4/9 of the largest snapshot are added, and writers
-        /// are slowed so that the log grows by little more during a snapshot.
+        /// The applied payload that also triggers a snapshot, which limits the log to replay at
+        /// startup. From level 2 on, 4/9 of the largest snapshot's size is added, and writes are
+        /// throttled so that the log grows by little more during a snapshot.
         log_bytes: u64 = 1 << 30, in 1_024..=1 << 40, "bytes";
-        /// A server encodes and writes a snapshot in pieces of this size, each once the one before
-        /// is written. So a step copies at most one piece and one value.
+        /// The size of the chunks in which a snapshot is encoded and written, one at a time. A step
+        /// therefore copies at most one chunk and one value.
         piece_bytes: u64 = 256 << 10, in 1..=64 << 20, "bytes";
-        /// The file of a snapshot is synced whenever it has grown by this much.
+        /// How many bytes are written to a snapshot file between fsyncs.
         sync_bytes: u64 = 0, in 0..=1 << 30, "bytes" => skip;
     }
 }

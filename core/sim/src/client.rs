@@ -31,7 +31,7 @@ settings! {
     pub struct ClientConfig {
         /// How many clients there are.
         count: u32 = 1, in 1..=64, "clients";
-        /// How long a client waits for an answer before it asks the next server.
+        /// How long a client waits for a reply before it tries the next server.
         timeout: Duration = Duration::millis(500), in Duration::millis(1)..=Duration::secs(600);
         /// The shortest pause before a refused request is sent again. It doubles with each attempt.
         backoff_min: Duration = Duration::millis(20),
@@ -39,13 +39,13 @@ settings! {
         /// The longest pause before a refused request is sent again.
         backoff_max: Duration = Duration::millis(500),
             in Duration::millis(1)..=Duration::secs(600);
-        /// How many requests of a client may be in flight at once. At most as many as a session
-        /// remembers answers (cache.answers).
+        /// The maximum number of requests that a client has in flight. Must not exceed the number
+        /// of replies that a session keeps (cache.answers).
         window: u32 = 1, in 1..=1_024, "requests";
         /// How long a client tries before it gives up a request.
         deadline: Duration = Duration::secs(60), in Duration::millis(1)..=Duration::secs(7 * 86_400);
-        /// How long a client lets its session rest before it sends a keep-alive. If that is not
-        /// well below cache.session_timeout, sessions expire.
+        /// How long a session may be idle before its client sends a keep-alive. Unless this is well
+        /// below cache.session_timeout, sessions expire.
         keep_alive: Duration = Duration::secs(20), in Duration::millis(1)..=Duration::secs(7 * 86_400);
         /// Above 0, each client goes through a server with this many connections, as Redis clients
         /// do. Requests that wait there share an entry or a read, and all reads ask a majority.

@@ -12,7 +12,7 @@ use strum::{IntoStaticStr, VariantArray, VariantNames};
 settings! {
     /// How the model service behaves when it works.
     pub struct ServiceConfig {
-        /// How long it needs for an answer.
+        /// How long the model service takes to reply.
         thinking: Latency = Latency::Uniform(Duration::millis(2), Duration::millis(8)),
             in Duration::ZERO..=Latency::MAX;
     }

@@ -3,14 +3,14 @@
 use flotilla_types::{ConfigError, Duration, Settings, settings};
 
 settings! {
-    /// Sizes of log files, and limits for files that recovery set aside.
+    /// The size of log segments, and the retention of quarantined files.
     pub struct Config {
-        /// The server begins a new segment of the write-ahead log once the last one is this long.
+        /// The size at which the write-ahead log starts a new segment.
         segment_bytes: u64 = 64 << 10, in 256..=1 << 30, "bytes";
-        /// A voter removes the oldest files that recovery set aside while all of them together
-        /// are larger than this.
+        /// The maximum total size of the files that recovery has quarantined. Above it, a voter
+        /// deletes the oldest.
         quarantine_bytes: u64 = 256 << 20, in 0..=1 << 40, "bytes";
-        /// A server keeps a file that was set aside for at least this long after its start.
+        /// The minimum time after startup for which a server keeps a quarantined file.
         quarantine_age: Duration = Duration::secs(86_400),
             in Duration::ZERO..=Duration::secs(366 * 86_400);
     }

@@ -49,11 +49,12 @@ cache_settings! {
     {
         /// The capacity in bytes of keys and values. A write that needs room evicts other keys.
         capacity_bytes: u64 = 64 << 20, in 1 << 10..=1 << 40, "bytes";
-        /// Which keys are evicted first.
+        /// The eviction policy, which decides which keys are evicted first.
         policy: PolicyKind = PolicyKind::S3Fifo, in 0..=4;
-        /// The longest key.
+        /// The maximum length of a key.
         key_bytes: u64 = 256, in 1..=65_536, "bytes";
-        /// The longest value. At least 20 bytes, so that an increment can write any number.
+        /// The maximum length of a value. At least 20 bytes, so that an increment can write any
+        /// integer.
         value_bytes: u64 = 64 << 10, in 20..=16 << 20, "bytes";
         /// The maximum number of operations in a batch, and of keys in one read. More than 65,536
         /// need level 3.
@@ -65,43 +66,44 @@ cache_settings! {
         /// The maximum size of the result of a request for several keys. A page of a listing ends
         /// early; a larger read of many keys, or a batch with such reads, is refused.
         found_bytes: u64 = 1 << 20, in 65_536..=1 << 30, "bytes";
-        /// The longest time to live that a key can have. The highest value means no limit for Redis
+        /// The maximum time to live (TTL) of a key. The highest value means no limit for Redis
         /// commands.
         ttl_max: Duration = Duration::secs(366 * 86_400), in Duration::secs(1)..=HIGHEST_TTL_MAX;
         /// The maximum number of expired keys and sessions that are removed with each log entry, so
         /// that no step takes too long. Clients never see an expired key, removed or not.
         expired_per_entry: u64 = 64, in 1..=65_536, "keys";
-        /// The maximum number of open client sessions. One more closes the session that was silent
-        /// for longest.
+        /// The maximum number of open client sessions. Opening another closes the session that has
+        /// been idle longest.
         sessions: u64 = 1_000, in 1..=1_000_000, "sessions";
         /// A client session expires after this time without a request, in log time.
         session_timeout: Duration = Duration::secs(60), in Duration::millis(10)..=Duration::secs(86_400);
-        /// The window of a session: how far a request number may be ahead of the first request
-        /// whose answer the client has not acknowledged. The session remembers this many answers.
+        /// The number of replies that a session keeps, to deduplicate retries. A request number may
+        /// be at most this far ahead of the first request whose reply the client has not
+        /// acknowledged.
         answers: u64 = 64, in 1..=65_536, "answers";
-        /// The maximum size of the answers that a session remembers. Below it, the
-        /// session accepts one more request, whatever the size of its answer. It always accepts the
-        /// first request that the client has not acknowledged.
+        /// The maximum size of the replies that a session keeps. Below this limit, the session
+        /// accepts another request, however large its reply. It always accepts the first
+        /// unacknowledged request.
         answer_bytes: u64 = 1 << 20, in 1..=1 << 30, "bytes";
-        /// The memory for keys and values, by a formula that includes their overhead.
-        /// 0 means no limit besides the capacity. It needs level 2.
+        /// The memory limit for keys and values, including their estimated overhead. 0 means no
+        /// limit other than the capacity. It needs level 2.
         maxmemory: u64 = 0, in 0..=1 << 44, "bytes" => skip;
     }
     Level::THREE {
-        /// The most work of a command, a transaction or a script. A unit is about one instruction
-        /// of Lua. It needs level 3.
+        /// The work limit for one command, transaction or script. A unit is about one Lua
+        /// instruction. It needs level 3.
         work_units: u64 = MAX_WORK, in 1_000_000..=1_000_000_000, "units";
-        /// The most memory that one run of a script may allocate. It needs level 3.
+        /// The maximum memory that one run of a script may allocate. It needs level 3.
         script_bytes: u64 = 128 << 20, in 1 << 20..=512 << 20, "bytes";
-        /// The maximum number of subscriptions on all servers together. It needs level 3.
+        /// The maximum number of subscriptions across all servers. It needs level 3.
         subscriptions: u64 = 100_000, in 1..=10_000_000, "subscriptions";
-        /// Whether the learned policy lets a model score single keys, as it does with `model.url`.
-        /// Otherwise it chooses the parameters of S3-FIFO. It needs level 3.
+        /// Whether the learned policy lets a model score individual keys, as it does with
+        /// `model.url`. Otherwise it tunes the parameters of S3-FIFO. It needs level 3.
         model_scores: bool = true;
     }
     Level::SEVEN {
-        /// Which keyspace notifications are published, in the letters of Redis: `Ex` for expired
-        /// keys, or `KEA` for all writes. Empty means none. It needs level 7.
+        /// Which keyspace notifications are published, using Redis's flags: `Ex` for expired keys,
+        /// or `KEA` for all writes. Empty means none. It needs level 7.
         notify_keyspace_events: NotifyFlags = NotifyFlags::NONE,
             in NotifyFlags::NONE..=NotifyFlags::NONE, "letters of KEAg$lshzxetdn";
     }

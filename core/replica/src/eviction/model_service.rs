@@ -30,13 +30,13 @@ settings! {
         /// The share of the capacity that the leader tries to keep free, so that writes find room
         /// without the policy's own rule.
         reserve_ppm: u32 = 20_000, in 0..=500_000, "ppm";
-        /// How long the leader waits for an answer.
+        /// The timeout for a request to the model service.
         deadline: Duration = Duration::millis(50),
             in Duration::millis(1)..=Duration::secs(60);
-        /// The leader stops asking for a while after this many unusable answers in a row.
+        /// The number of consecutive unusable replies after which the leader pauses its requests.
         failures: u32 = 3, in 1..=1_000, "answers";
-        /// How long the leader stops asking. Then it asks once, and continues if the answer is
-        /// usable.
+        /// How long the leader pauses its requests after failures. It then sends one, and resumes
+        /// if the reply is usable.
         pause: Duration = Duration::secs(2),
             in Duration::millis(1)..=Duration::secs(3_600);
     }

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 settings! {
     /// How the leader reports reads to all servers, so that they know which keys are in use.
     pub struct DigestConfig {
-        /// The leader records one of this many reads.
+        /// The sampling rate: the leader records one in this many reads.
         one_in: u32 = 1, in 1..=1_000_000, "reads";
         /// How many keys a log entry may report; 0 reports none. From level 3 on, in a cache that
         /// is half full, it may report this many for each of its commands.

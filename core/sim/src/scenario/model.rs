@@ -72,7 +72,8 @@ settings! {
         /// How many in a million unsynced appends survive a crash as a whole. Each is drawn on its
         /// own, so a later one may survive without an earlier one; the bytes between read as zeros.
         survival_ppm: u32 = 0, in 0..=1_000_000, "ppm";
-        /// How many in a million of the others are torn: a part from their start survives.
+        /// Of the unsynced appends that don't survive a crash whole, how many in a million are
+        /// torn, so that only a prefix survives.
         torn_ppm: u32 = 0, in 0..=1_000_000, "ppm";
         /// How many in a million unsynced changes of names (files created, renamed, removed)
         /// survive a crash.
