@@ -22,7 +22,7 @@ const CHECK_INTERVAL: Duration = Duration::millis(100);
 /// The pause between a change of the leader that has not helped and the next one.
 const COOLDOWN: Duration = Duration::secs(60);
 
-/// For so long, a report of another server is taken to describe the present.
+/// How long a report of another server is taken to describe the present.
 const REPORT_TTL: Duration = Duration::secs(2);
 
 /// A disk that needs this long for a write may be as slow as the leader's.
@@ -75,18 +75,18 @@ pub struct PeerProgress {
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Waits {
-    looked_at: Instant,
+    checked_at: Instant,
     term: Term,
     leads: bool,
     /// The wait of each kind of work, in the order of [`LEADER_WORK`].
     all: [Option<Wait>; 5],
     peers: SmallMap<NodeId, Peer>,
     /// A countdown since a leader was seen to stall. A leadership that begins during it starts with
-    /// a rest.
+    /// a cooldown.
     stall_seen_for: Duration,
     /// A countdown during which the leader does not make way. It ends as soon as the leader can
     /// serve.
-    rests_for: Duration,
+    cooldown: Duration,
     /// Whether the leader is handing over because it stalled. It steps down if that fails.
     is_leaving: bool,
 }
@@ -119,7 +119,7 @@ struct Peer {
     slowest_write: Duration,
     /// For so long it has answered this leader and stored. What it could not do before that is not
     /// the leader's fault.
-    able_for: Duration,
+    eligible_for: Duration,
     stall: Option<PeerStall>,
 }
 
@@ -131,11 +131,11 @@ struct PeerStall {
     reported_ago: Duration,
     /// Another leader has been tried, so the fault is probably its own.
     was_tried: bool,
-    /// A countdown during which a hand-over that has failed is not repeated.
-    rests_for: Duration,
+    /// A countdown during which a transfer that has failed is not repeated.
+    cooldown: Duration,
 }
 
-fn less(span: Duration, by: Duration) -> Duration {
+fn count_down(span: Duration, by: Duration) -> Duration {
     Duration(span.0.saturating_sub(by.0))
 }
 
@@ -155,13 +155,13 @@ impl Peer {
 
     fn advance(&mut self, span: Duration) {
         self.storing_for = self.storing_for.map(|elapsed| elapsed + span);
-        self.slow_for = less(self.slow_for, span);
+        self.slow_for = count_down(self.slow_for, span);
         if self.slow_for == Duration::ZERO {
             self.slowest_write = Duration::ZERO;
         }
         if let Some(stall) = &mut self.stall {
             stall.reported_ago = stall.reported_ago + span;
-            stall.rests_for = less(stall.rests_for, span);
+            stall.cooldown = count_down(stall.cooldown, span);
         }
         self.stall.take_if(|stall| stall.reported_ago > COOLDOWN);
     }
@@ -204,7 +204,9 @@ impl Waits {
         let queues = [Work::Committing, Work::HeldWrites].map(|work| self.all[work as usize]);
         let moves = |wait: &Wait| wait.age >= SLOW_WRITE && wait.lasting < wait.age;
         queues.iter().flatten().any(moves)
-            && (self.stall()).is_none_or(|(_, lasting)| lasting < SLOW_WRITE.times(2))
+            && self
+                .stall()
+                .is_none_or(|(_, lasting)| lasting < SLOW_WRITE.times(2))
     }
 
     /// Whether the leader's disk hangs, and those of a majority don't.
@@ -217,7 +219,7 @@ impl Waits {
         if std::mem::replace(&mut self.term, term) != term {
             for peer in self.peers.values_mut() {
                 peer.storing_for = None;
-                peer.able_for = Duration::ZERO;
+                peer.eligible_for = Duration::ZERO;
                 if let Some(stall) = &mut peer.stall {
                     stall.was_tried = true;
                 }
@@ -229,7 +231,7 @@ impl Waits {
         self.leads = leads;
         self.is_leaving = false;
         self.all = Default::default();
-        self.rests_for = match self.stall_seen_for {
+        self.cooldown = match self.stall_seen_for {
             Duration::ZERO => Duration::ZERO,
             _ => COOLDOWN,
         };
@@ -259,12 +261,13 @@ impl Replica {
         let peer = self.waits.peers.get_or_default(from);
         peer.on_slow_write(progress.slow_write);
         if progress.stalled_for > Duration::ZERO {
-            // The first report after a link was mended may tell of a stall that is just ending. So
+            // The first report after a link was fixed may tell of a stall that is just ending. So
             // it counts as at most `STALL`, and later reports add only the time between them.
-            let heard =
-                (peer.present_stall()).map_or(STALL, |stall| stall.lasting + stall.reported_ago);
+            let heard = peer
+                .present_stall()
+                .map_or(STALL, |stall| stall.lasting + stall.reported_ago);
             let stall = peer.stall.get_or_insert_default();
-            stall.lasting = progress.stalled_for.min(peer.able_for).min(heard);
+            stall.lasting = progress.stalled_for.min(peer.eligible_for).min(heard);
             stall.reported_ago = Duration::ZERO;
             if raft.leader() == Some(from) {
                 self.note_stalled_leader();
@@ -272,7 +275,7 @@ impl Replica {
         } else if self.awaits_end_of_stall(from)
             && let Some(stall) = &mut self.waits.peers.get_or_default(from).stall
         {
-            // The record stays, because it ranks successors and keeps a hand-over from repeating.
+            // The record stays, because it ranks successors and keeps a transfer from repeating.
             stall.lasting = Duration::ZERO;
         }
     }
@@ -295,13 +298,13 @@ impl Replica {
         follower.matched <= raft.commit() && raft.membership().is_voter(follower.node)
     }
 
-    /// Measures the waits, and hands over leadership if one is too long. It runs in each step.
+    /// Measures the waits, and transfers leadership if one is too long. It runs in each step.
     pub(crate) fn make_way_if_stalled(&mut self, now: Instant, out: &mut Effects) {
         let leads = self.shared.leads_in().is_some() && self.shared.shutdown.is_none();
         self.waits.follow_role(self.term(), leads);
         let is_handing_over = self.shared.raft.handing_over_to().is_some();
 
-        // A leader whose hand-over has failed steps down.
+        // A leader whose transfer has failed steps down.
         if self.waits.is_leaving && !is_handing_over {
             self.shared.raft.step_down(now, &mut self.shared.output);
             return self.waits.follow_role(self.term(), false);
@@ -310,18 +313,18 @@ impl Replica {
             self.prolong_transfer_unless_stalled(now);
         }
 
-        let span = now.since(self.waits.looked_at);
-        if span < CHECK_INTERVAL && self.waits.looked_at <= now {
+        let span = now.since(self.waits.checked_at);
+        if span < CHECK_INTERVAL && self.waits.checked_at <= now {
             return;
         }
-        self.waits.looked_at = now;
+        self.waits.checked_at = now;
 
         // Cap the span, so that a pause or a long command does not count as a stall.
         let span = span.min(CHECK_INTERVAL + self.shared.config.raft.election_timeout_max);
         let waits = &mut self.waits;
         waits.peers.values_mut().for_each(|peer| peer.advance(span));
-        waits.stall_seen_for = less(waits.stall_seen_for, span);
-        waits.rests_for = less(waits.rests_for, span);
+        waits.stall_seen_for = count_down(waits.stall_seen_for, span);
+        waits.cooldown = count_down(waits.cooldown, span);
         if !leads {
             return;
         }
@@ -330,8 +333,8 @@ impl Replica {
         let eligible = self.eligible_successors(now);
         for node in self.shared.raft.membership().all_voters() {
             let peer = self.waits.peers.get_or_default(node);
-            peer.able_for = if eligible.contains(&node) {
-                peer.able_for + span
+            peer.eligible_for = if eligible.contains(&node) {
+                peer.eligible_for + span
             } else {
                 Duration::ZERO
             };
@@ -339,7 +342,7 @@ impl Replica {
         let quorum = self.shared.raft.membership().quorum();
         let are_majority = quorum.is_quorum(|node| eligible.contains(&node));
         self.measure_waits(span, are_majority);
-        if are_majority && !is_handing_over && self.waits.rests_for == Duration::ZERO {
+        if are_majority && !is_handing_over && self.waits.cooldown == Duration::ZERO {
             self.judge_waits(now, &eligible, out);
         }
     }
@@ -347,7 +350,10 @@ impl Replica {
     /// Gives a transfer time for the writes before it. Under overload they take longer than
     /// `transfer_timeout`, but they come to an end, because the leader accepts no others.
     fn prolong_transfer_unless_stalled(&mut self, now: Instant) {
-        let is_stalled = (self.waits.stall()).is_some_and(|(_, lasting)| lasting >= STALL);
+        let is_stalled = self
+            .waits
+            .stall()
+            .is_some_and(|(_, lasting)| lasting >= STALL);
         if !is_stalled
             && !self
                 .shared
@@ -378,13 +384,13 @@ impl Replica {
                 && !on_hold.contains(&follower.node)
         }));
 
-        let well_for = |node| {
+        let healthy_for = |node| {
             peer(node)
                 .stall
                 .map_or(COOLDOWN, |stall| stall.reported_ago)
         };
         eligible
-            .sort_by_key(|follower| (well_for(follower.node), follower.matched, follower.round));
+            .sort_by_key(|follower| (healthy_for(follower.node), follower.matched, follower.round));
         eligible.into_iter().map(|follower| follower.node).collect()
     }
 
@@ -435,7 +441,7 @@ impl Replica {
         let applied = self.shared.applied.index;
         let done = applied.min(self.shared.raft.durable_last());
         if done >= leader.first_of_term && !self.lacks_time() {
-            self.waits.rests_for = Duration::ZERO;
+            self.waits.cooldown = Duration::ZERO;
         }
 
         for work in LEADER_WORK {
@@ -473,7 +479,7 @@ impl Replica {
         }
     }
 
-    /// Begins a hand-over if the leader or a follower has stalled for too long. `eligible` are the
+    /// Begins a transfer if the leader or a follower has stalled for too long. `eligible` are the
     /// possible successors, and a majority.
     fn judge_waits(&mut self, now: Instant, eligible: &[NodeId], out: &mut Effects) {
         let patience = self.patience();
@@ -491,7 +497,7 @@ impl Replica {
             return;
         }
         out.events.push(event);
-        // A follower's stall may be its own fault, so a hand-over that fails then ends no
+        // A follower's stall may be its own fault, so a transfer that fails then ends no
         // leadership.
         if own.is_some() {
             self.waits.is_leaving = true;
@@ -501,10 +507,13 @@ impl Replica {
         let voters = &self.shared.raft.membership().voters;
         let to = eligible.iter().copied().rfind(|node| voters.contains(node));
         // A refusal needs no handling: with `is_leaving`, the leader steps down in the next step.
-        let _ = (self.shared.raft).begin_transfer(now, to, &mut self.shared.output);
+        let _ = self
+            .shared
+            .raft
+            .begin_transfer(now, to, &mut self.shared.output);
     }
 
-    /// Returns a follower whose reported stall is worth trying another leader, and begins its rest.
+    /// Returns a follower whose reported stall is worth trying another leader. Its cooldown starts.
     /// Only such a report shows requests that never reach the leader, or entries that never reach a
     /// follower.
     fn take_stalled_follower(&mut self, eligible: &[NodeId]) -> Option<(NodeId, Duration)> {
@@ -512,11 +521,11 @@ impl Replica {
         eligible.iter().find_map(|node| {
             let peer = self.waits.peers.get_mut(node)?;
             let stall = peer.present_stall()?;
-            let may_try = !stall.was_tried && stall.rests_for == Duration::ZERO;
+            let may_try = !stall.was_tried && stall.cooldown == Duration::ZERO;
             if stall.lasting < patience || !may_try {
                 return None;
             }
-            peer.stall.as_mut()?.rests_for = COOLDOWN;
+            peer.stall.as_mut()?.cooldown = COOLDOWN;
             Some((*node, stall.lasting))
         })
     }
