@@ -13,9 +13,10 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet, Term};
 const ELECTION_TIMEOUTS: u64 = 12;
 /// The time allowed for the election that a leadership transfer starts.
 const TRANSFER_ELECTION_TIME: Duration = Duration::millis(500);
-/// How long a follower's stall may justify a hand-over. After a fault ends, a follower needs up to
-/// 1.5 s to connect and report again. Until then, its leader can't know that the stall is over.
-const STALL_GRACE: Duration = Duration::millis(1_500);
+/// How long after its fault a follower's stall may still justify a leadership transfer. The
+/// follower reconnects within 1 s. The leader reads its last report of the stall within 500 ms, and
+/// acts on that at its next check.
+const STALL_GRACE: Duration = Duration::millis(1_750);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Elections {
