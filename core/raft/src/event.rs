@@ -1,6 +1,6 @@
 //! What happened, and by which rule: facts and numbers, never sentences.
 //!
-//! No decision depends on an event. Hosts count and log them, and the page turns them into
+//! No decision depends on an event. Hosts count and log them, and the playground turns them into
 //! explanations.
 
 use crate::internal::BugEffect;

@@ -42,7 +42,8 @@ impl Raft {
         // Two kinds of messages must not even change the term: those from before their sender lost
         // its data, and vote requests that would depose a working leader.
         self.check_clock(now, out);
-        if !self.record_incarnation(now, address, &message, out) {
+        let is_accepted = self.record_incarnation(now, address, &message, out);
+        if !is_accepted {
             return;
         }
         if let Message::VoteRequest(request) = &message
@@ -191,18 +192,21 @@ impl Raft {
 
         match &self.role {
             Role::Follower(follower) => {
-                let silent = now >= follower.timer.fires_at;
+                let has_timed_out = now >= follower.timer.fires_at;
                 self.expire_forwarded_reads(now, out);
-                if silent && self.may_campaign() {
+                if has_timed_out && self.may_campaign() {
                     self.campaign(now, out);
                 }
             }
             Role::PreCandidate(_) | Role::Candidate(_) => self.campaign(now, out),
             Role::Leader(leader) => {
-                let due = now >= leader.heartbeat_at;
+                let is_heartbeat_due = now >= leader.heartbeat_at;
                 self.expire_transfer(now, out);
-                if due && !self.step_down_without_quorum(now, out) {
-                    self.heartbeat(now, out);
+                if is_heartbeat_due {
+                    let stepped_down = self.step_down_without_quorum(now, out);
+                    if !stepped_down {
+                        self.heartbeat(now, out);
+                    }
                 }
             }
         }

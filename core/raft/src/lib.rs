@@ -70,7 +70,7 @@
 //! # Where to start
 //!
 //! Read `rules.rs` beside figure 2 of the paper. Each rule there is a short, pure function. Go on
-//! with `inputs.rs`, which passes each input to its handler, and then with the folder `paper`.
+//! with `inputs.rs`, which passes each input to its handler, and then with the directory `paper`.
 //!
 //! | place | what it holds |
 //! |---|---|

@@ -55,18 +55,18 @@ impl Message {
     #[must_use]
     pub fn term(&self) -> Term {
         match self {
-            Message::PreVoteRequest(m) => m.term,
-            Message::PreVoteResponse(m) => m.term,
-            Message::TimeoutNow(m) => m.term,
-            Message::VoteRequest(m) => m.term,
-            Message::VoteResponse(m) => m.term,
-            Message::AppendRequest(m) => m.term,
-            Message::AppendResponse(m) => m.term,
-            Message::SnapshotRequest(m) => m.term,
-            Message::SnapshotResponse(m) => m.term,
-            Message::ReadIndexRequest(m) => m.term,
-            Message::ReadIndexResponse(m) => m.term,
-            Message::StatusRequest(m) | Message::StatusResponse(m) => m.term,
+            Message::PreVoteRequest(message) => message.term,
+            Message::PreVoteResponse(message) => message.term,
+            Message::TimeoutNow(message) => message.term,
+            Message::VoteRequest(message) => message.term,
+            Message::VoteResponse(message) => message.term,
+            Message::AppendRequest(message) => message.term,
+            Message::AppendResponse(message) => message.term,
+            Message::SnapshotRequest(message) => message.term,
+            Message::SnapshotResponse(message) => message.term,
+            Message::ReadIndexRequest(message) => message.term,
+            Message::ReadIndexResponse(message) => message.term,
+            Message::StatusRequest(message) | Message::StatusResponse(message) => message.term,
         }
     }
 

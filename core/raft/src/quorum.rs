@@ -72,14 +72,14 @@ impl Voters<'_> {
     /// The size of the smallest quorum.
     #[must_use]
     pub fn min_size(&self) -> usize {
-        let of = |voters: &[NodeId]| {
+        let majority_of = |voters: &[NodeId]| {
             if voters.is_empty() {
                 0
             } else {
                 majority(voters.len())
             }
         };
-        of(self.incoming).max(of(self.outgoing))
+        majority_of(self.incoming).max(majority_of(self.outgoing))
     }
 
     /// How many of the voters for which `works` is true may fail before no quorum is left. `None`
@@ -102,18 +102,18 @@ fn majority_result(voters: &[NodeId], vote: &impl Fn(NodeId) -> Option<bool>) ->
     let needed = majority(voters.len());
     let votes = voters.iter().map(|node| vote(*node));
     let mut granted = 0;
-    let mut open = 0;
+    let mut pending = 0;
     for vote in votes {
         match vote {
             Some(true) => granted += 1,
             Some(false) => {}
-            None => open += 1,
+            None => pending += 1,
         }
     }
 
     if granted >= needed {
         VoteResult::Won
-    } else if granted + open >= needed {
+    } else if granted + pending >= needed {
         VoteResult::Pending
     } else {
         VoteResult::Lost

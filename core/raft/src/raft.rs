@@ -236,7 +236,7 @@ impl Raft {
     }
 }
 
-/// Access for hosts, metrics and the page.
+/// Access for hosts, metrics and the playground.
 impl Raft {
     /// Panics if something that is kept beside the log differs from what the log says. It reads
     /// all uncommitted entries, so it is for tests and checks.

@@ -155,7 +155,7 @@ impl Raft {
         out.fill(|out| self.drop_covered_entries(now, out))
     }
 
-    /// Starts to hand over leadership to `to`, or to the voter with the most complete log.
+    /// Starts to transfer leadership to `to`, or to the voter with the most complete log.
     pub fn transfer_leadership(
         &mut self,
         now: Instant,

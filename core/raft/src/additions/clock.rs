@@ -26,8 +26,8 @@ impl ClockRate {
         // At worst, one clock runs at 1 + drift and the other at 1 - drift. The drift is capped
         // below 100%, so that the divisor stays positive.
         let drift = drift_ppm.min(999_999).cast_signed();
-        let apart = 2 * drift * 1_000_000 / (1_000_000 - drift);
-        self.low_ppm <= apart && self.high_ppm >= -apart
+        let max_difference_ppm = 2 * drift * 1_000_000 / (1_000_000 - drift);
+        self.low_ppm <= max_difference_ppm && self.high_ppm >= -max_difference_ppm
     }
 }
 

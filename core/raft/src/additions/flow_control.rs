@@ -70,8 +70,8 @@ impl Links {
 
     /// Returns the link to `node`, and creates it at the first call.
     pub(crate) fn of(&mut self, node: NodeId, raft: &Raft) -> &mut Link {
-        let place = self.0.iter().position(|link| link.node == node);
-        let place = place.unwrap_or_else(|| {
+        let index = self.0.iter().position(|link| link.node == node);
+        let index = index.unwrap_or_else(|| {
             self.0.push(Link {
                 node,
                 window: Window::new(raft.allowed_wait()),
@@ -82,7 +82,7 @@ impl Links {
             });
             self.0.len() - 1
         });
-        &mut self.0[place]
+        &mut self.0[index]
     }
 
     pub(crate) fn forget(&mut self, node: NodeId) {
@@ -159,14 +159,14 @@ impl Raft {
         }
     }
 
-    /// Adapts a follower's window after its answer to `round`. `before` is how far the follower had
-    /// stored the log until this answer.
+    /// Adapts a follower's window after its answer to `round`. `matched_before` is how far the
+    /// follower had stored the log until this answer.
     pub(crate) fn measure_link(
         &mut self,
         now: Instant,
         node: NodeId,
         round: u64,
-        before: Index,
+        matched_before: Index,
         out: &mut Output,
     ) {
         let matched = self.stored_by(node);
@@ -174,7 +174,7 @@ impl Raft {
             return;
         };
 
-        if matched > before {
+        if matched > matched_before {
             link.read_at = now;
         }
         if link.window.on_answer(now, round, matched) {

@@ -26,7 +26,7 @@ impl Raft {
         self.foreign_from = index;
     }
 
-    /// Returns what a new leader appends first: an empty entry, unless it founds the cluster.
+    /// Returns what a new leader appends first: an empty entry, unless it bootstraps the cluster.
     pub(crate) fn first_payload_of_term(&mut self) -> Payload {
         let command = self.founding_command.take();
         if self.log.last() != Position::ZERO {

@@ -84,12 +84,12 @@ impl Raft {
                 ..self.append_from(follower.next, 0, 0)
             };
 
-            let sent = append.previous.index.plus(to_read);
+            let last_sent = append.previous.index.plus(to_read);
             let bytes = to_read * entry_bytes;
-            follower.next = sent.next();
-            inflight.sent(sent, bytes);
-            link.note_append(sent, bytes);
-            link.read_last = sent;
+            follower.next = last_sent.next();
+            inflight.sent(last_sent, bytes);
+            link.note_append(last_sent, bytes);
+            link.read_last = last_sent;
             link.read_at = self.latest;
             out.messages
                 .push((follower.node, Message::AppendRequest(append)));

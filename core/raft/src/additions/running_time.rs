@@ -54,18 +54,20 @@ impl Raft {
 
     /// Moves the start of each timeout of a fixed length. `moved` maps an old start to the new one.
     fn move_waits(&mut self, moved: impl Fn(Instant) -> Instant) {
-        let end = |end: Instant, length: Duration| moved(end - length) + length;
+        let moved_end = |end: Instant, length: Duration| moved(end - length) + length;
         self.stickiness = LeaderStickiness {
-            until: end(self.stickiness.until, self.config.election_timeout_min),
+            until: moved_end(self.stickiness.until, self.config.election_timeout_min),
             why: StickinessReason::ClockJumped,
         };
         let abstention = self.abstention();
-        self.abstains_until = (self.abstains_until).map(|until| end(until, abstention));
+        self.abstains_until = self
+            .abstains_until
+            .map(|until| moved_end(until, abstention));
 
         match &mut self.role {
             Role::Leader(leader) => {
                 if let Some(hand_over) = &mut leader.hand_over {
-                    hand_over.until = end(hand_over.until, self.config.transfer_timeout);
+                    hand_over.until = moved_end(hand_over.until, self.config.transfer_timeout);
                 }
                 for progress in &mut leader.progress {
                     progress.heard_at = moved(progress.heard_at);

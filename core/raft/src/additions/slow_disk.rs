@@ -89,24 +89,24 @@ impl Raft {
     /// Restarts the election timer if a vote has just become durable. The election begins only now,
     /// when the vote or the requests for votes leave.
     pub(crate) fn note_stored_vote(&mut self, now: Instant) {
-        let is_stored = self.durability.has_stored(After::HardState);
-        let Some(since) = self.vote_times.storing_since.take_if(|_| is_stored) else {
+        if !self.durability.has_stored(After::HardState) {
+            return;
+        }
+        let Some(since) = self.vote_times.storing_since.take() else {
             return;
         };
         self.reset_election_timer(now);
 
         // The voters' disks are probably as slow as this one, so a candidate waits longer.
         if let Role::Candidate(candidate) = &mut self.role {
-            let took = now
-                .since(since)
-                .max(std::mem::take(&mut self.vote_times.late))
-                .0;
+            let late_vote = std::mem::take(&mut self.vote_times.late);
+            let took = now.since(since).max(late_vote).0;
             let took = took.min(MAX_TIMEOUTS * self.config.election_timeout_max.0);
             // A voter may first finish another write, so wait for at least two. Candidates that
             // begin within one write of each other split the vote, so the random part spans four
             // more writes.
-            let more = self.rng.between(2 * took, 6 * took);
-            candidate.timer.fires_at = candidate.timer.fires_at + Duration(more);
+            let extra_wait = self.rng.between(2 * took, 6 * took);
+            candidate.timer.fires_at = candidate.timer.fires_at + Duration(extra_wait);
             self.vote_times.asked = Some((self.term, now));
         }
     }

@@ -153,7 +153,7 @@ impl Window {
 
         // If the smallest window doesn't help, the network path itself has become longer.
         let is_shortest = timed.is_alone
-            || self.shortest.is_none_or(|known| self.latest < known)
+            || self.shortest.is_none_or(|shortest| self.latest < shortest)
             || (self.bytes == MIN_BYTES && self.latest > self.longest_allowed());
         if is_shortest {
             self.shortest = Some(self.latest);
@@ -161,17 +161,17 @@ impl Window {
 
         // The time beyond the shortest round trip was spent in a queue. If that is too long, the
         // window shrinks in proportion, but at most by half.
-        let before = self.bytes;
+        let old_bytes = self.bytes;
         let waited = self.latest.0 - self.shortest().0;
         if waited > self.allowed_wait.0 {
-            let fitting = u128::from(before) * u128::from(self.longest_allowed().0)
+            let fitting = u128::from(old_bytes) * u128::from(self.longest_allowed().0)
                 / u128::from(self.latest.0);
-            self.bytes = (fitting as u64).max(before / 2).max(MIN_BYTES);
+            self.bytes = (fitting as u64).max(old_bytes / 2).max(MIN_BYTES);
         } else if self.was_too_small && waited <= self.allowed_wait.0 / 2 {
             self.bytes *= 2;
         }
         self.was_too_small = false;
-        self.bytes < before
+        self.bytes < old_bytes
     }
 }
 

@@ -226,8 +226,9 @@ impl Raft {
     pub(crate) fn bug_acknowledging_uncompared(&self, matched: Index, out: &mut Output) -> Index {
         let index = self.log.last().index;
         let effect = || BugEffect::AcknowledgedUncompared { index, matched };
-        let goes_on = index > matched && self.acts(KnownBug::AcknowledgesUncompared, effect, out);
-        if goes_on { index } else { matched }
+        let overstates =
+            index > matched && self.acts(KnownBug::AcknowledgesUncompared, effect, out);
+        if overstates { index } else { matched }
     }
 
     /// Whether an answer leaves without waiting for the disk.
@@ -249,9 +250,9 @@ impl Raft {
     }
 
     /// Commits with copies that don't count, or despite an older term.
-    pub(crate) fn bug_committing(&mut self, right: Commit, out: &mut Output) -> Commit {
+    pub(crate) fn bug_committing(&mut self, correct: Commit, out: &mut Output) -> Commit {
         let miscounts = self.first_on([KnownBug::LearnerCounted, KnownBug::LeaderCountsUnsynced]);
-        let mut decision = miscounts.and_then(|_| self.miscounted()).unwrap_or(right);
+        let mut decision = miscounts.and_then(|_| self.miscounted()).unwrap_or(correct);
 
         if let Commit::OlderTerm(entry) = decision {
             let effect = || BugEffect::CommittedOlderTerm { entry };
@@ -419,9 +420,9 @@ impl Raft {
 impl Membership {
     /// The highest index that as many members have as make a majority, learners included.
     fn committed_with_learners(&self, matched: impl Fn(NodeId) -> Index) -> Index {
-        let mut held: Vec<Index> = self.members().into_iter().map(matched).collect();
-        held.sort();
-        let place = held.len().checked_sub(majority(self.voters.len()));
-        place.map_or(Index::ZERO, |place| held[place])
+        let mut indexes: Vec<Index> = self.members().into_iter().map(matched).collect();
+        indexes.sort();
+        let rank = indexes.len().checked_sub(majority(self.voters.len()));
+        rank.map_or(Index::ZERO, |rank| indexes[rank])
     }
 }

@@ -44,8 +44,8 @@ impl Lease {
     /// Returns when a round began, or `None` if it is no longer remembered.
     pub(crate) fn began(&self, round: u64) -> Option<Instant> {
         let (first, _) = self.began.front()?;
-        let place = usize::try_from(round.checked_sub(*first)?).ok()?;
-        self.began.get(place).map(|(_, at)| *at)
+        let offset = usize::try_from(round.checked_sub(*first)?).ok()?;
+        self.began.get(offset).map(|(_, at)| *at)
     }
 
     pub(crate) fn confirmed(&self) -> Option<Instant> {

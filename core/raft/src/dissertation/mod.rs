@@ -3,7 +3,7 @@
 //! - `pre_vote` and `stickiness` keep a server that was cut off from deposing a working leader.
 //! - `check_quorum` makes a leader that is cut off step down.
 //! - `lease` lets a leader answer reads without asking its followers.
-//! - `transfer` hands leadership to a chosen server.
+//! - `transfer` transfers leadership to a chosen server.
 
 pub(crate) mod check_quorum;
 pub(crate) mod lease;

@@ -1,4 +1,4 @@
-//! How a leader hands over leadership (dissertation, section 3.10).
+//! How a leader transfers leadership (dissertation, section 3.10).
 //!
 //! The leader refuses new proposals, waits until its successor has every entry and all are
 //! committed, and then asks it to start an election at once. If that fails, the leader continues.
@@ -22,7 +22,7 @@ pub struct HandOver {
 }
 
 impl Raft {
-    /// Starts to hand over leadership to `to`, or to the voter with the most complete log.
+    /// Starts to transfer leadership to `to`, or to the voter with the most complete log.
     #[doc(hidden)]
     pub fn begin_transfer(
         &mut self,
@@ -156,7 +156,7 @@ impl Raft {
         }
     }
 
-    /// Returns the successor, while this leader hands over leadership.
+    /// Returns the successor, while this leader transfers leadership.
     #[must_use]
     pub fn handing_over_to(&self) -> Option<NodeId> {
         match &self.role {

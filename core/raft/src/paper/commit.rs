@@ -28,7 +28,8 @@ impl Raft {
         match self.deviate_leader_commit(answer, out) {
             Commit::NoMajority => {}
             Commit::OlderTerm(entry) => {
-                if self.note_older_entry(entry) {
+                let is_new = self.note_older_entry(entry);
+                if is_new {
                     let term = self.term;
                     out.events.push(Event::CommitWithheld { entry, term });
                 }
@@ -70,8 +71,8 @@ impl Raft {
             .map_or(Index::ZERO, |follower| follower.matched)
     }
 
-    /// Commits the entries up to `held`, which a majority has stored.
-    fn commit_as_leader(&mut self, now: Instant, held: Index, out: &mut Output) {
+    /// Commits the entries up to `index`, which a majority has stored.
+    fn commit_as_leader(&mut self, now: Instant, index: Index, out: &mut Output) {
         // The event shows which copies made the majority.
         let membership = self.membership();
         let matched = match out.level {
@@ -97,16 +98,16 @@ impl Raft {
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
-        leader.uncommitted_bytes = if held == self.log.last().index {
+        leader.uncommitted_bytes = if index == self.log.last().index {
             0
         } else {
-            let committed = self.log.range(self.commit, held);
+            let committed = self.log.range(self.commit, index);
             let bytes = committed.map(|entry| entry.payload.len()).sum();
             leader.uncommitted_bytes.saturating_sub(bytes)
         };
 
         // Reads may have waited for the first commit of this term.
-        self.raise_commit(held, || why, out);
+        self.raise_commit(index, || why, out);
         self.begin_read_round(now, out);
     }
 

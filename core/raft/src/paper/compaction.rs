@@ -16,7 +16,7 @@ impl Raft {
         let newest = self
             .snapshot
             .as_ref()
-            .map_or(Index::ZERO, |held| held.covers.index);
+            .map_or(Index::ZERO, |current| current.covers.index);
         if covers.index <= newest || self.discards_taken_snapshot(covers, out) {
             return;
         }
@@ -27,7 +27,7 @@ impl Raft {
 
         // Trailing entries stay, and so do those that a follower is still catching up with.
         let needed = self.keep_for_followers(out).unwrap_or(covers.index);
-        let cut = self.first_trailing(covers.index).min(needed);
+        let cut = self.last_droppable(covers.index).min(needed);
 
         self.snapshot = Some(snapshot);
         out.records.push(Persist::Snapshot(covers));
@@ -37,22 +37,22 @@ impl Raft {
 
     /// Returns the last entry that a new snapshot up to `covered` lets the log drop. The trailing
     /// entries follow it.
-    pub(crate) fn first_trailing(&self, covered: Index) -> Index {
-        let first = Index(covered.0.saturating_sub(self.config.trailing_entries));
+    pub(crate) fn last_droppable(&self, covered: Index) -> Index {
+        let before_trailing = Index(covered.0.saturating_sub(self.config.trailing_entries));
         // The disk keeps only the entries after the previous snapshot, which is still
         // `self.snapshot` here. So the trailing entries can't reach back further.
         let newest = self
             .snapshot
             .as_ref()
             .map_or(Index::ZERO, |snapshot| snapshot.covers.index);
-        first.max(newest)
+        before_trailing.max(newest)
     }
 
     /// Drops the entries that the newest snapshot covers. A follower that lacks one gets the
     /// snapshot.
     #[doc(hidden)]
     pub fn drop_covered_entries(&mut self, now: Instant, out: &mut Output) {
-        if let Some(covers) = self.snapshot.as_ref().map(|held| held.covers) {
+        if let Some(covers) = self.snapshot.as_ref().map(|snapshot| snapshot.covers) {
             self.compact_log(covers.index, covers, out);
             self.replicate(now, out);
         }

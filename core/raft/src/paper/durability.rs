@@ -29,16 +29,24 @@ pub struct Durability {
     /// All records up to this one are durable.
     durable: u64,
     /// The newest record of a term or vote.
-    hard_state: u64,
+    hard_state_record: u64,
     /// The newest record of an entry or a snapshot.
-    log: u64,
+    log_record: u64,
     /// The last index of the log once a record is durable, oldest record first.
-    ends: VecDeque<(u64, Index)>,
+    log_ends: VecDeque<LogEnd>,
     /// The last index of the log's durable part.
     durable_last: Index,
     /// Messages by the record that they wait for. Those numbers never decrease, and none is
     /// durable.
     waiting: VecDeque<(u64, NodeId, Message)>,
+}
+
+/// The log ends at `last` once `record` is durable.
+// Checkpoints store its fields by position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct LogEnd {
+    record: u64,
+    last: Index,
 }
 
 /// What must be durable before a message may leave.
@@ -66,9 +74,9 @@ impl Durability {
     pub fn unsynced(last: Index) -> Durability {
         Durability {
             issued: 1,
-            hard_state: 1,
-            log: 1,
-            ends: VecDeque::from([(1, last)]),
+            hard_state_record: 1,
+            log_record: 1,
+            log_ends: VecDeque::from([LogEnd { record: 1, last }]),
             ..Durability::default()
         }
     }
@@ -76,37 +84,40 @@ impl Durability {
     /// Counts a new record of the term and the vote, and returns its number.
     pub fn hard_state_issued(&mut self) -> u64 {
         self.issued += 1;
-        self.hard_state = self.issued;
+        self.hard_state_record = self.issued;
         self.issued
     }
 
     /// Counts a new record of an entry or a snapshot, after which the log ends at `last`.
     pub fn log_issued(&mut self, last: Index) {
         self.issued += 1;
-        self.log = self.issued;
-        self.ends.push_back((self.issued, last));
+        self.log_record = self.issued;
+        self.log_ends.push_back(LogEnd {
+            record: self.issued,
+            last,
+        });
     }
 
     /// Notes that the entries from `index` on were removed. Records that were issued before say
     /// nothing about the entries that replace them.
     pub fn log_truncated(&mut self, index: Index) {
-        let end = index.prev().unwrap_or(Index::ZERO);
-        self.durable_last = self.durable_last.min(end);
-        for (_, last) in &mut self.ends {
-            *last = (*last).min(end);
+        let last_kept = index.prev().unwrap_or(Index::ZERO);
+        self.durable_last = self.durable_last.min(last_kept);
+        for end in &mut self.log_ends {
+            end.last = end.last.min(last_kept);
         }
     }
 
     /// Returns the number of the record that must be durable for `after`.
-    fn newest(&self, after: After) -> u64 {
+    fn required_record(&self, after: After) -> u64 {
         match after {
-            After::HardState => self.hard_state,
-            After::Log => self.hard_state.max(self.log),
+            After::HardState => self.hard_state_record,
+            After::Log => self.hard_state_record.max(self.log_record),
         }
     }
 
     pub(crate) fn has_stored(&self, after: After) -> bool {
-        self.is_durable(self.newest(after))
+        self.is_durable(self.required_record(after))
     }
 
     pub(crate) fn is_full(&self) -> bool {
@@ -121,7 +132,7 @@ impl Durability {
         to: NodeId,
         message: Message,
     ) -> Option<Message> {
-        let needed = self.newest(after);
+        let needed = self.required_record(after);
         if needed <= self.durable && self.waiting.is_empty() {
             return Some(message);
         }
@@ -145,12 +156,11 @@ impl Durability {
         );
 
         self.durable = self.durable.max(record);
-        while let Some((number, last)) = self.ends.front().copied() {
-            if number > self.durable {
-                break;
-            }
-            self.durable_last = last;
-            self.ends.pop_front();
+        while let Some(end) = self.log_ends.front()
+            && end.record <= self.durable
+        {
+            self.durable_last = end.last;
+            self.log_ends.pop_front();
         }
 
         let ready = self
@@ -203,9 +213,16 @@ impl Raft {
     ) {
         if after == After::Log && self.bug_answering_early(to, &message, out) {
             out.messages.push((to, message));
-        } else if (!self.durability.is_full() || self.release.has(FormerBehavior::AnswersPileUp))
-            && let Some(message) = self.durability.hold_until_durable(after, to, message)
-        {
+            return;
+        }
+
+        // A full queue drops the message. Old releases had no limit.
+        let has_limit = !self.release.has(FormerBehavior::AnswersPileUp);
+        if has_limit && self.durability.is_full() {
+            return;
+        }
+
+        if let Some(message) = self.durability.hold_until_durable(after, to, message) {
             out.messages.push((to, message));
         }
     }

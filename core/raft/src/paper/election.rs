@@ -23,7 +23,7 @@ impl Raft {
     pub(crate) fn campaign(&mut self, now: Instant, out: &mut Output) {
         // A server waits for another timeout if its last vote has not even left yet, or if it has
         // just stepped down to let another server lead.
-        self.abstains_until.take_if(|until| *until <= now);
+        self.abstains_until = self.abstains_until.filter(|until| now < *until);
         if self.is_storing_vote() || self.abstains_until.is_some() {
             return self.reset_election_timer(now);
         }
@@ -107,8 +107,8 @@ impl Raft {
         let Role::Candidate(candidate) = &self.role else {
             return;
         };
-        let known = candidate.votes.iter().any(|(voter, _)| *voter == id);
-        if !known && self.durability.is_durable(candidate.own_vote) {
+        let is_counted = candidate.votes.iter().any(|(voter, _)| *voter == id);
+        if !is_counted && self.durability.is_durable(candidate.own_vote) {
             self.count_vote(now, id, true, out);
         }
     }

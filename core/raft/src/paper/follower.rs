@@ -32,7 +32,8 @@ impl Raft {
         request: AppendRequest,
         out: &mut Output,
     ) {
-        if !self.follow(now, leader, out) {
+        let is_following = self.follow(now, leader, out);
+        if !is_following {
             return;
         }
 
@@ -151,10 +152,10 @@ impl Raft {
         );
 
         // Only an injected bug or a reader's rule can make the commit index go back here.
-        let before = first.index.prev().unwrap_or(Index::ZERO);
-        self.commit = self.commit.min(before);
+        let last_kept = first.index.prev().unwrap_or(Index::ZERO);
+        self.commit = self.commit.min(last_kept);
 
-        let cut = self.log.term_at(first.index).unwrap_or(Term::ZERO);
+        let removed_term = self.log.term_at(first.index).unwrap_or(Term::ZERO);
         self.log.truncate_from(first.index);
         if !self.bug_expecting_removed(first.index, last.index, out) {
             self.durability.log_truncated(first.index);
@@ -162,7 +163,7 @@ impl Raft {
         self.revert_membership(first.index, out);
 
         out.events.push(Event::LogTruncated {
-            first: Position::new(cut, first.index),
+            first: Position::new(removed_term, first.index),
             last,
             term: first.term,
         });
@@ -197,7 +198,7 @@ impl Raft {
             Fit::Matches | Fit::BelowBase | Fit::Missing => None,
         });
 
-        // With an injected bug the server carries on, so that the checks can show the harm.
+        // With an injected bug the server carries on, so that the invariants can show the harm.
         if self.mutants.has_bugs() {
             return None;
         }

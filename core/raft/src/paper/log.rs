@@ -102,20 +102,20 @@ impl Log {
     /// Returns the entry at `index`, or `None` if it is not in memory.
     #[must_use]
     pub fn get(&self, index: Index) -> Option<&Entry> {
-        let place = index.0.checked_sub(self.disk_only.0 + 1)?;
-        self.entries.get(usize::try_from(place).ok()?)
+        let offset = index.0.checked_sub(self.disk_only.0 + 1)?;
+        self.entries.get(usize::try_from(offset).ok()?)
     }
 
     /// The term of an entry or of the base.
     #[must_use]
     pub fn term_at(&self, index: Index) -> Option<Term> {
-        let known = index >= self.base().index && index <= self.last;
-        known.then(|| self.terms[self.term_place(index)].term)
+        let is_in_log = index >= self.base().index && index <= self.last;
+        is_in_log.then(|| self.terms[self.term_slot(index)].term)
     }
 
-    /// The place in `terms` that tells the term of an entry or of the base. Nearly all questions
+    /// The slot of `terms` that tells the term of an entry or of the base. Nearly all questions
     /// are about the newest terms.
-    fn term_place(&self, index: Index) -> usize {
+    fn term_slot(&self, index: Index) -> usize {
         let starts = |first: &Position| first.index <= index;
         self.terms.iter().rposition(starts).unwrap_or(0)
     }
@@ -141,7 +141,7 @@ impl Log {
             return None;
         }
         let term = self.term_at(index)?;
-        let first = self.terms[self.term_place(index)].index;
+        let first = self.terms[self.term_slot(index)].index;
         Some(Position::new(term, first.max(self.first())))
     }
 
@@ -153,7 +153,7 @@ impl Log {
         let end = match later {
             None => self.last,
             Some(0) => self.base().index,
-            Some(place) => self.terms[place].index.prev().unwrap_or_default(),
+            Some(slot) => self.terms[slot].index.prev().unwrap_or_default(),
         };
         end.min(limit)
     }
@@ -186,12 +186,12 @@ impl Log {
 
     /// The entries in `(after, upto]` that are in memory.
     pub fn range(&self, after: Index, upto: Index) -> impl DoubleEndedIterator<Item = &Entry> {
-        let place = |index: Index| {
-            let place = index.since(self.disk_only) as usize;
-            place.min(self.entries.len())
+        let offset_after = |index: Index| {
+            let offset = index.since(self.disk_only) as usize;
+            offset.min(self.entries.len())
         };
-        let from = place(after);
-        let to = place(upto);
+        let from = offset_after(after);
+        let to = offset_after(upto);
         self.entries.range(from..to)
     }
 
@@ -224,7 +224,7 @@ impl Log {
             self.bytes -= removed.map_or(0, |entry| entry.payload.len());
             self.last = self.last.prev().unwrap_or_default();
         }
-        let kept = self.term_place(self.last);
+        let kept = self.term_slot(self.last);
         self.terms.truncate(kept + 1);
     }
 
@@ -233,7 +233,7 @@ impl Log {
         let Some(term) = self.term_at(index) else {
             return;
         };
-        self.terms.drain(..self.term_place(index));
+        self.terms.drain(..self.term_slot(index));
         self.terms[0] = Position::new(term, index);
         self.unload_all(index);
     }

@@ -136,10 +136,10 @@ impl Membership {
         };
         self.check(&wanted)?;
 
-        let coming = wanted.voters.iter().filter(|node| !self.is_voter(**node));
+        let future_voters = wanted.voters.iter().filter(|node| !self.is_voter(**node));
         // A voter that becomes a learner keeps its vote until joint consensus ends.
-        let kept = wanted.learners.iter().filter(|node| !self.is_voter(**node));
-        let learners = sorted(coming.chain(kept).copied().collect());
+        let wanted_learners = wanted.learners.iter().filter(|node| !self.is_voter(**node));
+        let learners = sorted(future_voters.chain(wanted_learners).copied().collect());
 
         let votes_change = wanted.voters != self.voters;
         let mut next = Membership {
@@ -243,7 +243,7 @@ impl Membership {
         self.retired = sorted(std::mem::take(&mut self.retired));
         let members = self.members();
         self.incarnations
-            .retain(|incarnations| members.contains(&incarnations.address.node));
+            .retain(|member| members.contains(&member.address.node));
     }
 }
 

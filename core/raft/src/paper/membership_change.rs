@@ -97,8 +97,8 @@ impl Raft {
 
         for progress in &mut leader.progress {
             let member = members.contains(&progress.node);
-            let since = progress.removed_at.unwrap_or(now);
-            progress.removed_at = (!member).then_some(since);
+            let removed_at = progress.removed_at.unwrap_or(now);
+            progress.removed_at = (!member).then_some(removed_at);
         }
 
         for member in members.into_iter().filter(|member| *member != id) {
@@ -169,7 +169,7 @@ impl Raft {
     /// Forgets former members that know of their removal, or have been silent for too long. It is
     /// called right after the heartbeats that tell them what is committed.
     pub(crate) fn stop_sending_to_removed(&mut self, now: Instant) {
-        let settled = self.membership_index() <= self.commit;
+        let is_change_committed = self.membership_index() <= self.commit;
         let index = self.membership_index();
         let timeout = self.config.election_timeout_max;
         let Role::Leader(leader) = &mut self.role else {
@@ -182,7 +182,7 @@ impl Raft {
                 None => true,
                 Some(since) => {
                     let silent = now.since(since.max(progress.heard_at)) > timeout;
-                    !(settled && (progress.matched >= index || silent))
+                    !(is_change_committed && (progress.matched >= index || silent))
                 }
             });
     }

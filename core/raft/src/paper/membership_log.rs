@@ -13,57 +13,70 @@ use std::sync::Arc;
 /// base. The last one counts, committed or not.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) struct Memberships(Vec<(Index, Arc<Membership>)>);
+pub(crate) struct Memberships {
+    entries: Vec<MembershipEntry>,
+}
+
+// Checkpoints store its fields by position.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct MembershipEntry {
+    index: Index,
+    membership: Arc<Membership>,
+}
 
 impl Memberships {
     pub(crate) fn from_log(base: Arc<Membership>, log: &Log) -> Memberships {
-        let mut memberships = Memberships(vec![(log.base().index, base)]);
+        let mut entries = vec![MembershipEntry {
+            index: log.base().index,
+            membership: base,
+        }];
         for entry in log.range(log.base().index, log.last().index) {
             if let Payload::Membership(membership) = &entry.payload {
-                memberships
-                    .0
-                    .push((entry.position.index, Arc::clone(membership)));
+                entries.push(MembershipEntry {
+                    index: entry.position.index,
+                    membership: Arc::clone(membership),
+                });
             }
         }
-        memberships
+        Memberships { entries }
     }
 
-    fn latest(&self) -> &(Index, Arc<Membership>) {
-        self.0.last().expect("that of the base stays")
+    fn latest(&self) -> &MembershipEntry {
+        self.entries.last().expect("that of the base stays")
     }
 
     fn previous(&self) -> Option<&Arc<Membership>> {
-        let place = self.0.len().checked_sub(2)?;
-        self.0.get(place).map(|(_, membership)| membership)
+        let second_last = self.entries.len().checked_sub(2)?;
+        self.entries.get(second_last).map(|entry| &entry.membership)
     }
 
     /// Returns the membership that counts at `index`.
     fn at(&self, index: Index) -> &Arc<Membership> {
-        let reached = self.0.iter().rev().find(|(at, _)| *at <= index);
-        reached.map_or(&self.0[0].1, |(_, membership)| membership)
+        let reached = self.entries.iter().rev().find(|entry| entry.index <= index);
+        reached.map_or(&self.entries[0].membership, |entry| &entry.membership)
     }
 
     fn adopt(&mut self, index: Index, membership: Arc<Membership>) {
         assert!(
-            index > self.latest().0,
+            index > self.latest().index,
             "memberships come in the order of the log"
         );
-        self.0.push((index, membership));
+        self.entries.push(MembershipEntry { index, membership });
     }
 
     /// Removes the memberships from `index` on. Returns the index of the latest one if it is gone.
     fn truncate(&mut self, index: Index) -> Option<Index> {
-        let latest = self.latest().0;
-        self.0
-            .truncate(self.0.partition_point(|(at, _)| *at < index).max(1));
-        (self.latest().0 < latest).then_some(latest)
+        let latest = self.latest().index;
+        let kept = self.entries.partition_point(|entry| entry.index < index);
+        self.entries.truncate(kept.max(1));
+        (self.latest().index < latest).then_some(latest)
     }
 
     /// Forgets the memberships before the one that counts at the log's new `base`.
     pub(crate) fn compact(&mut self, base: Index) {
-        let reached = self.0.partition_point(|(at, _)| *at <= base);
-        self.0.drain(..reached.saturating_sub(1));
-        self.0[0].0 = self.0[0].0.max(base);
+        let reached = self.entries.partition_point(|entry| entry.index <= base);
+        self.entries.drain(..reached.saturating_sub(1));
+        self.entries[0].index = self.entries[0].index.max(base);
     }
 }
 
@@ -71,13 +84,13 @@ impl Raft {
     /// The membership of the latest entry that has one, committed or not.
     #[must_use]
     pub fn membership(&self) -> &Arc<Membership> {
-        &self.memberships.latest().1
+        &self.memberships.latest().membership
     }
 
     /// The index of the entry that [`Raft::membership`] comes from.
     #[must_use]
     pub fn membership_index(&self) -> Index {
-        self.memberships.latest().0
+        self.memberships.latest().index
     }
 
     /// Whether this server starts elections. It needs a vote that counts. It may also have lost its
@@ -87,8 +100,8 @@ impl Raft {
     pub fn may_campaign(&self) -> bool {
         let committed = self.membership_index() <= self.commit;
         let former = self.memberships.previous();
-        let voted = !committed && former.is_some_and(|former| self.has_vote_in(former));
-        voted || self.has_vote_in(self.membership())
+        let has_former_vote = !committed && former.is_some_and(|former| self.has_vote_in(former));
+        has_former_vote || self.has_vote_in(self.membership())
     }
 
     /// Returns the membership that counts at `index`, which a snapshot up to there must store. The
@@ -120,7 +133,7 @@ impl Raft {
 
     /// Reports the latest membership if it was committed since `from`.
     pub(crate) fn report_committed_membership(&self, from: Index, out: &mut Output) {
-        let (index, membership) = self.memberships.latest();
+        let MembershipEntry { index, membership } = self.memberships.latest();
         if from < *index && *index <= self.commit && *index > self.log.base().index {
             let index = *index;
             let membership = Arc::clone(membership);

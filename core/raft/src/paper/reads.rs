@@ -310,7 +310,7 @@ impl Raft {
             return;
         };
         let read = ReadId(response.read.number);
-        let Some(place) = follower.reads.asked.iter().position(|(id, _)| *id == read) else {
+        let Some(slot) = follower.reads.asked.iter().position(|(id, _)| *id == read) else {
             return;
         };
         if response.read.run != self.run && !self.bug_taking_earlier_answer(out) {
@@ -318,7 +318,7 @@ impl Raft {
         }
 
         if let Role::Follower(follower) = &mut self.role {
-            follower.reads.asked.remove(place);
+            follower.reads.asked.remove(slot);
         }
         let outcome = response.index.map_or(ReadOutcome::Failed, ReadOutcome::At);
         out.reads.push((read, outcome));

@@ -94,11 +94,11 @@ impl Raft {
                 self.config.append_entries,
                 limits.message_bytes,
             );
-            let sent = append.previous.index.plus(append.entries.len() as u64);
+            let last_sent = append.previous.index.plus(append.entries.len() as u64);
             let bytes = append.entries.iter().map(|entry| entry.payload.len()).sum();
-            follower.next = sent.next();
-            inflight.sent(sent, bytes);
-            link.note_append(sent, bytes);
+            follower.next = last_sent.next();
+            inflight.sent(last_sent, bytes);
+            link.note_append(last_sent, bytes);
             out.messages
                 .push((follower.node, Message::AppendRequest(append)));
         }
@@ -224,13 +224,14 @@ impl Raft {
             return;
         };
 
-        let before = follower.matched;
+        let matched_before = follower.matched;
         match &response.outcome {
             // No follower can match entries that the leader doesn't have.
             AppendOutcome::Accepted { matched } if *matched > last => return,
             AppendOutcome::Accepted { matched } => {
                 let awaits_read = follower.awaits_read(response.round);
-                if follower.acknowledge(*matched, round) {
+                let has_advanced = follower.acknowledge(*matched, round);
+                if has_advanced {
                     self.advance_commit(now, out);
                 } else if awaits_read {
                     // This is a repeated answer, and entries from the disk are on their way.
@@ -240,14 +241,16 @@ impl Raft {
             }
             AppendOutcome::Storing => {}
             AppendOutcome::Rejected(conflict) => {
-                if !self.detect_lost_entries(now, from, response.round, conflict, out) {
+                let has_lost_entries =
+                    self.detect_lost_entries(now, from, response.round, conflict, out);
+                if !has_lost_entries {
                     self.on_append_rejected(from, conflict, out);
                 }
             }
         }
 
         // Even a rejection shows that the follower still follows this leader.
-        self.measure_link(now, from, response.round, before, out);
+        self.measure_link(now, from, response.round, matched_before, out);
         self.confirm_reads(now, out);
     }
 
@@ -316,7 +319,7 @@ impl Raft {
     /// Goes back, by whole terms at once, to the last index where the logs can match.
     fn on_append_rejected(&mut self, from: NodeId, conflict: &Conflict, out: &mut Output) {
         let refused = conflict.previous;
-        let agreeing = self.last_possible_match(conflict);
+        let possible_match = self.last_possible_match(conflict);
         let last = self.log.last().index;
         let Some(follower) = self.progress_mut(from) else {
             return;
@@ -324,16 +327,16 @@ impl Raft {
 
         // A late or repeated rejection must not undo what the leader has learned since.
         let answers_probe = follower.next.prev() == Some(refused.index);
-        let current = match &follower.state {
+        let is_current = match &follower.state {
             ProgressState::Probe { .. } => answers_probe,
             ProgressState::Replicate { .. } => refused.index > follower.matched,
             ProgressState::Snapshot(_) => false,
         };
-        if !current || agreeing < follower.matched {
+        if !is_current || possible_match < follower.matched {
             return;
         }
 
-        follower.probe_from(agreeing.min(last).next());
+        follower.probe_from(possible_match.min(last).next());
         let next = follower.next;
         let conflicting = conflict.conflicting;
         out.events.push(Event::FollowerProbed {
@@ -348,15 +351,15 @@ impl Raft {
     fn last_possible_match(&self, conflict: &Conflict) -> Index {
         let before = |index: Index| index.prev().unwrap_or(Index::ZERO);
         match conflict.conflicting {
-            Some(held) => {
+            Some(theirs) => {
                 // If this log has entries of the follower's term too, the last of them may match.
                 // Otherwise none of the follower's entries of that term does.
-                let own = self
+                let candidate = self
                     .log
-                    .last_with_term_up_to(held.term, before(conflict.previous.index));
-                match self.log.term_at(own) {
-                    Some(term) if term == held.term => own,
-                    _ => own.min(before(held.index)),
+                    .last_with_term_up_to(theirs.term, before(conflict.previous.index));
+                match self.log.term_at(candidate) {
+                    Some(term) if term == theirs.term => candidate,
+                    _ => candidate.min(before(theirs.index)),
                 }
             }
             None => conflict.last,

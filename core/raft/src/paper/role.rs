@@ -54,7 +54,7 @@ pub struct Leader {
     pub first_of_term: Index,
     pub reads: LeaderReads,
     pub lease: Lease,
-    /// Set while the leader hands over leadership.
+    /// Set while the leader transfers leadership.
     pub hand_over: Option<HandOver>,
     /// Payload bytes of uncommitted entries.
     pub uncommitted_bytes: u64,

@@ -70,22 +70,24 @@ impl Raft {
         request: SnapshotRequest,
         out: &mut Output,
     ) {
-        if !self.follow(now, leader, out) {
+        let is_following = self.follow(now, leader, out);
+        if !is_following {
             return;
         }
 
         let covers = request.covers;
         let round = request.round;
         let outcome = if rules::install(&self.log, self.commit, covers) == Install::Ignore {
-            // The leader's log has everything that is committed here (Leader Completeness).
+            // An empty piece is only a heartbeat, and is not reported. Old releases and an injected
+            // bug, for which `restarts_snapshots` is true, report it too.
             let is_heartbeat = request.data.is_empty() && !self.restarts_snapshots();
             let commit = self.commit;
             if !is_heartbeat {
                 out.events.push(Event::SnapshotIgnored { covers, commit });
             }
-            SnapshotOutcome::Installed {
-                matched: self.commit,
-            }
+
+            // The leader's log has everything that is committed here (Leader Completeness).
+            SnapshotOutcome::Installed { matched: commit }
         } else {
             SnapshotOutcome::Received {
                 bytes: self.add_piece(leader, request, out),
@@ -104,12 +106,12 @@ impl Raft {
     /// Adds the piece if it continues what is there. Returns how many bytes are there.
     fn add_piece(&mut self, leader: NodeId, request: SnapshotRequest, out: &mut Output) -> u64 {
         // A piece of another snapshot ends the transfer of the one before.
-        let same = self.incoming.as_ref().is_some_and(|incoming| {
+        let is_same_snapshot = self.incoming.as_ref().is_some_and(|incoming| {
             incoming.covers == request.covers
                 && incoming.total == request.total
                 && incoming.checksum == request.checksum
         });
-        if !same {
+        if !is_same_snapshot {
             let unfinished = self.incoming.take();
             out.events.push(Event::SnapshotReceiveStarted {
                 leader,
@@ -126,11 +128,11 @@ impl Raft {
         });
 
         // A repeated piece is dropped, and so is one after a gap.
-        let received = incoming.data.len();
-        let fits =
-            request.offset == received && received + request.data.len() as u64 <= incoming.total;
-        let was_complete = same && incoming.is_complete();
-        if fits {
+        let next_offset = incoming.data.len();
+        let is_next_piece = request.offset == next_offset
+            && next_offset + request.data.len() as u64 <= incoming.total;
+        let was_complete = is_same_snapshot && incoming.is_complete();
+        if is_next_piece {
             incoming.data.push(request.data);
         }
 
@@ -186,6 +188,8 @@ impl Raft {
                 let commit = self.commit;
                 return out.events.push(Event::SnapshotIgnored { covers, commit });
             }
+            // The rule compares only terms. A foreign entry, which is from an earlier bootstrap of
+            // the cluster (`additions/founding.rs`), differs even if its term is equal.
             Install::KeepSuffix if !self.is_foreign(covers.index) => {
                 self.log.compact(covers.index);
                 self.memberships.compact(covers.index);
@@ -236,7 +240,8 @@ impl Raft {
         if !self.log.is_empty() {
             return (InstalledLog::SuffixKept { last }, Persist::Snapshot(covers));
         }
-        self.durability.log_truncated(Index::ZERO.next());
+        let first_index = Index(1);
+        self.durability.log_truncated(first_index);
         (InstalledLog::Replaced { last }, Persist::Reset(covers))
     }
 }

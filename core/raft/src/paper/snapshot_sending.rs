@@ -51,8 +51,8 @@ impl Raft {
     }
 
     fn newest_snapshot(&self) -> &Snapshot {
-        let held = self.snapshot.as_ref();
-        held.expect("a log with a base has a snapshot")
+        let snapshot = self.snapshot.as_ref();
+        snapshot.expect("a log with a base has a snapshot")
     }
 
     /// Returns the snapshot that ends at `covers` if the leader still has it, and else the newest.
@@ -70,7 +70,7 @@ impl Raft {
     pub fn is_follower_in_need(&self, covered: Index) -> bool {
         let slowest = self.answering().map(|follower| follower.matched).min();
         slowest.is_some_and(|matched| {
-            matched < self.log.base().index || matched < self.first_trailing(covered)
+            matched < self.log.base().index || matched < self.last_droppable(covered)
         })
     }
 
@@ -91,20 +91,20 @@ impl Raft {
             return None;
         }
 
-        let held = self
+        let current = self
             .snapshot
             .as_ref()
             .map_or(Position::ZERO, |snapshot| snapshot.covers);
         let mut is_in_flight = false;
         for follower in self.followers() {
             if let ProgressState::Snapshot(transfer) = &follower.state
-                && transfer.covers == held
+                && transfer.covers == current
                 && transfer.sent > 0
             {
                 is_in_flight = true;
                 out.events.push(Event::SnapshotSendContinues {
                     follower: follower.node,
-                    covers: held,
+                    covers: current,
                     received: transfer.acknowledged,
                     bytes: transfer.total,
                 });
@@ -124,9 +124,9 @@ impl Raft {
         // One that is further behind needs the new snapshot in any case.
         let streaming = self
             .answering()
-            .filter(|follower| lags(follower.node) && follower.next > held.index);
-        let needed = streaming.map(|follower| follower.matched.max(held.index));
-        needed.chain(is_in_flight.then_some(held.index)).min()
+            .filter(|follower| lags(follower.node) && follower.next > current.index);
+        let needed = streaming.map(|follower| follower.matched.max(current.index));
+        needed.chain(is_in_flight.then_some(current.index)).min()
     }
 
     /// Forgets the snapshot before the newest, once no follower receives it.
@@ -252,8 +252,8 @@ impl Raft {
         };
 
         if self.restarts_snapshots() {
-            let has_stood = |moved_at| now.since(moved_at) >= self.config.heartbeat_interval;
-            if transfer.moved_at.is_some_and(has_stood) {
+            let has_stalled = |moved_at| now.since(moved_at) >= self.config.heartbeat_interval;
+            if transfer.moved_at.is_some_and(has_stalled) {
                 self.report_repeated_pieces(follower.node, transfer.in_flight(), out);
                 transfer.rewind();
             }
@@ -308,18 +308,18 @@ impl Raft {
         let last = self.log.last().index;
         let base = self.log.base().index;
         let round = self.round();
-        let due = self.snapshot_bytes_due(from, response.round);
+        let bytes_due = self.snapshot_bytes_due(from, response.round);
         let Some(follower) = self.record_contact(now, from, response.round) else {
             return;
         };
 
-        let before = follower.matched;
+        let matched_before = follower.matched;
         if let ProgressState::Snapshot(transfer) = &mut follower.state {
             let is_current = response.covers == transfer.covers;
             match response.outcome {
                 SnapshotOutcome::Received { bytes } if is_current => {
                     transfer.received(bytes, now);
-                    if let Some(sent) = due.filter(|sent| bytes < *sent) {
+                    if let Some(sent) = bytes_due.filter(|sent| bytes < *sent) {
                         transfer.rewind();
                         let follower = from;
                         let received = bytes;
@@ -333,7 +333,7 @@ impl Raft {
                 // The follower repeats for each heartbeat that it has installed an earlier
                 // snapshot. That must not end the transfer of the newer one, which it needs too.
                 SnapshotOutcome::Installed { matched }
-                    if !is_current && matched < base && due.is_some() => {}
+                    if !is_current && matched < base && bytes_due.is_some() => {}
                 SnapshotOutcome::Installed { matched } if matched <= last => {
                     follower.acknowledge(matched, round);
                     follower.probe_from(follower.matched.next());
@@ -348,7 +348,7 @@ impl Raft {
             }
         }
 
-        self.measure_link(now, from, response.round, before, out);
+        self.measure_link(now, from, response.round, matched_before, out);
         self.advance_commit(now, out);
         self.confirm_reads(now, out);
     }
