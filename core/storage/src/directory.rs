@@ -213,7 +213,7 @@ impl Directory {
     }
 
     /// Checks that `file` may be written, and exists.
-    fn check_known(&self, file: &str) -> Result<(), DiskError> {
+    fn check_exists(&self, file: &str) -> Result<(), DiskError> {
         self.check(file)?;
         if self.state().files.contains_key(file) {
             Ok(())
@@ -250,7 +250,7 @@ impl Directory {
             let path = self.shared.path.join(file);
             let has_zeros = create && self.take_spare(file)?;
 
-            let mut options = private();
+            let mut options = owner_only_options();
             let options = options.write(true).create_new(create && !has_zeros);
             let mut handle = options.open(path)?;
             // The data may end before the file does, because zeros may follow it.
@@ -313,7 +313,7 @@ impl Disk for Directory {
     }
 
     fn sync(&mut self, file: &str) -> Result<(), DiskError> {
-        self.check_known(file)?;
+        self.check_exists(file)?;
         let flushed = self.flush(file);
         self.remember_failure(file, "fsync", flushed)
     }
@@ -350,12 +350,12 @@ impl Disk for Directory {
     }
 
     fn list(&self) -> Vec<FileInfo> {
-        infos(&self.state().files)
+        file_infos(&self.state().files)
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
         check_name(to)?;
-        self.check_known(from)?;
+        self.check_exists(from)?;
         let path = &self.shared.path;
         let renamed = fs::rename(path.join(from), path.join(to));
         self.remember_failure(from, "renaming", renamed)?;
@@ -388,8 +388,8 @@ impl Disk for Directory {
 /// Accepts letters, digits, `-`, `_` and `.`, but no leading `.`. Such a name cannot lead to
 /// another directory.
 fn check_name(file: &str) -> Result<(), DiskError> {
-    let plain = |b: u8| b.is_ascii_alphanumeric() || b"-_.".contains(&b);
-    if !file.is_empty() && !file.starts_with('.') && file.bytes().all(plain) && file != LOCK {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
+    if !file.is_empty() && !file.starts_with('.') && file.bytes().all(is_allowed) && file != LOCK {
         return Ok(());
     }
     Err(DiskError::Failed {
@@ -399,7 +399,7 @@ fn check_name(file: &str) -> Result<(), DiskError> {
 }
 
 /// Returns options that create a file which only its owner can read.
-fn private() -> OpenOptions {
+fn owner_only_options() -> OpenOptions {
     #[cfg_attr(not(unix), allow(unused_mut))]
     let mut options = OpenOptions::new();
     #[cfg(unix)]
@@ -513,7 +513,7 @@ fn read_part(path: &Path, offset: u64, len: u64) -> io::Result<Bytes> {
     Ok(part.into())
 }
 
-fn infos(files: &BTreeMap<String, u64>) -> Vec<FileInfo> {
+fn file_infos(files: &BTreeMap<String, u64>) -> Vec<FileInfo> {
     let info = |(name, len): (&String, &u64)| FileInfo {
         name: name.clone(),
         len: *len,

@@ -20,7 +20,7 @@ impl EntryRange {
     /// Reads the first `count` entries, or all if there are fewer.
     ///
     /// # Errors
-    /// The file is damaged, or it is gone because a snapshot covers the entries by now.
+    /// The file is corrupt, or it is gone because a snapshot covers the entries by now.
     pub fn read(&self, disk: &dyn Disk, count: u64) -> Result<Vec<LogEntry>, DiskError> {
         let bytes = disk.read_part(&self.file, self.offset, self.end - self.offset)?;
 

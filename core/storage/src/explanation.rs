@@ -27,7 +27,7 @@ pub struct Rule {
 }
 
 impl Explanation {
-    /// Caption and reason as one text.
+    /// Caption and reason as one string.
     pub(super) fn text(&self) -> String {
         match &self.reason {
             Some(reason) => format!("{} {reason}", self.caption),
@@ -41,9 +41,9 @@ impl Finding {
     #[must_use]
     pub fn in_words(&self, node: NodeId) -> Explanation {
         let row = self.case().row();
-        let (caption, found) = found(node, self);
-        let says = (row.outcome != Outcome::Used).then(|| row.explanation.to_string());
-        let reason: Vec<String> = found.into_iter().chain(says).collect();
+        let (caption, details) = describe(node, self);
+        let general_reason = (row.outcome != Outcome::Used).then(|| row.explanation.to_string());
+        let reason: Vec<String> = details.into_iter().chain(general_reason).collect();
         Explanation {
             caption,
             reason: (!reason.is_empty()).then(|| reason.join(" ")),
@@ -56,7 +56,7 @@ impl Finding {
 }
 
 /// Returns the caption of a finding, and a sentence with its numbers if it has any.
-fn found(node: NodeId, finding: &Finding) -> (String, Option<String>) {
+fn describe(node: NodeId, finding: &Finding) -> (String, Option<String>) {
     match finding {
         Finding::NeverRan => (format!("{node} starts with an empty disk."), None),
         Finding::DataMissing { given } => (
@@ -267,7 +267,7 @@ fn found(node: NodeId, finding: &Finding) -> (String, Option<String>) {
             quarantine,
             why,
         } => {
-            let (what, because, more) = aside(node, why);
+            let (what, because, more) = describe_quarantine(node, why);
             let renamed = format!("{file} is now called {quarantine}.");
             (
                 format!("{node} sets {what} aside: {because}."),
@@ -292,8 +292,11 @@ fn snapshot_and_commit(snapshot: Index, commit: Index) -> String {
     }
 }
 
-/// Returns what is set aside and why, and the numbers where there are any.
-fn aside(node: NodeId, why: &AsideReason) -> (&'static str, &'static str, Option<String>) {
+/// Returns what is quarantined and why, and the numbers where there are any.
+fn describe_quarantine(
+    node: NodeId,
+    why: &AsideReason,
+) -> (&'static str, &'static str, Option<String>) {
     match why {
         AsideReason::ObsoleteNote => ("an old note", "it no longer matters", None),
         AsideReason::OtherCluster => ("a file", "it belongs to another cluster", None),

@@ -32,13 +32,13 @@ pub struct Inspection {
     pub segments: Vec<SegmentPart>,
     /// The finished and unfinished snapshot files, ordered by name.
     pub snapshots: Vec<SnapshotPart>,
-    /// Files that an earlier recovery set aside.
+    /// Files that an earlier recovery quarantined.
     pub quarantine: Vec<Part>,
     /// Files that no server wrote.
     pub others: Vec<Part>,
     /// The result for each segment and snapshot; none unless asked for.
     pub checks: Option<Vec<FileCheck>>,
-    /// Why the data is damaged, or may not be trusted; empty if it is intact.
+    /// Why the data is corrupt, or may not be trusted; empty if it is intact.
     pub problems: Vec<String>,
 }
 
@@ -111,9 +111,9 @@ pub struct Part {
 pub struct FileCheck {
     pub file: String,
     pub finding: String,
-    /// Where the first damaged record starts, or the part whose checksum is wrong.
+    /// Where the first corrupt record starts, or the part whose checksum is wrong.
     pub bad_byte: Option<u64>,
-    /// Whether the file is damaged. A write that a crash cut off is no damage.
+    /// Whether the file is corrupt. A write that a crash cut off is not corruption.
     pub damaged: bool,
 }
 
@@ -132,8 +132,8 @@ pub fn inspect(disk: &dyn Disk, verify: bool) -> Result<Inspection, DiskError> {
         mut problems,
     } = attempt(disk, identity)?;
 
-    let damage = findings.iter().filter(|finding| is_damage(finding));
-    problems.extend(damage.map(|finding| finding.in_words(identity.node).text()));
+    let corruption = findings.iter().filter(|finding| is_damage(finding));
+    problems.extend(corruption.map(|finding| finding.in_words(identity.node).text()));
     let checks = verify.then(|| checks(&survey));
     for check in checks.iter().flatten().filter(|check| check.damaged) {
         problems.push(check.text());
@@ -239,7 +239,7 @@ fn attempt(disk: &dyn Disk, identity: Identity) -> Result<Attempt, DiskError> {
     })
 }
 
-/// Whether data is damaged or may be missing, even if nothing needs it.
+/// Whether data is corrupt or may be missing, even if nothing needs it.
 #[must_use]
 pub fn is_damage(finding: &Finding) -> bool {
     let case = finding.case();
@@ -247,32 +247,36 @@ pub fn is_damage(finding: &Finding) -> bool {
         || matches!(case, Case::DamageCovered | Case::SnapshotDamaged)
 }
 
-fn segment(found: &SurveyedSegment) -> SegmentPart {
+fn segment(surveyed: &SurveyedSegment) -> SegmentPart {
     SegmentPart {
-        file: found.info.name.clone(),
-        bytes: found.info.len,
-        valid: match found.ending {
-            Ending::Whole => found.info.len,
+        file: surveyed.info.name.clone(),
+        bytes: surveyed.info.len,
+        valid: match surveyed.ending {
+            Ending::Whole => surveyed.info.len,
             Ending::Torn { valid } => valid,
             Ending::Damaged { offset, .. } => offset,
         },
-        records: found.records,
-        first: found.entries.map(|(first, _)| first.0),
-        last: found.entries.map(|(_, last)| last.0),
+        records: surveyed.records,
+        first: surveyed.entries.map(|(first, _)| first.0),
+        last: surveyed.entries.map(|(_, last)| last.0),
     }
 }
 
-fn snapshot(found: &SurveyedSnapshot, kept: &[String]) -> SnapshotPart {
-    let file = &found.info.name;
-    let covers = found.content.as_ref().ok().map(|saved| saved.mark.position);
+fn snapshot(surveyed: &SurveyedSnapshot, kept: &[String]) -> SnapshotPart {
+    let file = &surveyed.info.name;
+    let covers = surveyed
+        .content
+        .as_ref()
+        .ok()
+        .map(|saved| saved.mark.position);
     SnapshotPart {
         place: match kept.iter().position(|name| name == file) {
-            Some(place) if place + 1 == kept.len() => "in use",
+            Some(index) if index + 1 == kept.len() => "in use",
             Some(_) => "kept in case the newer one is damaged",
             None => "not in use",
         },
         file: file.clone(),
-        bytes: found.info.len,
+        bytes: surveyed.info.len,
         covers: covers.map(|covers| (covers.index.0, covers.term.0)),
     }
 }
@@ -291,9 +295,9 @@ fn checks(survey: &Survey) -> Vec<FileCheck> {
     segments.chain(snapshots).collect()
 }
 
-fn check_segment(found: &SurveyedSegment) -> FileCheck {
-    let intact = format!("{} intact records", found.records);
-    let (finding, bad_byte, damaged) = match found.ending {
+fn check_segment(segment: &SurveyedSegment) -> FileCheck {
+    let intact = format!("{} intact records", segment.records);
+    let (finding, bad_byte, damaged) = match segment.ending {
         Ending::Whole => (intact, None, false),
         Ending::Torn { valid } => {
             let finding = format!("{intact}, then a write that a crash cut off");
@@ -301,7 +305,7 @@ fn check_segment(found: &SurveyedSegment) -> FileCheck {
         }
         Ending::Damaged { offset, what } => {
             let what = match what {
-                RecordError::CutShort if offset == found.info.len => {
+                RecordError::CutShort if offset == segment.info.len => {
                     "the end of the file is missing".into()
                 }
                 what => what.to_string(),
@@ -311,18 +315,18 @@ fn check_segment(found: &SurveyedSegment) -> FileCheck {
     };
 
     FileCheck {
-        file: found.info.name.clone(),
+        file: segment.info.name.clone(),
         finding,
         bad_byte,
         damaged,
     }
 }
 
-/// Describes the result of checking a snapshot file. An unfinished file is no damage: the crash
-/// came before the server relied on it.
+/// Describes the result of checking a snapshot file. An unfinished file is not corruption: the
+/// crash came before the server relied on it.
 fn check_snapshot(found: &SurveyedSnapshot) -> FileCheck {
     let file = found.info.name.clone();
-    let found_at = found.data_at;
+    let data_at = found.data_at;
     let (finding, bad_byte, damaged) = match &found.content {
         Ok(saved) => {
             let bytes = saved.mark.len;
@@ -340,9 +344,9 @@ fn check_snapshot(found: &SurveyedSnapshot) -> FileCheck {
             let bad_byte = match error {
                 SnapshotError::Header | SnapshotError::Format { .. } => Some(0),
                 SnapshotError::Length { found, expected } => {
-                    found_at.map(|at| at + found.min(expected))
+                    data_at.map(|at| at + found.min(expected))
                 }
-                SnapshotError::Checksum => found_at,
+                SnapshotError::Checksum => data_at,
                 SnapshotError::Footer => {
                     Some(found.info.len.saturating_sub(SNAPSHOT_FOOTER_BYTES as u64))
                 }

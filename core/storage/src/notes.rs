@@ -22,7 +22,7 @@ pub fn supersede(by: Incarnation) -> Vec<DiskOp> {
     SUPERSEDED.write(by)
 }
 
-/// Leaves a note that makes the next recovery set aside all data of this incarnation.
+/// Leaves a note that makes the next recovery quarantine all data of this incarnation.
 #[must_use]
 pub fn note_divergence(of: Incarnation) -> Vec<DiskOp> {
     DIVERGED.write(of)

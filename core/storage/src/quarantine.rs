@@ -9,9 +9,9 @@ use super::disk::{Disk, DiskOp, FileInfo};
 use flotilla_types::Instant;
 use serde::{Deserialize, Serialize};
 
-const MARK: &str = ".quarantine";
+const SUFFIX: &str = ".quarantine";
 
-/// A file that recovery has set aside.
+/// A file that recovery has quarantined.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Quarantined {
     /// Its present name, such as `wal-00000003.log.quarantine`.
@@ -22,23 +22,23 @@ pub struct Quarantined {
 }
 
 impl Quarantined {
-    /// Recognizes a file that was set aside by its name. Returns `None` for any other file.
+    /// Recognizes a file that was quarantined by its name. Returns `None` for any other file.
     #[must_use]
     pub fn of(info: &FileInfo) -> Option<Quarantined> {
-        let (was, number) = info.name.rsplit_once(MARK)?;
-        // The mark ends the name, or is followed by `-` and digits.
-        let digits = number.strip_prefix('-').unwrap_or("0");
-        let numbered = number.is_empty() || number.starts_with('-');
-        let named =
-            numbered && !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
-        if !named {
+        let (original, rest) = info.name.rsplit_once(SUFFIX)?;
+        // `SUFFIX` ends the name, or is followed by `-` and digits.
+        let is_valid = match rest.strip_prefix('-') {
+            Some(digits) => !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit()),
+            None => rest.is_empty(),
+        };
+        if !is_valid {
             return None;
         }
 
         Some(Quarantined {
             file: info.name.clone(),
             len: info.len,
-            original_name: was.into(),
+            original_name: original.into(),
         })
     }
 }
@@ -46,14 +46,14 @@ impl Quarantined {
 /// Appends `.quarantine` to the name, and a number if that name is taken.
 pub(super) fn name(disk: &dyn Disk, file: &str) -> String {
     let files = disk.list();
-    let numbered = (2u64..).map(|number| format!("{file}{MARK}-{number}"));
-    std::iter::once(format!("{file}{MARK}"))
+    let numbered = (2u64..).map(|number| format!("{file}{SUFFIX}-{number}"));
+    std::iter::once(format!("{file}{SUFFIX}"))
         .chain(numbered)
         .find(|name| files.iter().all(|info| info.name != *name))
         .expect("a disk holds fewer files than there are numbers")
 }
 
-/// Lists the files that are set aside, or will be once `repairs` are executed.
+/// Lists the files that are quarantined, or will be once `repairs` are executed.
 #[must_use]
 pub fn list(disk: &dyn Disk, repairs: &[DiskOp]) -> Vec<Quarantined> {
     let files = renamed(disk.list(), repairs);
@@ -72,7 +72,7 @@ pub(super) fn renamed(mut files: Vec<FileInfo>, ops: &[DiskOp]) -> Vec<FileInfo>
     files
 }
 
-/// The files that are set aside, each with the time at which this run first saw it. No clock runs
+/// The files that are quarantined, each with the time at which this run first saw it. No clock runs
 /// while a server is down, so their age counts from then.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

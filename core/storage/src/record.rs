@@ -81,8 +81,8 @@ pub enum Record {
 }
 
 /// The position of a write. A server begins a write only once the one before is durable. So
-/// everything before a readable mark was durable, and a bad record there is damage. A bad record
-/// after the last mark belongs to a write that a crash interrupted, and that was never
+/// everything before a readable mark was durable, and a bad record there is corruption. A bad
+/// record after the last mark belongs to a write that a crash interrupted, and that was never
 /// acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct WriteMark {
@@ -121,7 +121,7 @@ pub struct SegmentLen {
 /// The on-disk format that this version reads and writes.
 pub const FORMAT: u16 = 2;
 
-/// The most bytes of a record's body. It limits what a damaged length can allocate, and so what can
+/// The most bytes of a record's body. It limits what a corrupt length can allocate, and so what can
 /// be written.
 pub const MAX_BODY: usize = 64 << 20;
 

@@ -2,7 +2,7 @@
 //!
 //! [`recover`] is a pure function. It returns the state, the repairs that the host must execute,
 //! and a report; each finding names its case in `cases.rs`. It never deletes a file to make a start
-//! succeed: it sets aside what it cannot use. The write-ahead log decides, and a snapshot counts
+//! succeed: it quarantines what it cannot use. The write-ahead log decides, and a snapshot counts
 //! only if the log names it.
 //!
 //! `segments.rs` finds and reads the server's own segments. If they contain everything that the
@@ -56,7 +56,7 @@ pub struct Recovered {
     pub entries: Vec<LogEntry>,
     pub wal: Wal,
     /// The host must make these durable before the server answers anything: syncs of files that may
-    /// be in the page cache only, new records, and renames of files that are set aside.
+    /// be in the page cache only, new records, and renames of files that are quarantined.
     pub repairs: Vec<DiskOp>,
     pub report: Report,
 }
@@ -92,15 +92,15 @@ pub fn recover(
         return recover_in_place(disk, identity, config, 0, None);
     };
 
-    // A start with another cluster's ID has set this server's files aside. `plan` is the disk as it
-    // will be once they are back.
+    // A start with another cluster's ID has quarantined this server's files. `plan` is the disk as
+    // it will be once they are back.
     let mut recovered = recover_in_place(&plan, identity, config, plan.next, None)?;
     recovered.repairs.splice(..0, plan.ops());
     recovered.report.steps.splice(..0, plan.findings());
     Ok(recovered)
 }
 
-/// Recovers from the files that are not set aside. The next segment gets at least the number
+/// Recovers from the files that are not quarantined. The next segment gets at least the number
 /// `next`.
 pub(super) fn recover_in_place(
     disk: &dyn Disk,
@@ -158,11 +158,11 @@ fn without_log(
     report: &mut Report,
 ) -> Result<(), RecoveryError> {
     let given = snapshots.identity.incarnation;
-    let (own, others) = snapshots.owners()?;
+    let (own_count, others) = snapshots.owners()?;
     let of_other_server = |(_, found): &&(String, Identity)| {
         file_owner(*found, snapshots.identity) == Owner::OtherServer
     };
-    if own == 0
+    if own_count == 0
         && let Some((file, found)) = others.iter().find(of_other_server)
     {
         return Err(RecoveryError::OtherServer {
@@ -173,15 +173,17 @@ fn without_log(
     }
 
     let mut other_cluster = sorted.other_cluster;
-    if other_cluster.is_none() && own == 0 {
+    if other_cluster.is_none() && own_count == 0 {
         other_cluster = others.first().map(|(_, found)| found.cluster);
     }
     if let Some(cluster) = other_cluster {
         report.steps.push(Finding::OtherCluster { cluster });
     }
 
-    if own > 0 {
-        report.steps.push(Finding::LogMissing { snapshots: own });
+    if own_count > 0 {
+        report.steps.push(Finding::LogMissing {
+            snapshots: own_count,
+        });
     } else if other_cluster.is_none() {
         report.steps.push(match given {
             Incarnation::FIRST => Finding::NeverRan,
@@ -191,13 +193,13 @@ fn without_log(
     Ok(())
 }
 
-/// Marks damaged and missing segments as harmless if the log is complete without them.
+/// Marks corrupt and missing segments as harmless if the log is complete without them.
 fn mark_covered(reading: &mut Reading, assembled: Option<&Assembled>) {
-    let whole = assembled.is_some_and(|assembled| assembled.is_whole);
+    let is_whole = assembled.is_some_and(|assembled| assembled.is_whole);
     for finding in &mut reading.findings {
         match finding {
             Finding::Damaged { covered, .. } | Finding::SegmentMissing { covered, .. } => {
-                *covered = whole;
+                *covered = is_whole;
             }
             _ => {}
         }
@@ -224,14 +226,17 @@ impl Recovery<'_> {
     fn find_notes(&mut self) {
         let disk = self.snapshots.disk;
         let steps = &mut self.report.steps;
-        let known = self.reading.identity.map(|identity| identity.incarnation);
+        let on_disk = self.reading.identity.map(|identity| identity.incarnation);
         self.superseded_by = SUPERSEDED.find(disk);
-        if let Some((known, by)) = known.zip(self.superseded_by)
-            && known < by
+        if let Some((on_disk, by)) = on_disk.zip(self.superseded_by)
+            && on_disk < by
         {
             steps.push(Finding::Superseded { by });
         }
-        if DIVERGED.find(disk).is_some_and(|of| known <= Some(of)) {
+        if DIVERGED
+            .find(disk)
+            .is_some_and(|diverged| on_disk <= Some(diverged))
+        {
             steps.push(Finding::Diverged);
         }
     }
@@ -286,7 +291,7 @@ impl Recovery<'_> {
         current: Option<State>,
         reasons: Vec<Case>,
     ) -> Result<Recovered, RecoveryError> {
-        let (mut state, highest) = self.best_state(current)?;
+        let (mut state, highest_term) = self.best_state(current)?;
         let identity = Identity {
             incarnation: self.next_incarnation()?,
             ..self.snapshots.identity
@@ -302,7 +307,7 @@ impl Recovery<'_> {
         };
         self.report.steps.retain(|step| !is_repeated(step));
 
-        let term = highest.max(state.last().term).max(state.covers().term);
+        let term = highest_term.max(state.last().term).max(state.covers().term);
         state.hard_state = HardState { term, vote: None };
         let incarnation = identity.incarnation;
         self.report
@@ -361,14 +366,14 @@ impl Recovery<'_> {
     /// Returns the incarnation of the host, or a higher one if the disk has that one already.
     fn next_incarnation(&self) -> Result<Incarnation, RecoveryError> {
         let given = self.snapshots.identity.incarnation;
-        let mut known = self.reading.identity.map(|identity| identity.incarnation);
+        let mut on_disk = self.reading.identity.map(|identity| identity.incarnation);
         for file in self.snapshots.finished() {
-            known = known.max(self.snapshots.writer(&file)?);
+            on_disk = on_disk.max(self.snapshots.writer(&file)?);
         }
         // With data of another cluster, the server ran before, so this is not its first
         // incarnation.
-        let known = known.unwrap_or(Incarnation::FIRST);
-        let next = Incarnation(known.0.saturating_add(1));
+        let on_disk = on_disk.unwrap_or(Incarnation::FIRST);
+        let next = Incarnation(on_disk.0.saturating_add(1));
         Ok(given.max(next).max(self.superseded_by.unwrap_or(next)))
     }
 
@@ -402,11 +407,11 @@ impl Recovery<'_> {
         if let Some(by) = self.superseded_by {
             self.quarantine(&SUPERSEDED.file(by), AsideReason::ObsoleteNote);
         }
-        if let Some(of) = DIVERGED.find(self.snapshots.disk) {
-            self.quarantine(&DIVERGED.file(of), AsideReason::ObsoleteNote);
+        if let Some(diverged) = DIVERGED.find(self.snapshots.disk) {
+            self.quarantine(&DIVERGED.file(diverged), AsideReason::ObsoleteNote);
         }
 
-        for (file, why) in std::mem::take(&mut self.sorted.aside) {
+        for (file, why) in std::mem::take(&mut self.sorted.to_quarantine) {
             self.quarantine(&file, why);
         }
 
@@ -418,7 +423,7 @@ impl Recovery<'_> {
         Ok(())
     }
 
-    /// Returns why a snapshot file is set aside, or `None` if the state keeps it.
+    /// Returns why a snapshot file is quarantined, or `None` if the state keeps it.
     fn why_unused(
         &mut self,
         file: &str,

@@ -2,7 +2,7 @@
 //!
 //! A [`LogPart`] begins with the header of a segment, which repeats everything except earlier
 //! entries. So the entries are known only after [`LogPart::base`]. It does not matter whether
-//! earlier ones were removed, damaged or missing: the log is complete if a usable snapshot reaches
+//! earlier ones were removed, corrupt or missing: the log is complete if a usable snapshot reaches
 //! the base.
 
 use super::record::{
@@ -68,7 +68,7 @@ impl LogPart {
         // Segments before `first` existed when the header was written, and were removed later.
         let trimmed = header
             .previous
-            .partition_point(|known| known.sequence < first);
+            .partition_point(|segment| segment.sequence < first);
         let previous = &header.previous[trimmed..];
         let follows = !previous.is_empty() && self.segments.ends_with(previous);
 
@@ -84,11 +84,11 @@ impl LogPart {
 
     /// Whether the log had gone beyond what the record says. No server writes such a record.
     pub(super) fn is_past(&self, record: &Record) -> bool {
-        let known = self.hard_state;
+        let current = self.hard_state;
         match record {
             Record::HardState(state) => {
-                let forgets_vote = state.vote.is_none() && known.vote.is_some();
-                state.term < known.term || (state.term == known.term && forgets_vote)
+                let forgets_vote = state.vote.is_none() && current.vote.is_some();
+                state.term < current.term || (state.term == current.term && forgets_vote)
             }
             Record::Entry(entry) => entry.position.index <= self.commit.min(self.last().index),
             Record::Snapshot(mark) | Record::Reset(mark) => {
@@ -159,10 +159,10 @@ impl LogPart {
         if index < self.base {
             return Term::ZERO;
         }
-        let place = index.since(self.base) as usize;
-        let entry = place
+        let offset = index.since(self.base) as usize;
+        let entry = offset
             .checked_sub(1)
-            .and_then(|place| self.entries.get(place));
+            .and_then(|offset| self.entries.get(offset));
         entry.map_or(self.base_term, |entry| entry.position.term)
     }
 

@@ -76,7 +76,7 @@ pub enum Finding {
         /// The length of the file.
         bytes: u64,
     },
-    /// A record that was durable is damaged.
+    /// A record that was durable is corrupt.
     Damaged {
         file: String,
         /// In bytes.
@@ -186,7 +186,7 @@ pub enum Finding {
         /// The last entry of the log.
         last: Index,
     },
-    /// Files that a start with another cluster's id set aside count again.
+    /// Files that a start with another cluster's id quarantined count again.
     TakenBack {
         /// The id of that start.
         cluster: ClusterId,
@@ -265,7 +265,7 @@ impl Fault {
     }
 }
 
-/// Why a file is set aside.
+/// Why a file is quarantined.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum AsideReason {
     /// A note that the server is superseded. Recovery has followed it.
@@ -288,7 +288,7 @@ pub enum AsideReason {
     SnapshotDamaged {
         error: SnapshotError,
     },
-    /// A file from the time in which this server's own files were set aside.
+    /// A file from the time in which this server's own files were quarantined.
     BesideTakenBack,
 }
 

@@ -1,8 +1,8 @@
 //! Finds this server's segments on a disk and reads them.
 //!
-//! A bad record is damage if something proves that it was durable: a mark of a later write in the
-//! same segment, or the header of a later segment. Otherwise it belongs to the write that the crash
-//! interrupted, and the server never acknowledged that one.
+//! A bad record is corruption if something proves that it was durable: a mark of a later write in
+//! the same segment, or the header of a later segment. Otherwise it belongs to the write that the
+//! crash interrupted, and the server never acknowledged that one.
 //!
 //! A host may reuse the file of a removed segment. Release 0.1.0 sometimes left its records in it,
 //! with valid checksums. Behind the last write, they count as torn bytes.
@@ -26,7 +26,7 @@ use flotilla_types::{ClusterId, Index, SmallSet, Term};
 /// A segment file with its header. Its records are read later, one file at a time.
 pub(super) struct SegmentFile {
     pub(super) sequence: u64,
-    /// The header, or `None` if it is damaged.
+    /// The header, or `None` if it is corrupt.
     pub(super) header: Option<SegmentHeader>,
 }
 
@@ -46,8 +46,8 @@ pub(super) struct Sorted {
     /// The segments of this server's newest incarnation, and those without a readable header among
     /// them.
     pub(super) own: Vec<SegmentFile>,
-    /// All other segments, each with the reason to set it aside.
-    pub(super) aside: Vec<(String, AsideReason)>,
+    /// All other segments, each with the reason to quarantine it.
+    pub(super) to_quarantine: Vec<(String, AsideReason)>,
     pub(super) findings: Vec<Finding>,
     /// Set if the disk has segments of another cluster and none of this server.
     pub(super) other_cluster: Option<ClusterId>,
@@ -110,11 +110,15 @@ pub(super) fn sort(files: Vec<SegmentFile>, expected: Identity) -> Sorted {
         ..Sorted::default()
     };
 
-    let own = |file: &SegmentFile| {
+    let own_identity = |file: &SegmentFile| {
         file.identity()
             .filter(|found| found.is_same_server(expected))
     };
-    let Some(newest) = files.iter().filter_map(own).max_by_key(|id| id.incarnation) else {
+    let Some(newest) = files
+        .iter()
+        .filter_map(own_identity)
+        .max_by_key(|id| id.incarnation)
+    else {
         sorted.other_cluster = files
             .iter()
             .find_map(|file| file.identity().map(|identity| identity.cluster));
@@ -124,7 +128,7 @@ pub(super) fn sort(files: Vec<SegmentFile>, expected: Identity) -> Sorted {
                 let aside = files
                     .iter()
                     .map(|file| (file.name(), AsideReason::OtherCluster));
-                sorted.aside = aside.collect();
+                sorted.to_quarantine = aside.collect();
             }
         }
         return sorted;
@@ -135,14 +139,15 @@ pub(super) fn sort(files: Vec<SegmentFile>, expected: Identity) -> Sorted {
     let mut before = files;
     let first = before.iter().position(is_newest).unwrap_or_default();
     let from_first = before.split_off(first);
-    let opens = from_first[0].header.as_ref();
-    let is_listed = |sequence| opens.is_some_and(|header| lists(header, sequence).is_some());
+    let first_header = from_first[0].header.as_ref();
+    let is_listed =
+        |sequence| first_header.is_some_and(|header| listed_len(header, sequence).is_some());
     for file in before {
         if file.header.is_none() && is_listed(file.sequence) {
             sorted.own.push(file);
         } else {
             let why = AsideReason::EarlierIncarnation;
-            sorted.aside.push((file.name(), why));
+            sorted.to_quarantine.push((file.name(), why));
         }
     }
 
@@ -151,7 +156,9 @@ pub(super) fn sort(files: Vec<SegmentFile>, expected: Identity) -> Sorted {
         match file.identity() {
             Some(found) if found != newest => {
                 let file = file.name();
-                sorted.aside.push((file.clone(), AsideReason::Stray));
+                sorted
+                    .to_quarantine
+                    .push((file.clone(), AsideReason::Stray));
                 sorted.findings.push(Finding::StraySegment { file, found });
             }
             Some(_) | None => sorted.own.push(file),
@@ -165,12 +172,12 @@ pub(super) fn sort(files: Vec<SegmentFile>, expected: Identity) -> Sorted {
 pub(super) struct Reading {
     /// The writer of the log, according to the newest header.
     pub(super) identity: Option<Identity>,
-    /// The newest part of the log, or `None` if the newest segment is damaged.
+    /// The newest part of the log, or `None` if the newest segment is corrupt.
     pub(super) current: Option<LogPart>,
-    /// Older parts, each up to a gap or damage, oldest first.
+    /// Older parts, each up to a gap or corruption, oldest first.
     pub(super) earlier: Vec<LogPart>,
     pub(super) segments: Vec<Segment>,
-    /// The numbers of damaged segments.
+    /// The numbers of corrupt segments.
     pub(super) damaged: Vec<u64>,
     pub(super) findings: Vec<Finding>,
     /// The highest term in any record.
@@ -178,7 +185,7 @@ pub(super) struct Reading {
     /// Segments from this number on are readable, but maybe not durable.
     pub(super) unsynced_from: u64,
     /// Whether an intact record that does not fit into the log is counted, and reading continues.
-    reads_on: bool,
+    continues_after_faults: bool,
 }
 
 /// What one file contains.
@@ -199,12 +206,12 @@ pub(super) fn read(
     let mut reading = Reading::default();
     // When the newest segment began, all earlier ones were durable.
     let newest = files.iter().rfind(|file| file.header.is_some());
-    let known = newest.and_then(|file| file.header.as_ref());
-    reading.identity = known.map(|header| header.identity);
+    let newest_header = newest.and_then(|file| file.header.as_ref());
+    reading.identity = newest_header.map(|header| header.identity);
     reading.unsynced_from = newest.map_or(0, |file| file.sequence);
 
-    for (place, file) in files.iter().enumerate() {
-        if let (Some(before), Some(header)) = (place.checked_sub(1), known) {
+    for (index, file) in files.iter().enumerate() {
+        if let (Some(before), Some(header)) = (index.checked_sub(1), newest_header) {
             reading
                 .findings
                 .extend(missing(header, files[before].sequence, file.sequence));
@@ -221,14 +228,14 @@ pub(super) fn read(
 /// Returns how many bytes of `file` count. Only the header of a later segment says that.
 pub(super) fn known_len(files: &[SegmentFile], file: &SegmentFile) -> Option<u64> {
     let mut headers = files.iter().rev().filter_map(|file| file.header.as_ref());
-    headers.find_map(|header| lists(header, file.sequence))
+    headers.find_map(|header| listed_len(header, file.sequence))
 }
 
-/// Reports the segments that `header` lists between `one` and `next`, which are neighbors on the
+/// Reports the segments that `header` lists between `lower` and `upper`, which are neighbors on the
 /// disk. Counting from one number to the other could take forever if a file has a huge number.
-fn missing(header: &SegmentHeader, one: u64, next: u64) -> impl Iterator<Item = Finding> {
-    let listed = header.previous.iter().map(|known| known.sequence);
-    let between = listed.filter(move |sequence| one < *sequence && *sequence < next);
+fn missing(header: &SegmentHeader, lower: u64, upper: u64) -> impl Iterator<Item = Finding> {
+    let listed = header.previous.iter().map(|segment| segment.sequence);
+    let between = listed.filter(move |sequence| lower < *sequence && *sequence < upper);
     between.map(|sequence| Finding::SegmentMissing {
         file: segment_file(sequence),
         covered: false,
@@ -236,10 +243,10 @@ fn missing(header: &SegmentHeader, one: u64, next: u64) -> impl Iterator<Item = 
 }
 
 /// Returns the valid bytes of an older segment, if `header` lists it.
-fn lists(header: &SegmentHeader, sequence: u64) -> Option<u64> {
+fn listed_len(header: &SegmentHeader, sequence: u64) -> Option<u64> {
     let mut previous = header.previous.iter();
-    let known = previous.find(|known| known.sequence == sequence)?;
-    Some(known.len)
+    let segment = previous.find(|segment| segment.sequence == sequence)?;
+    Some(segment.len)
 }
 
 impl Reading {
@@ -247,7 +254,7 @@ impl Reading {
     /// because it describes files and does not judge their log.
     pub(super) fn of_every_record() -> Reading {
         Reading {
-            reads_on: true,
+            continues_after_faults: true,
             ..Reading::default()
         }
     }
@@ -265,28 +272,29 @@ impl Reading {
         let bytes = &whole[..len];
 
         // A header that does not continue the log so far begins a new part.
-        if let Some(header) = &file.header
-            && !self
-                .current
-                .as_mut()
-                .is_some_and(|part| part.continue_with(header))
-        {
-            self.earlier
-                .extend(self.current.replace(LogPart::from_header(header)));
+        if let Some(header) = &file.header {
+            let continues = match &mut self.current {
+                Some(part) => part.continue_with(header),
+                None => false,
+            };
+            if !continues {
+                let ended = self.current.replace(LogPart::from_header(header));
+                self.earlier.extend(ended);
+            }
         }
-        let (records, mut fault) = if file.header.is_some() || self.reads_on {
+        let (records, mut fault) = if file.header.is_some() || self.continues_after_faults {
             self.read_records(&mut segment, bytes, known_len.is_none())
         } else {
             (0, (len > 0).then(|| header_fault(bytes)))
         };
 
         // Zeros at the end are unused space. But bytes that a later header counts were written, so
-        // zeros there are damage.
+        // zeros there are corruption.
         if fault.is_some() && known_len.is_none() && is_unused(&bytes[segment.len as usize..]) {
             fault = None;
         }
-        let cut = known_len.is_some_and(|known| known > len as u64);
-        let fault = fault.or(cut.then_some(Fault::Record(RecordError::CutShort)));
+        let is_cut_short = known_len.is_some_and(|expected| expected > len as u64);
+        let fault = fault.or(is_cut_short.then_some(Fault::Record(RecordError::CutShort)));
         let ending =
             fault.and_then(|fault| self.classify_fault(file, whole, &segment, known_len, fault));
         if fault.is_none() && file.header.is_none() && known_len.is_none() {
@@ -315,26 +323,26 @@ impl Reading {
         }
     }
 
-    /// Decides whether a bad record is a torn write or damage. Returns `None` if it is intact, and
-    /// only does not fit into the log.
+    /// Decides whether a bad record is a torn write or corruption. Returns `None` if it is intact,
+    /// and only does not fit into the log.
     fn classify_fault(
         &mut self,
         file: &SegmentFile,
         whole: &[u8],
         segment: &Segment,
-        known: Option<u64>,
+        known_len: Option<u64>,
         fault: Fault,
     ) -> Option<Ending> {
         let offset = segment.len as usize;
-        let proof = WriteMark::find(file.sequence, whole, offset);
-        let synced = known.is_some() || proof.is_some();
-        if !synced && matches!(fault, Fault::Record(_)) {
+        let later_write = WriteMark::find(file.sequence, whole, offset);
+        let was_durable = known_len.is_some() || later_write.is_some();
+        if !was_durable && matches!(fault, Fault::Record(_)) {
             self.add_torn_write(file, whole, segment.len);
             return Some(Ending::Torn { valid: segment.len });
         }
 
-        self.add_damage(file, segment.len, fault);
-        self.update_highest_term(&whole[proof.unwrap_or(whole.len())..]);
+        self.add_corruption(file, segment.len, fault);
+        self.update_highest_term(&whole[later_write.unwrap_or(whole.len())..]);
         let Fault::Record(what) = fault else {
             return None;
         };
@@ -362,7 +370,7 @@ impl Reading {
             }
 
             if let Err(fault) = self.apply(segment, record, offset) {
-                if !self.reads_on {
+                if !self.continues_after_faults {
                     return (records, Some(fault));
                 }
                 self.current = None;
@@ -378,29 +386,38 @@ impl Reading {
     /// Tells whether `record`, with which `rest` begins, is left over from a removed segment whose
     /// file was reused. Only segments that a snapshot covers are removed.
     fn is_left_over(&self, sequence: u64, record: &Record, mut rest: &[u8]) -> bool {
-        let is_older = |record: &Record| match (record, &self.current) {
-            (Record::Write(mark), _) => mark.sequence < sequence,
-            (Record::Entry(entry), Some(part)) => {
-                (1..=part.covered().0).contains(&entry.position.index.0)
-            }
-            _ => false,
-        };
-
+        // A record that the log could continue with is left over only if it is the write mark of
+        // an older segment.
         let is_past = |part: &LogPart| part.is_past(record);
-        if !self.current.as_ref().is_some_and(is_past) {
-            return matches!(record, Record::Write(_)) && is_older(record);
+        let goes_back = self.current.as_ref().is_some_and(is_past);
+        if !goes_back {
+            return matches!(record, Record::Write(mark) if mark.sequence < sequence);
         }
 
         // The record goes back in the log. It is left over if it or a later one is provably old.
         while let Ok((later, len)) = Record::decode(rest) {
-            if is_older(&later) {
+            if self.is_provably_old(sequence, &later) {
                 return true;
             }
             rest = &rest[len..];
         }
 
-        // The removed segment may have ended with a term or the name of a snapshot.
-        !matches!(record, Record::Entry(_)) && self.has_removed_segments()
+        // There is no proof. But a removed segment may have ended with a term or the name of a
+        // snapshot, so such a record counts as left over if any segment may have been removed.
+        let is_entry = matches!(record, Record::Entry(_));
+        !is_entry && self.has_removed_segments()
+    }
+
+    /// Tells whether `record` is the write mark of a segment before `sequence`, or an entry that
+    /// the newest snapshot covers.
+    fn is_provably_old(&self, sequence: u64, record: &Record) -> bool {
+        match (record, &self.current) {
+            (Record::Write(mark), _) => mark.sequence < sequence,
+            (Record::Entry(entry), Some(part)) => {
+                (Index(1)..=part.covered()).contains(&entry.position.index)
+            }
+            _ => false,
+        }
     }
 
     /// Tells whether segments may have been removed, which begins with the second snapshot.
@@ -444,8 +461,8 @@ impl Reading {
         });
     }
 
-    /// Reports damage, which ends the current part of the log.
-    fn add_damage(&mut self, file: &SegmentFile, offset: u64, fault: Fault) {
+    /// Reports corruption, which ends the current part of the log.
+    fn add_corruption(&mut self, file: &SegmentFile, offset: u64, fault: Fault) {
         self.earlier.extend(self.current.take());
         self.damaged.push(file.sequence);
         self.findings.push(Finding::Damaged {
@@ -456,7 +473,8 @@ impl Reading {
         });
     }
 
-    /// Notes the terms of records after damage. They are not applied, but the server reached them.
+    /// Notes the terms of records after corruption. They are not applied, but the server reached
+    /// them.
     fn update_highest_term(&mut self, mut bytes: &[u8]) {
         while let Ok((record, len)) = Record::decode(bytes) {
             self.highest_term = self.highest_term.max(term_of(&record));

@@ -51,8 +51,8 @@ impl SnapshotFileWriter {
             checksum: 0,
         };
         let writer = SnapshotFileWriter { mark };
-        let begins = writer.write(head.freeze());
-        (writer, begins)
+        let write_header = writer.write(head.freeze());
+        (writer, write_header)
     }
 
     pub fn append(&mut self, piece: Bytes) -> DiskOp {
@@ -104,10 +104,10 @@ impl SnapshotFileWriter {
 /// Writes a snapshot file at once. Returns its name for a log record, and the operations.
 #[must_use]
 pub fn save(identity: Identity, position: Position, data: &Bytes) -> (SnapshotMark, Vec<DiskOp>) {
-    let (mut writer, begins) = SnapshotFileWriter::begin(identity, position);
+    let (mut writer, write_header) = SnapshotFileWriter::begin(identity, position);
     let piece = writer.append(data.clone());
-    let (mark, finishes) = writer.finish();
-    let ops = [begins, piece].into_iter().chain(finishes);
+    let (mark, final_ops) = writer.finish();
+    let ops = [write_header, piece].into_iter().chain(final_ops);
     (mark, ops.collect())
 }
 
@@ -165,9 +165,9 @@ pub fn read_piece(
 ) -> Result<Bytes, DiskError> {
     let file = file_name(covers);
     let info = disk.list().into_iter().find(|info| info.name == file);
-    let begin = info.and_then(|info| info.len.checked_sub(total + FOOTER_BYTES as u64));
-    match begin {
-        Some(begin) => disk.read_part(&file, begin + offset, len),
+    let data_at = info.and_then(|info| info.len.checked_sub(total + FOOTER_BYTES as u64));
+    match data_at {
+        Some(data_at) => disk.read_part(&file, data_at + offset, len),
         None => Err(DiskError::NotFound { file }),
     }
 }
@@ -181,8 +181,8 @@ pub fn load(
     identity: Identity,
     mark: &SnapshotMark,
 ) -> Result<SnapshotFile, SnapshotError> {
-    let begin = disk.read_part(&mark.file, 0, HEADER_BYTES);
-    let header = read_header(&begin.map_err(SnapshotError::Disk)?)?.0;
+    let prefix = disk.read_part(&mark.file, 0, HEADER_BYTES);
+    let header = read_header(&prefix.map_err(SnapshotError::Disk)?)?.0;
     if !header.identity.is_same_server(identity) {
         return Err(SnapshotError::Foreign {
             found: header.identity,
@@ -213,21 +213,21 @@ pub(super) fn check(disk: &dyn Disk, file: &str) -> Result<SnapshotFile, Snapsho
     check_parts(file, len, |from, to| disk.read_part(file, from, to - from))
 }
 
-/// Checks the header, the footer and the checksum of a file of `len` bytes. `part` returns the
-/// bytes between two offsets.
+/// Checks the header, the footer and the checksum of a file of `len` bytes. `read_range` returns
+/// the bytes between two offsets.
 fn check_parts(
     file: &str,
     len: u64,
-    part: impl Fn(u64, u64) -> Result<Bytes, DiskError>,
+    read_range: impl Fn(u64, u64) -> Result<Bytes, DiskError>,
 ) -> Result<SnapshotFile, SnapshotError> {
-    let part = |from, to| part(from, to).map_err(SnapshotError::Disk);
-    let (header, data_at) = read_header(&part(0, len.min(HEADER_BYTES))?)?;
+    let read_range = |from, to| read_range(from, to).map_err(SnapshotError::Disk);
+    let (header, data_at) = read_header(&read_range(0, len.min(HEADER_BYTES))?)?;
 
     let end = len.checked_sub(FOOTER_BYTES as u64);
     let end = end
         .filter(|end| *end >= data_at)
         .ok_or(SnapshotError::Footer)?;
-    let footer = part(end, len)?;
+    let footer = read_range(end, len)?;
     let footer = footer.first_chunk().and_then(read_footer);
     let (expected, checksum) = footer.ok_or(SnapshotError::Footer)?;
     let found = end - data_at;
@@ -239,7 +239,7 @@ fn check_parts(
     let mut sum = 0;
     while from < end {
         let to = end.min(from + PIECE);
-        sum = crc32c::crc32c_append(sum, &part(from, to)?);
+        sum = crc32c::crc32c_append(sum, &read_range(from, to)?);
         from = to;
     }
     if sum != checksum {
@@ -272,13 +272,13 @@ fn read_footer(footer: &[u8; FOOTER_BYTES]) -> Option<(u64, u32)> {
 pub(super) const HEADER_BYTES: u64 = 4 << 10;
 
 /// Returns who wrote a snapshot, given the first [`HEADER_BYTES`] of its file.
-pub fn owner(begin: &[u8]) -> Result<Identity, SnapshotError> {
-    read_header(begin).map(|(header, _)| header.identity)
+pub fn owner(prefix: &[u8]) -> Result<Identity, SnapshotError> {
+    read_header(prefix).map(|(header, _)| header.identity)
 }
 
 /// Decodes the header, and returns it with the offset at which it ends.
-fn read_header(begin: &[u8]) -> Result<(Header, u64), SnapshotError> {
-    let (header, end) = intact_header(begin).ok_or(SnapshotError::Header)?;
+fn read_header(prefix: &[u8]) -> Result<(Header, u64), SnapshotError> {
+    let (header, end) = intact_header(prefix).ok_or(SnapshotError::Header)?;
     // Every format begins its header with its number.
     let (given, _) = postcard::take_from_bytes(header).map_err(|_| SnapshotError::Header)?;
     if given != FORMAT {
@@ -290,7 +290,7 @@ fn read_header(begin: &[u8]) -> Result<(Header, u64), SnapshotError> {
     }
 }
 
-/// The offset of the snapshot in its file, or `None` if the header is damaged.
+/// The offset of the snapshot in its file, or `None` if the header is corrupt.
 pub(super) fn data_at(whole: &[u8]) -> Option<u64> {
     intact_header(whole).map(|(_, end)| end as u64)
 }

@@ -17,7 +17,7 @@ pub struct Survey {
     pub segments: Vec<SurveyedSegment>,
     /// The finished and unfinished snapshot files, ordered by name.
     pub snapshots: Vec<SurveyedSnapshot>,
-    /// Files that were set aside. The survey does not read them.
+    /// Files that were quarantined. The survey does not read them.
     pub quarantine: Vec<FileInfo>,
     pub others: Vec<FileInfo>,
 }
@@ -26,7 +26,7 @@ pub struct Survey {
 pub struct SurveyedSegment {
     pub info: FileInfo,
     pub sequence: u64,
-    /// `None` if the header is damaged.
+    /// `None` if the header is corrupt.
     pub header: Option<SegmentHeader>,
     /// Intact records before the first bad one.
     pub records: u64,
@@ -57,7 +57,7 @@ pub enum Ending {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SurveyedSnapshot {
     pub info: FileInfo,
-    /// The offset of the snapshot in the file, or `None` if the header is damaged.
+    /// The offset of the snapshot in the file, or `None` if the header is corrupt.
     pub data_at: Option<u64>,
     pub content: Result<SnapshotFile, SnapshotError>,
 }
@@ -67,11 +67,11 @@ impl Survey {
     #[must_use]
     pub fn owner(&self) -> Option<Identity> {
         let segments = self.segments.iter().rev();
-        let wrote = segments.filter_map(|segment| segment.header.as_ref());
+        let log_writers = segments.filter_map(|segment| segment.header.as_ref());
         let snapshots = self.snapshots.iter().rev();
         let saved = snapshots.filter_map(|snapshot| snapshot.content.as_ref().ok());
-        let wrote = wrote.map(|header| header.identity);
-        wrote.chain(saved.map(|saved| saved.identity)).next()
+        let log_writers = log_writers.map(|header| header.identity);
+        log_writers.chain(saved.map(|saved| saved.identity)).next()
     }
 }
 
@@ -111,9 +111,9 @@ pub fn survey(disk: &dyn Disk) -> Result<Survey, DiskError> {
             writer = file.identity();
         }
 
-        let known = known_len(&files, file);
-        let content = reading.read_segment(file, &bytes, known);
-        let uncounted = known.filter(|valid| *valid < bytes.len() as u64);
+        let valid_len = known_len(&files, file);
+        let content = reading.read_segment(file, &bytes, valid_len);
+        let uncounted = valid_len.filter(|valid| *valid < bytes.len() as u64);
         let torn = uncounted.map(|valid| Ending::Torn { valid });
         survey.segments.push(SurveyedSegment {
             info,

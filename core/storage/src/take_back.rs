@@ -1,6 +1,6 @@
-//! Takes back the files that a start with another cluster's id has set aside.
+//! Takes back the files that a start with another cluster's id has quarantined.
 //!
-//! If an operator starts a server with a wrong cluster ID, recovery sets its log aside, and begins
+//! If an operator starts a server with a wrong cluster ID, recovery quarantines its log, and begins
 //! a new one with the next segment number. The next start with the right ID undoes that. This is
 //! safe if a segment of another cluster follows the server's own log, and the server has stored
 //! nothing for its own cluster since.
@@ -23,9 +23,9 @@ pub(super) struct TakeBack<'a> {
     /// The other cluster.
     cluster: ClusterId,
     /// Files of the other cluster, and empty logs of this one, with their new names.
-    aside: Vec<(String, String)>,
+    to_quarantine: Vec<(String, String)>,
     /// The present name of each file that comes back, by its original one.
-    back: SmallMap<String, String>,
+    to_restore: SmallMap<String, String>,
     /// The number of the next segment. It is higher than those of the other cluster, so that none
     /// of them follows the log any more.
     pub(super) next: u64,
@@ -77,7 +77,7 @@ impl FoundSegment {
 }
 
 fn original_name(info: &FileInfo) -> String {
-    Quarantined::of(info).map_or_else(|| info.name.clone(), |aside| aside.original_name)
+    Quarantined::of(info).map_or_else(|| info.name.clone(), |file| file.original_name)
 }
 
 /// Tells whether `bytes` have any record besides the marks of writes. A segment's beginning is
@@ -140,15 +140,16 @@ impl<'a> TakeBack<'a> {
             }
             Some((segment, found.cluster))
         });
-        let Some((first, cluster)) = foreign.min_by_key(|(segment, _)| segment.sequence) else {
+        let Some((first_foreign, cluster)) = foreign.min_by_key(|(segment, _)| segment.sequence)
+        else {
             return Ok(None);
         };
 
         // If that start quarantined nothing, only a crash during its recovery explains it, and its
         // log must be empty. A log that was used has another origin, so take nothing back.
         if !newest.is_quarantined()
-            && !first.is_quarantined()
-            && first.is_used
+            && !first_foreign.is_quarantined()
+            && first_foreign.is_used
             && !has_quarantined(&segments, header)
         {
             return Ok(None);
@@ -157,21 +158,21 @@ impl<'a> TakeBack<'a> {
         let mut plan = TakeBack {
             disk,
             cluster,
-            aside: Vec::new(),
-            back: SmallMap::new(),
+            to_quarantine: Vec::new(),
+            to_restore: SmallMap::new(),
             next: later
                 .map(|segment| segment.sequence + 1)
                 .max()
                 .unwrap_or_default(),
         };
-        plan.add_segments(&segments, header, first.sequence);
+        plan.add_segments(&segments, header, first_foreign.sequence);
         plan.add_snapshots(&files, identity)?;
-        let changes = plan.aside.len() + plan.back.len();
+        let changes = plan.to_quarantine.len() + plan.to_restore.len();
         Ok((changes > 0).then_some(plan))
     }
 
     /// Plans to take back the segments of the log, and to quarantine all others. The log has those
-    /// that its `newest` header lists, and maybe damaged ones before the number `end`.
+    /// that its `newest` header lists, and maybe corrupt ones before the number `end`.
     fn add_segments(&mut self, segments: &[FoundSegment], newest: &SegmentHeader, end: u64) {
         let belongs = |segment: &FoundSegment| {
             let is_listed = newest
@@ -191,9 +192,10 @@ impl<'a> TakeBack<'a> {
         {
             let is_there = live().any(|live| live.sequence == segment.sequence && belongs(live));
             // Of two files that had the same name, one with a header is this log's for certain.
-            if !is_there && (segment.header.is_some() || self.back.get(&segment.original).is_none())
+            if !is_there
+                && (segment.header.is_some() || self.to_restore.get(&segment.original).is_none())
             {
-                self.back
+                self.to_restore
                     .insert(segment.original.clone(), segment.file.clone());
             }
         }
@@ -204,7 +206,7 @@ impl<'a> TakeBack<'a> {
     }
 
     /// Plans to take back this server's snapshots, and to quarantine all others. Recovery later
-    /// sets aside again those that the log does not name.
+    /// quarantines again those that the log does not name.
     fn add_snapshots(&mut self, files: &[FileInfo], identity: Identity) -> Result<(), DiskError> {
         let mut in_place = Vec::new();
         for info in files {
@@ -216,18 +218,19 @@ impl<'a> TakeBack<'a> {
             let is_own = snapshot::owner(&header).is_ok_and(|found| found.is_same_server(identity));
             match (is_own, original == info.name) {
                 (true, true) => in_place.push(original),
-                (true, false) => drop(self.back.insert(original, info.name.clone())),
+                (true, false) => drop(self.to_restore.insert(original, info.name.clone())),
                 (false, true) => self.quarantine(&original),
                 (false, false) => {}
             }
         }
 
-        self.back.retain(|original, _| !in_place.contains(original));
+        self.to_restore
+            .retain(|original, _| !in_place.contains(original));
         Ok(())
     }
 
     fn quarantine(&mut self, file: &str) {
-        self.aside
+        self.to_quarantine
             .push((file.into(), quarantine::name(self.disk, file)));
     }
 
@@ -238,19 +241,19 @@ impl<'a> TakeBack<'a> {
             to: to.clone(),
         };
         let mut ops: Vec<DiskOp> = self
-            .aside
+            .to_quarantine
             .iter()
             .map(|(from, to)| rename(from, to))
             .collect();
         ops.push(DiskOp::SyncDir);
-        ops.extend(self.back.iter().map(|(to, from)| rename(from, to)));
+        ops.extend(self.to_restore.iter().map(|(to, from)| rename(from, to)));
         ops.push(DiskOp::SyncDir);
         ops
     }
 
     pub(super) fn findings(&self) -> Vec<Finding> {
         let aside = self
-            .aside
+            .to_quarantine
             .iter()
             .map(|(file, quarantine)| Finding::SetAside {
                 file: file.clone(),
@@ -258,21 +261,21 @@ impl<'a> TakeBack<'a> {
                 why: AsideReason::BesideTakenBack,
             });
         let cluster = self.cluster;
-        let files = self.back.len() as u64;
+        let files = self.to_restore.len() as u64;
         aside
             .chain([Finding::TakenBack { cluster, files }])
             .collect()
     }
 
     fn present_name<'n>(&'n self, file: &'n str) -> &'n str {
-        self.back.get(file).map_or(file, String::as_str)
+        self.to_restore.get(file).map_or(file, String::as_str)
     }
 }
 
 /// Tells whether any segment by the writer of `newest` is quarantined.
 fn has_quarantined(segments: &[FoundSegment], newest: &SegmentHeader) -> bool {
-    let mut aside = segments.iter().filter(|segment| segment.is_quarantined());
-    aside.any(|segment| segment.identity() == Some(newest.identity))
+    let mut quarantined = segments.iter().filter(|segment| segment.is_quarantined());
+    quarantined.any(|segment| segment.identity() == Some(newest.identity))
 }
 
 /// The disk as it will be after the renames. It refuses changes, because recovery only reads.

@@ -10,7 +10,7 @@
 //! - After a restart, writing continues in a new segment. No file is truncated, and zeros after the
 //!   last write are unused space.
 //! - The newest two snapshots are kept, with all entries after the older one, which can so replace
-//!   a damaged newer one. Older files are removed once the record that names the newest is durable.
+//!   a corrupt newer one. Older files are removed once the record that names the newest is durable.
 //! - A follower may have an uncommitted entry of a later term, and then install a snapshot that
 //!   ends in an earlier one. It writes a `Reset` record, so that recovery can tell this from a
 //!   contradiction.
@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 ///
 /// A server never appends to a segment of an earlier run. Recovery begins a new one, whose header
 /// says how many bytes of each older segment are valid. So no file is ever truncated, and later
-/// recoveries can still tell a torn write from damage.
+/// recoveries can still tell a torn write from corruption.
 // Checkpoints store its fields by position.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wal {
@@ -55,14 +55,14 @@ pub struct Segment {
     /// The lowest and the highest index of its entries.
     pub entries: Option<(Index, Index)>,
     /// A sparse index, in order: the index of an entry, and its offset in the file. The entries up
-    /// to the next such place are contiguous, unless later ones have replaced them.
-    pub(super) places: Vec<(Index, u64)>,
+    /// to the next such point are contiguous, unless later ones have replaced them.
+    pub(super) sparse_index: Vec<(Index, u64)>,
     /// The entry that was written last. The log may end earlier, if a snapshot has replaced it
     /// since.
     newest: Index,
 }
 
-/// The distance between the places of a segment's sparse index, in bytes.
+/// The distance between the points of a segment's sparse index, in bytes.
 const INDEX_INTERVAL_BYTES: u64 = 64 << 10;
 
 impl Segment {
@@ -71,7 +71,7 @@ impl Segment {
             sequence,
             len: 0,
             entries: None,
-            places: Vec::new(),
+            sparse_index: Vec::new(),
             newest: Index::ZERO,
         }
     }
@@ -97,11 +97,15 @@ impl Segment {
         let (low, high) = self.entries.unwrap_or((index, index));
         self.entries = Some((low.min(index), high.max(index)));
 
-        // The entry replaces all from its index on, so their places go.
-        while self.places.pop_if(|(first, _)| *first >= index).is_some() {}
+        // The entry replaces all from its index on, so they leave the sparse index.
+        let is_replaced = |(first, _): &(Index, u64)| *first >= index;
+        while self.sparse_index.last().is_some_and(is_replaced) {
+            self.sparse_index.pop();
+        }
+
         let near = |(_, begin): &(Index, u64)| offset - begin < INDEX_INTERVAL_BYTES;
-        if index != self.newest.next() || !self.places.last().is_some_and(near) {
-            self.places.push((index, offset));
+        if index != self.newest.next() || !self.sparse_index.last().is_some_and(near) {
+            self.sparse_index.push((index, offset));
         }
         self.newest = index;
     }
@@ -118,8 +122,8 @@ pub fn segment_file(sequence: u64) -> String {
 pub fn segment_sequence(file: &str) -> Option<u64> {
     let digits = file.strip_prefix("wal-")?.strip_suffix(".log")?;
     let sequence = digits.parse().ok()?;
-    let given = (1..=MAX_SEQUENCE).contains(&sequence) && segment_file(sequence) == file;
-    given.then_some(sequence)
+    let is_canonical = (1..=MAX_SEQUENCE).contains(&sequence) && segment_file(sequence) == file;
+    is_canonical.then_some(sequence)
 }
 
 /// The bytes to reserve for a record, besides the payload of an entry.
@@ -212,15 +216,15 @@ impl Wal {
 
         // A write begins with the header of a new segment, or else with a mark.
         let full = |last: &Segment| last.len >= self.config.segment_bytes;
-        let begins = !self.open || self.segments.last().is_none_or(full);
-        if begins {
+        let begins_segment = !self.open || self.segments.last().is_none_or(full);
+        if begins_segment {
             self.begin_segment(&mut bytes);
         }
         let segment = self
             .segments
             .last_mut()
             .expect("one was begun if there was none");
-        if !begins {
+        if !begins_segment {
             let sequence = segment.sequence;
             let offset = segment.len;
             Record::Write(WriteMark { sequence, offset }).encode(&mut bytes);
@@ -243,7 +247,7 @@ impl Wal {
             bytes,
         };
         let mut ops = vec![append, DiskOp::Sync { file }];
-        if begins {
+        if begins_segment {
             ops.push(DiskOp::SyncDir);
         }
         ops
@@ -268,7 +272,7 @@ impl Wal {
     }
 
     /// Removes all snapshots except the newest two, and the segments that the older of these
-    /// covers. If the newest snapshot is damaged, the older one and the log after it give the same
+    /// covers. If the newest snapshot is corrupt, the older one and the log after it give the same
     /// state. Call it only once the record that names the newest snapshot is durable.
     pub fn trim(&mut self) -> Vec<DiskOp> {
         let mut ops = Vec::new();
@@ -305,13 +309,16 @@ impl Wal {
     pub fn find(&self, index: Index) -> Option<EntryRange> {
         let mut end = self.state.last.index;
         for segment in self.segments.iter().rev() {
-            let place = segment.places.partition_point(|(first, _)| *first <= index);
-            if let Some(begin) = place.checked_sub(1) {
-                let next = segment.places.get(place);
+            let next_slot = segment
+                .sparse_index
+                .partition_point(|(first, _)| *first <= index);
+            if let Some(slot) = next_slot.checked_sub(1) {
+                let (_, start) = segment.sparse_index[slot];
+                let next = segment.sparse_index.get(next_slot);
                 let before_next = next.and_then(|(first, _)| first.prev());
                 return Some(EntryRange {
                     file: segment.file(),
-                    offset: segment.places[begin].1,
+                    offset: start,
                     end: next.map_or(segment.len, |(_, offset)| *offset),
                     first: index,
                     last: before_next.map_or(end, |before| before.min(end)),
@@ -319,7 +326,7 @@ impl Wal {
             }
 
             // Newer segments have replaced the entries from here on.
-            let first = segment.places.first();
+            let first = segment.sparse_index.first();
             end = first.map_or(end, |(first, _)| end.min(first.prev().unwrap_or_default()));
         }
         None
@@ -331,11 +338,14 @@ impl Wal {
     #[must_use]
     pub fn stretch(&self, index: Index) -> Option<(Index, Index, u64)> {
         let range = self.find(index)?;
-        let mut places = self.segments.iter().rev().filter_map(|segment| {
-            let after = segment.places.partition_point(|(first, _)| *first <= index);
-            segment.places[..after].last()
+        let mut starts = self.segments.iter().rev().filter_map(|segment| {
+            let after = segment
+                .sparse_index
+                .partition_point(|(first, _)| *first <= index);
+            segment.sparse_index[..after].last()
         });
-        Some((places.next()?.0, range.last, range.end - range.offset))
+        let (first, _) = *starts.next()?;
+        Some((first, range.last, range.end - range.offset))
     }
 
     /// Returns about how many bytes were written after the entry at `index`.
@@ -343,12 +353,14 @@ impl Wal {
     pub fn bytes_after(&self, index: Index) -> u64 {
         let mut bytes = 0;
         for segment in self.segments.iter().rev() {
-            let place = segment.places.partition_point(|(first, _)| *first <= index);
-            if place > 0 {
+            let next_slot = segment
+                .sparse_index
+                .partition_point(|(first, _)| *first <= index);
+            if next_slot > 0 {
                 return bytes
                     + segment
-                        .places
-                        .get(place)
+                        .sparse_index
+                        .get(next_slot)
                         .map_or(0, |(_, offset)| segment.len - offset);
             }
             bytes += segment.len;

@@ -1,6 +1,6 @@
 //! The lock that gives a data directory one owner.
 
-use super::{DirectoryError, failed, private};
+use super::{DirectoryError, failed, owner_only_options};
 use std::fs::{File, TryLockError};
 use std::io::{self, ErrorKind, Read, Write};
 use std::path::Path;
@@ -35,7 +35,7 @@ impl core::fmt::Display for Holder {
 /// shared, so this function retries if it meets a shared lock.
 pub(super) fn lock(path: &Path) -> Result<File, DirectoryError> {
     let file = path.join(LOCK);
-    let mut options = private();
+    let mut options = owner_only_options();
     options.read(true).write(true).create(true).truncate(false);
     let lock = options.open(&file).map_err(failed(&file, "opening"))?;
 
@@ -73,9 +73,9 @@ fn write_process_id(mut lock: &File) -> io::Result<()> {
 fn read_holder(lock: &File) -> Holder {
     let mut text = String::new();
     let read = lock.take(HOLDER_BYTES).read_to_string(&mut text);
-    let signed = read.ok().map(|_| text.trim());
-    let plain = signed.filter(|text| text.bytes().all(|byte| byte.is_ascii_digit()));
-    Holder(plain.unwrap_or_default().into())
+    let content = read.ok().map(|_| text.trim());
+    let process_id = content.filter(|text| text.bytes().all(|byte| byte.is_ascii_digit()));
+    Holder(process_id.unwrap_or_default().into())
 }
 
 /// Finds the owner without creating the lock file.

@@ -1,7 +1,7 @@
 //! Reads a data directory without owning it.
 
 use super::lock::{Holder, holder};
-use super::{DirectoryError, check_directory, infos, list, read};
+use super::{DirectoryError, check_directory, file_infos, list, read};
 use crate::disk::{Disk, DiskError, FileInfo};
 use bytes::Bytes;
 use std::collections::BTreeMap;
@@ -59,7 +59,7 @@ impl Disk for DirectoryReader {
     }
 
     fn list(&self) -> Vec<FileInfo> {
-        infos(&self.files)
+        file_infos(&self.files)
     }
 
     fn rename(&mut self, from: &str, _: &str) -> Result<(), DiskError> {

@@ -1,6 +1,6 @@
 //! Prepares the file of the next segment, from the blocks of a removed one if it can.
 
-use super::{Directory, private};
+use super::{Directory, owner_only_options};
 use crate::disk::DiskError;
 use crate::wal::segment_sequence;
 use std::fs::{self, File};
@@ -49,8 +49,8 @@ impl Directory {
     pub(super) fn take_spare(&self, file: &str) -> io::Result<bool> {
         let is_taken = is_segment(file) && self.change_spare(Spare::Ready, Spare::Taken);
         if is_taken {
-            let folder = &self.shared.path;
-            fs::rename(folder.join(SPARE), folder.join(file))?;
+            let directory = &self.shared.path;
+            fs::rename(directory.join(SPARE), directory.join(file))?;
             self.state().spare = Spare::Missing;
         }
         Ok(is_taken)
@@ -60,19 +60,19 @@ impl Directory {
     /// threads, only one succeeds.
     fn change_spare(&self, from: Spare, to: Spare) -> bool {
         let spare = &mut self.state().spare;
-        let was = *spare == from;
-        if was {
+        let is_expected = *spare == from;
+        if is_expected {
             *spare = to;
         }
-        was
+        is_expected
     }
 }
 
 /// Removes a file, but keeps the blocks of a segment for the next spare file.
-pub(super) fn remove_or_keep(folder: &Path, file: &str) -> io::Result<()> {
-    let path = folder.join(file);
+pub(super) fn remove_or_keep(directory: &Path, file: &str) -> io::Result<()> {
+    let path = directory.join(file);
     if is_segment(file) && !has_other_name(&path) {
-        fs::rename(path, folder.join(OLD))
+        fs::rename(path, directory.join(OLD))
     } else {
         fs::remove_file(path)
     }
@@ -93,19 +93,19 @@ fn has_other_name(path: &Path) -> bool {
 
 /// Creates [`SPARE`]. It renames the removed segment before it writes the zeros, so that another
 /// removal can't replace the file meanwhile.
-fn prepare_spare(folder: &Path, len: u64) -> io::Result<()> {
-    let zeroing = folder.join(ZEROING);
-    match fs::rename(folder.join(OLD), &zeroing) {
+fn prepare_spare(directory: &Path, len: u64) -> io::Result<()> {
+    let zeroing = directory.join(ZEROING);
+    match fs::rename(directory.join(OLD), &zeroing) {
         Err(cause) if cause.kind() != ErrorKind::NotFound => return Err(cause),
         _ => {}
     }
     fill_with_zeros(&zeroing, len)?;
-    fs::rename(zeroing, folder.join(SPARE))
+    fs::rename(zeroing, directory.join(SPARE))
 }
 
 /// Makes the file `len` zeros, in the blocks that it has already, and syncs it.
 fn fill_with_zeros(path: &Path, len: u64) -> io::Result<()> {
-    let mut options = private();
+    let mut options = owner_only_options();
     let mut file = options
         .write(true)
         .create(true)

@@ -149,12 +149,12 @@ fn section(lines: &mut Vec<String>, title: &str, items: impl Iterator<Item = Str
     }
 }
 
-fn segment(found: &SegmentPart) -> String {
-    let entries = match (found.first, found.last) {
+fn segment(part: &SegmentPart) -> String {
+    let entries = match (part.first, part.last) {
         (Some(first), Some(last)) => format!("entries {first} to {last}"),
         _ => "no entries".into(),
     };
-    let rest = found.bytes - found.valid;
+    let rest = part.bytes - part.valid;
     let rest = if rest == 0 {
         String::new()
     } else {
@@ -162,18 +162,18 @@ fn segment(found: &SegmentPart) -> String {
     };
     format!(
         "{}: {entries}, {} records, {} bytes{rest}",
-        found.file, found.records, found.bytes
+        part.file, part.records, part.bytes
     )
 }
 
-fn snapshot(found: &SnapshotPart) -> String {
-    let covers = found.covers.map_or("unreadable".into(), |(index, term)| {
+fn snapshot(part: &SnapshotPart) -> String {
+    let covers = part.covers.map_or("unreadable".into(), |(index, term)| {
         format!("up to entry {index} of term {term}")
     });
-    let file = &found.file;
-    let bytes = found.bytes;
-    let place = found.place;
-    format!("{file}: {covers}, {bytes} bytes, {place}")
+    let file = &part.file;
+    let bytes = part.bytes;
+    let status = part.place;
+    format!("{file}: {covers}, {bytes} bytes, {status}")
 }
 
 fn part(found: &Part) -> String {

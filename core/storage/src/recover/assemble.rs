@@ -42,14 +42,14 @@ impl State {
     /// Replaces the entries that a newer snapshot covers, if the log contains its last entry.
     pub(super) fn replace_beginning(&mut self, newer: SnapshotFile) {
         let covers = newer.mark.position;
-        let Some(place) = self
+        let Some(offset) = self
             .entries
             .iter()
             .position(|entry| entry.position == covers)
         else {
             return;
         };
-        self.entries.drain(..=place);
+        self.entries.drain(..=offset);
         self.commit = self.commit.max(covers.index);
         self.snapshot = Some(newer);
     }

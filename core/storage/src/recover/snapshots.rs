@@ -32,19 +32,19 @@ impl Snapshots<'_> {
         &self,
         file: &str,
     ) -> Result<Result<Identity, SnapshotError>, RecoveryError> {
-        let begin = self.disk.read_part(file, 0, snapshot::HEADER_BYTES);
-        let begin = begin.map_err(RecoveryError::Disk)?;
-        Ok(snapshot::owner(&begin))
+        let prefix = self.disk.read_part(file, 0, snapshot::HEADER_BYTES);
+        let prefix = prefix.map_err(RecoveryError::Disk)?;
+        Ok(snapshot::owner(&prefix))
     }
 
     pub(super) fn is_own(&self, found: Identity) -> bool {
         found.is_same_server(self.identity)
     }
 
-    /// Counts the finished files of this server, and lists those of others. A damaged file may be
+    /// Counts the finished files of this server, and lists those of others. A corrupt file may be
     /// this server's.
     pub(super) fn owners(&self) -> Result<(u64, Vec<(String, Identity)>), RecoveryError> {
-        let mut own = 0;
+        let mut own_count = 0;
         let mut others = Vec::new();
         for file in self.finished() {
             match self.owner(&file)? {
@@ -52,10 +52,10 @@ impl Snapshots<'_> {
                 Err(SnapshotError::Format { given }) => {
                     return Err(RecoveryError::Format { file, given });
                 }
-                Ok(_) | Err(_) => own += 1,
+                Ok(_) | Err(_) => own_count += 1,
             }
         }
-        Ok((own, others))
+        Ok((own_count, others))
     }
 
     /// Returns the incarnation that wrote a snapshot of this server.
