@@ -121,15 +121,15 @@ impl Replica {
             out.events.push(Event::LevelReached { level, index });
         }
         if let Some(before) = settings_before {
-            let all = self.shared.cache.settings().in_force(level).into_iter();
-            let changed = all.filter(|setting| !before.contains(setting));
+            let settings = self.shared.cache.settings().in_force(level).into_iter();
+            let changed = settings.filter(|setting| !before.contains(setting));
             out.events
                 .extend(changed.map(|(name, value)| Event::SettingChanged { name, value }));
         }
 
         self.forget_if_mutant(index, &stamped.command, &applied, out);
         let taken = applied.execution;
-        let work = operations.max((work / OPERATION_WORK) as usize) + applied.removed.len();
+        let cost = operations.max((work / OPERATION_WORK) as usize) + applied.removed.len();
         if self.shared.event_level() == EventLevel::All {
             out.events.push(Event::Applied {
                 index,
@@ -146,7 +146,7 @@ impl Replica {
             };
             out.answers.push(origin.response(outcome));
         }
-        work
+        cost
     }
 
     /// Applies the part of a command that concerns the servers, and not the cache.

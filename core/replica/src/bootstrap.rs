@@ -1,4 +1,4 @@
-//! Whether a server with an empty folder may found a cluster, and who the first voters are.
+//! Whether a server with an empty directory may bootstrap a cluster, and who the first voters are.
 //!
 //! It may do so once every server that its settings list has reported an empty log. Whatever an
 //! earlier life of this server helped to commit is also in another log, unless a majority has lost
@@ -80,9 +80,9 @@ impl Bootstrap {
     }
 }
 
-/// How many servers founded the cluster. Until a log or a snapshot says otherwise, they are its
-/// members. With another number, servers would disagree on what a majority is. So the first start
-/// decides, and the host stores the number.
+/// How many servers bootstrapped the cluster. Until a log or a snapshot says otherwise, they are
+/// its members. With another number, servers would disagree on what a majority is. So the first
+/// start decides, and the host stores the number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Founders(u32);
 

@@ -1,8 +1,8 @@
 //! A server's own settings of the cache, where they depend on the cluster's level.
 //!
 //! [`Config::cache`](crate::Config::cache) has the values for levels 1 and 2. A cluster that rises
-//! from there keeps its limits, so other defaults hold only in one that was founded at level 3 or
-//! later.
+//! from there keeps its limits, so other defaults hold only in one that was bootstrapped at level 3
+//! or later.
 
 use flotilla_cache::internal::{HIGHEST_TTL_MAX, later_policy, level_of_list};
 use flotilla_cache::{AUTO_CAPACITY, ClusterSettings, Config, NamedSettings};
@@ -14,7 +14,7 @@ use std::slice;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CacheOverrides {
-    /// The changes that hold only in a cluster that was founded at level 3 or later.
+    /// The changes that hold only in a cluster that was bootstrapped at level 3 or later.
     pub in_new_cluster: NamedSettings,
     /// The changes that hold in every cluster from level 3 on. They override `in_new_cluster`. The
     /// policy `volatile-lru` is set here too, and replaces `volatile-ttl` from level 4 on.
@@ -45,11 +45,11 @@ impl CacheOverrides {
         }
     }
 
-    /// The settings with which a server founds a cluster at level 3 or later.
+    /// The settings with which a server bootstraps a cluster at level 3 or later.
     #[must_use]
     pub fn of_new_cluster(&self, config: &Config) -> ClusterSettings {
-        let all = [&self.in_new_cluster[..], &self.from_level_three].concat();
-        changed(config, &all)
+        let changes = [&self.in_new_cluster[..], &self.from_level_three].concat();
+        changed(config, &changes)
     }
 
     /// Returns the settings for a cluster that has risen to level 3, or was restored from a backup.
@@ -62,16 +62,16 @@ impl CacheOverrides {
         level >= Level::THREE && *self != CacheOverrides::default()
     }
 
-    /// Returns the overrides as texts, which recordings keep beside
+    /// Returns the overrides as strings, which recordings keep beside
     /// [`Config::named`](crate::Config::named).
     #[must_use]
     pub fn named(&self) -> NamedSettings {
         let lists = [&self.in_new_cluster, &self.from_level_three];
-        let all = TABLES.into_iter().zip(lists).flat_map(|(table, list)| {
+        let settings = TABLES.into_iter().zip(lists).flat_map(|(table, list)| {
             list.iter()
                 .map(move |(name, value)| (format!("{table}{name}"), value.clone()))
         });
-        all.collect()
+        settings.collect()
     }
 
     /// Adds a setting of [`CacheOverrides::named`]. Returns false for any other.
@@ -89,14 +89,14 @@ impl CacheOverrides {
 
 /// Returns `config` with the changes, or without them if the cache refuses one.
 fn changed(config: &Config, changes: &[(String, String)]) -> ClusterSettings {
-    let own = ClusterSettings::from(config.clone());
+    let unchanged = ClusterSettings::from(config.clone());
     let mut changes = changes.to_vec();
     // A policy of a later level counts only while `config` names its substitute for lower levels,
     // as `volatile-ttl` is for `volatile-lru`.
     changes.retain(|change| {
         later_policy(slice::from_ref(change)).is_none_or(|policy| policy.nearest() == config.policy)
     });
-    own.with(Level::NEWEST, &changes).unwrap_or(own)
+    unchanged.with(Level::NEWEST, &changes).unwrap_or(unchanged)
 }
 
 /// Whether these settings of a founding or a server were made with overrides. Only those have the

@@ -22,7 +22,7 @@ pub(super) fn record(persist: Persist, mark: impl FnOnce(Position) -> SnapshotMa
 }
 
 pub(super) fn entry_record(entry: Entry) -> Record {
-    let (kind, payload) = written(entry.payload);
+    let (kind, payload) = encode_payload(entry.payload);
     let position = entry.position;
     Record::Entry(LogEntry {
         position,
@@ -39,7 +39,7 @@ mod kind {
 }
 
 /// Returns the kind and the bytes with which a payload is stored.
-fn written(payload: Payload) -> (u8, Bytes) {
+fn encode_payload(payload: Payload) -> (u8, Bytes) {
     match payload {
         Payload::Noop => (kind::NOOP, Bytes::new()),
         Payload::Command(bytes) => (kind::COMMAND, bytes),

@@ -12,8 +12,8 @@ use flotilla_types::{Index, Instant, Level, LogTime};
 /// The keys that an operation names.
 pub(super) fn requested_keys(operation: &Operation) -> Vec<Bytes> {
     match operation {
-        Operation::Batch(all) | Operation::Series(all) => {
-            all.iter().flat_map(requested_keys).collect()
+        Operation::Batch(operations) | Operation::Series(operations) => {
+            operations.iter().flat_map(requested_keys).collect()
         }
         Operation::Redis(command) => keys_of(command).cloned().collect(),
         other => other.keys(),

@@ -83,7 +83,7 @@ impl Config {
         config.raft.trailing_entries = 1_000_000;
         config.raft.memory_bytes = 8 << 20;
 
-        // With these two, the folder stays below 5 times its largest snapshot plus 600 MB.
+        // With these two, the directory stays below 5 times its largest snapshot plus 600 MB.
         config.storage.segment_bytes = 32 << 20;
         config.snapshot.log_bytes = 80 << 20;
         config.snapshot.entries = 100_000;
@@ -118,13 +118,15 @@ impl Config {
         ]
     }
 
-    /// All settings as texts, with paths like `raft.pre_vote`.
+    /// All settings as strings, with paths like `raft.pre_vote`.
     #[must_use]
     pub fn named(&self) -> Vec<(String, String)> {
         let mut named = Vec::new();
         for (table, settings) in self.clone().tables() {
-            let all = settings.settings().into_iter();
-            named.extend(all.map(|setting| (format!("{table}.{}", setting.name), setting.given)));
+            let of_table = settings.settings().into_iter();
+            named.extend(
+                of_table.map(|setting| (format!("{table}.{}", setting.name), setting.given)),
+            );
         }
         named
     }

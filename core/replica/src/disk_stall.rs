@@ -32,7 +32,8 @@ impl WriteTime {
     /// Adds `span`, given the write that is now in progress. Returns whether a write has begun or
     /// ended.
     fn advance(&mut self, span: Duration, number: Option<u64>) -> bool {
-        let has_changed = std::mem::replace(&mut self.number, number) != number;
+        let has_changed = self.number != number;
+        self.number = number;
         self.lasting = if has_changed {
             Duration::ZERO
         } else {
@@ -68,7 +69,8 @@ impl Replica {
         stall
             .snapshot
             .advance(span, self.snapshots.write_in_progress());
-        if stall.log.advance(span, shared.log_queue.in_progress()) {
+        let has_log_write_changed = stall.log.advance(span, shared.log_queue.in_progress());
+        if has_log_write_changed {
             stall.former.is_slower = false;
         }
     }

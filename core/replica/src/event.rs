@@ -72,7 +72,7 @@ open! {
             /// The last entry that the snapshot covers.
             covers: Position,
         },
-        /// The server removed files that recovery had set aside, because they were too large
+        /// The server removed files that recovery had quarantined, because they were too large
         /// together.
         QuarantineTrimmed {
             files: u64,
@@ -162,11 +162,11 @@ open! {
             mutant: KnownBug,
             effect: BugEffect,
         },
-        /// A follower lacks entries that are damaged on the leader's disk.
+        /// A follower lacks entries that are corrupt on the leader's disk.
         EntriesUnreadable(ReadError),
         /// The server stops and leaves its disk unchanged.
         Stopped(StopError),
-        /// The server has applied the entry that founds the cluster, or raises its level.
+        /// The server has applied the entry that bootstraps the cluster, or raises its level.
         LevelReached {
             level: Level,
             index: Index,
@@ -194,8 +194,8 @@ open! {
             server: NodeId,
             index: Index,
         },
-        /// The same entries had other results on this server than on a majority. It sets its data
-        /// aside.
+        /// The same entries had other results on this server than on a majority. It quarantines its
+        /// data.
         Diverged {
             index: Index,
         },
@@ -233,7 +233,7 @@ open! {
             waited: Duration,
         },
         /// A majority has stored the probe much sooner than the leader's disk ends one write. The
-        /// leader hands over.
+        /// leader transfers leadership.
         OwnDiskStalled {
             index: Index,
             own: Duration,
@@ -244,8 +244,8 @@ open! {
         LateTransferIgnored {
             leader: NodeId,
         },
-        /// The leader's work has made no progress, although the other voters could serve. It hands
-        /// over or steps down.
+        /// The leader's work has made no progress, although the other voters could serve. It
+        /// transfers leadership or steps down.
         MakesWay {
             work: Work,
             waited: Duration,

@@ -2,7 +2,7 @@
 //! ([`FormerBehavior::StallsByCause`]). `progress.rs` has today's rule.
 //!
 //! If its log's write takes long, the leader appends an entry, the *probe*, and measures how long
-//! its commit takes. It hands over leadership if only its own disk is that slow. It also steps down
+//! its commit takes. It transfers leadership if only its own disk is that slow. It also steps down
 //! if it is far from all others.
 
 use super::disk_stall::{DiskStall, STALL, WriteTime};

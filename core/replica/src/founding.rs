@@ -128,7 +128,7 @@ fn part_of(cluster: ClusterId) -> u64 {
     StableHash::of(cluster.0).finish() & OF_CLUSTER
 }
 
-/// Makes the command that founds a cluster. Only the first entry of a log has `overrides`.
+/// Makes the command that bootstraps a cluster. Only the first entry of a log has `overrides`.
 fn founding_at(
     level: Level,
     id: u64,
@@ -236,7 +236,7 @@ impl Shared {
         for record in &self.output.records {
             match record {
                 Persist::Entry(entry) => {
-                    let kept = in_log.filter(|known| known.index < entry.position.index);
+                    let kept = in_log.filter(|founding| founding.index < entry.position.index);
                     *in_log = kept.or_else(|| FoundingEntry::of(entry));
                 }
                 Persist::Reset(_) => *in_log = None,
@@ -276,19 +276,19 @@ impl Shared {
         let name = envelope.cluster;
         let message = &envelope.message;
         let id = (name != self.member.cluster).then_some(name.0 & !BINDS);
-        let foreign = match id {
+        let first_foreign = match id {
             Some(id) => self.foreign_from(id),
             None => self.foundings.in_log.map(|own| own.index),
         };
-        let leads = matches!(
+        let is_from_leader = matches!(
             message,
             Message::AppendRequest(_) | Message::SnapshotRequest(_)
         );
         let is_current = message.term() >= self.raft.term();
 
         // Nothing that is committed here belongs to another founding than the sender's.
-        if foreign.is_none_or(|from| from > self.raft.commit()) {
-            if leads && is_current {
+        if first_foreign.is_none_or(|from| from > self.raft.commit()) {
+            if is_from_leader && is_current {
                 self.foundings.of_leader = id;
                 self.note_founding();
                 self.output.conflict = self.contradiction(envelope);
@@ -299,7 +299,7 @@ impl Shared {
         // The sender lacks the founding that binds this server. If another one binds the sender,
         // the two have different histories.
         if id.is_some() && name.0 & BINDS != 0 {
-            if leads {
+            if is_from_leader {
                 let leader = envelope.from;
                 self.stop(StopError::OtherFounding { leader }, out);
             }

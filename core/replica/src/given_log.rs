@@ -9,8 +9,8 @@ use flotilla_storage::{Disk, HardState, Identity, Record, RecoveryError, recover
 use flotilla_types::{Index, Level, Position, Term};
 
 /// Writes the log of a follower in `term` that has not voted, and knows of no commit, to an empty
-/// disk. `entries` has the term of each entry. The first founds the cluster, as in every log from
-/// level 2 on, and the others are empty.
+/// disk. `entries` has the term of each entry. The first bootstraps the cluster, as in every log
+/// from level 2 on, and the others are empty.
 ///
 /// # Errors
 /// The disk fails.

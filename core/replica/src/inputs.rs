@@ -47,8 +47,8 @@ impl Inputs {
             self.ready.iter_mut().for_each(forget_round);
         }
 
-        let known = replica.own_calendar(now);
-        if known.is_none_or(|known| known.0.abs_diff(calendar.0) > CALENDAR_PRECISION) {
+        let expected = replica.own_calendar(now);
+        if expected.is_none_or(|expected| expected.0.abs_diff(calendar.0) > CALENDAR_PRECISION) {
             self.ready.insert(0, Input::Calendar(calendar));
         }
         std::mem::take(&mut self.ready)

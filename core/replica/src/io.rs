@@ -63,14 +63,14 @@ open! {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum OperatorCommand {
     TakeSnapshot,
-    /// Hands leadership to another server. Only the leader accepts it.
+    /// Transfers leadership to another server. Only the leader accepts it.
     TransferLeadership {
         /// The next leader. `None` means the voter with the most complete log.
         to: Option<NodeId>,
     },
     /// Changes the voters and learners. Only the leader accepts it.
     ChangeMembership(MembershipChange),
-    /// The server hands over leadership, answers all requests and makes its data durable.
+    /// The server transfers leadership, answers all requests and makes its data durable.
     ShutDown,
     /// Changes the policy or the capacity through the log. Only the leader accepts it.
     ConfigureCache(Configure),

@@ -1,8 +1,8 @@
 //! Recognizes a leader's request to take over (TimeoutNow) that may be outdated.
 //!
 //! A request to take over may have waited while this server stood still, and the leader may have
-//! given up since. An election would then depose it for nothing. A leader that still hands over
-//! repeats its request with each heartbeat.
+//! given up since. An election would then depose it for nothing. A leader that still transfers
+//! leadership repeats its request with each heartbeat.
 
 use crate::server::Replica;
 use flotilla_raft::ClockJump;
@@ -19,8 +19,8 @@ impl Replica {
             _ => None,
         });
         let jump = in_this_step.or(self.monitoring.clock_jump());
-        matches!(jump, Some((at, ClockJump::Forward { .. }))
-            if now.since(at) < shared.config.raft.election_timeout_min)
-            && !shared.release.has(FormerBehavior::LateTransfersCount)
+        let was_just_paused = matches!(jump, Some((at, ClockJump::Forward { .. }))
+            if now.since(at) < shared.config.raft.election_timeout_min);
+        was_just_paused && !shared.release.has(FormerBehavior::LateTransfersCount)
     }
 }

@@ -21,11 +21,11 @@
 //!
 //! # The parts
 //!
-//! A replica has five parts, and each folder can be read without the others. A part has a struct
+//! A replica has five parts, and each directory can be read without the others. A part has a struct
 //! with private fields. Its methods get what all parts read, which is in `shared.rs`, and return
 //! what they want from another part.
 //!
-//! | folder | what the part decides |
+//! | directory | what the part decides |
 //! |---|---|
 //! | `time/` | the log time of entries and reads, and when keys must expire |
 //! | `snapshots/` | when snapshots are taken, stored and installed, and when writers wait |
@@ -38,8 +38,8 @@
 //! servers hear of each other. [`recording`] has the format in which a host keeps all that a
 //! replica got.
 //!
-//! A host asks `bootstrap.rs` whether it may found a cluster, `readiness.rs` whether its server is
-//! ready, and `member_order.rs` whether the members may change.
+//! A host asks `bootstrap.rs` whether it may bootstrap a cluster, `readiness.rs` whether its server
+//! is ready, and `member_order.rs` whether the members may change.
 
 mod applied_digest;
 mod applying;

@@ -45,7 +45,7 @@ pub(super) struct LogQueue {
     /// The consensus record that names the newest snapshot, until it is durable.
     snapshot_record: Option<SnapshotRecord>,
     /// Whether the last write was empty. Its mark proves that everything before it was durable, so
-    /// recovery cannot take later damage for an interrupted write.
+    /// recovery cannot take later corruption for an interrupted write.
     sealed: bool,
 }
 
@@ -243,7 +243,7 @@ impl Replica {
         }
     }
 
-    /// Removes old files that recovery set aside, if this server is a voter: the cluster then has
+    /// Removes old files that recovery quarantined, if this server is a voter: the cluster then has
     /// everything that it could contribute.
     pub(super) fn trim_quarantine(&mut self, now: Instant, out: &mut Effects) {
         if self.shared.raft.standing() != Standing::Voter {

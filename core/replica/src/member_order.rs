@@ -128,7 +128,8 @@ impl Replica {
         let silence = self.shared.config.alerts.follower_silence;
         let answers = |node: NodeId| {
             let mut followers = leader.progress.iter();
-            followers.any(|known| known.node == node && now.since(known.heard_at) < silence)
+            followers
+                .any(|follower| follower.node == node && now.since(follower.heard_at) < silence)
         };
         let is_silent = |node: NodeId| {
             node != self.id()
@@ -174,11 +175,11 @@ impl Replica {
 
         let mut voters = wanted.unwrap_or(&membership.voters).clone();
         for &node in &order.remove {
-            let Some(place) = voters.iter().position(|voter| *voter == node) else {
+            let Some(index) = voters.iter().position(|voter| *voter == node) else {
                 let members = membership.members();
                 return Err(OrderRefusal::NoMember { node, members });
             };
-            voters.remove(place);
+            voters.remove(index);
         }
 
         for &node in &order.add {

@@ -32,12 +32,12 @@ pub(super) fn trusted_snapshot(
     }
 
     let names = disk.list().into_iter().map(|info| info.name);
-    let whole = names.filter_map(|name| {
+    let intact = names.filter_map(|name| {
         let bytes = disk.read(&name).ok()?;
         let file = flotilla_storage::open_snapshot(&name, &bytes).ok()?;
         Some((file.mark.position, file.data(&bytes)))
     });
-    let (covers, data) = whole.max_by_key(|(covers, _)| covers.index)?;
+    let (covers, data) = intact.max_by_key(|(covers, _)| covers.index)?;
 
     let data = Rope::from(data);
     let (head, _) = codec::snapshot_head(&data)?;
@@ -51,7 +51,7 @@ pub(super) fn trusted_snapshot(
     Some(restored)
 }
 
-/// Drops the repairs that set snapshots aside, for a server that trusts any snapshot.
+/// Drops the repairs that quarantine snapshots, for a server that trusts any snapshot.
 pub(super) fn keep_snapshots_in_place(repairs: &mut Vec<DiskOp>) {
     let is_snapshot =
         |op: &DiskOp| matches!(op, DiskOp::Rename { from, .. } if is_snapshot_file(from));
@@ -94,7 +94,9 @@ pub(super) fn cache_for_snapshot(shared: &Shared) -> Cow<'_, Cache> {
 
 fn has_redis_commands(operation: &Operation) -> bool {
     match operation {
-        Operation::Batch(all) | Operation::Series(all) => all.iter().any(has_redis_commands),
+        Operation::Batch(operations) | Operation::Series(operations) => {
+            operations.iter().any(has_redis_commands)
+        }
         other => matches!(other, Operation::Redis(_)),
     }
 }

@@ -45,7 +45,8 @@ impl Replica {
     /// Sends the commit index to the followers at once if their clients may wait for a notice from
     /// `first` on. Those clients would otherwise wait for the next heartbeat.
     pub(super) fn finish_notices(&mut self, first: usize, out: &mut Effects) {
-        if !self.notices.finish(first) {
+        let are_awaited = self.notices.finish(first);
+        if !are_awaited {
             return;
         }
 

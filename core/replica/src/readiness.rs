@@ -82,13 +82,15 @@ impl Readiness {
         }
 
         // Count for how many reports the leader's oldest uncommitted entry has waited.
-        let waits =
+        let is_still_uncommitted =
             |earlier: &&PeerReport| report.commit < earlier.last && earlier.last <= report.last;
-        let slack = match self.reports.iter().rev().take_while(waits).count() {
+        let newest_first = self.reports.iter().rev();
+        let needed_slack = match newest_first.take_while(is_still_uncommitted).count() {
             0 => 0,
             waited => SLACK_FACTOR * (waited + 1),
         };
-        self.slack = self.slack.saturating_sub(1).max(slack).min(MAX_SLACK);
+        let remaining_slack = self.slack.saturating_sub(1);
+        self.slack = remaining_slack.max(needed_slack).min(MAX_SLACK);
 
         self.reports.push_back(*report);
         let outdated = self
@@ -133,9 +135,15 @@ impl Readiness {
         let lacks_committed =
             !matches!(raft.role(), Role::Leader(_)) && raft.durable_last() < raft.commit();
         let limit = STALL.max(Duration(PeerReport::PAUSE.0 * self.slack as u64));
-        replica.waits.has_slowest_disk()
-            || replica.disk_stall.former.is_slower
-            || (lacks_committed && replica.longest_write(now) >= Some(limit))
+        let is_stalled_follower = lacks_committed
+            && replica
+                .longest_write(now)
+                .is_some_and(|elapsed| elapsed >= limit);
+
+        // `former` has the measurement of release 0.4.0: see `former_stalls.rs`.
+        let was_measured_slowest =
+            replica.waits.has_slowest_disk() || replica.disk_stall.former.is_slower;
+        was_measured_slowest || is_stalled_follower
     }
 
     /// Returns why the server is not ready, or `None` if it is.
@@ -143,7 +151,8 @@ impl Readiness {
     pub fn not_ready(&self, replica: &Replica, now: Instant) -> Option<NotReady> {
         let metrics = replica.metrics(now);
         // A long step looks like a jump of the clock, after which no heartbeat counts as recent.
-        let lacks_leader = if self.judged_at(now) < now {
+        let follows_long_step = self.judged_at(now) < now;
+        let lacks_leader = if follows_long_step {
             replica.raft().leader().is_none()
         } else {
             metrics.leader.is_none() || metrics.leaderless_for.is_some()
@@ -151,27 +160,31 @@ impl Readiness {
 
         // A leader of release 0.1.0 sends no reports, so at level 1 a follower is ready without
         // any.
-        let without_reports = (replica.level() == Level::ONE).then_some(Index::ZERO);
-        let needed = match replica.raft().role() {
+        let default_target = (replica.level() == Level::ONE).then_some(Index::ZERO);
+        let target = match replica.raft().role() {
             // A leader answers no request before it has applied the first entry of its term.
             Role::Leader(leader) => Some(leader.first_of_term),
             _ => self
                 .reports
                 .front()
                 .map(|report| report.commit)
-                .or(without_reports),
+                .or(default_target),
         };
         let has_caught_up =
-            metrics.applied > Index::ZERO && needed.is_some_and(|needed| metrics.applied >= needed);
+            metrics.applied > Index::ZERO && target.is_some_and(|target| metrics.applied >= target);
 
-        match metrics.standing {
-            _ if replica.has_shut_down() => Some(NotReady::ShutsDown),
-            _ if self.is_reported_removed => Some(NotReady::NoMember),
-            Standing::NonMember => Some(NotReady::NoMember),
-            _ if self.has_slowest_disk(replica, now) => Some(NotReady::DiskStalled),
-            _ if lacks_leader => Some(NotReady::NoLeader),
-            Standing::Voter if has_caught_up => None,
-            Standing::Voter | Standing::VoteOnHold | Standing::Learner => Some(NotReady::CatchesUp),
+        if replica.has_shut_down() {
+            Some(NotReady::ShutsDown)
+        } else if self.is_reported_removed || metrics.standing == Standing::NonMember {
+            Some(NotReady::NoMember)
+        } else if self.has_slowest_disk(replica, now) {
+            Some(NotReady::DiskStalled)
+        } else if lacks_leader {
+            Some(NotReady::NoLeader)
+        } else if metrics.standing == Standing::Voter && has_caught_up {
+            None
+        } else {
+            Some(NotReady::CatchesUp)
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The recording of a cluster, as `flotilla record save` writes it and the page opens it.
+//! The recording of a cluster, as `flotilla record save` writes it and the playground opens it.
 //!
 //! A replica is a function of its state and its inputs. So a recording has a [`Begin`] for each run
 //! of a server, and then each [`Step`], with a digest of its effects that shows whether a replay
@@ -32,9 +32,12 @@ use serde::{Deserialize, Serialize};
 /// The last byte is the version of the format.
 pub const MAGIC: &[u8; 9] = b"FLOTCLU\0\x01";
 
-/// The largest recording that the page opens, counted with [`File::len`].
+/// The largest recording that the playground opens, counted with [`File::len`].
 pub const MAX_PAGE_BYTES: u64 = 300_000_000;
 pub const MAX_PAGE_SERVERS: u32 = 9;
+
+/// The bytes before a frame's content: its length and its checksum.
+const FRAME_HEAD_BYTES: usize = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Header {
@@ -79,9 +82,9 @@ pub enum RecordingError {
 /// # Errors
 /// The file does not begin like a recording that this release reads.
 pub fn header(file: &[u8]) -> Result<(Header, usize), RecordingError> {
-    let [name @ .., own] = MAGIC;
+    let [name @ .., supported] = MAGIC;
     match (file.strip_prefix(name), file) {
-        (Some([format, ..]), _) if format > own => Err(RecordingError::Newer),
+        (Some([format, ..]), _) if format > supported => Err(RecordingError::Newer),
         (Some([_, ..]), _) => {
             let (bytes, next) = frame_at(file, MAGIC.len())?;
             let offset = MAGIC.len() as u64;
@@ -102,11 +105,11 @@ pub fn header(file: &[u8]) -> Result<(Header, usize), RecordingError> {
 /// Appends what `write` appends, behind its length and its CRC-32C as four little-endian bytes
 /// each.
 pub fn frame(out: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8>)) {
-    let start = out.len() + 8;
+    let start = out.len() + FRAME_HEAD_BYTES;
     out.resize(start, 0);
     write(out);
     let head = [(out.len() - start) as u32, crc32c::crc32c(&out[start..])].map(u32::to_le_bytes);
-    out[start - 8..start].copy_from_slice(head.as_flattened());
+    out[start - FRAME_HEAD_BYTES..start].copy_from_slice(head.as_flattened());
 }
 
 /// Returns the content of the frame at `offset`, and the offset of the next one.
@@ -123,7 +126,7 @@ pub fn frame_at(file: &[u8], offset: usize) -> Result<(&[u8], usize), RecordingE
     match rest.get(..len as usize) {
         None => Err(cut_short),
         Some(bytes) if len > 0 && crc32c::crc32c(bytes) == checksum => {
-            Ok((bytes, offset + 8 + bytes.len()))
+            Ok((bytes, offset + FRAME_HEAD_BYTES + bytes.len()))
         }
         Some(_) => Err(RecordingError::Damaged {
             offset: offset as u64,

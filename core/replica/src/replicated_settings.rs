@@ -19,25 +19,26 @@ use flotilla_types::{Instant, Level, NodeId};
 /// The pair with which a server's list of settings begins from level 4 on. Below that level, a
 /// server reports the policy `volatile-lru` as `volatile-ttl`. Without the mark, raising the level
 /// would look as if the operator had changed the policy.
-const MARK: (&str, &str) = ("level", "4");
+const MARK_NAME: &str = "level";
+const MARK_VALUE: &str = "4";
 
-/// Puts [`MARK`] before the settings if the level needs it.
+/// Puts the [mark](MARK_NAME) before the settings if the level needs it.
 pub(super) fn marked(level: Level, mut settings: NamedSettings) -> NamedSettings {
     if level >= Level::FOUR {
-        settings.insert(0, (MARK.0.into(), MARK.1.into()));
+        settings.insert(0, (MARK_NAME.into(), MARK_VALUE.into()));
     }
     settings
 }
 
 fn is_marked(settings: &NamedSettings) -> bool {
-    settings.first().is_some_and(|(name, _)| name == MARK.0)
+    settings.first().is_some_and(|(name, _)| name == MARK_NAME)
 }
 
 impl Founded {
     /// Returns the settings that a server was last started with, according to the log.
     fn settings_of(&self, node: NodeId) -> &NamedSettings {
-        let known = self.servers.iter().find(|(server, _)| *server == node);
-        known.map_or(&self.settings, |(_, settings)| settings)
+        let recorded = self.servers.iter().find(|(server, _)| *server == node);
+        recorded.map_or(&self.settings, |(_, settings)| settings)
     }
 
     pub(super) fn apply(&mut self, restarted: &Restarted) {
@@ -53,16 +54,16 @@ impl Founded {
     /// which new values all voters share. `None` if nothing has changed.
     pub(super) fn changes<'a>(
         &self,
-        said: impl Iterator<Item = (NodeId, &'a NamedSettings)>,
+        reported: impl Iterator<Item = (NodeId, &'a NamedSettings)>,
         voters: &[NodeId],
     ) -> Option<Restarted> {
-        let changed = said.filter(|(node, settings)| self.settings_of(*node) != *settings);
+        let changed = reported.filter(|(node, settings)| self.settings_of(*node) != *settings);
         let servers: Vec<_> = changed
             .map(|(node, settings)| (node, settings.clone()))
             .collect();
         let present = |voter: &NodeId| {
-            let said = servers.iter().find(|(node, _)| node == voter);
-            said.map_or(self.settings_of(*voter), |(_, settings)| settings)
+            let reported = servers.iter().find(|(node, _)| node == voter);
+            reported.map_or(self.settings_of(*voter), |(_, settings)| settings)
         };
 
         let mut agreed = NamedSettings::new();
@@ -71,7 +72,7 @@ impl Founded {
             // the defaults of the settings that it lacks, and spell the new policy as it would.
             let mut before = self.settings_of(*node).clone();
             let mut lacking = AddedConfig::default().named();
-            lacking.retain(|(name, _)| before.iter().all(|(known, _)| known != name));
+            lacking.retain(|(name, _)| before.iter().all(|(listed, _)| listed != name));
             before.extend(lacking);
             let as_before = if is_marked(&before) {
                 settings.clone()
@@ -106,13 +107,15 @@ impl Replica {
         // Leave out the lists that were made for a lower level than the cluster's: they lack the
         // overrides, the mark or later settings, so their values would look like edits.
         let has_overrides = self.shared.overrides.apply_at(self.level());
-        let said = self.status.settings(self.shared.member.node);
+        let reported = self.status.settings(self.shared.member.node);
         let expected = (has_overrides, self.level() >= Level::FOUR);
-        let said = said.filter(|(_, list)| (are_overridden(list), is_marked(list)) == expected);
+        let reported =
+            reported.filter(|(_, list)| (are_overridden(list), is_marked(list)) == expected);
         let has_later = has_overrides && self.level() >= Level::SEVEN;
-        let said = said.filter(|(_, list)| (level_of_list(list) >= Level::SEVEN) == has_later);
+        let reported =
+            reported.filter(|(_, list)| (level_of_list(list) >= Level::SEVEN) == has_later);
 
-        let changes = founded.and_then(|founded| founded.changes(said, &voters));
+        let changes = founded.and_then(|founded| founded.changes(reported, &voters));
         if let Some(restarted) = changes {
             self.propose_own(now, LogCommand::Restarted(Box::new(restarted)));
         }
@@ -144,16 +147,16 @@ impl Replica {
     /// This server's own settings, as they count in its cluster.
     pub(super) fn started_with(&self) -> NamedSettings {
         let overrides = &self.shared.overrides;
-        let own = &self.shared.config.cache;
-        let all = match &self.shared.founded {
-            _ if !overrides.apply_at(self.level()) => own.named(),
+        let config = &self.shared.config.cache;
+        let settings = match &self.shared.founded {
+            _ if !overrides.apply_at(self.level()) => config.named(),
             // The founding settings have overrides, so the cluster began at level 3 or later.
             Some(founded) if are_overridden(&founded.settings) => {
-                overrides.of_new_cluster(own).named()
+                overrides.of_new_cluster(config).named()
             }
-            _ => overrides.of_older_cluster(own).named(),
+            _ => overrides.of_older_cluster(config).named(),
         };
-        known_at(self.level(), all)
+        known_at(self.level(), settings)
     }
 }
 

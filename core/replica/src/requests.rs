@@ -151,7 +151,9 @@ impl Reads {
     }
 
     pub(super) fn has_answerable(&self, applied: Index) -> bool {
-        (self.ready.first()).is_some_and(|((index, _), _)| *index <= applied)
+        self.ready
+            .first()
+            .is_some_and(|((index, _), _)| *index <= applied)
     }
 
     /// The highest index that a confirmed read waits for.
@@ -162,8 +164,8 @@ impl Reads {
     pub(super) fn take_waiting(&mut self) -> Vec<RequestOrigin> {
         let confirming = std::mem::take(&mut self.confirming);
         let ready = std::mem::take(&mut self.ready);
-        let all = confirming.values().chain(ready.values());
-        all.map(|(origin, _)| *origin).collect()
+        let reads = confirming.values().chain(ready.values());
+        reads.map(|(origin, _)| *origin).collect()
     }
 
     pub(super) fn next_answerable(&mut self, applied: Index) -> Option<(RequestOrigin, Query)> {

@@ -58,7 +58,7 @@ pub struct Replica {
     pub(super) reads: Reads,
     pub(super) notices: Notices,
     pub(super) scripts: Option<Arc<dyn ScriptEngine>>,
-    /// Files that recovery set aside, in this run and before.
+    /// Files that recovery quarantined, in this run and before.
     pub(super) quarantine: Quarantine,
 }
 
@@ -87,7 +87,8 @@ impl Replica {
         while !self.shared.has_stopped()
             && let Some(first) = inputs.next()
         {
-            if self.shared.raft.check_clock(now, &mut self.shared.output) {
+            let has_clock_jumped = self.shared.raft.check_clock(now, &mut self.shared.output);
+            if has_clock_jumped {
                 self.time.on_clock_jump(&self.shared, now, calendar_before);
                 self.forget_time();
             }
@@ -155,7 +156,8 @@ impl Replica {
             self.release_writes(now, out);
             self.advance_time_if_due(now);
             self.eviction.ask_model_if_due(&self.shared, now, out);
-            if self.snapshots.replace_refused(&mut self.shared, out) {
+            let needs_entry = self.snapshots.replace_refused(&mut self.shared, out);
+            if needs_entry {
                 self.propose_own(now, LogCommand::Advance);
             }
 
@@ -258,8 +260,8 @@ impl Replica {
         } = envelope;
 
         // The sender knows a later incarnation of this server, so this disk is outdated.
-        let obeys = !self.shared.has_mutant(KnownBug::RecoveryClampsCommit);
-        if to_incarnation > self.shared.raft.incarnation() && obeys {
+        let checks_incarnation = !self.shared.has_mutant(KnownBug::RecoveryClampsCommit);
+        if to_incarnation > self.shared.raft.incarnation() && checks_incarnation {
             self.shared.superseded = Some(to_incarnation);
             let by = to_incarnation;
             out.events.push(Event::Superseded { by });

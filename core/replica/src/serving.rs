@@ -74,8 +74,13 @@ impl Replica {
                 ..
             }
         );
-        let waits = (self.shared.release).has(FormerBehavior::TooNewStaleReadsWait);
-        if self.shared.leads_in().is_some() || (is_stale && self.level() > Level::ONE && !waits) {
+        let redirects_stale_reads = self
+            .shared
+            .release
+            .has(FormerBehavior::TooNewStaleReadsWait);
+        if self.shared.leads_in().is_some()
+            || (is_stale && self.level() > Level::ONE && !redirects_stale_reads)
+        {
             let refused = Outcome::Refused(Refusal::Level { needed });
             out.answers.push(origin.response(refused));
         } else {

@@ -1,4 +1,4 @@
-//! An orderly shutdown: the server hands over leadership, answers its requests and makes its data
+//! An orderly shutdown: the server transfers leadership, answers its requests and makes its data
 //! durable.
 
 use super::event::Event;
@@ -39,12 +39,12 @@ impl Replica {
     }
 
     pub(super) fn begin_shutdown(&mut self, now: Instant, out: &mut Effects) {
-        // A leader without another voter cannot hand over leadership.
-        let handed = self
+        // A leader without another voter cannot transfer leadership.
+        let transfer = self
             .shared
             .raft
             .begin_transfer(now, None, &mut self.shared.output);
-        let successor = handed.ok().or_else(|| self.shared.raft.handing_over_to());
+        let successor = transfer.ok().or_else(|| self.shared.raft.handing_over_to());
         self.shared.shutdown = Some(Shutdown {
             until: Some(now + self.shared.config.raft.transfer_timeout),
             ended: false,
@@ -62,16 +62,15 @@ impl Replica {
         // Until the time limit, a leader waits for its successor and for its clients' answers.
         shutdown.until = shutdown.until.filter(|until| now < *until);
         let leads = matches!(self.shared.raft.role(), Role::Leader(_));
-        let hands_over = leads && self.shared.raft.handing_over_to().is_some();
-        let answers =
+        let is_transferring = leads && self.shared.raft.handing_over_to().is_some();
+        let owes_replies =
             leads && self.proposals.len() + self.reads.len() + self.time.waiting_reads() > 0;
-        if shutdown.ended || (shutdown.until.is_some() && (hands_over || answers)) {
+        if shutdown.ended || (shutdown.until.is_some() && (is_transferring || owes_replies)) {
             return;
         }
 
-        let durable =
-            self.shared.log_queue.close(self.shared.raft.commit()) && !self.snapshots.is_writing();
-        if !durable {
+        let is_log_closed = self.shared.log_queue.close(self.shared.raft.commit());
+        if !is_log_closed || self.snapshots.is_writing() {
             return;
         }
 

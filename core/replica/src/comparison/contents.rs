@@ -205,7 +205,10 @@ impl Comparison {
             return;
         };
         let mut work = reading.owed(&shared.cache).min(MAX_STEP_WORK);
-        if (reading.read_at).is_none_or(|last| !(last..last + PART_INTERVAL).contains(&now)) {
+        let is_part_due = reading
+            .read_at
+            .is_none_or(|last| !(last..last + PART_INTERVAL).contains(&now));
+        if is_part_due {
             reading.read_at = Some(now);
             work = work.max(PART_WORK);
         }
@@ -252,7 +255,9 @@ impl Comparison {
 
         let parts = FrozenContents::work_for(&shared.cache) / PART_WORK;
         let pause = min.max(Duration(readings * parts * PART_INTERVAL.0));
-        let is_due = (contents.idle_since).is_some_and(|since| now.since(since) >= pause);
+        let is_due = contents
+            .idle_since
+            .is_some_and(|since| now.since(since) >= pause);
         let begins =
             is_due && !contents.is_reading() && shared.raft.membership().members().len() > 1;
         if !begins {

@@ -13,7 +13,7 @@ const UNDECIDED_ROUNDS: u32 = 10;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Digests {
     pub(super) index: Index,
-    pub(super) of: SmallMap<NodeId, AppliedDigest>,
+    pub(super) by_server: SmallMap<NodeId, AppliedDigest>,
     /// Rounds in a row in which servers differed, and no majority agreed.
     undecided: u32,
     /// The servers that have got their verdict in this round.
@@ -41,7 +41,7 @@ impl Digests {
         let mut digests = Digests::default();
         if let Some((index, digest)) = own {
             digests.index = index;
-            digests.of.insert(leader, digest);
+            digests.by_server.insert(leader, digest);
         }
         digests
     }
@@ -53,31 +53,31 @@ impl Digests {
             self.undecided += 1;
         }
         self.index = index;
-        self.of.clear();
+        self.by_server.clear();
         self.told.clear();
     }
 
     pub(super) fn add(&mut self, node: NodeId, (index, digest): (Index, AppliedDigest)) {
         if index == self.index {
-            self.of.insert(node, digest);
+            self.by_server.insert(node, digest);
         }
     }
 
     /// The servers that have a digest, if they are a majority and none differs.
     pub(super) fn agreeing(&self, voters: Voters<'_>) -> Option<Vec<NodeId>> {
         let agree = !self.differ() && self.majority(voters).is_some();
-        agree.then(|| self.of.keys().copied().collect())
+        agree.then(|| self.by_server.keys().copied().collect())
     }
 
     fn differ(&self) -> bool {
-        let first = self.of.values().next();
-        self.of.values().any(|digest| Some(digest) != first)
+        let first = self.by_server.values().next();
+        self.by_server.values().any(|digest| Some(digest) != first)
     }
 
     /// Returns the digest that a majority of the voters has.
     fn majority(&self, voters: Voters<'_>) -> Option<AppliedDigest> {
-        let mut all = self.of.values().copied();
-        all.find(|digest| voters.is_quorum(|node| self.of.get(&node) == Some(digest)))
+        let mut digests = self.by_server.values().copied();
+        digests.find(|digest| voters.is_quorum(|node| self.by_server.get(&node) == Some(digest)))
     }
 
     /// Returns a verdict for each server that differs and was not told yet.
@@ -89,17 +89,24 @@ impl Digests {
         // Without a majority, the question stays open while missing digests could still make one.
         let majority = self.majority(voters);
         let may_win = |digest| {
-            voters.is_quorum(|node| self.of.get(&node).is_none_or(|reported| reported == digest))
+            voters.is_quorum(|node| {
+                self.by_server
+                    .get(&node)
+                    .is_none_or(|reported| reported == digest)
+            })
         };
-        let is_open = self.undecided < UNDECIDED_ROUNDS && self.of.values().any(may_win);
+        let is_open = self.undecided < UNDECIDED_ROUNDS && self.by_server.values().any(may_win);
 
         let verdict = |digest: &AppliedDigest| match majority {
-            Some(right) if right == *digest => None,
-            Some(right) if right.entries == digest.entries => Some(Verdict::OtherResults),
+            Some(agreed) if agreed == *digest => None,
+            Some(agreed) if agreed.entries == digest.entries => Some(Verdict::OtherResults),
             Some(_) => Some(Verdict::OtherEntries),
             None => (!is_open).then_some(Verdict::NoMajority),
         };
-        let untold = self.of.iter().filter(|(node, _)| !self.told.contains(node));
+        let untold = self
+            .by_server
+            .iter()
+            .filter(|(node, _)| !self.told.contains(node));
         untold
             .filter_map(|(node, digest)| Some((*node, verdict(digest)?)))
             .collect()

@@ -1,8 +1,8 @@
 //! From level 2 on, servers compare the digests of what they have applied up to the same index.
 //!
 //! The leader names the index, collects the digests, and tells each server that differs. Only a
-//! server with the right entries and other results than a majority can be repaired: it sets its
-//! data aside and takes that majority's snapshot. In all other cases a person must decide, so the
+//! server with the right entries and other results than a majority can be repaired: it quarantines
+//! its data and takes that majority's snapshot. In all other cases a person must decide, so the
 //! server stops.
 //!
 //! This module doesn't know how digests and verdicts travel (`status/`), and neither proposes an
@@ -52,7 +52,7 @@ pub(crate) struct Results {
     /// The newest such digest.
     own: Option<(Index, AppliedDigest)>,
     /// Whether the leader has not heard of it yet.
-    is_new: bool,
+    is_unreported: bool,
     /// Another server needs a snapshot that covers this, and must not get the entries instead.
     snapshot_wanted: Option<Index>,
     /// Whether this server's results are wrong, and a note that says so is on its way to the disk.
@@ -88,18 +88,20 @@ impl Comparison {
     pub(crate) fn note_applied(&mut self, shared: &Shared) {
         let index = shared.applied.index;
         let results = &mut self.results;
-        if results.wanted.take_if(|wanted| *wanted <= index) == Some(index) {
+        let reached = results.wanted.take_if(|wanted| *wanted <= index);
+        // If the server is already past the wanted index, it has no digest to offer.
+        if reached == Some(index) {
             results.own = Some((index, shared.digest));
-            results.is_new = true;
+            results.is_unreported = true;
         }
     }
 
     /// This server's digest, if the leader has not heard of it yet.
     pub(crate) fn take_new(&mut self) -> Option<(Index, AppliedDigest)> {
         let results = &mut self.results;
-        let own = results.own?;
-        let is_new = std::mem::take(&mut results.is_new);
-        is_new.then_some(own)
+        let digest = results.own?;
+        let is_unreported = std::mem::take(&mut results.is_unreported);
+        is_unreported.then_some(digest)
     }
 
     /// The leader begins to collect digests at its commit index.
@@ -144,22 +146,27 @@ impl Comparison {
         let id = shared.member.node;
         let digests = &*self.digests_of(subject);
         let mut verdicts = digests.verdicts(shared.raft.membership().quorum());
-        let own = verdicts.extract_if(.., |(node, _)| *node == id).next();
+        let own_verdict = verdicts.extract_if(.., |(node, _)| *node == id).next();
         let index = digests.index;
 
-        let is_repair = |(_, verdict): &(NodeId, Verdict)| *verdict == Verdict::OtherResults;
+        let needs_repair = |(_, verdict): &(NodeId, Verdict)| *verdict == Verdict::OtherResults;
+        let has_entries_in_log = shared.raft.log().base().index < index;
+
         // If the leader itself differs, tell the servers that are right: one of them will lead
         // next, and must have a snapshot for the repair.
-        if own.is_some() {
-            let others = digests.of.keys().filter(|node| **node != id);
-            let right = others.filter(|node| verdicts.iter().all(|(odd, _)| odd != *node));
-            let right: Vec<_> = right.map(|node| (*node, Verdict::LeaderDiffers)).collect();
-            verdicts.extend(right);
-        } else if verdicts.iter().any(is_repair) && shared.raft.log().base().index < index {
+        if own_verdict.is_some() {
+            let others = digests.by_server.keys().filter(|node| **node != id);
+            let agreeing =
+                others.filter(|node| verdicts.iter().all(|(differing, _)| differing != *node));
+            let notices: Vec<_> = agreeing
+                .map(|node| (*node, Verdict::LeaderDiffers))
+                .collect();
+            verdicts.extend(notices);
+        } else if verdicts.iter().any(needs_repair) && has_entries_in_log {
             // The same entries might lead that server to the same results again, so its verdict
             // waits until a snapshot has replaced them.
             self.results.snapshot_wanted = Some(index);
-            verdicts.retain(|verdict| !is_repair(verdict));
+            verdicts.retain(|verdict| !needs_repair(verdict));
         }
 
         let mut to_tell = Vec::new();
@@ -173,12 +180,12 @@ impl Comparison {
             }
             let digests = self.digests_of(subject);
             digests.told.push(node);
-            let digest = digests.of[&node];
+            let digest = digests.by_server[&node];
             to_tell.push((node, (index, digest, verdict)));
         }
 
-        if let Some((_, verdict)) = own {
-            let digest = self.digests_of(subject).of[&id];
+        if let Some((_, verdict)) = own_verdict {
+            let digest = self.digests_of(subject).by_server[&id];
             self.on_verdict(shared, (index, digest, verdict), out);
         }
         to_tell
@@ -193,8 +200,10 @@ impl Comparison {
         out: &mut Effects,
     ) {
         let (index, digest, verdict) = judgement;
-        let own = [self.results.own, self.contents.own];
-        if !own.contains(&Some((index, digest))) || shared.member.mutants.any() {
+        let newest_digests = [self.results.own, self.contents.own];
+        let is_current = newest_digests.contains(&Some((index, digest)));
+        let has_injected_bugs = shared.member.mutants.any();
+        if !is_current || has_injected_bugs {
             return;
         }
 
@@ -218,7 +227,7 @@ impl Comparison {
             return false;
         };
         let newest = shared.raft.snapshot();
-        let is_covered = newest.is_some_and(|held| held.covers.index >= index);
+        let is_covered = newest.is_some_and(|snapshot| snapshot.covers.index >= index);
         if is_covered {
             self.results.snapshot_wanted = None;
             shared.raft.drop_covered_entries(now, &mut shared.output);

@@ -102,8 +102,9 @@ fn learn_from_operation(shadows: &mut Shadows, cache: &Cache, operation: &Operat
     };
 
     match operation {
-        Operation::Batch(all) | Operation::Series(all) => {
-            all.iter()
+        Operation::Batch(operations) | Operation::Series(operations) => {
+            operations
+                .iter()
                 .for_each(|part| learn_from_operation(shadows, cache, part));
         }
         Operation::Redis(command) if command.touches() => {

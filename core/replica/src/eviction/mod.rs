@@ -22,6 +22,9 @@ use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{EntryId, Query, ReadCount};
 use flotilla_types::{Instant, Level};
 
+/// One half, in parts per million.
+const HALF_PPM: u32 = 500_000;
+
 #[derive(Clone, Debug)]
 pub(crate) struct Eviction {
     read_digest: ReadDigest,
@@ -92,9 +95,9 @@ impl Eviction {
         let mut digest = shared.config.digest.clone();
         if let LogCommand::Apply(apply) = command
             && shared.level() >= Level::THREE
-            && shared.cache.bytes_to_free(500_000) > 0
+            && shared.cache.bytes_to_free(HALF_PPM) > 0
         {
-            // The cache is more than half full (500,000 ppm), so scale the limit by the entry's
+            // The cache is more than half full, so scale the limit by the entry's
             // operations. Otherwise the policy would learn of fewer reads, the more writes share an
             // entry.
             digest.keys_per_entry = digest

@@ -202,13 +202,12 @@ impl Eviction {
             self.on_unusable_answer(shared, now, question.id, AnswerFlaw::Late { waited }, out);
         }
 
+        let client = &self.model_client;
+        let is_idle = client.question.is_none() && client.eviction_in_flight.is_none();
+        let is_paused = client.paused_until.is_some_and(|until| now < until);
         if learns(shared)
-            && self.model_client.question.is_none()
-            && self.model_client.eviction_in_flight.is_none()
-            && self
-                .model_client
-                .paused_until
-                .is_none_or(|until| until <= now)
+            && is_idle
+            && !is_paused
             && shared.cache.uses() >= shared.config.model.warm_up
             && bytes_to_free(shared) > 0
         {
@@ -229,11 +228,11 @@ impl Eviction {
 
         let uses = shared.cache.uses();
         for key in keys().as_ref() {
-            let known = self
+            let samples = self
                 .model_client
                 .feedback
                 .end_requested(key_hash(key), uses);
-            self.model_client.learn(known);
+            self.model_client.learn(samples);
         }
         let overdue = self.model_client.feedback.end_overdue(uses);
         self.model_client.learn(overdue);
@@ -243,12 +242,12 @@ impl Eviction {
         let Some(entry) = shared.cache.random_entry() else {
             return;
         };
-        let known = shared
+        let observation = shared
             .cache
             .key_of(entry)
             .map(key_hash)
             .zip(shared.cache.features(entry));
-        if let Some((hash, features)) = known {
+        if let Some((hash, features)) = observation {
             self.model_client
                 .feedback
                 .observe(hash, features, uses, live);
@@ -301,12 +300,12 @@ impl Eviction {
         out: &mut Effects,
     ) -> Vec<Victim> {
         let ModelResponse { run, id, scores } = response;
-        let ours = run == self.model_client.run;
+        let is_of_this_run = run == self.model_client.run;
         // An answer to any other question is late, and was reported at its deadline.
         let Some(question) = self
             .model_client
             .question
-            .take_if(|question| ours && question.id == id)
+            .take_if(|question| is_of_this_run && question.id == id)
         else {
             return Vec::new();
         };
@@ -334,7 +333,8 @@ impl Eviction {
         worst_first: &[EntryId],
         out: &mut Effects,
     ) -> Vec<Victim> {
-        if self.model_client.paused_until.take().is_some() {
+        let was_paused = self.model_client.paused_until.take().is_some();
+        if was_paused {
             out.events.push(Event::ModelUsableAgain);
         }
         self.model_client.failures = 0;

@@ -1,7 +1,7 @@
 //! Reports reads to all servers through the log.
 //!
-//! A lease read or a majority read changes no state, so other servers would not learn that its key
-//! is in use. The leader records a sample of its reads and adds a digest to the entries that it
+//! A lease read or a quorum read changes no state, so other servers would not learn that its key is
+//! in use. The leader records a sample of its reads and adds a digest to the entries that it
 //! proposes. All servers apply the same digest, so their eviction agrees. From level 2 on,
 //! followers send it a sample of their own. Records may get lost: this costs hits, but never
 //! agreement.

@@ -116,7 +116,7 @@ pub enum Outcome {
 pub enum Busy {
     /// Too many bytes are not committed yet.
     Uncommitted { bytes: u64, limit: u64 },
-    /// The server hands over leadership.
+    /// The server transfers leadership.
     HandingOver { to: NodeId },
 }
 

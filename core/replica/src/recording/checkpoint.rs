@@ -44,12 +44,12 @@ impl Replica {
             return None;
         }
 
-        let (stored, added) = self.stored();
+        let (stored, level_three) = self.stored();
         let mut head = Vec::new();
         encode(&stored, &mut head);
         if self.level() >= Level::THREE {
             head.extend_from_slice(LEVEL_THREE);
-            encode(&added, &mut head);
+            encode(&level_three, &mut head);
         }
         if self.shared.release >= Release::V0_4 {
             head.extend_from_slice(RELEASE_FOUR);
@@ -69,10 +69,10 @@ impl Replica {
     /// as a snapshot, so encode a clone in another thread.
     #[must_use]
     pub fn checkpoint(&self) -> Option<Vec<u8>> {
-        let mut all = Vec::new();
+        let mut bytes = Vec::new();
         self.checkpoint_pieces()?
-            .for_each(|piece| all.extend_from_slice(&piece));
-        Some(all)
+            .for_each(|piece| bytes.extend_from_slice(&piece));
+        Some(bytes)
     }
 
     /// Tells whether a checkpoint can be made now. It can't while the server writes or installs a
@@ -186,7 +186,7 @@ impl Replica {
             observations,
         };
 
-        let added = format::LevelThree {
+        let level_three = format::LevelThree {
             contents: comparison.contents,
             content_digests: comparison.content_digests,
             follower_time: time.follower,
@@ -194,7 +194,7 @@ impl Replica {
             applied_work: snapshots.applied_work,
             shadows,
         };
-        (stored, added)
+        (stored, level_three)
     }
 
     /// Decodes a checkpoint. Returns `None` if this release can't read it.
@@ -205,29 +205,29 @@ impl Replica {
         mut bytes: &[u8],
     ) -> Option<Replica> {
         let mut stored: format::Replica = take(&mut bytes)?;
-        let mut added = format::LevelThree::default();
+        let mut level_three = format::LevelThree::default();
         if let Some(rest) = bytes.strip_prefix(LEVEL_THREE) {
             bytes = rest;
-            added = take(&mut bytes)?;
+            level_three = take(&mut bytes)?;
         }
 
         stored.raft.set_release(release);
-        let mut of_release = format::ReleaseFour::default();
+        let mut release_four = format::ReleaseFour::default();
         if let Some(rest) = bytes.strip_prefix(RELEASE_FOUR) {
             bytes = rest;
-            of_release = take(&mut bytes)?;
-            stored.raft.restore_release_four(of_release.raft);
+            release_four = take(&mut bytes)?;
+            stored.raft.restore_release_four(release_four.raft);
         }
 
-        let mut five = format::ReleaseFive::default();
+        let mut release_five = format::ReleaseFive::default();
         if let Some(rest) = bytes.strip_prefix(RELEASE_FIVE) {
             bytes = rest;
-            five = take(&mut bytes)?;
-            stored.raft.restore_release_five(&five.raft);
+            release_five = take(&mut bytes)?;
+            stored.raft.restore_release_five(&release_five.raft);
         }
 
         // Hand the stored fields back to the parts that own them.
-        stored.log_queue.commit_waits_since = added.commit_waits_since;
+        stored.log_queue.commit_waits_since = level_three.commit_waits_since;
         let status = stored.status;
         let readings = status
             .heard
@@ -240,13 +240,13 @@ impl Replica {
             calendars_disagree: status.calendars_disagree,
             is_known: status.knows_time,
             was_known: status.knew_time,
-            follower: added.follower_time,
+            follower: level_three.follower_time,
             advance: stored.time_advance,
         };
         let heard = status.heard.into_iter().map(|(node, heard)| {
             let heard = Heard {
                 at: heard.at,
-                was_slow: five.heard_slowly.contains(&node),
+                was_slow: release_five.heard_slowly.contains(&node),
                 highest_level: heard.highest_level,
                 settings: heard.settings,
             };
@@ -278,21 +278,25 @@ impl Replica {
             snapshots: Snapshots::restored(snapshots::Stored {
                 taken_at: stored.snapshot_at,
                 applied_bytes: stored.applied_bytes,
-                applied_work: added.applied_work,
+                applied_work: level_three.applied_work,
                 queue: stored.snapshot_queue,
                 unnamed: stored.unnamed,
                 pacing: stored.pacing,
                 refusals: stored.snapshot_refusals,
             }),
-            disk_stall: of_release.disk_stall,
-            waits: five.waits,
+            disk_stall: release_four.disk_stall,
+            waits: release_five.waits,
             comparison: Comparison::restored(comparison::Stored {
                 results: stored.comparison,
-                contents: added.contents,
+                contents: level_three.contents,
                 result_digests: status.digests,
-                content_digests: added.content_digests,
+                content_digests: level_three.content_digests,
             }),
-            eviction: Eviction::restored((stored.read_digest, stored.model_client, added.shadows)),
+            eviction: Eviction::restored((
+                stored.read_digest,
+                stored.model_client,
+                level_three.shadows,
+            )),
             monitoring: Monitoring::restored((stored.observations, stored.key_stats)),
             status: Statuses {
                 own_settings: status.own_settings,

@@ -107,17 +107,18 @@ pub fn digest(effects: &Effects) -> u32 {
 #[must_use]
 pub fn sent(effects: &Effects) -> Vec<(NodeId, u32)> {
     let messages = &effects.messages;
-    let is_merged = |at: usize| {
+    let is_merged = |index: usize| {
         messages
-            .get(at + 1)
-            .is_some_and(|next| next.includes(&messages[at]))
+            .get(index + 1)
+            .is_some_and(|next| next.includes(&messages[index]))
     };
 
-    let left = (0..messages.len())
-        .filter(|at| !is_merged(*at))
-        .map(|at| &messages[at]);
-    let all = left.chain(effects.reads.iter().map(|read| &read.envelope));
-    all.map(|envelope| (envelope.to, message_key(envelope)))
+    let unmerged = (0..messages.len())
+        .filter(|index| !is_merged(*index))
+        .map(|index| &messages[index]);
+    let envelopes = unmerged.chain(effects.reads.iter().map(|read| &read.envelope));
+    envelopes
+        .map(|envelope| (envelope.to, message_key(envelope)))
         .collect()
 }
 
@@ -160,7 +161,7 @@ impl Begin {
             let (_, settings) = config
                 .tables()
                 .into_iter()
-                .find(|(known, _)| *known == table)?;
+                .find(|(table_name, _)| *table_name == table)?;
             settings.set(name, value).ok()?;
         }
         config.validate().ok().map(|()| (config, overrides))

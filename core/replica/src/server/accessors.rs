@@ -104,7 +104,7 @@ impl Replica {
         self.shared.log_queue.wal()
     }
 
-    /// The files that recovery set aside, in this run and before.
+    /// The files that recovery quarantined, in this run and before.
     #[must_use]
     pub fn quarantine(&self) -> &Quarantine {
         &self.quarantine
@@ -187,19 +187,22 @@ impl Replica {
         self.alerts_by(now, disk, &heard_at, &Impaired::default())
     }
 
-    /// Returns the present alerts. `answered` says when a follower was last heard.
+    /// Returns the present alerts. `heard_at` says when a follower was last heard.
     pub(crate) fn alerts_by(
         &self,
         now: Instant,
         disk: Option<DiskUsage>,
-        answered: &dyn Fn(&Progress) -> Instant,
+        heard_at: &dyn Fn(&Progress) -> Instant,
         impaired: &Impaired,
     ) -> Vec<Alert> {
         let mut alerts = self
             .monitoring
-            .alerts(&self.shared, now, disk, answered, impaired);
-        let stalled = self.longest_write(now).filter(|lasting| *lasting >= STALL);
-        alerts.extend(stalled.map(|lasting| Alert::DiskStalled { lasting }));
+            .alerts(&self.shared, now, disk, heard_at, impaired);
+        if let Some(elapsed) = self.longest_write(now)
+            && elapsed >= STALL
+        {
+            alerts.push(Alert::DiskStalled { lasting: elapsed });
+        }
         alerts
     }
 
@@ -207,25 +210,29 @@ impl Replica {
     #[must_use]
     pub fn alert_deadline(&self, now: Instant) -> Option<Instant> {
         // A server with a timer takes steps often enough to notice a stalled disk.
-        let unwatched = self
-            .longest_write(now)
-            .filter(|lasting| *lasting < STALL && self.shared.raft.deadline().is_none());
-        let stalls = unwatched.map(|lasting| now + Duration(STALL.0 - lasting.0));
-        earlier(self.monitoring.alert_deadline(&self.shared, now), stalls)
+        let has_timer = self.shared.raft.deadline().is_some();
+        let stalls_at = match self.longest_write(now) {
+            Some(elapsed) if elapsed < STALL && !has_timer => {
+                Some(now + Duration(STALL.0 - elapsed.0))
+            }
+            _ => None,
+        };
+        earlier(self.monitoring.alert_deadline(&self.shared, now), stalls_at)
     }
 
     /// Returns the server's metrics. Some are counted on each call, which takes time in proportion
     /// to the length of the log.
     #[must_use]
     pub fn metrics(&self, now: Instant) -> Metrics {
-        let reads = self.reads.len()
+        // Despite its name, `Waiting::reads` also counts the writes that are held back.
+        let unproposed_requests = self.reads.len()
             + self.time.waiting_reads()
             + self.status.waiting()
             + self.snapshots.held_writes();
         let waiting = Waiting {
             snapshot_writes: self.snapshots.pending(),
             proposals: self.proposals.len(),
-            reads,
+            reads: unproposed_requests,
         };
         self.monitoring.metrics(&self.shared, now, waiting)
     }
@@ -235,7 +242,7 @@ impl Replica {
         self.monitoring.key_stats()
     }
 
-    /// Damages a value, for simulations only: see [`Cache::flip_bit`].
+    /// Corrupts a value, for simulations only: see [`Cache::flip_bit`].
     #[doc(hidden)]
     pub fn flip_bit(&mut self, key: &[u8]) -> bool {
         self.shared.cache.flip_bit(key)

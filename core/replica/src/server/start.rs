@@ -111,8 +111,8 @@ impl Replica {
         raft.expect_read_ahead();
 
         let commit = raft.commit();
-        let aside = flotilla_storage::list_quarantine(disk, &recovered.repairs);
-        let quarantine = Quarantine::found(aside, now);
+        let quarantined = flotilla_storage::list_quarantine(disk, &recovered.repairs);
+        let quarantine = Quarantine::found(quarantined, now);
         out.events.push(Event::Started {
             last: raft.log().last(),
             commit,
@@ -156,7 +156,7 @@ impl Replica {
             shared,
         };
 
-        // A server with an empty log may become the first leader, whose first entry founds the
+        // A server with an empty log may become the first leader, whose first entry bootstraps the
         // cluster.
         if replica.shared.config.level > Level::ONE
             && replica.shared.raft.log().last() == Position::ZERO

@@ -1,6 +1,6 @@
 //! Replaces a snapshot that followers can't use.
 //!
-//! A leader with snapshots in files sends what its disk returns. If that is damaged, followers find
+//! A leader with snapshots in files sends what its disk returns. If that is corrupt, followers find
 //! a wrong checksum at the end and begin again, so the leader replaces the snapshot. It does the
 //! same if the file is gone.
 
@@ -12,7 +12,7 @@ use flotilla_raft::{Message, ProgressState, Role, SnapshotOutcome};
 use flotilla_types::{Index, Position};
 use serde::{Deserialize, Serialize};
 
-/// After this many refusals, a snapshot counts as damaged. One proves nothing: a follower also
+/// After this many refusals, a snapshot counts as corrupt. One proves nothing: a follower also
 /// begins again after a restart, or if the first piece was lost.
 const MAX_REFUSALS: u32 = 3;
 
@@ -29,7 +29,7 @@ impl Snapshots {
     /// replacement. In place of an earlier one, the follower gets the newest.
     pub(crate) fn on_unreadable(&mut self, shared: &mut Shared, last: Index) {
         shared.raft.drop_snapshot_before(last.next());
-        let newest = shared.raft.snapshot().map(|held| held.covers);
+        let newest = shared.raft.snapshot().map(|snapshot| snapshot.covers);
         if let Some(covers) = newest.filter(|covers| covers.index == last) {
             let count = MAX_REFUSALS;
             self.refusals = Refusals { covers, count };
@@ -65,9 +65,9 @@ impl Snapshots {
             && shared.member.snapshots_in_files
             && response.outcome == (SnapshotOutcome::Received { bytes: 0 })
         {
-            let known = self.refusals;
-            let count = if known.covers == covers {
-                known.count + 1
+            let previous = self.refusals;
+            let count = if previous.covers == covers {
+                previous.count + 1
             } else {
                 1
             };
@@ -75,7 +75,7 @@ impl Snapshots {
         }
     }
 
-    /// Takes a new snapshot if the newest one counts as damaged. Returns whether the log needs a
+    /// Takes a new snapshot if the newest one counts as corrupt. Returns whether the log needs a
     /// further entry first, because the next snapshot must cover more.
     pub(crate) fn replace_refused(&mut self, shared: &mut Shared, out: &mut Effects) -> bool {
         let Refusals { covers, count } = self.refusals;

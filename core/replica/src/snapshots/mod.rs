@@ -151,8 +151,8 @@ impl Snapshots {
     /// Begins to write a snapshot. Consensus drops old entries once it is durable.
     pub(crate) fn take(&mut self, shared: &mut Shared, why: SnapshotReason, out: &mut Effects) {
         // Only the injected bug `AnswersBeforeCommit` applies entries before they are committed.
-        let early = shared.applied.index > shared.raft.commit();
-        if shared.applied.index <= self.taken_at || self.queue.is_busy() || early {
+        let is_uncommitted = shared.applied.index > shared.raft.commit();
+        if shared.applied.index <= self.taken_at || self.queue.is_busy() || is_uncommitted {
             return;
         }
         // Old snapshots are removed only once the log has stored the record of a newer one. A
@@ -227,7 +227,7 @@ impl Snapshots {
     }
 
     /// Returns the file of the snapshot that consensus uses now. Files that it skipped stay
-    /// unnamed, and recovery sets them aside.
+    /// unnamed, and recovery quarantines them.
     pub(crate) fn take_mark(&mut self, covers: Position) -> SnapshotMark {
         while !self.unnamed.is_empty() {
             let mark = self.unnamed.remove(0);

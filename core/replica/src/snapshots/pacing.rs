@@ -57,11 +57,12 @@ impl Pacing {
     }
 
     /// Returns how much of a budget may be used when `done` bytes of the snapshot are written. An
-    /// eighth of `whole` is allowed at once, and the rest as `done` approaches the snapshot's size.
-    fn allowed(&self, whole: u64, done: u64) -> u64 {
+    /// eighth of `budget` is allowed at once, and the rest as `done` approaches the snapshot's
+    /// size.
+    fn allowed(&self, budget: u64, done: u64) -> u64 {
         let total = u128::from(self.snapshot_bytes.max(1));
-        let rest = u128::from(whole - whole / 8) * u128::from(done).min(total) / total;
-        whole / 8 + rest as u64
+        let rest = u128::from(budget - budget / 8) * u128::from(done).min(total) / total;
+        budget / 8 + rest as u64
     }
 }
 
@@ -202,9 +203,9 @@ impl Snapshots {
             return None;
         }
 
-        let place = self.next_to_release(shared)?;
+        let index = self.next_to_release(shared)?;
         let held = &mut self.pacing.held;
-        let overtaken = Vec::from_iter((0..place).filter_map(|_| held.pop_front()));
+        let overtaken = Vec::from_iter((0..index).filter_map(|_| held.pop_front()));
         let (origin, command) = held.pop_front()?;
         for large in overtaken.into_iter().rev() {
             held.push_front(large);

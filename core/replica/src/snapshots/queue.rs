@@ -62,7 +62,8 @@ pub(super) struct SnapshotJob {
     source: Source,
 }
 
-/// The origin of the pieces. Boxes keep a replica small: the page has a copy for each checkpoint.
+/// The origin of the pieces. Boxes keep a replica small: the playground has a copy for each
+/// checkpoint.
 #[derive(Clone, Debug)]
 enum Source {
     /// This server's cache at the time of the snapshot. Encoded pieces are added to the snapshot.
@@ -188,8 +189,10 @@ impl SnapshotJob {
     pub(super) fn add(&mut self, more: &Rope, is_complete: bool) {
         more.pieces()
             .for_each(|piece| self.snapshot.data.push(piece.clone()));
-        if let Source::Leader { arriving, .. } = &mut self.source {
-            arriving.take_if(|_| is_complete);
+        if let Source::Leader { arriving, .. } = &mut self.source
+            && is_complete
+        {
+            *arriving = None;
         }
     }
 
@@ -264,11 +267,11 @@ impl SnapshotQueue {
             Some((_, Writing::Last(saved))) if saved.restored.is_none() => return Some(u64::MAX),
             _ => None,
         };
-        let mut own = inflight
+        let mut own_jobs = inflight
             .into_iter()
             .chain(&self.waiting)
             .filter(|job| job.own_covers().is_some());
-        own.next().map(|job| job.snapshot.data.len())
+        own_jobs.next().map(|job| job.snapshot.data.len())
     }
 
     pub(super) fn in_progress(&self) -> Option<u64> {
@@ -277,12 +280,12 @@ impl SnapshotQueue {
 
     /// Counts the files that are not durable.
     pub(super) fn pending(&self) -> u64 {
-        let all = [
+        let slots = [
             self.inflight.is_some(),
             self.waiting.is_some(),
             self.paused.is_some(),
         ];
-        all.into_iter().map(u64::from).sum()
+        slots.into_iter().map(u64::from).sum()
     }
 
     /// Returns the job of a leader's snapshot that is still arriving.
@@ -291,12 +294,12 @@ impl SnapshotQueue {
             Some((_, Writing::Pieces(job))) => Some(job),
             _ => None,
         };
-        let mut all = self
+        let mut jobs = self
             .paused
             .iter_mut()
             .chain(inflight)
             .chain(&mut self.waiting);
-        all.find(|job| job.arriving().is_some())
+        jobs.find(|job| job.arriving().is_some())
     }
 
     /// Tells whether bytes of a snapshot that is still arriving wait to be written.
@@ -305,8 +308,8 @@ impl SnapshotQueue {
             Some((_, Writing::Pieces(job))) => Some(job),
             _ => None,
         };
-        let mut all = inflight.into_iter().chain(&self.waiting);
-        all.any(|job| job.arriving().is_some() && job.unwritten() > 0)
+        let mut jobs = inflight.into_iter().chain(&self.waiting);
+        jobs.any(|job| job.arriving().is_some() && job.unwritten() > 0)
     }
 
     /// Abandons a snapshot that is still arriving, unless it has the `wanted` position and
@@ -351,14 +354,14 @@ impl SnapshotQueue {
 
         let replaced = self.waiting.replace(job);
         let unfinished = match &self.inflight {
-            Some((number, Writing::Pieces(job))) => {
-                job.own_covers().map(|own| (*number, own, job.file.clone()))
-            }
+            Some((number, Writing::Pieces(job))) => job
+                .own_covers()
+                .map(|covers| (*number, covers, job.file.clone())),
             _ => None,
         };
-        if let Some((number, own, file)) = unfinished {
+        if let Some((number, covers, file)) = unfinished {
             self.inflight = Some((number, Writing::Abandoned(file)));
-            return Some(own);
+            return Some(covers);
         }
         replaced.and_then(|job| job.own_covers())
     }

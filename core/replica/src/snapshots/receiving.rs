@@ -54,8 +54,9 @@ impl Snapshots {
         let max = shared.config.snapshot.piece_bytes;
         let commit = shared.raft.commit();
         let incoming = shared.raft.incoming();
-        let stops = shared.shutdown.is_some();
-        let incoming = incoming.filter(|incoming| incoming.covers.index > commit && !stops);
+        let is_shutting_down = shared.shutdown.is_some();
+        let incoming =
+            incoming.filter(|incoming| incoming.covers.index > commit && !is_shutting_down);
         let wanted = incoming.map(|incoming| (incoming.covers, incoming.checksum));
         self.queue.keep_arriving(wanted, out);
 
@@ -100,8 +101,8 @@ impl Snapshots {
     fn submit_received(&mut self, shared: &Shared, job: SnapshotJob, out: &mut Effects) {
         let max = shared.config.snapshot.piece_bytes;
         if let Some(covers) = self.queue.submit(job, max, out) {
-            let held = shared.raft.snapshot();
-            self.taken_at = held.map_or(Index::ZERO, |held| held.covers.index);
+            let snapshot = shared.raft.snapshot();
+            self.taken_at = snapshot.map_or(Index::ZERO, |snapshot| snapshot.covers.index);
             out.events.push(Event::SnapshotAbandoned { covers });
         }
     }

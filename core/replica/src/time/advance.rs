@@ -97,7 +97,7 @@ impl Time {
     }
 
     /// Delays a read of a key that has expired by this server's clock, but not in the log. A
-    /// follower that does not know the time passes every read on. Returns all other reads.
+    /// follower that does not know the time redirects every read. Returns all other reads.
     pub(crate) fn delay_if_expired(
         &mut self,
         shared: &Shared,

@@ -101,18 +101,22 @@ impl Time {
         let own = self.own_calendar(now)?;
         let quorum = shared.raft.membership().quorum();
         let voters = quorum.incoming.iter().chain(quorum.outgoing);
-        let known: SmallVec<[_; 9]> = voters
+        let ranges: SmallVec<[_; 9]> = voters
             .filter_map(|node| Some((*node, self.range_of(shared, *node, now)?)))
             .collect();
-        let known = |node| Some(known.iter().find(|(other, _)| *other == node)?.1);
-        if !quorum.is_quorum(|node| known(node).is_some()) {
+        let known_range = |node| {
+            let (_, range) = ranges.iter().find(|(other, _)| *other == node)?;
+            Some(*range)
+        };
+        if !quorum.is_quorum(|node| known_range(node).is_some()) {
             return None;
         }
 
         // What a majority has reached is found as for the commit index.
-        let range = |node| known(node).unwrap_or_default();
-        let least = CalendarTime(quorum.committed(|node| Index(range(node).0.0)).0);
-        let most = CalendarTime(quorum.committed(|node| Index(range(node).1.0)).0);
+        let lower_bound = |node| Index(known_range(node).map_or(0, |(least, _)| least.0));
+        let upper_bound = |node| Index(known_range(node).map_or(0, |(_, most)| most.0));
+        let least = CalendarTime(quorum.committed(lower_bound).0);
+        let most = CalendarTime(quorum.committed(upper_bound).0);
         Some(if (least..=most).contains(&own) {
             own
         } else {
@@ -161,22 +165,22 @@ impl Time {
     /// Clocks that have reached log time may have been behind, and were corrected. That must let no
     /// key expire.
     pub(crate) fn count_downtime(&mut self, shared: &Shared, now: Instant) {
-        let both = self
+        let calendars = self
             .majority_calendar(shared, now)
             .zip(shared.cache.calendar());
-        let Some((time, known)) = both else {
+        let Some((time, in_log)) = calendars else {
             return;
         };
 
-        let own = self.exact_log_time(shared, now);
-        if time + SKEW_TOLERANCE < known.epoch + Duration(own.0)
+        let log_time = self.exact_log_time(shared, now);
+        if time + SKEW_TOLERANCE < in_log.epoch + Duration(log_time.0)
             && self.majority_shows(shared, now, time)
             && !shared.release.has(FormerBehavior::DowntimeLostWhileAhead)
         {
             // The log says only to within `SKEW_TOLERANCE` how far it is ahead. Subtract that much,
             // so that no key expires early.
-            let earliest = (time + known.ahead).since(known.epoch + SKEW_TOLERANCE);
-            self.log_clock.set(own.max(LogTime(earliest.0)), now);
+            let earliest = (time + in_log.ahead).since(in_log.epoch + SKEW_TOLERANCE);
+            self.log_clock.set(log_time.max(LogTime(earliest.0)), now);
         }
     }
 
@@ -188,21 +192,22 @@ impl Time {
         now: Instant,
         out: &mut Effects,
     ) -> Option<LogCommand> {
-        let (time, known) = self
+        let (time, in_log) = self
             .majority_calendar(shared, now)
             .zip(shared.cache.calendar())?;
         let disagree = !self.majority_shows(shared, now, time);
-        if !std::mem::replace(&mut self.calendars_disagree, disagree) && disagree {
+        if disagree && !self.calendars_disagree {
             out.events.push(Event::CalendarsDisagree);
         }
+        self.calendars_disagree = disagree;
 
-        let ahead = (known.epoch + Duration(self.log_time(shared, now).0)).since(time);
+        let ahead = (in_log.epoch + Duration(self.log_time(shared, now).0)).since(time);
         let ahead = if ahead > SKEW_TOLERANCE {
             ahead
         } else {
             Duration::ZERO
         };
-        let has_changed = ahead.0.abs_diff(known.ahead.0) > SKEW_TOLERANCE.0;
+        let has_changed = ahead.0.abs_diff(in_log.ahead.0) > SKEW_TOLERANCE.0;
         has_changed.then_some(LogCommand::Ahead(ahead))
     }
 }

@@ -52,29 +52,33 @@ impl Time {
 
     /// The reading that the leader is to return, if this server measures.
     pub(crate) fn ask(&mut self, shared: &Shared, now: Instant) -> Option<Instant> {
-        let measures = self.measures_time(shared);
-        measures.then(|| *self.follower.asked.insert(now))
+        if !self.measures_time(shared) {
+            return None;
+        }
+        self.follower.asked = Some(now);
+        Some(now)
     }
 
-    /// Completes a measurement, when the leader has returned the reading `asked`. Returns whether
+    /// Completes a measurement, when the leader has returned the reading `sent_at`. Returns whether
     /// that tells the time. A slow measurement does so only for stale reads.
     pub(crate) fn measure_time(
         &mut self,
         shared: &Shared,
         now: Instant,
-        asked: Instant,
+        sent_at: Instant,
         time: LogTime,
     ) -> bool {
-        let own = &mut self.follower;
-        let is_quick = now.since(asked) <= shared.config.raft.election_timeout_max;
-        if own.asked.take_if(|own| *own == asked).is_none() {
+        let follower = &mut self.follower;
+        let is_quick = now.since(sent_at) <= shared.config.raft.election_timeout_max;
+        if follower.asked != Some(sent_at) {
             return false;
         }
+        follower.asked = None;
 
         if is_quick {
-            own.measured = Some((asked, now));
+            follower.measured = Some((sent_at, now));
         } else if shared.release.has(FormerBehavior::SlowStatusesIgnored)
-            || (own.clock.is_some() && own.estimate(now) >= time)
+            || (follower.clock.is_some() && follower.estimate(now) >= time)
         {
             return false;
         }
@@ -91,8 +95,8 @@ impl Time {
     /// How much later the leader's log time can be than this follower's. `None` if it does not
     /// know.
     pub(super) fn time_lag(&self, shared: &Shared, now: Instant) -> Option<Duration> {
-        let (asked, answered) = self.follower.measured?;
-        let age = now.since(asked);
+        let (sent_at, returned_at) = self.follower.measured?;
+        let age = now.since(sent_at);
         if age > ANSWER_LASTS {
             return None;
         }
@@ -100,7 +104,7 @@ impl Time {
         // The drift counts twice: this clock may be slow, while the estimate assumes that it is
         // fast.
         let drift = 2 * age.0 * shared.config.raft.clock_drift_ppm / 1_000_000;
-        Some(answered.since(asked) + Duration(drift))
+        Some(returned_at.since(sent_at) + Duration(drift))
     }
 
     /// Adds a pause to the follower's estimate. The monotonic clock has jumped since the last step,
@@ -121,8 +125,8 @@ impl Time {
 
         // First set the clock to the best estimate at the last step, then let it run for the pause.
         let last = shared.called_at;
-        let known = self.follower.estimate(last);
-        self.set_follower_clock(shared, known.max(self.log_clock.estimate(last)), last);
+        let estimate = self.follower.estimate(last);
+        self.set_follower_clock(shared, estimate.max(self.log_clock.estimate(last)), last);
         let paused = now.since(last).min(calendar.since(before));
         self.set_follower_clock(shared, self.follower.estimate(last + paused), now);
     }
