@@ -55,8 +55,8 @@ pub(super) fn rows(cache: &Cache) -> Vec<CacheRowView> {
     find(cache, "", MAX_KEYS).rows
 }
 
-/// Returns the first `max` keys that contain `part`, and counts the rest.
-pub(super) fn find(cache: &Cache, part: &str, max: usize) -> FoundKeys {
+/// Returns the first `max` keys that contain `substring`, and counts the rest.
+pub(super) fn find(cache: &Cache, substring: &str, max: usize) -> FoundKeys {
     let victims = cache.next_victims(MAX_VICTIMS);
     let row = |(id, held): (EntryId, &Entry)| CacheRowView {
         id: id.0,
@@ -65,8 +65,9 @@ pub(super) fn find(cache: &Cache, part: &str, max: usize) -> FoundKeys {
         entry: entry(cache, id, held, &victims),
         collection: held.collection().map(collection::view),
     };
-    let matches =
-        |held: &Entry| part.is_empty() || String::from_utf8_lossy(held.key()).contains(part);
+    let matches = |held: &Entry| {
+        substring.is_empty() || String::from_utf8_lossy(held.key()).contains(substring)
+    };
     let mut found = cache.iter().filter(|(_, held)| matches(held));
     FoundKeys {
         rows: found.by_ref().take(max).map(row).collect(),
@@ -109,7 +110,7 @@ fn asks_model(replica: &Replica) -> bool {
 /// how many reads would miss under each set of parameters.
 pub(super) fn shadows(world: &World) -> Option<Vec<ShadowView>> {
     let leader = world.node(world.leader()?).replica()?;
-    let all = leader
+    let views = leader
         .shadows()?
         .miss_ratios()
         .map(|(parameters, per_mille)| ShadowView {
@@ -117,7 +118,7 @@ pub(super) fn shadows(world: &World) -> Option<Vec<ShadowView>> {
             miss_percent: (per_mille + 5) / 10,
             is_used: leader.cache().parameters() == Some(parameters),
         });
-    Some(all.collect())
+    Some(views.collect())
 }
 
 fn model(node: &Node, replica: &Replica) -> ModelView {

@@ -45,7 +45,7 @@ pub(crate) struct CatchUp {
     /// When the current round began. Each snapshot begins a new round.
     pub round_began: Instant,
     /// The index that the server must apply to end the current round.
-    round_ends: Index,
+    round_target: Index,
 }
 
 /// Returns the server to catch up with: the leader, or in a recording that lacks it, the follower
@@ -96,8 +96,8 @@ impl CatchUps {
                     && are_linked(world, leader.id(), node.id())
             };
             match (working(node), leader) {
-                (Some(own), Some(leader)) if is_served(leader) => {
-                    server.follow(own, leader.raft().commit(), step);
+                (Some(replica), Some(leader)) if is_served(leader) => {
+                    server.follow(replica, leader.raft().commit(), step);
                 }
                 (Some(_), None) => {}
                 _ => server.drop_out(step.time),
@@ -128,19 +128,20 @@ impl Server {
     }
 
     /// Begins, advances or ends this server's catch-up. `commit` is the leader's commit index.
-    fn follow(&mut self, own: &Replica, commit: Index, step: &Step) {
+    fn follow(&mut self, replica: &Replica, commit: Index, step: &Step) {
         let now = step.time;
-        let applied = own.applied().index;
-        let snapshot = new_snapshot(step, own.id());
-        let is_back = std::mem::take(&mut self.is_out) && applied < commit;
+        let applied = replica.applied().index;
+        let snapshot = new_snapshot(step, replica.id());
+        let was_out = std::mem::take(&mut self.is_out);
+        let is_back = was_out && applied < commit;
         if (is_back || snapshot.is_some()) && self.open().is_none() {
-            let last = own.raft().log().last().index;
+            let last = replica.raft().log().last().index;
             self.latest = Some(CatchUp {
                 began: now,
                 lacked: commit.0.saturating_sub(last.0),
                 began_empty: last == Index::ZERO,
                 round_began: now,
-                round_ends: commit,
+                round_target: commit,
                 ..CatchUp::default()
             });
         }
@@ -149,15 +150,15 @@ impl Server {
         if let Some(bytes) = snapshot {
             open.snapshots += 1;
             open.snapshot_bytes = bytes;
-        } else if applied < open.round_ends {
+        } else if applied < open.round_target {
             return;
         } else if applied >= commit
-            || now.since(open.round_began) < own.config().raft.election_timeout_max
+            || now.since(open.round_began) < replica.config().raft.election_timeout_max
         {
             open.ended = Some(now);
         }
         open.round_began = now;
-        open.round_ends = commit;
+        open.round_target = commit;
     }
 }
 

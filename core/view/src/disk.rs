@@ -79,7 +79,7 @@ pub(super) fn recovery(node: &Node) -> Vec<RecoveryStepView> {
             reason: explanation.reason,
             rule: explanation.rule,
             outcome: finding.case().outcome().to_string(),
-            // The outcomes are declared from the mildest to the gravest.
+            // The outcomes are declared from the mildest to the most severe.
             gravity: finding.case().outcome() as u32,
         }
     });
@@ -165,9 +165,9 @@ fn files(node: &Node) -> Vec<FileView> {
                 .collect(),
             entries: entries.map(|(first, last)| [first.0, last.0]),
             in_use: in_use(node, &info.name),
-            // A torn segment no longer counts as damaged once a restarted server has accepted its
+            // A torn segment no longer counts as corrupt once a restarted server has accepted its
             // shorter length.
-            damaged: flipped || torn && segment.is_none_or(|segment| segment.len > info.len),
+            damaged: flipped || (torn && segment.is_none_or(|segment| segment.len > info.len)),
             content,
             name: info.name,
         }

@@ -7,7 +7,7 @@ use flotilla_sim::internal::{Scenario, editing};
 use flotilla_sim::{ScenarioError, ScenarioFile, StoryStep, Warning};
 use flotilla_types::Duration;
 
-/// The offset in bytes of each UTF-16 unit of a text, and of its end.
+/// The offset in bytes of each UTF-16 unit of a string, and of its end.
 struct Offsets(Vec<usize>);
 
 impl Offsets {
@@ -68,8 +68,8 @@ pub fn check_text(text: &str) -> CheckedText {
     let offsets = Offsets::new(text);
     match ScenarioFile::parse(text) {
         Ok(file) => {
-            let places = editing::action_places(text, &file.scenario);
-            let places = places
+            let positions = editing::action_places(text, &file.scenario);
+            let positions = positions
                 .into_iter()
                 .map(|(time, at)| (time.0, offsets.in_units(at)));
             CheckedText {
@@ -79,7 +79,7 @@ pub fn check_text(text: &str) -> CheckedText {
                     .iter()
                     .map(|warning| offsets.mark(warning.message.clone(), &warning.span))
                     .collect(),
-                actions: places.collect(),
+                actions: positions.collect(),
             }
         }
         Err(error) => {
@@ -97,13 +97,14 @@ pub fn check_text(text: &str) -> CheckedText {
 #[must_use]
 pub fn complete_text(text: &str, at: usize) -> Vec<CompletionView> {
     let offsets = Offsets::new(text);
-    let (word, all) = editing::complete(text, offsets.0.get(at).copied().unwrap_or(text.len()));
+    let (word, completions) =
+        editing::complete(text, offsets.0.get(at).copied().unwrap_or(text.len()));
     let view = |completion: editing::Completion| CompletionView {
         name: completion.name,
         about: completion.about,
         replacement: offsets.mark(completion.text, &word),
     };
-    all.into_iter().map(view).collect()
+    completions.into_iter().map(view).collect()
 }
 
 /// Returns the text with a story step that says `caption` at a moment, between the steps before and
@@ -122,17 +123,18 @@ pub fn text_with_step(text: &str, time: u64, caption: &str) -> Result<MarkedText
     let message = |text: &str, error: ScenarioError| editing::locate(text, &error).1;
 
     let scenario = Scenario::parse(text).map_err(|error| message(text, error))?;
-    let mut wanted = moments(text).map_err(|error| message(text, error))?;
+    let mut expected_times = moments(text).map_err(|error| message(text, error))?;
 
     // A story step can't be at time 0, so use the first microsecond.
     let time = time.max(1);
-    let before = wanted.partition_point(|step_time| step_time.is_some_and(|moment| moment < time));
+    let before =
+        expected_times.partition_point(|step_time| step_time.is_some_and(|moment| moment < time));
     let step = StoryStep::at_moment(Duration::micros(time), "A new step", caption);
     let (text, title) = editing::with_step(text, &scenario, before, &step);
-    wanted.insert(before, Some(time));
+    expected_times.insert(before, Some(time));
 
     // A step's moment can depend on the step before it, so check that none has moved.
-    if moments(&text).map_err(|error| message(&text, error))? != wanted {
+    if moments(&text).map_err(|error| message(&text, error))? != expected_times {
         let number = before + 1;
         return Err(format!(
             "step {number} is at this moment, or its event has just happened. Choose another moment"

@@ -14,7 +14,7 @@ const MAX_EVENTS: usize = 20_000;
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Line<'a> {
-    /// The event's number: its step times 1000, plus its place in the step.
+    /// The event's number: its step times 1000, plus its index in the step.
     id: u64,
     step: u64,
     /// Simulated time.
@@ -75,10 +75,10 @@ pub(super) fn json_lines(
     {
         let observer = replay.observer();
         let links = causes::links(timeline, observer, &step);
-        for (place, event) in views(&step).enumerate() {
+        for (index, event) in views(&step).enumerate() {
             // The causes of the step's earlier events count as causes of this event too.
             let led_to = links.iter();
-            let led_to = led_to.filter(|link| link.event.is_none_or(|about| about <= place));
+            let led_to = led_to.filter(|link| link.event.is_none_or(|about| about <= index));
             let line = Line {
                 id: event.id,
                 step: event.step,
@@ -91,7 +91,7 @@ pub(super) fn json_lines(
                 rule: event.rule.as_ref(),
                 message: step
                     .events
-                    .get(place)
+                    .get(index)
                     .and_then(|event| message_of(&event.kind))
                     .and_then(|message| observer.open_causes.message(message))
                     .map(MessageLine::from),

@@ -1,4 +1,4 @@
-//! Runs random clusters with random faults until a check fails, and shrinks the failed run.
+//! Runs random clusters with random faults until an invariant fails, and shrinks the failed run.
 //!
 //! The playground does this in workers. A call to [`FailureSearch::work`] is short, so a worker can
 //! report progress between two of them.
@@ -96,23 +96,23 @@ impl FailureSearch {
         first: u64,
         shard: Shard,
     ) -> Result<FailureSearch, ConfigError> {
-        let named = modes.iter().map(|name| named(name));
-        let modes = named.collect::<Result<Vec<RunMode>, ConfigError>>()?;
-        let wrong = |field: &str, value: String, accepted: &str| {
+        let parsed = modes.iter().map(|name| parse_mode(name));
+        let modes = parsed.collect::<Result<Vec<RunMode>, ConfigError>>()?;
+        let invalid = |field: &str, value: String, accepted: &str| {
             Err(ConfigError::new(field, value, accepted))
         };
         if modes.is_empty() {
-            return wrong("mode", "none".into(), "at least one");
+            return invalid("mode", "none".into(), "at least one");
         }
         if shard.index >= shard.count {
-            return wrong(
+            return invalid(
                 "shard",
                 shard.index.to_string(),
                 "less than the number of shards",
             );
         }
         if first >= bounds::SEED {
-            return wrong("seed", first.to_string(), "below 2^53 (9007199254740992)");
+            return invalid("seed", first.to_string(), "below 2^53 (9007199254740992)");
         }
 
         Ok(FailureSearch {
@@ -190,7 +190,7 @@ impl FailureSearch {
     }
 }
 
-fn named(name: &str) -> Result<RunMode, ConfigError> {
+fn parse_mode(name: &str) -> Result<RunMode, ConfigError> {
     RunMode::named(name).map_err(|_| {
         let all: Vec<&str> = RunMode::ALL.iter().map(|mode| mode.name()).collect();
         ConfigError::new("mode", name, format!("any of {}", all.join(", ")))
@@ -257,7 +257,7 @@ fn shrink_with(
     failure: fn(&Scenario, RunMode) -> Option<Failure>,
 ) -> Result<ShrunkView, ScenarioError> {
     let scenario = Scenario::parse(&whole.toml)?;
-    let mode = named(&whole.mode).map_err(ScenarioError::Impossible)?;
+    let mode = parse_mode(&whole.mode).map_err(ScenarioError::Impossible)?;
     let before = size(Counts::count(&scenario));
     let mut runs = 0;
     let mut best = before;
@@ -298,7 +298,7 @@ fn failure(scenario: &Scenario, mode: RunMode) -> Option<Failure> {
     }
 }
 
-/// Runs a scenario to its end, or until a check fails.
+/// Runs a scenario to its end, or until an invariant fails.
 #[derive(Debug)]
 pub struct ScenarioRun {
     world: World,
@@ -323,8 +323,10 @@ impl ScenarioRun {
         for _ in 0..steps {
             over |= self.world.next_time().is_none_or(|next| next > end);
             over |= !self.checker.failed().is_empty();
-            let step = (!over).then(|| self.world.take_step()).flatten();
-            let Some(step) = step else {
+            if over {
+                break;
+            }
+            let Some(step) = self.world.take_step() else {
                 break;
             };
             self.checker.observe(&self.world, &step);

@@ -17,7 +17,7 @@ use flotilla_types::{Index, Instant, NodeId, SmallMap};
 pub(crate) use records::{Reader, Record, What};
 
 /// The minimum number of recent records that are kept, and of items in each server's progress.
-const KEPT: usize = 100_000;
+const MIN_RETAINED: usize = 100_000;
 
 #[derive(Debug, Default)]
 pub(crate) struct Journal {
@@ -153,22 +153,22 @@ impl Journal {
     /// Returns when a server first had an entry in its cache. Returns `None` if it hasn't yet, or
     /// if an injected bug made it apply another request at that index than the first server did.
     pub fn reached(&self, node: NodeId, entry: AppliedEntry) -> Option<Progress> {
-        let own = self.reached_index(node, entry)?;
-        let all = self
+        let on_node = self.reached_index(node, entry)?;
+        let on_all_nodes = self
             .progress
             .keys()
             .filter_map(|id| self.reached_index(*id, entry));
-        let first = all.min_by_key(|progress| progress.time)?;
-        (own.by_snapshot || own.request == first.request).then_some(own)
+        let first = on_all_nodes.min_by_key(|progress| progress.time)?;
+        (on_node.by_snapshot || on_node.request == first.request).then_some(on_node)
     }
 
     /// Finds when a server applied this index, or installed a snapshot that covers it, before the
     /// next new cluster began.
     fn reached_index(&self, node: NodeId, entry: AppliedEntry) -> Option<Progress> {
         let (index, applied) = entry;
-        let all = self.progress.get(&node)?;
+        let history = self.progress.get(&node)?;
         let end = self.recreated.iter().find(|at| **at > applied);
-        let later = all[all.partition_point(|progress| progress.time < applied)..].iter();
+        let later = history[history.partition_point(|progress| progress.time < applied)..].iter();
         let mut later = later.take_while(|progress| end.is_none_or(|end| progress.time < *end));
         let first = later.find(|progress| progress.index >= index)?;
         (first.by_snapshot || first.index == index).then_some(*first)
@@ -177,8 +177,8 @@ impl Journal {
 
 /// Appends an item, and first drops the older half of a full list.
 fn push<T>(list: &mut Vec<T>, item: T) {
-    if list.len() >= 2 * KEPT {
-        list.drain(..KEPT);
+    if list.len() >= 2 * MIN_RETAINED {
+        list.drain(..MIN_RETAINED);
     }
     list.push(item);
 }

@@ -77,13 +77,14 @@ impl Key {
                 all.iter().any(|operation| self.is_in(operation))
             }
             Operation::Redis(command) if !command.words.contains(&self.bytes) => {
-                let is = |name: &[u8]| {
+                let is_command = |name: &[u8]| {
                     command
                         .words
                         .first()
                         .is_some_and(|word| word.eq_ignore_ascii_case(name))
                 };
-                is(b"flushall") || is(b"flushdb") && command.database == self.database
+                is_command(b"flushall")
+                    || (is_command(b"flushdb") && command.database == self.database)
             }
             other => Key::all_of(other).contains(self),
         }

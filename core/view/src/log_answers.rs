@@ -189,8 +189,8 @@ impl Words<'_> {
         let table = self.table;
         let voters = table.voters(node);
         if !table.is_majority(&voters) {
-            let all = table.servers().map(|(other, _)| other);
-            let newer = Vec::from_iter(all.filter(|other| !voters.contains(other)));
+            let servers = table.servers().map(|(other, _)| other);
+            let newer = Vec::from_iter(servers.filter(|other| !voters.contains(other)));
             return match voters.len() {
                 1 => "can't win: every other log is newer".into(),
                 _ => format!("can't win: {} have newer logs", self.names(&newer)),
@@ -217,8 +217,8 @@ impl Words<'_> {
         let others = Vec::from_iter(voters.iter().copied().filter(|&voter| voter != winner));
         match voters.len() {
             1 => "with its own vote".into(),
-            all @ 3.. if all == self.table.rows.len() => {
-                format!("with all {} votes", number(all as u64))
+            count @ 3.. if count == self.table.rows.len() => {
+                format!("with all {} votes", number(count as u64))
             }
             _ => format!("with {}", self.names(&others)),
         }

@@ -147,11 +147,15 @@ fn outcome(outcome: &Outcome) -> String {
 
 /// Formats the first few scores.
 fn score_text(scores: &[Scored]) -> String {
-    const MOST: usize = 4;
-    let explanation = scores.iter().take(MOST);
-    let explanation = explanation.map(|scored| format!("{} {:.2}", scored.entry, scored.score.0));
-    let more = if scores.len() > MOST { ", …" } else { "" };
-    format!("{}{more}", explanation.collect::<Vec<_>>().join(", "))
+    const MAX_SHOWN: usize = 4;
+    let shown = scores.iter().take(MAX_SHOWN);
+    let shown = shown.map(|scored| format!("{} {:.2}", scored.entry, scored.score.0));
+    let more = if scores.len() > MAX_SHOWN {
+        ", …"
+    } else {
+        ""
+    };
+    format!("{}{more}", shown.collect::<Vec<_>>().join(", "))
 }
 
 fn field(name: &str, value: impl ToString) -> Field {

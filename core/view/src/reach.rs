@@ -26,17 +26,18 @@ pub(crate) fn working(node: &Node) -> Option<&Replica> {
 }
 
 /// Returns the working voters that this server reaches, by the members in its own log.
-fn reached<'w>(world: &'w World, own: &Replica) -> Vec<&'w Replica> {
-    let members = own.raft().membership();
-    let all = world.nodes().iter().filter_map(working);
-    all.filter(|replica| {
-        members.is_voter(replica.id()) && are_linked(world, own.id(), replica.id())
-    })
-    .collect()
+fn reached<'w>(world: &'w World, server: &Replica) -> Vec<&'w Replica> {
+    let members = server.raft().membership();
+    let replicas = world.nodes().iter().filter_map(working);
+    replicas
+        .filter(|replica| {
+            members.is_voter(replica.id()) && are_linked(world, server.id(), replica.id())
+        })
+        .collect()
 }
 
-fn is_majority(own: &Replica, voters: &[&Replica]) -> bool {
-    let quorum = own.raft().membership().quorum();
+fn is_majority(server: &Replica, voters: &[&Replica]) -> bool {
+    let quorum = server.raft().membership().quorum();
     quorum.is_quorum(|node| voters.iter().any(|voter| voter.id() == node))
 }
 

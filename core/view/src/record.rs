@@ -16,8 +16,8 @@ use serde::ser::{self, Serializer};
 #[allow(deprecated)]
 pub use crate::released::event;
 
-/// The number of characters after which a text is cut.
-const TEXT: usize = 40;
+/// The number of characters after which a string is cut.
+const MAX_STRING_CHARS: usize = 40;
 
 /// Formats an event as its place, its kind and its fields.
 #[must_use]
@@ -65,19 +65,19 @@ impl Writer {
 }
 
 /// Converts names such as `BecameLeader` and `own_last` to kebab case.
-fn words(name: &str) -> String {
-    let mut words = String::new();
+fn kebab_case(name: &str) -> String {
+    let mut kebab_case = String::new();
     for letter in name.chars() {
-        if letter.is_ascii_uppercase() && !words.is_empty() {
-            words.push('-');
+        if letter.is_ascii_uppercase() && !kebab_case.is_empty() {
+            kebab_case.push('-');
         }
-        words.push(if letter == '_' {
+        kebab_case.push(if letter == '_' {
             '-'
         } else {
             letter.to_ascii_lowercase()
         });
     }
-    words
+    kebab_case
 }
 
 macro_rules! numbers {
@@ -105,7 +105,7 @@ impl<'a> Serializer for &'a mut Writer {
 
     fn serialize_str(self, value: &str) -> Outcome {
         let plain = |c: char| !c.is_ascii() || c.is_ascii_alphanumeric() || "-_.:/#".contains(c);
-        let cut: String = value.chars().take(TEXT).collect();
+        let cut: String = value.chars().take(MAX_STRING_CHARS).collect();
         let more = if cut.len() < value.len() { "…" } else { "" };
         if !cut.is_empty() && cut.chars().all(plain) {
             self.put(format_args!("{cut}{more}"))
@@ -131,11 +131,11 @@ impl<'a> Serializer for &'a mut Writer {
     }
 
     fn serialize_unit_struct(self, name: &'static str) -> Outcome {
-        self.put(words(name))
+        self.put(kebab_case(name))
     }
 
     fn serialize_unit_variant(self, _: &'static str, _: u32, variant: &'static str) -> Outcome {
-        self.put(words(variant))
+        self.put(kebab_case(variant))
     }
 
     /// Writes ids with their usual prefixes, and times as durations since their clock's start.
@@ -167,8 +167,8 @@ impl<'a> Serializer for &'a mut Writer {
         let inner = text(value);
         match name {
             "Address" => self.put(inner),
-            _ if inner.starts_with('(') => self.put(words(variant) + &inner),
-            _ => self.put(format_args!("{}({inner})", words(variant))),
+            _ if inner.starts_with('(') => self.put(kebab_case(variant) + &inner),
+            _ => self.put(format_args!("{}({inner})", kebab_case(variant))),
         }
     }
 
@@ -191,7 +191,7 @@ impl<'a> Serializer for &'a mut Writer {
         variant: &'static str,
         _: usize,
     ) -> Result<Parts<'a>, Error> {
-        self.0 += &words(variant);
+        self.0 += &kebab_case(variant);
         Ok(Parts::of("", self))
     }
 
@@ -210,7 +210,7 @@ impl<'a> Serializer for &'a mut Writer {
         variant: &'static str,
         _: usize,
     ) -> Result<Parts<'a>, Error> {
-        self.0 += &words(variant);
+        self.0 += &kebab_case(variant);
         Ok(Parts::of("", self))
     }
 }
@@ -242,7 +242,7 @@ impl<'a> Parts<'a> {
         match self.of {
             "Position" | "Address" => self.parts.push(value),
             _ if value.is_empty() || value == "()" => {}
-            _ => self.parts.push(format!("{}={value}", words(name))),
+            _ => self.parts.push(format!("{}={value}", kebab_case(name))),
         }
         Ok(())
     }

@@ -139,7 +139,7 @@ fn failure(example: Counterexample) -> RuleFailureView {
 
 /// Explains a failure of `AcknowledgedSurvives` that comes from obeying a stale leader. That check
 /// notices lost entries only at a restart, and its own text blames the restart, although these runs
-/// damage no disk.
+/// corrupt no disk.
 fn stale_leader(check: Check, decided: Option<&Decided>) -> Option<String> {
     if check != Check::AcknowledgedSurvives {
         return None;

@@ -12,8 +12,8 @@ use std::sync::Arc;
 const MAX_STEPS: u64 = 200_000;
 
 /// Turns a scenario into a test. The test runs at least until `shown`. With an injected bug, it
-/// expects the checks that fail to fail. Without one, a failed check is a bug of Flotilla, and the
-/// test fails until it is fixed.
+/// expects the invariants that fail to fail. Without one, a failed invariant is a bug of Flotilla,
+/// and the test fails until it is fixed.
 ///
 /// # Errors
 /// The end is too far away for a test.
@@ -28,7 +28,7 @@ pub(super) fn as_test(scenario: &Scenario, shown: Instant) -> Result<SavedTest, 
     let (world, checker) = run(&scenario)?;
     let broken = failed_checks(&checker);
     scenario.expect = observed_expectations(&world);
-    // With an injected bug, the failed checks are the expected result.
+    // With an injected bug, the failed invariants are the expected result.
     let has_bugs = scenario.mutants.any();
     if has_bugs {
         scenario.expect.broken.clone_from(&broken);

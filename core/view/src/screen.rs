@@ -196,13 +196,13 @@ fn votes(raft: &Raft) -> Option<VotesView> {
         Role::Candidate(candidate) => &candidate.votes,
         Role::Follower(_) | Role::Leader(_) => return None,
     };
-    let own = (raft.id(), true);
+    let own_vote = (raft.id(), true);
     // Show the server's own vote at once, although Raft counts it only after it is stored.
     let is_counted = votes.iter().any(|(node, _)| *node == raft.id());
-    let own = (!is_counted).then_some(&own);
+    let own_vote = (!is_counted).then_some(&own_vote);
 
     let voters = |answer: bool| {
-        let votes = votes.iter().chain(own);
+        let votes = votes.iter().chain(own_vote);
         let votes = votes.filter(|(_, granted)| *granted == answer);
         votes.map(|(node, _)| node.0).collect()
     };
@@ -268,8 +268,8 @@ fn progress_view(progress: &Progress) -> ProgressView {
     }
 }
 
-/// Describes a client. `asked` is the server that it asked last.
-pub(super) fn client(client: &Client, asked: Option<NodeId>) -> ClientView {
+/// Describes a client. `last_target` is the server that it asked last.
+pub(super) fn client(client: &Client, last_target: Option<NodeId>) -> ClientView {
     let current = client.current();
     let reads_from = current.and_then(|(operation, _)| operation.read()?.0);
     let last = client.last_answer();
@@ -282,7 +282,7 @@ pub(super) fn client(client: &Client, asked: Option<NodeId>) -> ClientView {
         queued: client.queued() as u64,
         answered: client.answers().all,
         last_answer: last.map(|last| format!("{}: {}", last.operation, result_text(&last.result))),
-        target: asked.unwrap_or_else(|| client.target()).0,
+        target: last_target.unwrap_or_else(|| client.target()).0,
         in_flight: client.in_flight() as u64,
         hits: client.hits(),
         misses: client.misses(),
@@ -323,8 +323,8 @@ pub(super) fn node_detail(world: &World, node: &Node, now: Instant) -> NodeDetai
         saved_disks: disk::saved_disks(world),
         recovery: disk::recovery(node),
         metrics: node.replica().map_or(Vec::new(), |replica| {
-            let its_now = node.clock().at(now);
-            metrics::groups(&replica.metrics(its_now))
+            let local_now = node.clock().at(now);
+            metrics::groups(&replica.metrics(local_now))
         }),
     }
 }

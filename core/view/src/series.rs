@@ -132,10 +132,10 @@ impl Series {
                 }
                 (Place::Node(node), SimEventKind::WriteDurable { write }) => {
                     let mut open = self.pending_writes.iter();
-                    if let Some(place) =
+                    if let Some(index) =
                         open.position(|pending| pending.node == node && pending.id == *write)
                     {
-                        let began = self.pending_writes.swap_remove(place).began;
+                        let began = self.pending_writes.swap_remove(index).began;
                         let counts = self.of(node);
                         counts.stored += 1;
                         counts.disk_time += step.time.since(began).0;
@@ -153,10 +153,13 @@ impl Series {
 
     /// Returns how many messages a server has sent and received since the run began.
     fn messages(&self, node: NodeId) -> (u64, u64) {
-        let place = node.0 as usize - 1;
-        let past = self.rows.iter().map(|row| Span::at(row, place).counts);
-        let all: Counts = past.chain(self.counts.get(place).copied()).sum();
-        (all.sent, all.received)
+        let server_index = node.0 as usize - 1;
+        let past = self
+            .rows
+            .iter()
+            .map(|row| Span::at(row, server_index).counts);
+        let total: Counts = past.chain(self.counts.get(server_index).copied()).sum();
+        (total.sent, total.received)
     }
 
     fn of(&mut self, node: NodeId) -> &mut Counts {
@@ -166,13 +169,15 @@ impl Series {
     /// Halves the number of spans by merging neighbors.
     fn merge_pairs(&mut self) {
         let rows: Vec<Arc<[Span]>> = self.rows.iter().cloned().collect();
-        let pairs = rows.as_chunks::<2>().0.iter().map(|pair| {
-            let later = pair[1].iter().enumerate();
+        let (pairs, _) = rows.as_chunks::<2>();
+        let merged = pairs.iter().map(|[earlier, later]| {
             later
-                .map(|(place, second)| Span::at(&pair[0], place).merge(second))
+                .iter()
+                .enumerate()
+                .map(|(server_index, span)| Span::at(earlier, server_index).merge(span))
                 .collect()
         });
-        self.rows = pairs.collect();
+        self.rows = merged.collect();
         self.span = Duration(self.span.0 * 2);
     }
 
@@ -181,11 +186,15 @@ impl Series {
         let rows = 1..=self.rows.len() as u64;
         let mut until: Vec<u64> = rows.map(|row| row * self.span.0).collect();
         until.push(now.0);
-        let servers = world.nodes().iter().enumerate().map(|(place, node)| {
-            let past = self.rows.iter().map(|row| Span::at(row, place));
-            let counts = self.counts.get(place).copied().unwrap_or_default();
-            past.chain([Span::of(node, counts)]).collect()
-        });
+        let servers = world
+            .nodes()
+            .iter()
+            .enumerate()
+            .map(|(server_index, node)| {
+                let past = self.rows.iter().map(|row| Span::at(row, server_index));
+                let counts = self.counts.get(server_index).copied().unwrap_or_default();
+                past.chain([Span::of(node, counts)]).collect()
+            });
         SeriesView {
             charts: charts::charts(&servers.collect::<Vec<_>>(), &until),
             servers: world.nodes().iter().map(|node| node.id().0).collect(),
@@ -196,8 +205,8 @@ impl Series {
 
 impl Span {
     /// Returns a server's span in a row, or an empty span if the server was added later.
-    fn at(row: &[Span], place: usize) -> Span {
-        row.get(place).copied().unwrap_or_default()
+    fn at(row: &[Span], server_index: usize) -> Span {
+        row.get(server_index).copied().unwrap_or_default()
     }
 
     fn of(node: &Node, counts: Counts) -> Span {

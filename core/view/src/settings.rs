@@ -9,22 +9,22 @@ use flotilla_types::{ConfigError, Setting, SettingKind, Settings};
 
 /// Returns the run's settings by table. The defaults of a recording are those of real servers.
 pub(super) fn of_world(world: &World) -> Vec<SettingsTable> {
-    let mut all = tables(world.current_scenario());
+    let mut current = tables(world.current_scenario());
     if let Some(recording) = world.recording() {
         let usual = tables(&Scenario {
             server: flotilla_replica::Config::for_servers(),
             ..recording.to_scenario()
         });
         let usual = usual.into_iter().flat_map(|table| table.settings);
-        for (own, usual) in all
+        for (view, usual) in current
             .iter_mut()
             .flat_map(|table| &mut table.settings)
             .zip(usual)
         {
-            own.setting.default = usual.setting.given;
+            view.setting.default = usual.setting.given;
         }
     }
-    all
+    current
 }
 
 fn tables(scenario: &Scenario) -> Vec<SettingsTable> {

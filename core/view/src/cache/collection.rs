@@ -7,7 +7,7 @@ use flotilla_redis::double_text;
 const MAX_ITEMS: usize = 12;
 const MAX_GROUPS: usize = 4;
 /// How many members a one-line preview shows.
-const IN_A_LINE: usize = 4;
+const MAX_PREVIEW_ITEMS: usize = 4;
 
 /// How many fields and values of a stream's entry are shown, counted together.
 const MAX_WORDS: usize = 6;
@@ -30,17 +30,18 @@ pub(super) fn view(collection: &Collection) -> CollectionView {
 /// Formats the first members in one line: `[mail, pdf]`, `{name: ada}`.
 pub(super) fn line(collection: &Collection) -> String {
     let kind = collection.kind();
-    let members = collection
-        .read_all()
-        .take(IN_A_LINE)
-        .map(|member| match item(kind, member) {
-            ItemView {
-                label: Some(label),
-                text,
-            } if kind != Kind::Stream => format!("{label}: {text}"),
-            other => other.text,
-        });
-    let more = (collection.len() > IN_A_LINE).then(|| "…".into());
+    let members =
+        collection
+            .read_all()
+            .take(MAX_PREVIEW_ITEMS)
+            .map(|member| match item(kind, member) {
+                ItemView {
+                    label: Some(label),
+                    text,
+                } if kind != Kind::Stream => format!("{label}: {text}"),
+                other => other.text,
+            });
+    let more = (collection.len() > MAX_PREVIEW_ITEMS).then(|| "…".into());
     let members = Vec::from_iter(members.chain(more)).join(", ");
     match kind {
         Kind::List | Kind::Stream => format!("[{members}]"),
@@ -78,9 +79,9 @@ fn group(group: Group<'_>) -> ItemView {
         group.undelivered().len(),
         pending.len()
     );
-    let more = (pending.len() > IN_A_LINE).then(|| "…".into());
+    let more = (pending.len() > MAX_PREVIEW_ITEMS).then(|| "…".into());
     let first = pending
-        .take(IN_A_LINE)
+        .take(MAX_PREVIEW_ITEMS)
         .map(|delivery| format!("{} with {}", delivery.id, text(delivery.consumer())));
     let first = Vec::from_iter(first.chain(more)).join(", ");
     ItemView {

@@ -9,8 +9,8 @@ use flotilla_types::{ConfigError, Duration, NodeId};
 
 pub(super) const FAULT: &str = "fault";
 /// When the fault begins, after the first request.
-const BEGINS: Duration = Duration::millis(500);
-const LASTS: Duration = Duration::millis(2_500);
+const FAULT_DELAY: Duration = Duration::millis(500);
+const FAULT_DURATION: Duration = Duration::millis(2_500);
 /// A placeholder, like `FOLLOWER`: each run maps it to the server that has this role then.
 const LEADER: NodeId = NodeId(1);
 const FOLLOWER: NodeId = NodeId(2);
@@ -56,14 +56,15 @@ pub(super) fn is_fault(action: &Action) -> bool {
 
 pub(super) fn field(plan: &Plan) -> CompareField {
     let has_faults = plan.actions().any(is_fault);
-    let own = has_faults.then_some((SCENARIO, "the scenario's faults"));
+    let scenario_choice = has_faults.then_some((SCENARIO, "the scenario's faults"));
     let value = plan
         .fault
         .unwrap_or(if has_faults { SCENARIO } else { NONE });
     let about =
         format!("It replaces the scenario's faults. A slow disk takes {SLOWNESS} times as long.");
     CompareField::new(FAULT, "Fault", &about, value).with_choices(
-        own.into_iter()
+        scenario_choice
+            .into_iter()
             .chain(FAULTS.map(|(name, label, ..)| (name, label))),
     )
 }
@@ -72,7 +73,7 @@ pub(super) fn note(plan: &Plan) -> Option<String> {
     if plan.fault? == NONE {
         return None;
     }
-    let [begins, lasts] = [BEGINS, LASTS].map(span);
+    let [begins, lasts] = [FAULT_DELAY, FAULT_DURATION].map(span);
     Some(format!(
         "The fault begins {begins} after the first request, and lasts {lasts}."
     ))
@@ -106,11 +107,11 @@ pub(super) fn replace(plan: &mut Plan, typed: &str, voters: u32) -> Result<(), C
     plan.retain(|action| !is_fault(action));
 
     let first = plan.later.iter().find(|planned| is_load(&planned.action));
-    let begins = first.map_or(Duration::ZERO, |planned| planned.after) + BEGINS;
+    let begins = first.map_or(Duration::ZERO, |planned| planned.after) + FAULT_DELAY;
     for node in servers {
         let [begin, end] = begin_and_end(*node);
         plan.add(begins, begin, Some(LEADER));
-        plan.add(begins + LASTS, end, None);
+        plan.add(begins + FAULT_DURATION, end, None);
     }
     Ok(())
 }

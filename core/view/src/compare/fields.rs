@@ -23,7 +23,7 @@ pub(super) const SCENARIO: &str = "scenario";
 pub(super) const NONE: &str = "none";
 /// The prefixes of the settings that can be changed for a recorded incident. Its simulation takes
 /// all others from the recording, or does not use them.
-const OPEN_IN_INCIDENTS: [&str; 8] = [
+const EDITABLE_IN_INCIDENTS: [&str; 8] = [
     "raft.",
     "storage.",
     "cache.",
@@ -54,9 +54,9 @@ impl CompareField {
     /// Sets the accepted values from pairs of a value and its label.
     pub(super) fn with_choices(
         mut self,
-        all: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>,
+        choices: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>,
     ) -> CompareField {
-        (self.choices, self.labels) = all
+        (self.choices, self.labels) = choices
             .into_iter()
             .map(|(choice, label)| (choice.into(), label.into()))
             .unzip();
@@ -78,7 +78,7 @@ impl CompareField {
     }
 }
 
-fn of_settings(scenario: &Scenario) -> impl Iterator<Item = CompareField> + use<> {
+fn setting_fields(scenario: &Scenario) -> impl Iterator<Item = CompareField> + use<> {
     let raft = &scenario.server.raft;
     let timeout = CompareField::new(
         ELECTION_TIMEOUT,
@@ -114,7 +114,7 @@ fn of_settings(scenario: &Scenario) -> impl Iterator<Item = CompareField> + use<
     std::iter::once(timeout).chain(others)
 }
 
-fn of_servers(scenario: &Scenario) -> [CompareField; 2] {
+fn cluster_fields(scenario: &Scenario) -> [CompareField; 2] {
     let counts = (1..=bounds::NODES).map(|count| match count {
         1 => (count.to_string(), "1 server".into()),
         _ => (count.to_string(), format!("{count} servers")),
@@ -122,7 +122,7 @@ fn of_servers(scenario: &Scenario) -> [CompareField; 2] {
     let bugs = KnownBug::ALL
         .iter()
         .map(|bug| (bug.name(), format!("the bug {}", bug.name())));
-    let on = if scenario.mutants.has_bugs() {
+    let enabled_bugs = if scenario.mutants.has_bugs() {
         Vec::from_iter(scenario.mutants.bugs().map(KnownBug::name)).join(", ")
     } else {
         NONE.into()
@@ -135,26 +135,31 @@ fn of_servers(scenario: &Scenario) -> [CompareField; 2] {
             scenario.nodes.to_string(),
         )
         .with_choices(counts),
-        CompareField::new(BUGS, "Injected bug", "A mistake that all servers make.", on)
-            .with_choices([(NONE, "no injected bug".into())].into_iter().chain(bugs)),
+        CompareField::new(
+            BUGS,
+            "Injected bug",
+            "A mistake that all servers make.",
+            enabled_bugs,
+        )
+        .with_choices([(NONE, "no injected bug".into())].into_iter().chain(bugs)),
     ]
 }
 
-pub(super) fn is_open_in_incidents(path: &str) -> bool {
-    OPEN_IN_INCIDENTS
+pub(super) fn is_editable_in_incidents(path: &str) -> bool {
+    EDITABLE_IN_INCIDENTS
         .iter()
         .any(|prefix| path.starts_with(prefix))
 }
 
 /// Lists all fields that can be changed. `plan` is `None` for a recorded incident.
 pub(super) fn all(scenario: &Scenario, plan: Option<&Plan>) -> Vec<CompareField> {
-    let settings = of_settings(scenario);
+    let settings = setting_fields(scenario);
     let Some(plan) = plan else {
         return settings
-            .filter(|field| is_open_in_incidents(&field.path))
+            .filter(|field| is_editable_in_incidents(&field.path))
             .collect();
     };
-    let mut all = Vec::from(of_servers(scenario));
+    let mut all = Vec::from(cluster_fields(scenario));
     all.push(faults::field(plan));
     all.extend(load::fields(plan));
     all.extend(settings);
@@ -164,7 +169,7 @@ pub(super) fn all(scenario: &Scenario, plan: Option<&Plan>) -> Vec<CompareField>
 
 /// Returns the changes that turn the settings of `from` into those of `to`.
 pub(crate) fn differences(from: &Scenario, to: &Scenario) -> Vec<SettingChange> {
-    let pairs = of_settings(from).zip(of_settings(to));
+    let pairs = setting_fields(from).zip(setting_fields(to));
     let differing = pairs.filter(|(from, to)| from.value != to.value);
     let change = |(_, CompareField { path, value, .. })| SettingChange { path, value };
     differing.map(change).collect()

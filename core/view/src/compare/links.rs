@@ -68,11 +68,17 @@ impl Quality {
         let (about, value) = match self {
             Quality::Delay => (
                 "How long a message takes, such as 45ms or 40ms to 50ms.",
-                (limits.latency.as_ref().unwrap_or(&usual.latency)).to_string(),
+                limits
+                    .latency
+                    .as_ref()
+                    .unwrap_or(&usual.latency)
+                    .to_string(),
             ),
             Quality::Bandwidth => (
                 "Such as 8 Mbit/s, or unlimited.",
-                (limits.bandwidth).map_or(UNLIMITED.into(), |bandwidth| bandwidth.to_string()),
+                limits
+                    .bandwidth
+                    .map_or(UNLIMITED.into(), |bandwidth| bandwidth.to_string()),
             ),
             Quality::Loss => {
                 let ppm = limits.loss_ppm.unwrap_or(usual.loss_ppm).to_string();
@@ -115,17 +121,17 @@ impl Quality {
 
 /// Returns the limits that the action sets on this route in either direction, or `None` if it sets
 /// none or restores the defaults.
-fn own_limits(action: &Action, route: &Route) -> Option<LinkLimits> {
+fn limits_on_route(action: &Action, route: &Route) -> Option<LinkLimits> {
     let change = action.link_change()?;
-    let is_own = change.route == *route || change.route.reversed() == *route;
-    (is_own && change.limits != LinkLimits::default()).then_some(change.limits)
+    let is_on_route = change.route == *route || change.route.reversed() == *route;
+    (is_on_route && change.limits != LinkLimits::default()).then_some(change.limits)
 }
 
 impl LinkChange {
     /// Writes the new value into `action` if that sets limits on this route. Returns whether it
     /// does.
-    pub fn alter(&self, action: &mut Action) -> bool {
-        let is_own = own_limits(action, &self.route).is_some();
+    pub fn apply_to(&self, action: &mut Action) -> bool {
+        let is_on_route = limits_on_route(action, &self.route).is_some();
         if let Action::SetLink {
             latency,
             bandwidth,
@@ -138,7 +144,7 @@ impl LinkChange {
             loss_ppm,
             ..
         } = action
-            && is_own
+            && is_on_route
         {
             match self.quality {
                 Quality::Delay => latency.clone_from(&self.limits.latency),
@@ -146,7 +152,7 @@ impl LinkChange {
                 Quality::Loss => *loss_ppm = self.limits.loss_ppm,
             }
         }
-        is_own
+        is_on_route
     }
 }
 
@@ -169,8 +175,9 @@ impl Network {
 
         for route in connections.chain(links) {
             let mut directions = [route.clone(), route.reversed()].into_iter();
-            let own = directions.find(|direction| network.limited_routes().contains_key(direction));
-            let limits = match own.as_ref().unwrap_or(&route) {
+            let limited_direction =
+                directions.find(|direction| network.limited_routes().contains_key(direction));
+            let limits = match limited_direction.as_ref().unwrap_or(&route) {
                 Route::Link(from, to) => network.limits(*from, *to),
                 shared => network
                     .limited_routes()
@@ -178,19 +185,19 @@ impl Network {
                     .cloned()
                     .unwrap_or_default(),
             };
-            let known = self.limits.get_or_default(route.clone());
-            if own.is_some() {
+            let current = self.limits.get_or_default(route.clone());
+            if limited_direction.is_some() {
                 self.limited.insert(route);
-                *known = limits;
+                *current = limits;
             } else if !self.limited.contains(&route) && limits != LinkLimits::default() {
-                *known = limits;
+                *current = limits;
             }
         }
     }
 
     /// Tells whether a link runs between two sites whose connection has a limited bandwidth.
     fn shares_bandwidth(&self, route: &Route) -> bool {
-        let has = |site: &String, node| {
+        let site_has = |site: &String, node| {
             self.sites
                 .get(site)
                 .is_some_and(|nodes| nodes.contains(node))
@@ -199,7 +206,7 @@ impl Network {
             .iter()
             .any(|(other, limits)| match (route, other) {
                 (Route::Link(a, b), Route::Connection(from, to)) if limits.bandwidth.is_some() => {
-                    (has(from, a) && has(to, b)) || (has(from, b) && has(to, a))
+                    (site_has(from, a) && site_has(to, b)) || (site_has(from, b) && site_has(to, a))
                 }
                 _ => false,
             })
@@ -237,14 +244,14 @@ pub(super) fn set(
         named.ok_or_else(|| ConfigError::unread("the setting", path, accepted))?;
 
     let mut limits = quality.read(path, value)?;
-    let known = plan.network.limits.get_or_default(route.clone());
-    if quality.field(&route, known, scenario) == quality.field(&route, &limits, scenario) {
+    let current = plan.network.limits.get_or_default(route.clone());
+    if quality.field(&route, current, scenario) == quality.field(&route, &limits, scenario) {
         return Ok(());
     }
     match quality {
-        Quality::Delay => known.latency.clone_from(&limits.latency),
-        Quality::Bandwidth => known.bandwidth = limits.bandwidth,
-        Quality::Loss => known.loss_ppm = limits.loss_ppm,
+        Quality::Delay => current.latency.clone_from(&limits.latency),
+        Quality::Bandwidth => current.bandwidth = limits.bandwidth,
+        Quality::Loss => current.loss_ppm = limits.loss_ppm,
     }
 
     // A link without a bandwidth falls back on that of its sites, so "unlimited" must be stored as

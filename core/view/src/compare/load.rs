@@ -249,11 +249,11 @@ pub(super) fn set_in_workloads(
     typed: &str,
 ) -> Result<(), ConfigError> {
     let path = format!("{WORKLOAD}{name}");
-    let known = fields(plan).map(|field| field.path);
-    if !known.contains(&path) {
+    let valid_paths = fields(plan).map(|field| field.path);
+    if !valid_paths.contains(&path) {
         return Err(ConfigError::unknown(
             &path,
-            &known.each_ref().map(String::as_str),
+            &valid_paths.each_ref().map(String::as_str),
         ));
     }
 

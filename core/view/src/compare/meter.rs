@@ -74,9 +74,9 @@ impl Measured {
 /// Tells whether a command counts as a request to the cluster. A transaction counts once, and a
 /// command that a server answers by itself doesn't count.
 fn reaches_cluster(command: &Command) -> bool {
-    let is_own =
+    let is_local =
         |row: &flotilla_redis::Command| matches!(row.run, Run::Server(_)) && row.name != "exec";
-    command.exec.is_none() && !command.row().is_some_and(is_own)
+    command.exec.is_none() && !command.row().is_some_and(is_local)
 }
 
 fn has_failed(command: &Command) -> bool {
@@ -98,7 +98,7 @@ pub(crate) fn of_commands<'a>(
     timed.sort_by_key(|command| command.took(now));
 
     let wait = |command: &&Command| Measured::at(command.sent, command.took(now).0);
-    let median = |all: &[&Command]| all.get(all.len() / 2).map(wait);
+    let median = |sorted: &[&Command]| sorted.get(sorted.len() / 2).map(wait);
     let (writes, reads): (Vec<&Command>, Vec<&Command>) =
         timed.iter().partition(|command| command.writes);
     let answered = timed
@@ -131,8 +131,8 @@ pub(crate) fn of_commands<'a>(
 pub(super) struct Meter {
     commands: Commands,
     tally: Tally,
-    /// The safety checks. They need every step of a run, so the simulation of a recorded incident,
-    /// whose first steps are not observed, has none.
+    /// The invariant checks. They need every step of a run, so the simulation of a recorded
+    /// incident, whose first steps are not observed, has none.
     checker: Option<Checker>,
     /// The time of the first observed step.
     began: Option<Instant>,
@@ -170,11 +170,13 @@ impl Meter {
         let elections = world.elections() - before;
         // The measure's moment is that of the first new election. Later ones only raise the count.
         match &mut self.elections {
-            Some(known) if known.value > 0 || elections == 0 => known.value = elections,
+            Some(measured) if measured.value > 0 || elections == 0 => measured.value = elections,
             _ => self.elections = Some(Measured::at(step.time, elections)),
         }
         self.catch_ups.observe(world, step);
-        let times = (self.catch_ups.all())
+        let times = self
+            .catch_ups
+            .all()
             .map(|(_, catch_up)| Measured::at(catch_up.began, catch_up.took(step.time).0));
         self.catch_up = times
             .chain(self.catch_up)
@@ -223,8 +225,8 @@ impl Meter {
         self.commands.on_step(step);
     }
 
-    /// Runs the safety checks. It must be called for every step of the run, also those that are not
-    /// measured.
+    /// Runs the invariant checks. It must be called for every step of the run, also those that are
+    /// not measured.
     pub fn check(&mut self, world: &World, step: &Step) {
         self.checker.get_or_insert_default().observe(world, step);
     }
@@ -254,8 +256,8 @@ impl Meter {
 
     /// Ends the measured period. From now on, only the answers to earlier commands count.
     pub fn close(&mut self) {
-        let all = self.commands.all.iter().enumerate();
-        let open = all.filter(|(_, command)| command.ended.is_none() && !command.blocks);
+        let commands = self.commands.all.iter().enumerate();
+        let open = commands.filter(|(_, command)| command.ended.is_none() && !command.blocks);
         let open = open.map(|(id, _)| id).collect();
         self.closed = Some(ClosedPeriod {
             command_count: self.commands.all.len(),
@@ -288,10 +290,10 @@ impl Meter {
             self.remark(STILL_BEHIND.into());
         }
 
-        let none = self.began.map(|time| Measured::at(time, 0));
+        let no_catch_up = self.began.map(|time| Measured::at(time, 0));
         let mut measures = Measures {
             elections: self.elections,
-            catch_up: self.catch_up.or(none),
+            catch_up: self.catch_up.or(no_catch_up),
             ..of_commands(self.commands.all.iter(), now)
         };
         measures.failed_checks = self.failed_checks();

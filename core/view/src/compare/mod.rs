@@ -83,7 +83,7 @@ pub struct Experiment {
     setup: CompareSetup,
 }
 
-fn damaged(error: impl Display) -> ConfigError {
+fn corruption_error(error: impl Display) -> ConfigError {
     let given = format!("damaged ({error})");
     ConfigError::new("the comparison", given, "as this release made it")
 }
@@ -93,7 +93,7 @@ fn encode(value: &impl Serialize) -> String {
 }
 
 fn decode<T: DeserializeOwned>(text: &str) -> Result<T, ConfigError> {
-    serde_json::from_str(text).map_err(damaged)
+    serde_json::from_str(text).map_err(corruption_error)
 }
 
 impl Packed {
@@ -106,7 +106,7 @@ impl Packed {
     }
 
     fn unpack(self) -> Result<Scenario, ConfigError> {
-        let mut scenario = Scenario::parse(&self.without_actions).map_err(damaged)?;
+        let mut scenario = Scenario::parse(&self.without_actions).map_err(corruption_error)?;
         let actions = self.actions.into_iter();
         scenario.actions = Vec::from_iter(actions.map(|(at, action)| TimedAction { at, action }));
         scenario.actions.sort_by_key(|timed| timed.at);

@@ -14,11 +14,12 @@ use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
 
 /// The step limit of the scenario's own run. Anything later is not compared.
-const MAX_OWN_STEPS: u64 = 150_000;
+const MAX_BASELINE_STEPS: u64 = 150_000;
 /// The step limit of each compared run, which other settings can make much busier.
 const MAX_STEPS: u64 = 1_500_000;
-/// The minimum and maximum time for which a run continues after its last action.
-const AFTER_LAST_ACTION: [Duration; 2] = [Duration::secs(2), Duration::secs(60)];
+/// The minimum time for which a run continues after its last action.
+const MIN_AFTER_LAST_ACTION: Duration = Duration::secs(2);
+const MAX_AFTER_LAST_ACTION: Duration = Duration::secs(60);
 /// How long open commands may take to be answered after the end.
 const LAST_ANSWERS: Duration = Duration::secs(5);
 /// How long an action waits for a leader, in maximum election timeouts.
@@ -68,7 +69,7 @@ pub(super) struct Planned {
 }
 
 /// What the scenario's own run shows.
-struct OwnRun {
+struct BaselineRun {
     elected: Option<(Instant, NodeId)>,
     /// One for each action until `end`.
     actions: Vec<PlayedAction>,
@@ -114,18 +115,18 @@ fn names_a_message(action: &Action) -> bool {
 
 /// Tells whether an action concerns a site: a link between sites, a partition along them, or the
 /// same fault for all servers of one.
-fn is_of_site(timed: &TimedAction, all: &[TimedAction], sites: &Sites) -> bool {
+fn is_of_site(timed: &TimedAction, actions: &[TimedAction], sites: &Sites) -> bool {
     let named = servers(&timed.action);
     match &timed.action {
         _ if sites.is_empty() || is_of_client(&timed.action) => false,
         Action::SetLink { .. } | Action::SetSite { .. } => true,
         Action::Partition { groups } => sites.values().all(|site| {
-            let has = |group: &&Vec<NodeId>| site.iter().any(|node| group.contains(node));
-            groups.iter().filter(has).count() <= 1
+            let overlaps_site = |group: &&Vec<NodeId>| site.iter().any(|node| group.contains(node));
+            groups.iter().filter(overlaps_site).count() <= 1
         }),
         action => {
-            let first = all.partition_point(|other| other.at + SITE_FAULT_WINDOW < timed.at);
-            let near = all[first..].iter();
+            let first = actions.partition_point(|other| other.at + SITE_FAULT_WINDOW < timed.at);
+            let near = actions[first..].iter();
             let near = near.take_while(|other| other.at <= timed.at + SITE_FAULT_WINDOW);
             let alike = near.filter(|other| other.action.verb() == action.verb());
             let hit = Vec::from_iter(alike.flat_map(|other| servers(&other.action)));
@@ -138,14 +139,15 @@ fn is_of_site(timed: &TimedAction, all: &[TimedAction], sites: &Sites) -> bool {
     }
 }
 
-impl OwnRun {
-    fn of(scenario: &Scenario) -> OwnRun {
+impl BaselineRun {
+    fn of(scenario: &Scenario) -> BaselineRun {
         let last = scenario
             .actions
             .last()
             .map_or(Instant::ZERO, |timed| timed.at);
-        let [soonest, latest] = AFTER_LAST_ACTION.map(|after| last + after);
-        let mut run = OwnRun {
+        let soonest = last + MIN_AFTER_LAST_ACTION;
+        let latest = last + MAX_AFTER_LAST_ACTION;
+        let mut run = BaselineRun {
             elected: None,
             actions: Vec::new(),
             end: scenario.end.clamp(soonest, latest),
@@ -155,7 +157,7 @@ impl OwnRun {
         let mut world = World::of(Arc::new(scenario.clone()));
         run.network.observe(&world);
         while let Some(time) = world.next_time().filter(|time| *time <= run.end) {
-            if world.steps() >= MAX_OWN_STEPS {
+            if world.steps() >= MAX_BASELINE_STEPS {
                 run.end = world.now();
                 break;
             }
@@ -179,10 +181,10 @@ impl OwnRun {
 
 impl Plan {
     pub fn of(scenario: &Scenario) -> Plan {
-        let own = OwnRun::of(scenario);
+        let baseline = BaselineRun::of(scenario);
         // Leave out the servers that `add_server` puts into a site later. Otherwise an earlier
         // fault of all the site's servers wouldn't be recognized as a fault of the site.
-        let mut sites = own.network.sites.clone();
+        let mut sites = baseline.network.sites.clone();
         let is_placed = |node: &NodeId| {
             node.0 <= scenario.nodes
                 || scenario.actions.iter().any(|timed| match &timed.action {
@@ -192,13 +194,13 @@ impl Plan {
         };
         sites.values_mut().for_each(|site| site.retain(is_placed));
 
-        let zero = own.elected.map_or(Instant::ZERO, |(time, _)| time);
+        let origin = baseline.elected.map_or(Instant::ZERO, |(time, _)| time);
         let mut plan = Plan {
             early: Vec::new(),
-            elected: own.elected,
+            elected: baseline.elected,
             later: Vec::new(),
-            length: own.end.since(zero),
-            network: own.network,
+            length: baseline.end.since(origin),
+            network: baseline.network,
             nodes: scenario.nodes,
             fault: None,
             is_steady: false,
@@ -207,14 +209,14 @@ impl Plan {
         };
 
         let mut left_out = Vec::new();
-        for (timed, played) in scenario.actions.iter().zip(own.actions) {
+        for (timed, played) in scenario.actions.iter().zip(baseline.actions) {
             if names_a_message(&timed.action) {
                 left_out.push(label(&timed.action));
-            } else if timed.at < zero && !is_of_client(&timed.action) {
+            } else if timed.at < origin && !is_of_client(&timed.action) {
                 plan.early.push(timed.clone());
             } else {
                 plan.later.push(Planned {
-                    after: timed.at.max(zero).since(zero),
+                    after: timed.at.max(origin).since(origin),
                     action: timed.action.clone(),
                     leader: played.leader,
                     was_refused: played.was_refused,
@@ -235,8 +237,8 @@ impl Plan {
             .actions
             .last()
             .map_or(Instant::ZERO, |timed| timed.at);
-        if own.end < scenario.end.max(last) {
-            let compared = span(own.end.since(Instant::ZERO));
+        if baseline.end < scenario.end.max(last) {
+            let compared = span(baseline.end.since(Instant::ZERO));
             plan.load_notes.push(format!(
                 "Only the scenario's first {compared} are compared."
             ));
@@ -287,9 +289,9 @@ impl Plan {
     /// Inserts an action at `after`, and lengthens the run if needed. In `action`, the server
     /// `leader` stands for the one that leads then.
     pub fn add(&mut self, after: Duration, action: Action, leader: Option<NodeId>) {
-        let place = self.later.partition_point(|planned| planned.after <= after);
+        let index = self.later.partition_point(|planned| planned.after <= after);
         self.later.insert(
-            place,
+            index,
             Planned {
                 after,
                 action,
@@ -299,7 +301,7 @@ impl Plan {
             },
         );
         let last = self.later.last().map_or(after, |planned| planned.after);
-        self.length = self.length.max(last + AFTER_LAST_ACTION[0]);
+        self.length = self.length.max(last + MIN_AFTER_LAST_ACTION);
     }
 
     /// Lets c1 read and write 100 keys from the first election on.
@@ -326,7 +328,7 @@ impl Plan {
     pub fn change_link(&mut self, change: &LinkChange) {
         let mut is_altered = false;
         for action in self.actions_mut() {
-            is_altered |= change.alter(action);
+            is_altered |= change.apply_to(action);
         }
         if !is_altered {
             let action = Action::limit(change.route.clone(), change.limits.clone());
@@ -341,12 +343,12 @@ impl Plan {
         // Find the action that creates the route's last end, as an index into either list.
         let (early, later) = match route {
             Route::Link(_, last) => {
-                let all = self.later.iter().enumerate();
-                let mut added =
-                    all.filter(|(_, planned)| matches!(planned.action, Action::AddServer { .. }));
+                let actions = self.later.iter().enumerate();
+                let mut added = actions
+                    .filter(|(_, planned)| matches!(planned.action, Action::AddServer { .. }));
                 let number = last.0.checked_sub(self.nodes + 1);
                 let added = number.and_then(|number| added.nth(number as usize));
-                (None, added.map(|(place, _)| place))
+                (None, added.map(|(index, _)| index))
             }
             Route::Connection(..) => (
                 self.early.iter().rposition(|timed| is_site(&timed.action)),
@@ -356,18 +358,18 @@ impl Plan {
             ),
         };
 
-        if let Some(place) = later {
+        if let Some(index) = later {
             let planned = Planned {
                 action,
                 is_of_site: has_sites,
-                ..self.later[place].clone()
+                ..self.later[index].clone()
             };
-            self.later.insert(place + 1, planned);
+            self.later.insert(index + 1, planned);
         } else if has_sites {
-            let (place, at) = early.map_or((0, Instant::ZERO), |place| {
-                (place + 1, self.early[place].at)
+            let (index, at) = early.map_or((0, Instant::ZERO), |index| {
+                (index + 1, self.early[index].at)
             });
-            self.early.insert(place, TimedAction { at, action });
+            self.early.insert(index, TimedAction { at, action });
         } else {
             // Without sites, links differ only by the roles of their ends. So set the limits after
             // the first election, when the roles are known.
@@ -390,36 +392,38 @@ impl Plan {
             is_measured: false,
         };
 
-        let mut zero = Instant::ZERO;
+        let mut origin = Instant::ZERO;
         if let Some((elected, _)) = self.elected {
             run.until(elected, |_| false);
-            zero = run.wait(elected, |world| world.leader().is_some());
+            origin = run.wait(elected, |world| world.leader().is_some());
         }
         run.is_measured = true;
 
-        // `zero` is the time from which `after` counts. A wait for a leader moves it, and so
+        // `origin` is the time from which `after` counts. A wait for a leader moves it, and so
         // postpones all later actions.
         for planned in &self.later {
-            let due = zero + planned.after;
+            let due = origin + planned.after;
             run.until(due, |_| false);
             if planned.needs_leader() {
-                let found = run.wait(due, |world| working_leader(world).is_some());
-                zero = zero + found.since(due);
+                let resumed_at = run.wait(due, |world| working_leader(world).is_some());
+                origin = origin + resumed_at.since(due);
             }
             if planned.is_of_site {
                 roles.reset();
-            } else if let Some((led, leads)) = planned.leader.zip(working_leader(&run.world)) {
-                roles.follow_leader(led, leads);
+            } else if let Some((scenario_leader, current_leader)) =
+                planned.leader.zip(working_leader(&run.world))
+            {
+                roles.follow_leader(scenario_leader, current_leader);
             }
             run.act(
-                zero + planned.after,
+                origin + planned.after,
                 roles.translate(&planned.action),
                 planned,
             );
         }
 
         // Run to the end, and then let the open commands finish.
-        let end = zero + self.length;
+        let end = origin + self.length;
         run.until(end, |_| false);
         let Run {
             mut world, meter, ..
@@ -466,7 +470,7 @@ struct Run<'a> {
 fn next_step(world: &mut World, until: Instant) -> Option<Step> {
     let until = until.min(Instant::ZERO + bounds::END);
     let is_due = world.next_time()? <= until && world.steps() < MAX_STEPS;
-    is_due.then(|| world.take_step())?
+    if is_due { world.take_step() } else { None }
 }
 
 impl Run<'_> {

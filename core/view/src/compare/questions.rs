@@ -27,7 +27,7 @@ pub(super) fn of(base: &Variant, fields: &[CompareField]) -> Vec<CompareQuestion
     let is_new = |change: &SettingChange| {
         !fields
             .iter()
-            .any(|own| own.path == change.path && own.value == change.value)
+            .any(|field| field.path == change.path && field.value == change.value)
     };
 
     let mut questions = Vec::new();

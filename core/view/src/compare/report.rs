@@ -13,7 +13,7 @@ const LABELS: [&str; 2] = ["A", "B"];
 /// The maximum length of B's description in the headline, in characters.
 const MAX_IN_HEADLINE: usize = 44;
 /// The number of equal parts of an axis.
-const PARTS: u64 = 4;
+const AXIS_INTERVALS: u64 = 4;
 /// The measures that clients notice. The headline prefers the earlier ones.
 const PRIMARY_MEASURES: [Measure; 10] = [
     Measure::FailedChecks,
@@ -70,19 +70,19 @@ impl Measure {
         )
     }
 
-    /// Returns the smallest round distance between ticks with which the axis reaches `most`.
-    fn tick(self, most: u64) -> u64 {
-        let least = match self.unit() {
-            Unit::Ppm => return 1_000_000 / PARTS,
-            Unit::Bytes => return most.div_ceil(PARTS).next_power_of_two(),
+    /// Returns the smallest round distance between ticks with which the axis reaches `max_value`.
+    fn tick(self, max_value: u64) -> u64 {
+        let min_tick = match self.unit() {
+            Unit::Ppm => return 1_000_000 / AXIS_INTERVALS,
+            Unit::Bytes => return max_value.div_ceil(AXIS_INTERVALS).next_power_of_two(),
             Unit::Count => 1,
-            Unit::Micros if most == 0 => 100_000,
+            Unit::Micros if max_value == 0 => 100_000,
             Unit::Micros | Unit::PerSecond => 100,
         };
-        let powers = std::iter::successors(Some(least), |power: &u64| power.checked_mul(10));
+        let powers = std::iter::successors(Some(min_tick), |power: &u64| power.checked_mul(10));
         let mut round =
             powers.flat_map(|power| [1, 2, 3, 5].map(|times| power.saturating_mul(times)));
-        let needed = most.div_ceil(PARTS);
+        let needed = max_value.div_ceil(AXIS_INTERVALS);
         round.find(|tick| *tick >= needed).unwrap_or(needed)
     }
 }
@@ -118,7 +118,12 @@ pub fn compare_report(setup: &CompareSetup, outcomes: &[RunOutcome]) -> CompareR
             .iter()
             .map(|measure| comparison.row(*measure))
             .collect(),
-        notes: (setup.notes.iter().cloned().chain(comparison.remarks())).collect(),
+        notes: setup
+            .notes
+            .iter()
+            .cloned()
+            .chain(comparison.remarks())
+            .collect(),
     }
 }
 
@@ -167,13 +172,13 @@ impl Comparison<'_> {
 
     fn advice(&self) -> Option<String> {
         let advice = "Many settings matter only with a fault, a high load or a full cache. Give that to both A and B.";
-        let is_open = self.setup.has_change && self.setup.incident.is_none();
+        let can_advise = self.setup.has_change && self.setup.incident.is_none();
         let is_done = self.is_done(0) && self.is_done(1);
-        (is_open && is_done && self.claims().is_none()).then(|| advice.into())
+        (can_advise && is_done && self.claims().is_none()).then(|| advice.into())
     }
 
     fn mismatch(&self) -> Option<String> {
-        let each = INCIDENT_MEASURES.into_iter().filter_map(|measure| {
+        let deviations = INCIDENT_MEASURES.into_iter().filter_map(|measure| {
             let [real, simulated] = self
                 .deviation_from_real(measure)?
                 .map(|value| measure.text(value));
@@ -182,9 +187,10 @@ impl Comparison<'_> {
                 "{name}: {real} in the recording, {simulated} in A."
             ))
         });
-        let each = Vec::from_iter(each).join(" ");
+        let deviations = Vec::from_iter(deviations).join(" ");
         let advice = "Something that mattered is not simulated, so these runs don't tell what B would have changed.";
-        self.misses_incident().then(|| format!("{each} {advice}"))
+        self.misses_incident()
+            .then(|| format!("{deviations} {advice}"))
     }
 
     fn verdict(&self, measure: Measure) -> Option<Verdict> {
@@ -266,15 +272,16 @@ impl Comparison<'_> {
             | (None, Some(one)) => Some(claim(one)),
             (Some(better), Some(worse)) => Some(format!("{}, but {}", claim(better), claim(worse))),
             (None, None) => {
-                let all = noticed
+                let candidates = noticed
                     .into_iter()
                     .chain(SECONDARY_MEASURES.into_iter().filter_map(differing));
-                let visible = all.filter(|(measure, verdict)| measure.is_visible(*verdict));
+                let visible = candidates.filter(|(measure, verdict)| measure.is_visible(*verdict));
                 // Prefer a large difference in catching up (`false` sorts first).
                 let found = visible.min_by_key(|(measure, verdict)| {
                     *measure != Measure::CatchUp || !verdict.is_large()
                 })?;
-                Some(match found.0 {
+                let (measure, _) = found;
+                Some(match measure {
                     Measure::Messages | Measure::Cached => {
                         format!("clients notice nothing, but {}", claim(found))
                     }
@@ -286,12 +293,12 @@ impl Comparison<'_> {
 
     /// Tells whether a measure's row is shown unfolded. The longest wait always is, so that there
     /// are runs to open. So are failures, even if both sides have them.
-    fn is_informative(&self, measure: Measure, most: u64) -> bool {
+    fn is_informative(&self, measure: Measure, max_value: u64) -> bool {
         let verdict = self.verdict(measure);
         match measure {
             Measure::LongestWait => true,
             Measure::UsualWait | Measure::SlowWait | Measure::Cached => false,
-            Measure::Failed | Measure::FailedChecks | Measure::OutdatedReads => most > 0,
+            Measure::Failed | Measure::FailedChecks | Measure::OutdatedReads => max_value > 0,
             _ if INCIDENT_MEASURES.contains(&measure)
                 && self.deviation_from_real(measure).is_some() =>
             {
@@ -312,12 +319,12 @@ impl Comparison<'_> {
             [0, 1].map(|side| Self::line(measure, Some(side), measure.runs(self.outcomes, side)));
         let lines = Vec::from_iter(real.into_iter().chain(sides));
 
-        let most = lines
+        let max_value = lines
             .iter()
             .flat_map(|line| &line.dots)
             .map(|dot| dot.value);
-        let most = most.max().unwrap_or(0);
-        let tick = measure.tick(most);
+        let max_value = max_value.max().unwrap_or(0);
+        let tick = measure.tick(max_value);
 
         let (name, about) = measure.name_and_meaning();
         let verdict = if self.misses_incident() {
@@ -336,7 +343,7 @@ impl Comparison<'_> {
             Measure::HitRate if self.is_one_warmer() => ". More answers fill a cache sooner".into(),
             // Count the runs with failures, which matter even if they are too rare to make a clear
             // difference.
-            Measure::Failed | Measure::FailedChecks | Measure::OutdatedReads if most > 0 => {
+            Measure::Failed | Measure::FailedChecks | Measure::OutdatedReads if max_value > 0 => {
                 format!(
                     ". Runs with any: {} of A, {} of B",
                     runs_with_any(0),
@@ -355,9 +362,11 @@ impl Comparison<'_> {
                 }),
             },
             differs: verdict.is_some_and(|verdict| verdict.is_large()),
-            is_folded: !self.is_informative(measure, most),
-            scale: tick.saturating_mul(PARTS),
-            ticks: Vec::from_iter((0..=PARTS).map(|part| measure.text(part as f64 * tick as f64))),
+            is_folded: !self.is_informative(measure, max_value),
+            scale: tick.saturating_mul(AXIS_INTERVALS),
+            ticks: Vec::from_iter(
+                (0..=AXIS_INTERVALS).map(|part| measure.text(part as f64 * tick as f64)),
+            ),
             lines,
         }
     }
@@ -367,7 +376,8 @@ impl Comparison<'_> {
         MeasureLine {
             label: side.map_or("Real", |side| LABELS[side]).into(),
             side,
-            typical: (measure.typical(&runs))
+            typical: measure
+                .typical(&runs)
                 .map_or(String::new(), |typical| measure.text(typical)),
             dots: Vec::from_iter(runs.into_iter().map(|(seed, measured)| RunDot {
                 seed,

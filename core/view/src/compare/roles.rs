@@ -10,7 +10,7 @@ use flotilla_sim::{World, bounds};
 use flotilla_types::NodeId;
 
 /// The server of this run for each server of the scenario, in the order of their ids.
-type Places = [NodeId; bounds::NODES as usize];
+type Mapping = [NodeId; bounds::NODES as usize];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
@@ -36,13 +36,13 @@ struct Fault {
     /// The affected servers, as the scenario names them.
     servers: Vec<NodeId>,
     /// The mapping that was used when the fault began.
-    places: Places,
+    mapping: Mapping,
     is_over: bool,
 }
 
 #[derive(Debug)]
 pub(super) struct Roles {
-    places: Places,
+    mapping: Mapping,
     faults: Vec<Fault>,
 }
 
@@ -103,36 +103,36 @@ pub(super) fn working_leader(world: &World) -> Option<NodeId> {
     (has_majority && !node.input_queue().is_paused()).then_some(leader)
 }
 
-fn unchanged() -> Places {
-    std::array::from_fn(|place| NodeId(place as u32 + 1))
+fn identity_mapping() -> Mapping {
+    std::array::from_fn(|index| NodeId(index as u32 + 1))
 }
 
 impl Default for Roles {
     fn default() -> Roles {
         Roles {
-            places: unchanged(),
+            mapping: identity_mapping(),
             faults: Vec::new(),
         }
     }
 }
 
 impl Roles {
-    /// Maps `led`, the scenario's leader, to `leads`, this run's leader, by swapping two servers.
-    pub fn follow_leader(&mut self, led: NodeId, leads: NodeId) {
-        if let Some(place) = self.places.iter().position(|node| *node == leads) {
-            self.places.swap(place, led.0 as usize - 1);
+    /// Maps the scenario's leader to this run's leader, by swapping two servers.
+    pub fn follow_leader(&mut self, scenario_leader: NodeId, current_leader: NodeId) {
+        if let Some(index) = self.mapping.iter().position(|node| *node == current_leader) {
+            self.mapping.swap(index, scenario_leader.0 as usize - 1);
         }
     }
 
     /// Maps each server to itself again.
     pub fn reset(&mut self) {
-        self.places = unchanged();
+        self.mapping = identity_mapping();
     }
 
     /// Translates an action to the servers of this run, and remembers any lasting fault.
     pub fn translate(&mut self, action: &Action) -> Action {
         let named = servers(action);
-        let mut places = self.places;
+        let mut mapping = self.mapping;
         if let Some((kind, ends)) = lasting_fault(action) {
             // Healing one link belongs to any open cut that shares a server with it. Other actions
             // belong to a fault that affects all of their servers.
@@ -144,21 +144,21 @@ impl Roles {
                         _ => named.iter().all(is_affected),
                     }
             };
-            let known = self.faults.iter().rfind(is_same);
-            if let Some(known) = known.filter(|known| ends || !known.is_over) {
-                places = known.places;
+            let earlier = self.faults.iter().rfind(is_same);
+            if let Some(earlier) = earlier.filter(|earlier| ends || !earlier.is_over) {
+                mapping = earlier.mapping;
             }
             self.faults.push(Fault {
                 kind,
                 servers: named,
-                places,
+                mapping,
                 is_over: ends,
             });
         }
 
         let mut action = action.clone();
         for node in action.servers_mut() {
-            *node = places[node.0 as usize - 1];
+            *node = mapping[node.0 as usize - 1];
         }
         action
     }

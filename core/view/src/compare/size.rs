@@ -14,7 +14,7 @@ use std::cmp::Reverse;
 
 struct Origins {
     /// For each server of the new cluster, the one of the scenario that it stands for.
-    all: Vec<NodeId>,
+    by_server: Vec<NodeId>,
     /// The sites, or the sides of the partition. The last server of each is the one that is
     /// duplicated.
     groups: Vec<Vec<NodeId>>,
@@ -22,7 +22,7 @@ struct Origins {
 
 impl Origins {
     fn of(plan: &Plan, count: u32) -> Origins {
-        let mut all = Vec::from_iter((1..=plan.nodes).map(NodeId));
+        let mut by_server = Vec::from_iter((1..=plan.nodes).map(NodeId));
         let mut groups = Vec::from_iter(plan.network.sites.values().cloned());
         let partition = plan
             .actions()
@@ -34,7 +34,8 @@ impl Origins {
         }
         let placed = groups.concat();
         groups.push(
-            all.iter()
+            by_server
+                .iter()
                 .copied()
                 .filter(|node| !placed.contains(node))
                 .collect(),
@@ -54,21 +55,22 @@ impl Origins {
         }
 
         let doubled = groups.iter().filter_map(|group| group.last()).cycle();
-        all.extend(doubled.take(count.saturating_sub(plan.nodes) as usize));
+        by_server.extend(doubled.take(count.saturating_sub(plan.nodes) as usize));
         for _ in count..plan.nodes {
             let removed = groups
                 .iter_mut()
                 .max_by_key(|group| group.len())
                 .and_then(Vec::pop);
-            all.retain(|node| Some(*node) != removed);
+            by_server.retain(|node| Some(*node) != removed);
         }
-        Origins { all, groups }
+        Origins { by_server, groups }
     }
 
     /// Returns the servers of the new cluster that stand for any of `origins`.
     fn standing_for(&self, origins: &[NodeId]) -> Vec<NodeId> {
-        let all = self.all.iter().zip(1..);
-        all.filter(|(origin, _)| origins.contains(origin))
+        let by_server = self.by_server.iter().zip(1..);
+        by_server
+            .filter(|(origin, _)| origins.contains(origin))
             .map(|(_, id)| NodeId(id))
             .collect()
     }
@@ -96,17 +98,17 @@ impl Origins {
 
     /// Translates an action to the new cluster. The result is empty if its server was removed. The
     /// fault of a site also hits the site's new servers.
-    fn translate(&self, former: &Action, is_of_site: bool) -> Vec<Action> {
-        let mut action = former.clone();
-        let with = |nodes: &[NodeId]| {
-            let mut action = former.clone();
+    fn translate(&self, original: &Action, is_of_site: bool) -> Vec<Action> {
+        let mut action = original.clone();
+        let with_servers = |nodes: &[NodeId]| {
+            let mut action = original.clone();
             for (named, node) in action.servers_mut().into_iter().zip(nodes) {
                 *named = *node;
             }
             action
         };
 
-        match (&mut action, &servers(former)[..]) {
+        match (&mut action, &servers(original)[..]) {
             (Action::SetSite { nodes, .. }, _) => *nodes = self.standing_for(nodes),
             (Action::Partition { groups }, _) => {
                 *groups = groups
@@ -118,17 +120,21 @@ impl Origins {
                 return self
                     .links(*from, *to)
                     .iter()
-                    .map(|link| with(link))
+                    .map(|link| with_servers(link))
                     .collect();
             }
             (_, named @ [_]) if is_of_site => {
-                return self.standing_for(named).chunks(1).map(with).collect();
+                return self
+                    .standing_for(named)
+                    .chunks(1)
+                    .map(with_servers)
+                    .collect();
             }
             (action, _) => {
                 for node in action.servers_mut() {
                     match self.first(*node) {
                         Some(new) => *node = new,
-                        None if is_of_client(former) => *node = NodeId(1),
+                        None if is_of_client(original) => *node = NodeId(1),
                         None => return Vec::new(),
                     }
                 }

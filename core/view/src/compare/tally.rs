@@ -82,11 +82,11 @@ impl Tally {
             }
             (Operation::Get { key, .. }, OperationResult::Found { index, .. }) => {
                 let mut writes = self.written.get(key).into_iter().flatten();
-                let known = writes.rfind(|write| write.time <= answer.invoked_at);
+                let last_acknowledged = writes.rfind(|write| write.time <= answer.invoked_at);
                 let outdated = self
                     .outdated
                     .get_or_insert(Measured::at(answer.invoked_at, 0));
-                if known.is_some_and(|write| *index < write.highest_index) {
+                if last_acknowledged.is_some_and(|write| *index < write.highest_index) {
                     *outdated = Measured::at(answer.invoked_at, outdated.value + 1);
                 }
             }

@@ -47,7 +47,7 @@ pub(super) fn change(path: &str, value: &str) -> SettingChange {
 }
 
 /// Returns the last value given for `path`, unless that asks for the scenario's own.
-fn given<'a>(changes: &'a [SettingChange], path: &str) -> Option<&'a str> {
+fn last_value<'a>(changes: &'a [SettingChange], path: &str) -> Option<&'a str> {
     let last = changes.iter().rfind(|change| change.path == path);
     last.map(|change| change.value.trim())
         .filter(|value| *value != SCENARIO)
@@ -86,7 +86,7 @@ impl Variant {
             ..self.scenario.clone()
         };
         alike.clients.count = scenario.clients.count;
-        let [own, other] = [&self.scenario, &scenario].map(|scenario| {
+        let [setup, other_setup] = [&self.scenario, &scenario].map(|scenario| {
             let faults = scenario
                 .actions
                 .iter()
@@ -95,11 +95,10 @@ impl Variant {
             (Vec::from_iter(faults), &scenario.sites, scenario.voters)
         });
 
-        if own == other && alike.premature_action().is_none() {
+        if setup == other_setup && alike.premature_action().is_none() {
             let mut plan = Plan::of(&alike);
-            if size::resize(&mut plan, &mut alike, scenario.nodes).is_ok()
-                && alike.sites == scenario.sites
-            {
+            let resized = size::resize(&mut plan, &mut alike, scenario.nodes);
+            if resized.is_ok() && alike.sites == scenario.sites {
                 return Ok(Variant {
                     scenario,
                     plan: Some(plan),
@@ -125,7 +124,7 @@ impl Variant {
             });
         };
 
-        if let Some(typed) = given(changes, LOAD) {
+        if let Some(typed) = last_value(changes, LOAD) {
             load::replace(&mut plan, typed)?;
         }
         for SettingChange { path, value } in &others {
@@ -135,19 +134,19 @@ impl Variant {
                 links::set(&mut plan, &self.scenario, path, value)?;
             }
         }
-        if let Some(typed) = given(changes, READS) {
+        if let Some(typed) = last_value(changes, READS) {
             load::set_reads(&mut plan, typed)?;
         }
-        if let Some(typed) = given(changes, NODES) {
+        if let Some(typed) = last_value(changes, NODES) {
             let mut count = 0_u32;
             count.set(NODES, typed)?;
             check_range(NODES, count, 1, bounds::NODES)?;
             size::resize(&mut plan, &mut scenario, count)?;
         }
-        if let Some(typed) = given(changes, FAULT) {
+        if let Some(typed) = last_value(changes, FAULT) {
             faults::replace(&mut plan, typed, scenario.voters.unwrap_or(scenario.nodes))?;
         }
-        if let Some(typed) = given(changes, BUGS) {
+        if let Some(typed) = last_value(changes, BUGS) {
             let names = typed
                 .split(',')
                 .map(|name| name.trim().to_owned())
@@ -162,7 +161,7 @@ impl Variant {
     }
 
     fn check_path(&self, path: &str) -> Result<(), ConfigError> {
-        if self.plan.is_none() && !fields::is_open_in_incidents(path) {
+        if self.plan.is_none() && !fields::is_editable_in_incidents(path) {
             let accepted = "a setting of the servers, their disks or the network";
             return Err(ConfigError::new(path, "fixed by the recording", accepted));
         } else if is_setting(path) && !path.contains('.') {
@@ -234,11 +233,11 @@ fn no_effect_warnings(
     result: &Variant,
 ) -> Vec<String> {
     let mut warnings = Vec::new();
-    for (place, SettingChange { path, value }) in changes.iter().enumerate().skip(first) {
+    for (index, SettingChange { path, value }) in changes.iter().enumerate().skip(first) {
         if path == SCENARIO {
             continue;
         }
-        if changes[place + 1..].iter().any(|later| later.path == *path) {
+        if changes[index + 1..].iter().any(|later| later.path == *path) {
             warnings.push(format!("{path} is given twice, and the last value counts."));
             continue;
         }
@@ -280,43 +279,49 @@ fn equalize_length(a: &mut Variant, b: &mut Variant) -> Option<String> {
 impl Pair {
     pub fn new(base: &Variant, changes: &[SettingChange]) -> Result<Pair, ConfigError> {
         check_range("the number of changes", changes.len(), 0, MAX_CHANGES)?;
-        let mut of_a = Vec::new();
-        let mut own = Vec::new();
+        let mut changes_a = Vec::new();
+        let mut only_b = Vec::new();
         for SettingChange { path, value } in changes {
             let shared = path.strip_prefix(BOTH).filter(|path| *path != SCENARIO);
-            let (list, path) = shared.map_or((&mut own, path.as_str()), |path| (&mut of_a, path));
+            let (list, path) =
+                shared.map_or((&mut only_b, path.as_str()), |path| (&mut changes_a, path));
             base.check_path(path)?;
             list.push(change(path, value));
         }
         // A change to requests that the scenario lacks needs a steady workload on both sides.
-        if given(&of_a, LOAD).is_none()
-            && of_a
+        let needs_steady_load = last_value(&changes_a, LOAD).is_none()
+            && changes_a
                 .iter()
-                .chain(&own)
-                .any(|change| base.lacks_load_for(change))
-        {
-            of_a.retain(|change| change.path != LOAD);
-            of_a.push(change(LOAD, STEADY));
+                .chain(&only_b)
+                .any(|change| base.lacks_load_for(change));
+        if needs_steady_load {
+            changes_a.retain(|change| change.path != LOAD);
+            changes_a.push(change(LOAD, STEADY));
         }
 
-        let of_b = [&of_a[..], &own].concat();
-        let other = given(&own, SCENARIO)
+        let changes_b = [&changes_a[..], &only_b].concat();
+        let other = last_value(&only_b, SCENARIO)
             .map(|text| base.of_text(text))
             .transpose()?;
         let base_of_b = other.as_ref().unwrap_or(base);
-        let mut a = base.with(&of_a)?;
-        let mut b = base_of_b.with(&of_b)?;
-        let mut warnings = no_effect_warnings(base, &of_a, 0, &a);
-        warnings.extend(no_effect_warnings(base_of_b, &of_b, of_a.len(), &b));
+        let mut a = base.with(&changes_a)?;
+        let mut b = base_of_b.with(&changes_b)?;
+        let mut warnings = no_effect_warnings(base, &changes_a, 0, &a);
+        warnings.extend(no_effect_warnings(
+            base_of_b,
+            &changes_b,
+            changes_a.len(),
+            &b,
+        ));
         let length_note = equalize_length(&mut a, &mut b);
 
         let differing = a.differing_fields(&b);
         let mut shared = a.differing_fields(base);
-        let is_as_it_is = shared.is_empty();
+        let is_a_unchanged = shared.is_empty();
         shared.retain(|field| !differing.contains(field));
         let first = match describe(&differing) {
             text if text.is_empty() => "As it is".into(),
-            text if is_as_it_is => format!("As it is: {text}"),
+            text if is_a_unchanged => format!("As it is: {text}"),
             text => text,
         };
         let name = other.map(|variant| match variant.scenario.name {

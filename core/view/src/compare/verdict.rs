@@ -34,9 +34,9 @@ impl Measure {
 
     /// Returns the seeds of one side with their values, the smallest value first.
     pub fn runs(self, outcomes: &[RunOutcome], side: usize) -> Vec<(u32, Measured)> {
-        let own = outcomes.iter().filter(|run| run.side == side);
+        let side_runs = outcomes.iter().filter(|run| run.side == side);
         let mut runs =
-            Vec::from_iter(own.filter_map(|run| Some((run.seed, self.of(&run.measured)?))));
+            Vec::from_iter(side_runs.filter_map(|run| Some((run.seed, self.of(&run.measured)?))));
         runs.sort_by_key(|(seed, measured)| (measured.value, *seed));
         runs
     }
@@ -63,11 +63,11 @@ impl Measure {
             typical: [self.typical(&a)?, self.typical(&b)?],
             unit: self.unit(),
         };
-        for (seed, own) in &b {
+        for (seed, in_b) in &b {
             if let Some((_, other)) = a.iter().find(|(other, _)| other == seed) {
                 verdict.pairs += 1;
-                verdict.more += u32::from(own.value > other.value);
-                verdict.less += u32::from(own.value < other.value);
+                verdict.more += u32::from(in_b.value > other.value);
+                verdict.less += u32::from(in_b.value < other.value);
             }
         }
         Some(verdict)

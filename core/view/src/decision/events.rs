@@ -34,7 +34,7 @@ impl Server<'_> {
     pub(super) fn decision(&self, event: &Event) -> Option<DecisionView> {
         match event {
             Event::KnownBug { mutant, effect } => self.known_bug(*mutant, effect),
-            Event::RuleDiffers(decision) => Some(self.own_rule(decision)),
+            Event::RuleDiffers(decision) => Some(self.custom_rule(decision)),
             Event::MembershipAdopted { index, membership } => self.change_begun(*index, membership),
             _ => self
                 .of_election(event)
@@ -285,9 +285,9 @@ impl Server<'_> {
     /// stages that a leader takes by itself.
     fn change_begun(&self, index: Index, next: &Membership) -> Option<DecisionView> {
         let before = self.raft.membership_at(index.prev()?);
-        let is_new_wish =
+        let is_new_request =
             before.wanted != next.wanted || (!next.is_joint() && before.learners != next.learners);
-        if self.raft.leader() != Some(self.id) || before.is_joint() || !is_new_wish {
+        if self.raft.leader() != Some(self.id) || before.is_joint() || !is_new_request {
             return None;
         }
         Some(if next.is_joint() {
@@ -323,7 +323,7 @@ impl Server<'_> {
     /// Returns the rule's answer that an injected bug has ignored. `None` for a bug that is about
     /// no rule.
     fn known_bug(&self, bug: KnownBug, effect: &BugEffect) -> Option<DecisionView> {
-        let right = match effect {
+        let correct = match effect {
             BugEffect::PreVoted { candidate, despite } => self
                 .vote_refused(*candidate, despite)
                 .remark_if(true, PRE_VOTE),
@@ -363,10 +363,10 @@ impl Server<'_> {
             }
             _ => return None,
         };
-        Some(right.ignored_by(bug))
+        Some(correct.ignored_by(bug))
     }
 
-    fn own_rule(&self, decision: &RuleDecision) -> DecisionView {
+    fn custom_rule(&self, decision: &RuleDecision) -> DecisionView {
         let of_rule = match decision.question {
             RuleQuestion::PreVote { .. } | RuleQuestion::Vote { .. } => Reason::Granted,
             RuleQuestion::Append { .. } => Reason::Accepted,
@@ -426,11 +426,11 @@ impl Server<'_> {
     fn among_voters(&self, servers: &[NodeId]) -> String {
         let share = |voters: &[NodeId]| super::share(servers, voters);
         let members = self.raft.membership();
-        let all = format!("{}: {} voters", list(servers), share(&members.voters));
+        let text = format!("{}: {} voters", list(servers), share(&members.voters));
         if members.is_joint() {
-            format!("{all}, {} old ones", share(&members.outgoing))
+            format!("{text}, {} old ones", share(&members.outgoing))
         } else {
-            all
+            text
         }
     }
 }

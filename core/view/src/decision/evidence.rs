@@ -93,7 +93,7 @@ impl Decider<'_> {
                 self.vote(*candidate, self.last_of_pre_candidate()?, "pre-vote")
             }
             Event::BecameLeader { term, votes, .. } => {
-                self.voters("Who has voted for me?", votes).so(
+                self.voters("Who has voted for me?", votes).with_verdict(
                     Tone::Plain,
                     format!("{}. So I lead term {term}.", self.share(votes)),
                 )
@@ -101,16 +101,16 @@ impl Decider<'_> {
             Event::BecameFollower {
                 term,
                 why: FollowReason::HigherTerm { from, .. },
-            } => self.terms(*from, *term).so(
+            } => self.terms(*from, *term).with_verdict(
                 Tone::Plain,
                 format!("{from}'s. So I am a follower in term {term}."),
             ),
             Event::StaleTermRefused { from, term } => self
                 .terms(*from, *term)
-                .so(Tone::Bad, "Mine is. So I reject the message."),
+                .with_verdict(Tone::Bad, "Mine is. So I reject the message."),
             Event::AppendRejected { leader, why } => self
-                .append(*leader, asked_for(why))
-                .so(Tone::Bad, "No. So I reject the message."),
+                .append(*leader, previous_entry(why))
+                .with_verdict(Tone::Bad, "No. So I reject the message."),
             Event::EntriesAppended {
                 leader: Some(leader),
                 first,
@@ -119,7 +119,7 @@ impl Decider<'_> {
                 let previous = first.index.prev().filter(|index| *index > Index::ZERO)?;
                 let verdict = format!("Yes. So I add {}.", entries(first.index, last.index));
                 self.append(*leader, position(self.old.log(), previous)?)
-                    .so(Tone::Plain, verdict)
+                    .with_verdict(Tone::Plain, verdict)
             }
             Event::LogTruncated { first, last, term } if first.term != *term => {
                 self.removal(*first, last.index, *term)?
@@ -138,11 +138,11 @@ impl Decider<'_> {
                     "Is this entry from my term?",
                     rows.map(|(name, term)| term_row(name, term)),
                 )
-                .so(Tone::Warn, "No. So its copies don't commit it.")
+                .with_verdict(Tone::Warn, "No. So its copies don't commit it.")
             }
             Event::ReadsConfirmed { by, .. } => self
                 .read(by)
-                .so(Tone::Plain, format!("{}. So I may answer.", self.share(by))),
+                .with_verdict(Tone::Plain, format!("{}. So I may answer.", self.share(by))),
             _ => return None,
         })
     }
@@ -162,19 +162,19 @@ impl Decider<'_> {
                 "Mine is. But I say yes.",
             ),
             BugEffect::Appended { leader, despite } => (
-                self.append(*leader, asked_for(despite)),
+                self.append(*leader, previous_entry(despite)),
                 "No. But I accept the message.",
             ),
             _ => return None,
         };
-        Some(compared.so(Tone::Bad, verdict))
+        Some(compared.with_verdict(Tone::Bad, verdict))
     }
 
     fn vote(&self, candidate: NodeId, theirs: Position, vote: &str) -> Evidence {
         let own = self.old.log().last();
         let logs = self.logs("Whose log is newer?", candidate, theirs, own);
         if theirs < own {
-            return logs.so(
+            return logs.with_verdict(
                 Tone::Bad,
                 format!("Mine is. So {candidate} gets no {vote}."),
             );
@@ -184,7 +184,7 @@ impl Decider<'_> {
         } else {
             format!("{candidate}'s is")
         };
-        logs.so(
+        logs.with_verdict(
             Tone::Plain,
             format!("{newer}. So {candidate} gets my {vote}."),
         )
@@ -207,7 +207,7 @@ impl Decider<'_> {
         let theirs = Position::new(term, first.index);
         let mut logs = self.logs(&question, self.new.leader()?, theirs, first);
         logs.rows.last_mut()?.cells.last_mut()?.look = EvidenceLook::Removed;
-        Some(logs.so(
+        Some(logs.with_verdict(
             Tone::Warn,
             format!("No. So I remove my {}.", entries(first.index, last)),
         ))
@@ -227,14 +227,14 @@ impl Decider<'_> {
         }
 
         let row = |name: String, log: Option<&Log>, end: Position| {
-            let at = |index: &u64| match log.and_then(|log| position(log, Index(*index))) {
+            let cell_at = |index: &u64| match log.and_then(|log| position(log, Index(*index))) {
                 _ if *index == end.index.0 => cell(end, EvidenceLook::Compared),
                 Some(earlier) if earlier.index < end.index => cell(earlier, EvidenceLook::Earlier),
                 _ => cell(Position::new(Term(0), Index(*index)), EvidenceLook::Absent),
             };
             EvidenceRow {
                 name,
-                cells: columns.iter().map(at).collect(),
+                cells: columns.iter().map(cell_at).collect(),
                 note: match end.index {
                     Index::ZERO => "empty".into(),
                     _ => format!("term {}", end.term),
@@ -245,11 +245,11 @@ impl Decider<'_> {
         // The sender's log may have changed since it sent the message. So draw any log with the
         // compared entry, which by Log Matching has the same entries before it.
         let running = self.before.nodes().iter().filter_map(Node::replica);
-        let same = running
+        let matching_log = running
             .map(|replica| replica.raft().log())
             .find(|log| position(log, theirs.index) == Some(theirs));
         let rows = [
-            row(other.to_string(), same, theirs),
+            row(other.to_string(), matching_log, theirs),
             row("mine".into(), Some(self.old.log()), own),
         ];
         self.card(question, rows)
@@ -291,7 +291,7 @@ impl Decider<'_> {
             &format!("Who has stored entry {}?", entry.index),
             matched.iter().map(row),
         )
-        .so(
+        .with_verdict(
             Tone::Plain,
             format!("{}. So it is committed.", self.share(&stored)),
         )
@@ -320,7 +320,7 @@ impl Decider<'_> {
         }
 
         let verdict = format!("{}. So the read waits.", self.share(&[self.id]));
-        Some(self.read(&[self.id]).so(Tone::Warn, verdict))
+        Some(self.read(&[self.id]).with_verdict(Tone::Warn, verdict))
     }
 
     fn read(&self, answered: &[NodeId]) -> Evidence {
@@ -329,9 +329,9 @@ impl Decider<'_> {
 
     fn voters(&self, question: &str, agreeing: &[NodeId]) -> Evidence {
         let members = self.old.membership();
-        let mut all = Vec::from_iter(members.voters.iter().chain(members.outgoing.iter()));
-        all.sort();
-        all.dedup();
+        let mut voters = Vec::from_iter(members.voters.iter().chain(members.outgoing.iter()));
+        voters.sort();
+        voters.dedup();
         let row = |voter: &NodeId| EvidenceRow {
             name: self.name(*voter),
             cells: Vec::new(),
@@ -345,7 +345,7 @@ impl Decider<'_> {
                 _ => "no answer".into(),
             },
         };
-        self.card(question, all.into_iter().map(row))
+        self.card(question, voters.into_iter().map(row))
     }
 
     /// Says how many voters agree: `2 of 3`, and during a change of members
@@ -422,7 +422,7 @@ impl Evidence {
     }
 
     /// Adds the verdict.
-    pub(super) fn so(self, tone: Tone, verdict: impl Into<String>) -> Evidence {
+    pub(super) fn with_verdict(self, tone: Tone, verdict: impl Into<String>) -> Evidence {
         Evidence {
             tone,
             verdict: verdict.into(),
@@ -431,7 +431,7 @@ impl Evidence {
     }
 }
 
-fn asked_for(why: &AppendRefusal) -> Position {
+fn previous_entry(why: &AppendRefusal) -> Position {
     let (AppendRefusal::Missing { previous, .. } | AppendRefusal::TermConflict { previous, .. }) =
         why;
     *previous

@@ -29,15 +29,15 @@ const RECOVERY: &str = "recovery";
 
 /// Returns the decision behind event `at` of a step. `world` is the state after that step.
 pub(crate) fn of(world: &World, step: &Step, at: usize) -> Option<DecisionView> {
-    let own = of_event(world, step, at)?;
+    let direct = of_event(world, step, at)?;
     // After an injected bug or a reader's rule has decided, a server emits the usual events, as if
     // Raft's rule had. So such an earlier decision of the same rule is the real cause.
     let earlier = (0..at).rev().filter_map(|at| of_event(world, step, at));
-    let mut same_rule = earlier.filter(|decision| decision.rule == own.rule);
+    let mut same_rule = earlier.filter(|decision| decision.rule == direct.rule);
     let cause = same_rule
         .next()
-        .filter(|decision| !decision.is_by_raft() && own.is_by_raft());
-    Some(cause.unwrap_or(own))
+        .filter(|decision| !decision.is_by_raft() && direct.is_by_raft());
+    Some(cause.unwrap_or(direct))
 }
 
 /// Like `of`, but ignores the earlier events of the step.

@@ -12,9 +12,9 @@ pub fn quote_rule(source: &str, rule: &str, reason: &str) -> Vec<QuotedLine> {
     let lines: Vec<&str> = source.lines().collect();
     let found = match rule {
         RECOVERY => case(&lines, reason).map(|row| (row.clone(), row.start..row.start + 1)),
-        _ => function(&lines, rule).map(|all| {
-            let marked = paragraph(&lines, all.clone(), reason);
-            (all, marked.unwrap_or_default())
+        _ => function(&lines, rule).map(|range| {
+            let marked = paragraph(&lines, range.clone(), reason);
+            (range, marked.unwrap_or_default())
         }),
     };
 
@@ -48,7 +48,7 @@ fn function(lines: &[&str], name: &str) -> Option<Range<usize>> {
 /// Finds the lines to mark: from the comment above the code that names `reason`, to the next
 /// comment or the end of its block.
 fn paragraph(lines: &[&str], function: Range<usize>, reason: &str) -> Option<Range<usize>> {
-    let named = function.clone().find(|at| names(lines[*at], reason))?;
+    let named = function.clone().find(|at| mentions(lines[*at], reason))?;
     let comment = (function.start..named).rfind(|at| is_comment(lines[*at]))?;
     let before = (function.start..comment).rfind(|at| !is_comment(lines[*at]))?;
     let ends = |line: &str| is_comment(line) || indent(line) < indent(lines[comment]);
@@ -57,7 +57,7 @@ fn paragraph(lines: &[&str], function: Range<usize>, reason: &str) -> Option<Ran
 }
 
 /// Tells whether a line of code has `reason` as a whole word.
-fn names(line: &str, reason: &str) -> bool {
+fn mentions(line: &str, reason: &str) -> bool {
     let mut words = line.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
     !reason.is_empty() && !is_comment(line) && words.any(|word| word == reason)
 }

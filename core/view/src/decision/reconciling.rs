@@ -31,11 +31,11 @@ pub(super) fn of_event(world: &World, step: &Step, at: usize) -> Option<Compared
         return None;
     };
     let start = || {
-        let own = step
+        let server_events = step
             .events
             .iter()
             .filter(|other| other.place == event.place);
-        let findings = own.filter_map(|event| match &event.kind {
+        let findings = server_events.filter_map(|event| match &event.kind {
             SimEventKind::Replica(Event::Recovery(finding)) => Some(finding),
             _ => None,
         });
@@ -68,16 +68,16 @@ pub(crate) struct Start<'a> {
 }
 
 impl Start<'_> {
-    /// Explains the start as a whole: by its gravest finding if something was wrong, and otherwise
-    /// by its snapshot.
+    /// Explains the start as a whole: by its most severe finding if something was wrong, and
+    /// otherwise by its snapshot.
     fn main_finding(&self) -> Option<Compared> {
-        let gravest = self
+        let most_severe = self
             .findings
             .iter()
             .rev()
             .max_by_key(|finding| finding.case().outcome())?;
-        if gravest.case().outcome() >= Outcome::SetAside {
-            self.finding(gravest)
+        if most_severe.case().outcome() >= Outcome::SetAside {
+            self.finding(most_severe)
         } else {
             self.findings
                 .iter()
@@ -101,7 +101,7 @@ impl Start<'_> {
         };
         Some(
             self.owner(*found, last_index(file))
-                .so(Tone::Bad, "No. So I don't start."),
+                .with_verdict(Tone::Bad, "No. So I don't start."),
         )
     }
 
@@ -109,7 +109,7 @@ impl Start<'_> {
     fn trusted(&self, bug: KnownBug, covers: Position, cluster: ClusterId) -> Option<Compared> {
         let mut compared = self.owner(Identity { cluster, ..self.me }, Some(covers.index.0));
         compared.decision = compared.decision.ignored_by(bug);
-        (cluster != self.me.cluster).then(|| compared.so(Tone::Bad, "No. But I use it."))
+        (cluster != self.me.cluster).then(|| compared.with_verdict(Tone::Bad, "No. But I use it."))
     }
 
     fn finding(&self, finding: &Finding) -> Option<Compared> {
@@ -120,37 +120,39 @@ impl Start<'_> {
                     Identity { cluster, ..self.me },
                     self.newest_snapshot_of(cluster),
                 )
-                .so(Tone::Warn, SET_ASIDE),
+                .with_verdict(Tone::Warn, SET_ASIDE),
             Finding::SetAside {
                 ref file, ref why, ..
-            } => self.set_aside(file, why)?.so(Tone::Warn, SET_ASIDE),
+            } => self
+                .quarantined(file, why)?
+                .with_verdict(Tone::Warn, SET_ASIDE),
             Finding::Gap { covered, first } => {
                 let snapshot = match covered.0 {
                     0 => "is missing or unusable".into(),
                     _ => format!("ends at entry {covered}"),
                 };
                 self.fit(Reason::Gap, snapshot, format!("begins at entry {first}"))
-                    .so(Tone::Bad, "No. So I have lost entries.")
+                    .with_verdict(Tone::Bad, "No. So I have lost entries.")
             }
             Finding::SnapshotTermBehind { covers, last } => self
                 .fit(Reason::SnapshotTermBehind, ends_at(covers), ends_at(last))
-                .so(Tone::Bad, only_snapshot),
+                .with_verdict(Tone::Bad, only_snapshot),
             Finding::SnapshotAhead { covers, last } => self
                 .fit(Reason::SnapshotAhead, ends_at(covers), ends_at(last))
-                .so(Tone::Warn, "It is ahead. So it replaces my log."),
+                .with_verdict(Tone::Warn, "It is ahead. So it replaces my log."),
             Finding::SnapshotConflict { covers, held } => {
                 let log = format!("has entry {} of term {}", held.index, held.term);
                 self.fit(Reason::SnapshotConflict, ends_at(covers), log)
-                    .so(Tone::Bad, only_snapshot)
+                    .with_verdict(Tone::Bad, only_snapshot)
             }
             Finding::SnapshotUsed { covers, .. } => self
                 .used(covers)
-                .so(Tone::Plain, "Yes. So I start from it."),
+                .with_verdict(Tone::Plain, "Yes. So I start from it."),
             _ => return None,
         })
     }
 
-    fn set_aside(&self, file: &str, why: &AsideReason) -> Option<Compared> {
+    fn quarantined(&self, file: &str, why: &AsideReason) -> Option<Compared> {
         let last = last_index(file)?;
         let (reason, state) = match why {
             AsideReason::SnapshotForeign { found } => return Some(self.owner(*found, Some(last))),
@@ -225,7 +227,9 @@ impl Start<'_> {
 
         let mut decision = reason.with(format!("the {file} is from {writer}, I am {me}"));
         // Offer no injected bug for a log file, because the bug skips this rule only for snapshots.
-        decision.bug.take_if(|_| snapshot.is_none());
+        if snapshot.is_none() {
+            decision.bug = None;
+        }
         self.compared(
             decision,
             format!("Is this {file} mine?"),
@@ -259,9 +263,9 @@ impl Start<'_> {
 
 impl Compared {
     /// Adds the verdict to the card.
-    fn so(self, tone: Tone, verdict: &str) -> Compared {
+    fn with_verdict(self, tone: Tone, verdict: &str) -> Compared {
         Compared {
-            card: self.card.so(tone, verdict),
+            card: self.card.with_verdict(tone, verdict),
             ..self
         }
     }

@@ -124,7 +124,7 @@ impl Source<'_> {
         let mut counts = vec![0; MessageKind::of_all_levels().count()];
         let mut wanted = Vec::new();
         for arrow in arrows.filter(in_window) {
-            let kind = arrow.kind_place();
+            let kind = arrow.kind_index();
             counts.resize(counts.len().max(kind + 1), 0);
             counts[kind] += arrow.count;
             if !query.without.contains(&(kind as u32)) {
@@ -200,14 +200,14 @@ impl Diagram {
 
     /// After a change of branch, forgets slices that the branches do not share.
     fn follow(&mut self, timeline: &Timeline<RunObserver>) {
-        let now = timeline.world().current_scenario();
-        let known = self.scenario.replace(Arc::clone(now));
-        let Some(known) = known.filter(|known| !Arc::ptr_eq(known, now)) else {
+        let current = timeline.world().current_scenario();
+        let previous = self.scenario.replace(Arc::clone(current));
+        let Some(previous) = previous.filter(|previous| !Arc::ptr_eq(previous, current)) else {
             return;
         };
         // If the number of servers differs, keep nothing, because the clients' lanes have moved.
-        let upto = match branch_point(&known, now) {
-            Some(time) if known.servers() == now.servers() => {
+        let upto = match branch_point(&previous, current) {
+            Some(time) if previous.servers() == current.servers() => {
                 timeline.step_at(Instant(time.0.saturating_sub(1)))
             }
             _ => 0,
@@ -221,7 +221,7 @@ impl Diagram {
 
     fn keep(&mut self, number: usize, slice: Arc<Slice>) {
         self.full.insert(number, slice);
-        self.recent.retain(|known| *known != number);
+        self.recent.retain(|other| *other != number);
         self.recent.push_back(number);
         while self.recent.len() > MAX_FULL {
             if let Some(oldest) = self.recent.pop_front() {
@@ -295,7 +295,7 @@ impl Diagram {
     }
 
     fn is_thinned(&self, slice: &Arc<Slice>) -> bool {
-        self.thinned.iter().any(|known| Arc::ptr_eq(known, slice))
+        self.thinned.iter().any(|copy| Arc::ptr_eq(copy, slice))
     }
 }
 
@@ -352,13 +352,13 @@ fn cut_spans(slices: &[Arc<Slice>], from: Instant, to: Instant) -> Vec<CutSpanVi
 
     let mut open: SmallMap<(u16, u16), Instant> = SmallMap::new();
     open.extend(first.cuts.iter().map(|link| (*link, from)));
-    let mut close = |link: (u16, u16), since: Instant, until: Instant| {
+    let mut close = |(from_lane, to_lane): (u16, u16), since: Instant, until: Instant| {
         let since = since.max(from);
         let until = until.min(to);
         if since < until {
             spans.push(CutSpanView {
-                from_lane: u32::from(link.0),
-                to_lane: u32::from(link.1),
+                from_lane: u32::from(from_lane),
+                to_lane: u32::from(to_lane),
                 from: since.0,
                 to: until.0,
             });
@@ -385,7 +385,7 @@ fn arrow_columns(arrows: &[Arrow]) -> ArrowsView {
         columns.id.push(arrow.id);
         columns.from.push(u32::from(arrow.from));
         columns.to.push(u32::from(arrow.to));
-        columns.kind.push(arrow.kind_place() as u32);
+        columns.kind.push(arrow.kind_index() as u32);
         columns.sent_at.push(arrow.sent_at.0);
         columns.ended_at.push(arrow.ended_at.0);
         columns.sent_step.push(arrow.sent_step);

@@ -76,7 +76,7 @@ pub(crate) struct Arrow {
 
 impl Arrow {
     /// Returns the index of the arrow's kind among all kinds, or one past the last if it has none.
-    pub fn kind_place(&self) -> usize {
+    pub fn kind_index(&self) -> usize {
         let other = || MessageKind::of_all_levels().count();
         self.kind.map_or_else(other, |kind| kind as usize)
     }
@@ -270,13 +270,13 @@ impl Writer {
         }
 
         self.labels.extend(new_labels(world, step));
-        for (place, event) in step.events.iter().enumerate() {
-            self.mark(step, place, event);
+        for (index, event) in step.events.iter().enumerate() {
+            self.mark(step, index, event);
         }
         self.record_changes(world, step.time);
     }
 
-    fn mark(&mut self, step: &Step, place: usize, event: &SimEvent) {
+    fn mark(&mut self, step: &Step, index: usize, event: &SimEvent) {
         // These events get no mark, because arrows show them.
         if matches!(
             event.kind,
@@ -291,7 +291,7 @@ impl Writer {
             _ => Index(0),
         };
         self.slice.marks.push(Mark {
-            id: crate::session::event_id(step.number, place),
+            id: crate::session::event_id(step.number, index),
             time: step.time,
             lane: self.lanes.of_place(event.place),
             kind: explanation.kind,
@@ -339,15 +339,15 @@ pub(super) fn merge_arrows(arrows: &[Arrow], within: u64) -> Vec<Arrow> {
     let mut merged: Vec<Arrow> = Vec::new();
     let mut newest: SmallMap<_, usize> = SmallMap::new();
     for arrow in arrows {
-        let key = (arrow.from, arrow.to, arrow.kind_place(), arrow.fate);
+        let key = (arrow.from, arrow.to, arrow.kind_index(), arrow.fate);
         let near = newest.get(&key).copied();
-        let near = near.filter(|place| {
-            let known = &merged[*place];
-            known.sent_at.0.abs_diff(arrow.sent_at.0) < within
-                && known.ended_at.0.abs_diff(arrow.ended_at.0) < within
+        let near = near.filter(|index| {
+            let earlier = &merged[*index];
+            earlier.sent_at.0.abs_diff(arrow.sent_at.0) < within
+                && earlier.ended_at.0.abs_diff(arrow.ended_at.0) < within
         });
         match near {
-            Some(place) => merged[place].count += arrow.count,
+            Some(index) => merged[index].count += arrow.count,
             None => {
                 newest.insert(key, merged.len());
                 merged.push(arrow.clone());
@@ -364,9 +364,9 @@ pub(super) fn merge_marks(marks: &[Mark], within: u64) -> Vec<Mark> {
     for mark in marks {
         let key = (mark.lane, mark.kind);
         let near = newest.get(&key).copied();
-        let near = near.filter(|place| mark.time.0 - merged[*place].time.0 < within);
+        let near = near.filter(|index| mark.time.0 - merged[*index].time.0 < within);
         match near {
-            Some(place) => merged[place].count += mark.count,
+            Some(index) => merged[index].count += mark.count,
             None => {
                 newest.insert(key, merged.len());
                 merged.push(mark.clone());
@@ -382,9 +382,9 @@ fn merge_role_changes(role_changes: &[RoleChange], within: u64) -> Vec<RoleChang
     let mut newest: SmallMap<_, usize> = SmallMap::new();
     for change in role_changes {
         let near = newest.get(&change.lane).copied();
-        let near = near.filter(|place| change.time.0 - merged[*place].time.0 < within);
+        let near = near.filter(|index| change.time.0 - merged[*index].time.0 < within);
         match near {
-            Some(place) => merged[place].state = change.state,
+            Some(index) => merged[index].state = change.state,
             None => {
                 newest.insert(change.lane, merged.len());
                 merged.push(*change);
@@ -396,28 +396,28 @@ fn merge_role_changes(role_changes: &[RoleChange], within: u64) -> Vec<RoleChang
 
 /// Merges with wider and wider gaps until at most `max` items are left. Returns the last gap, too.
 pub(super) fn thin<T>(
-    all: Vec<T>,
+    items: Vec<T>,
     max: usize,
     first_gap: u64,
     merge: impl Fn(&[T], u64) -> Vec<T>,
 ) -> (Vec<T>, u64) {
-    let mut few = all;
+    let mut merged = items;
     let mut within = 0;
-    while few.len() > max {
-        let before = few.len();
+    while merged.len() > max {
+        let before = merged.len();
         within = if within == 0 {
             first_gap.max(1)
         } else {
             within * 2
         };
-        few = merge(&few, within);
+        merged = merge(&merged, within);
         // Give up before the gap overflows. Items of different kinds or lanes never merge, so more
         // than `max` may remain.
-        if few.len() == before && within > u64::MAX / 4 {
+        if merged.len() == before && within > u64::MAX / 4 {
             break;
         }
     }
-    (few, within)
+    (merged, within)
 }
 
 /// The maximum number of arrows, and of marks, in a thinned slice.
@@ -431,9 +431,13 @@ pub(super) fn thinned(slice: &Slice) -> Slice {
     let marks = slice.marks.iter();
     let marks = marks.filter(|mark| !matches!(mark.weight, Weight::Trace));
     let marks: Vec<Mark> = marks.cloned().collect();
+
+    let first_gap = span / 256;
+    let (arrows, _) = thin(slice.arrows.clone(), MAX_THINNED, first_gap, merge_arrows);
+    let (marks, _) = thin(marks, MAX_THINNED, first_gap, merge_marks);
     Slice {
-        arrows: thin(slice.arrows.clone(), MAX_THINNED, span / 256, merge_arrows).0,
-        marks: thin(marks, MAX_THINNED, span / 256, merge_marks).0,
+        arrows,
+        marks,
         role_changes: merge_role_changes(&slice.role_changes, span / ROLE_CHANGES),
         states: slice.states.clone(),
         cuts: slice.cuts.clone(),

@@ -3,7 +3,8 @@
 
 use super::cache::{command_text, key_count};
 use super::{
-    Explanation, count, detail, faults, links, list, operators, quote, span, story, world,
+    Explanation, count, detail, faults, links, list, operators, quote, span, story, truncate_words,
+    world,
 };
 use crate::model::MarkerKind;
 use flotilla_cache::Configure;
@@ -96,10 +97,13 @@ pub(crate) fn label(action: &Action) -> String {
         | Action::CorrectCluster { node } => format!("{node}'s settings changed"),
         Action::Init { node } => format!("{node} made new"),
         Action::Ask { client, operation } => {
-            format!("{client}'s request: {}", quote(operation.to_string(), 6).0)
+            format!(
+                "{client}'s request: {}",
+                truncate_words(operation.to_string(), 6)
+            )
         }
         Action::Send { client, lines, .. } => {
-            format!("{client} sent: {}", quote(lines.join("; "), 6).0)
+            format!("{client} sent: {}", truncate_words(lines.join("; "), 6))
         }
         Action::Close {
             client,

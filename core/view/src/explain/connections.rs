@@ -18,7 +18,7 @@ pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
     let client = event.client;
     let connection = connection_name(event.connection);
     // The caption quotes six words at most. If that cuts the text, the reason has all of it.
-    let told = |start: &str, what: String| {
+    let describe = |start: &str, what: String| {
         let (short, whole) = quote(what, 6);
         (
             end(format!("{client} {start} on {connection}: {short}")),
@@ -43,15 +43,15 @@ pub(super) fn explain(event: &ConnectionEvent) -> Explanation {
                  the server has heard from recently."
             )),
         ),
-        Traffic::Sent(words) => told("sends", Vec::from_iter(words.iter().map(text)).join(" ")),
+        Traffic::Sent(words) => describe("sends", Vec::from_iter(words.iter().map(text)).join(" ")),
         Traffic::Reply(_) if is_overload_refusal(event) => {
             let caption = format!("{client}'s server refuses a write: the cluster is overloaded.");
             let reason = "The write has waited for so long that its answer would come too late. It was never \
                 sent, so it has cost the cluster nothing, and the client can safely send it again.";
             return story("traffic", caption, Some(reason.into()));
         }
-        Traffic::Reply(reply) => told("gets an answer", reply_text(reply)),
-        Traffic::Message(message) => told("gets a message", reply_text(message)),
+        Traffic::Reply(reply) => describe("gets an answer", reply_text(reply)),
+        Traffic::Message(message) => describe("gets a message", reply_text(message)),
         Traffic::InputEnded => (
             format!("{client} sends nothing more on {connection}."),
             None,

@@ -516,11 +516,13 @@ pub(super) fn refusal(
 ) -> (String, String, &'static str, String) {
     match why {
         VoteRefusal::StaleTerm {
-            candidate: asked,
+            candidate: candidate_term,
             own,
         } => (
             format!("it is already in term {own}"),
-            format!("{candidate}'s election is for term {asked}, which has already begun."),
+            format!(
+                "{candidate}'s election is for term {candidate_term}, which has already begun."
+            ),
             "A lower term is rejected",
             paper("5.1"),
         ),
@@ -754,8 +756,8 @@ fn committed(node: NodeId, from: Index, to: Index, why: &CommitReason) -> Explan
 /// yet.
 fn stored_by(leader: NodeId, matched: &[(NodeId, Index)]) -> String {
     let (known, unknown): (Vec<_>, Vec<_>) = matched.iter().partition(|(_, upto)| upto.0 > 0);
-    let stored = known.iter().enumerate().map(|(place, (voter, upto))| {
-        let has = if place == 0 { " has stored" } else { "" };
+    let stored = known.iter().enumerate().map(|(index, (voter, upto))| {
+        let has = if index == 0 { " has stored" } else { "" };
         format!("{voter}{has} entry {upto}")
     });
     let stored = format!("{}.", list(stored));

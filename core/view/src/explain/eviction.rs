@@ -1,7 +1,9 @@
 //! Captions for expiry and eviction, including the leader's questions to the model service, which
 //! suggests keys to evict.
 
-use super::{Explanation, count, detail, dissertation, list, ms, number, quote, span, story};
+use super::{
+    Explanation, count, detail, dissertation, list, ms, number, span, story, truncate_words,
+};
 use flotilla_cache::eviction::Parameters;
 use flotilla_cache::internal::{RemovalReason, Removed};
 use flotilla_cache::{SessionId, text};
@@ -12,13 +14,13 @@ const RULE: &str = "The model suggests, the log decides";
 const SOURCE: &str = "docs/how/cache.md, eviction";
 
 pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explanation {
-    let of = |why: fn(RemovalReason) -> bool| -> Vec<&Removed> {
+    let with_reason = |why: fn(RemovalReason) -> bool| -> Vec<&Removed> {
         removed.iter().filter(|removal| why(removal.why)).collect()
     };
-    let expired = of(|why| why == RemovalReason::Expired);
-    let chosen = of(|why| why == RemovalReason::EvictedByModel);
-    let evicted = of(|why| matches!(why, RemovalReason::Evicted(_)));
-    let all = keys(removed);
+    let expired = with_reason(|why| why == RemovalReason::Expired);
+    let chosen = with_reason(|why| why == RemovalReason::EvictedByModel);
+    let evicted = with_reason(|why| matches!(why, RemovalReason::Evicted(_)));
+    let removed_keys = keys(removed);
 
     let caption = if expired.len() == removed.len() {
         let they_have = if removed.len() == 1 {
@@ -26,14 +28,14 @@ pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explan
         } else {
             "they have"
         };
-        format!("{node} removes {all}: {they_have} expired.")
+        format!("{node} removes {removed_keys}: {they_have} expired.")
     } else if chosen.len() == removed.len() {
         let them = if removed.len() == 1 { "it" } else { "them" };
-        format!("{node} evicts {all}: the model suggested {them}.")
+        format!("{node} evicts {removed_keys}: the model suggested {them}.")
     } else if expired.is_empty() {
-        format!("{node} evicts {all} to make room.")
+        format!("{node} evicts {removed_keys} to make room.")
     } else {
-        format!("{node} removes {all}: some have expired, others make room.")
+        format!("{node} removes {removed_keys}: some have expired, others make room.")
     };
 
     let parts = [
@@ -41,13 +43,13 @@ pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explan
         ("Suggested by the model", chosen),
         ("Evicted", evicted),
     ];
-    let parts = parts.iter().filter(|(_, those)| !those.is_empty());
-    let parts = parts.map(|(what, those)| {
-        let by = match those[0].why {
+    let parts = parts.iter().filter(|(_, removals)| !removals.is_empty());
+    let parts = parts.map(|(what, removals)| {
+        let by = match removals[0].why {
             RemovalReason::Evicted(policy) => format!(" by {policy}"),
             RemovalReason::Expired | RemovalReason::EvictedByModel => String::new(),
         };
-        format!("{what}{by}: {}.", names(those))
+        format!("{what}{by}: {}.", names(removals))
     });
     let parts: Vec<String> = parts.collect();
     let reason = format!(
@@ -65,7 +67,7 @@ pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explan
 /// Names one key, or counts several: `key-7`, or `three keys`.
 fn keys(removed: &[Removed]) -> String {
     match removed {
-        [one] => quote(text(&one.key), 5).0,
+        [one] => truncate_words(text(&one.key), 5),
         several => count(several.len() as u64, "key", "keys"),
     }
 }
@@ -73,9 +75,12 @@ fn keys(removed: &[Removed]) -> String {
 /// Lists the first keys and the total size: `a, b and c (90 bytes)`, or
 /// `a, b, c and nine more (200 bytes)`.
 fn names(removed: &[&Removed]) -> String {
-    const MOST: usize = 3;
-    let names = removed.iter().take(MOST).map(|removed| text(&removed.key));
-    let more = removed.len().saturating_sub(MOST) as u64;
+    const MAX_NAMED: usize = 3;
+    let names = removed
+        .iter()
+        .take(MAX_NAMED)
+        .map(|removed| text(&removed.key));
+    let more = removed.len().saturating_sub(MAX_NAMED) as u64;
     let more = (more > 0).then(|| format!("{} more", number(more)));
     let bytes: u64 = removed.iter().map(|removed| removed.size).sum();
     format!("{} ({bytes} bytes)", list(names.chain(more)))

@@ -1,7 +1,7 @@
-//! Says what a check protects, for a run in which it failed without further harm.
+//! Says what an invariant protects, for a run in which it failed without further harm.
 
-/// Returns the sentence for a check. It goes by name, because the failure search's own checks have
-/// no other identifier.
+/// Returns the sentence for an invariant. It goes by name, because the failure search's own
+/// invariants have no other identifier.
 pub(crate) fn protects(check: &str) -> String {
     let what = match check {
         "One vote per term" => "elections: a second vote can give a term two leaders",
@@ -42,7 +42,7 @@ pub(crate) fn protects(check: &str) -> String {
             "availability: clients wait, although a healthy majority could serve them"
         }
         "Readiness" | "True alerts" => "operators: they act on what a server says about its health",
-        // The other checks judge what commands do, and what applications see.
+        // The other invariants judge what commands do, and what applications see.
         _ => "applications: they rely on getting the replies that a single cache would give",
     };
     format!("This check protects {what}.")

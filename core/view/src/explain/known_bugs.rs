@@ -124,14 +124,14 @@ pub(super) fn consensus(node: NodeId, mutant: KnownBug, effect: &BugEffect) -> E
         }
     };
 
-    let often = matches!(
+    let is_frequent = matches!(
         effect,
         BugEffect::AcknowledgedUnstored { .. }
             | BugEffect::CommittedUnstored { .. }
             | BugEffect::OlderLeaderFollowed { .. }
             | BugEffect::PiecesRepeated { .. }
     );
-    explain(mutant, caption, often)
+    explain(mutant, caption, is_frequent)
 }
 
 /// Explains a bug's effect in the parts of a replica outside Raft.
@@ -193,23 +193,23 @@ pub(super) fn replica(
         }
     };
 
-    let often = matches!(
+    let is_frequent = matches!(
         effect,
         BugEffect::AppliedUncommitted { .. }
             | BugEffect::AppliedAtOwnTime { .. }
             | BugEffect::ReadCountedAlone
     );
-    explain(mutant, caption, often)
+    explain(mutant, caption, is_frequent)
 }
 
-/// Adds the bug's description to a caption. An effect that happens `often` is only a detail, or it
-/// would drown out the other events.
-fn explain(mutant: KnownBug, caption: String, often: bool) -> Explanation {
+/// Adds the bug's description to a caption. A frequent effect is only a detail, or it would
+/// drown out the other events.
+fn explain(mutant: KnownBug, caption: String, is_frequent: bool) -> Explanation {
     let reason = Some(format!(
         "This is the injected bug. {}",
         mutant.description()
     ));
-    if often {
+    if is_frequent {
         detail("known-bug", caption, reason)
     } else {
         story("known-bug", caption, reason)

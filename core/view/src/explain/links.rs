@@ -1,7 +1,7 @@
 //! Links with a limited bandwidth, and what leaders do about them, in words.
 
 use super::world::{a_message, name};
-use super::{Explanation, detail, list, quote, sentence, size, span, story, trace};
+use super::{Explanation, detail, list, sentence, size, span, story, trace, truncate_words};
 use flotilla_replica::internal::MAX_UNSENT;
 use flotilla_sim::internal::{LinkLimits, Route, STALL_LASTS};
 use flotilla_sim::{Address, MessageId, MessageKind, Place};
@@ -13,8 +13,8 @@ pub(super) fn route_name(route: &Route, is_one_way: bool) -> String {
         Route::Link(from, to) => ("link", from.to_string(), to.to_string()),
         Route::Connection(from, to) => (
             "connection",
-            quote(from.clone(), 2).0,
-            quote(to.clone(), 2).0,
+            truncate_words(from.clone(), 2),
+            truncate_words(to.clone(), 2),
         ),
     };
     if is_one_way {
@@ -27,9 +27,16 @@ pub(super) fn route_name(route: &Route, is_one_way: bool) -> String {
 pub(super) fn changed(route: &Route, limits: &LinkLimits, is_one_way: bool) -> Explanation {
     let name = route_name(route, is_one_way);
     let parts = [
-        (limits.latency.as_ref()).map(|latency| format!("a delay of {latency}")),
-        (limits.bandwidth).map(|bandwidth| format!("a bandwidth of {bandwidth}")),
-        (limits.loss_ppm).map(|ppm| format!("a loss of {ppm} messages in a million")),
+        limits
+            .latency
+            .as_ref()
+            .map(|latency| format!("a delay of {latency}")),
+        limits
+            .bandwidth
+            .map(|bandwidth| format!("a bandwidth of {bandwidth}")),
+        limits
+            .loss_ppm
+            .map(|ppm| format!("a loss of {ppm} messages in a million")),
     ];
     if parts.iter().all(Option::is_none) {
         return story(
@@ -53,7 +60,7 @@ pub(super) fn changed(route: &Route, limits: &LinkLimits, is_one_way: bool) -> E
 /// Explains that a site, such as a data center, now consists of `nodes`. Its name is cut to two
 /// words to fit the caption.
 pub(super) fn site_changed(name: &str, nodes: &[NodeId]) -> Explanation {
-    let name = quote(name.into(), 2).0;
+    let name = truncate_words(name.into(), 2);
     let caption = match nodes {
         [] => format!("The site {name} is gone."),
         _ => format!("{name} now has {}.", list(nodes)),

@@ -1,4 +1,4 @@
-//! Changes of members and handovers of leadership in words.
+//! Changes of members and leadership transfers in words.
 
 use super::{Explanation, detail, dissertation, list, number, paper, story};
 use flotilla_raft::Membership;
@@ -24,8 +24,13 @@ pub(crate) fn members(membership: &Membership) -> String {
 }
 
 pub(crate) fn on_hold(membership: &Membership) -> Vec<NodeId> {
-    let waiting = membership.incarnations.iter().filter(|r| !r.has_vote);
-    waiting.map(|r| r.address.node).collect()
+    let waiting = membership
+        .incarnations
+        .iter()
+        .filter(|incarnation| !incarnation.has_vote);
+    waiting
+        .map(|incarnation| incarnation.address.node)
+        .collect()
 }
 
 pub(super) fn adopted(node: NodeId, index: Index, membership: &Membership) -> Explanation {
@@ -80,11 +85,11 @@ pub(super) fn learned(node: NodeId, index: Index, membership: &Membership) -> Ex
 }
 
 pub(super) fn caught_up(learner: NodeId, matched: Index, last: Index) -> Explanation {
-    let has = number(matched.0);
-    let all = number(last.0);
+    let stored = number(matched.0);
+    let total = number(last.0);
     detail(
         "caught-up",
-        format!("{learner} has caught up: it has {has} of {all} entries."),
+        format!("{learner} has caught up: it has {stored} of {total} entries."),
         Some("So it may get a vote.".into()),
     )
     .by("Catching up new servers", &dissertation("4.2.1"))

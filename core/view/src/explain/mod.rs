@@ -202,7 +202,7 @@ pub(crate) fn ends_at(last: Index) -> String {
     }
 }
 
-/// Shortens a text to at most `words` words. Also returns the whole text if it was cut.
+/// Shortens a string to at most `words` words. Also returns the whole text if it was cut.
 fn quote(text: String, words: usize) -> (String, Option<String>) {
     let all: Vec<&str> = text.split_whitespace().collect();
     if all.len() <= words {
@@ -210,6 +210,12 @@ fn quote(text: String, words: usize) -> (String, Option<String>) {
     } else {
         (format!("{} …", all[..words - 1].join(" ")), Some(text))
     }
+}
+
+/// Like `quote`, but returns only the shortened string.
+fn truncate_words(text: String, words: usize) -> String {
+    let (short, _) = quote(text, words);
+    short
 }
 
 /// Adds a period to a caption, unless it ends in an ellipsis.

@@ -1,7 +1,7 @@
 //! Captions for operators' changes to a machine or to the membership, and for how servers compare
 //! their settings, calendars and digests from feature level 2 on.
 
-use super::{Explanation, detail, list, quote, sentence, story};
+use super::{Explanation, detail, list, sentence, story, truncate_words};
 use flotilla_replica::{OrderRefusal, StopError};
 use flotilla_sim::Place;
 use flotilla_types::{ClusterId, Duration, Index, Level, NodeId};
@@ -68,7 +68,7 @@ pub(super) fn server_added(
     replaces: Option<NodeId>,
 ) -> Explanation {
     let site = site.map_or(String::new(), |site| {
-        format!(" in {}", quote(site.into(), 2).0)
+        format!(" in {}", truncate_words(site.into(), 2))
     });
     let (purpose, leaves) = match replaces {
         Some(node) => (

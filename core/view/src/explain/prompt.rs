@@ -2,11 +2,11 @@
 //! server's requests instead, such as EXISTS for a BLPOP.
 
 use super::cache::reply_text;
-use super::{CAPTION_WORDS, end, quote};
+use super::{CAPTION_WORDS, end, truncate_words};
 use flotilla_replica::ClientId;
 
 pub(crate) fn sends(client: ClientId, input: &str) -> String {
-    quote(format!("{client} sends: {input}"), CAPTION_WORDS).0
+    truncate_words(format!("{client} sends: {input}"), CAPTION_WORDS)
 }
 
 pub(crate) fn waits(client: ClientId) -> String {
@@ -23,5 +23,5 @@ pub(crate) fn message(client: ClientId, encoded: &[u8]) -> String {
 
 fn gets(client: ClientId, what: &str, encoded: &[u8]) -> String {
     let text = format!("{client} gets {what}: {}", reply_text(encoded));
-    end(quote(text, CAPTION_WORDS).0)
+    end(truncate_words(text, CAPTION_WORDS))
 }

@@ -9,18 +9,18 @@ use flotilla_types::NodeId;
 /// Explains one finding of the recovery of `node`.
 pub(crate) fn explain(node: NodeId, finding: &Finding) -> Explanation {
     let row = finding.case().row();
-    let told = finding.in_words(node);
-    let caption = told.caption;
-    let reason = told.reason;
-    let as_it_should_be = row.outcome == Outcome::Used;
+    let wording = finding.in_words(node);
+    let caption = wording.caption;
+    let reason = wording.reason;
+    let is_normal = row.outcome == Outcome::Used;
     let explanation = match finding {
         Finding::Ready { last, .. } if last.0 > 0 => story("recovered", caption, reason),
         Finding::SetAside { .. } => detail("set-aside", caption, reason),
-        _ if as_it_should_be => detail("recovery", caption, reason),
+        _ if is_normal => detail("recovery", caption, reason),
         // A finding that doesn't put the vote on hold is only a detail, because its cause (the
-        // crash, or a graver finding) has an event of its own.
+        // crash, or a more severe finding) has an event of its own.
         _ if row.outcome < Outcome::VoteOnHold => detail(row.id, caption, reason),
         _ => story(row.id, caption, reason),
     };
-    explanation.by(told.rule.name, told.rule.source)
+    explanation.by(wording.rule.name, wording.rule.source)
 }

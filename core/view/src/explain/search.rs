@@ -17,16 +17,16 @@ pub(crate) fn broken(rule: Check, seen: &str) -> String {
     format!("Check failed: {}. {}", rule.name(), sentence(seen))
 }
 
-pub(crate) fn none_until(interest: EventFilter, until: Instant) -> String {
-    format!("No {} until {}.", event(interest), span(Duration(until.0)))
+pub(crate) fn none_until(filter: EventFilter, until: Instant) -> String {
+    format!("No {} until {}.", event(filter), span(Duration(until.0)))
 }
 
-pub(crate) fn none_before(interest: EventFilter) -> String {
-    format!("No {} before this moment.", event(interest))
+pub(crate) fn none_before(filter: EventFilter) -> String {
+    format!("No {} before this moment.", event(filter))
 }
 
-fn event(interest: EventFilter) -> String {
-    match interest {
+fn event(filter: EventFilter) -> String {
+    match filter {
         EventFilter::Node(id) => format!("event on {}", NodeId(id)),
         EventFilter::Message => "message".into(),
         EventFilter::Election => "election".into(),
@@ -45,14 +45,14 @@ pub(crate) fn idle(waited: Duration) -> String {
 }
 
 pub(crate) fn busy(waited: Duration, waits: &[Busy]) -> String {
-    const MOST: usize = 3;
-    let more = waits.len().saturating_sub(MOST) as u64;
+    const MAX_LISTED: usize = 3;
+    let more = waits.len().saturating_sub(MAX_LISTED) as u64;
     let more = (more > 0).then(|| format!("{} more", number(more)));
-    let busy = list(waits.iter().take(MOST).map(still).chain(more));
+    let busy = list(waits.iter().take(MAX_LISTED).map(busy_text).chain(more));
     format!("Still busy after {}: {busy}", span(waited))
 }
 
-fn still(busy: &Busy) -> String {
+fn busy_text(busy: &Busy) -> String {
     match busy {
         Busy::NoLeader => "there is no leader".into(),
         Busy::Leaders(nodes) => format!("{} all lead", list(nodes)),

@@ -713,12 +713,12 @@ fn result(of: &OperationResult) -> (String, Option<Staleness>) {
             values, staleness, ..
         } => {
             let found = values.iter().flatten().count();
-            let asked = values.len();
-            let some = some(values.iter().map(|value| match value {
+            let requested = values.len();
+            let preview = preview(values.iter().map(|value| match value {
                 Some(value) => text(value),
                 None => "nil".into(),
             }));
-            let found = format!("{found} of {}{some}", key_count(asked));
+            let found = format!("{found} of {}{preview}", key_count(requested));
             (found, *staleness)
         }
         OperationResult::Listed {
@@ -728,8 +728,8 @@ fn result(of: &OperationResult) -> (String, Option<Staleness>) {
             ..
         } => {
             let more = if *more { ", and there are more" } else { "" };
-            let some = some(keys.iter().map(text));
-            let listed = format!("{}{some}{more}", key_count(keys.len()));
+            let preview = preview(keys.iter().map(text));
+            let listed = format!("{}{preview}{more}", key_count(keys.len()));
             (listed, *staleness)
         }
         OperationResult::GivenUp {
@@ -746,12 +746,15 @@ fn result(of: &OperationResult) -> (String, Option<Staleness>) {
 }
 
 /// Lists the first keys or values of an answer, in brackets.
-fn some(all: impl ExactSizeIterator<Item = String>) -> String {
-    const SOME: usize = 5;
-    let more = if all.len() > SOME { ", …" } else { "" };
-    match all.len() {
+fn preview(items: impl ExactSizeIterator<Item = String>) -> String {
+    const MAX_SHOWN: usize = 5;
+    let more = if items.len() > MAX_SHOWN { ", …" } else { "" };
+    match items.len() {
         0 => String::new(),
-        _ => format!(" ({}{more})", all.take(SOME).collect::<Vec<_>>().join(", ")),
+        _ => format!(
+            " ({}{more})",
+            items.take(MAX_SHOWN).collect::<Vec<_>>().join(", ")
+        ),
     }
 }
 

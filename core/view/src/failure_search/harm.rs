@@ -1,12 +1,12 @@
 //! Finds a run that shows the harm of an injected bug: a broken guarantee, and not just the first
-//! check that notices the bug. The run is a prepared one, or a random one that continues after its
-//! first failed check.
+//! invariant that notices the bug. The run is a prepared one, or a random one that continues after
+//! its first failed invariant.
 
 mod prepared;
 #[cfg(test)]
 mod tests;
 
-use super::{failure_view, named, shrink, shrink_with, size};
+use super::{failure_view, parse_mode, shrink, shrink_with, size};
 use crate::explain::harm::protects;
 use crate::model::failure_search::HarmView;
 use crate::model::{FailureView, ShrinkView};
@@ -55,7 +55,7 @@ pub fn shrink_to_harm(
     max_runs: u64,
     report: impl FnMut(ShrinkView),
 ) -> Result<HarmView, ScenarioError> {
-    let mode = named(&first.mode).map_err(ScenarioError::Impossible)?;
+    let mode = parse_mode(&first.mode).map_err(ScenarioError::Impossible)?;
     let run = FaultyRun::in_mode(mode, first.seed, Scenario::parse(&first.toml)?.mutants);
     let continued = continue_to_harm(run, Instant(first.time.unwrap_or(0)))
         .and_then(|scenario| Some(failure_view(mode, first.seed, &harm(&scenario)?, scenario)));
@@ -95,7 +95,7 @@ fn harm(scenario: &Scenario) -> Option<Failure> {
         .map(Failure::CheckFailed)
 }
 
-/// Makes a scenario expect every check that fails in it, so that it is a test as it is.
+/// Makes a scenario expect every invariant that fails in it, so that it is a test as it is.
 fn expecting_all_failures(toml: &str) -> Result<String, ScenarioError> {
     let mut scenario = Scenario::parse(toml)?;
     scenario.expect.broken = failed_checks(&check_to_end(&scenario));
@@ -103,6 +103,6 @@ fn expecting_all_failures(toml: &str) -> Result<String, ScenarioError> {
 }
 
 fn failed_checks(checker: &Checker) -> Vec<String> {
-    let failed = BTreeSet::from_iter(checker.failed().iter().map(|seen| seen.check));
+    let failed = BTreeSet::from_iter(checker.failed().iter().map(|violation| violation.check));
     failed.iter().map(|check| check.name().into()).collect()
 }

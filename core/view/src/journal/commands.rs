@@ -100,7 +100,7 @@ pub(crate) struct Command {
     /// Whether it is a blocking command, or is queued behind one.
     pub blocks: bool,
     pub entry: Option<AppliedEntry>,
-    /// With an entry, its place in [`Commands::in_log_order`].
+    /// With an entry, its index in [`Commands::in_log_order`].
     order: usize,
     /// Whether it ended without a reply, and can no longer get an entry.
     pub is_settled: bool,
@@ -237,16 +237,17 @@ impl Commands {
                 database,
                 unanswered,
             } => {
-                let known = self.connections.len();
+                let count_before = self.connections.len();
                 let at = self.connection(node.0, connection);
-                let own = &mut self.connections[at];
-                if at == known || time == Instant::ZERO {
-                    own.database = database;
-                    own.unrecorded = unanswered;
+                let state = &mut self.connections[at];
+                let is_new = at == count_before;
+                if is_new || time == Instant::ZERO {
+                    state.database = database;
+                    state.unrecorded = unanswered;
                 }
-                own.server = Some(node);
-                own.address = address;
-                own.name = name;
+                state.server = Some(node);
+                state.address = address;
+                state.name = name;
             }
             Note::Sent { connection, words } => {
                 let at = self.connection(node.0, connection);
@@ -332,9 +333,9 @@ impl Commands {
         let at = self.connection(client.0, number.into());
         match &event.traffic {
             Traffic::Opened { server, .. } | Traffic::OpenedSentinel { server } => {
-                let own = &mut self.connections[at];
-                own.server = Some(*server);
-                own.name = format!("{client} #{number}");
+                let state = &mut self.connections[at];
+                state.server = Some(*server);
+                state.name = format!("{client} #{number}");
             }
             Traffic::Sent(words) => self.send(time, at, words.clone()),
             Traffic::Reply(reply) => self.reply(time, at, reply.clone()),
@@ -370,30 +371,30 @@ impl Commands {
     }
 
     fn send(&mut self, sent: Instant, connection: usize, words: Vec<Bytes>) {
-        let own = &mut self.connections[connection];
+        let state = &mut self.connections[connection];
         let id = self.all.len();
         let name = row(&words).map_or("", |row| row.name);
         if name == "select"
             && let Some(database) = number(&words[1]).and_then(|number| u8::try_from(number).ok())
         {
-            own.database = database;
+            state.database = database;
         }
         // Time 0 stands for a command from before the recording. Only count it, to keep the replies
         // in step.
         if sent == Instant::ZERO {
-            own.unrecorded += 1;
+            state.unrecorded += 1;
             return;
         }
 
         let is_blocking = matches!(name, "wait" | "waitaof" | "flotilla")
-            || (!name.is_empty() && own.transaction.is_none() && blocking(&words).is_some());
-        let is_behind_blocking = own
+            || (!name.is_empty() && state.transaction.is_none() && blocking(&words).is_some());
+        let is_behind_blocking = state
             .unanswered
             .back()
             .is_some_and(|earlier| self.all[*earlier].blocks);
         let mut command = Command {
             connection,
-            database: own.database,
+            database: state.database,
             sent,
             writes: writes(&words),
             blocks: is_blocking || is_behind_blocking,
@@ -403,11 +404,11 @@ impl Commands {
             ..Command::default()
         };
 
-        match (name, &mut own.transaction) {
-            ("multi", None) => own.transaction = Some(Vec::new()),
-            ("discard" | "reset", _) => own.transaction = None,
+        match (name, &mut state.transaction) {
+            ("multi", None) => state.transaction = Some(Vec::new()),
+            ("discard" | "reset", _) => state.transaction = None,
             ("exec", _) => {
-                command.queued = own.transaction.take().unwrap_or_default();
+                command.queued = state.transaction.take().unwrap_or_default();
                 for queued in command.queued.iter().rev() {
                     let queued = &mut self.all[*queued];
                     queued.exec = Some(id);
@@ -427,20 +428,20 @@ impl Commands {
     }
 
     fn add(&mut self, command: Command) {
-        let own = &mut self.connections[command.connection];
-        own.unanswered.push_back(self.all.len());
+        let state = &mut self.connections[command.connection];
+        state.unanswered.push_back(self.all.len());
         // A direct request may get an entry even if it only reads, because reads can go through the
         // log.
-        if command.writes || own.is_client {
+        if command.writes || state.is_client {
             self.unapplied.insert((command.digest, self.all.len()));
         }
         self.all.push(command);
     }
 
     fn reply(&mut self, time: Instant, connection: usize, reply: Bytes) {
-        let own = &mut self.connections[connection];
-        if own.unrecorded > 0 {
-            own.unrecorded -= 1;
+        let state = &mut self.connections[connection];
+        if state.unrecorded > 0 {
+            state.unrecorded -= 1;
             if time > Instant::ZERO {
                 self.all.push(Command {
                     connection,
@@ -451,7 +452,7 @@ impl Commands {
                     ..Command::default()
                 });
             }
-        } else if let Some(id) = own.unanswered.pop_front() {
+        } else if let Some(id) = state.unanswered.pop_front() {
             self.correct_entry(id, |command| command.has_result(&reply));
             self.end(time, id, Some(reply));
         }
@@ -461,13 +462,15 @@ impl Commands {
         let command = &mut self.all[id];
         command.ended = Some(time);
         command.reply = reply;
-        let is_open = command.writes && command.is_uncertain() && !command.is_settled;
+        let may_still_apply = command.writes && command.is_uncertain() && !command.is_settled;
         // A direct write that was given up stays in `unconfirmed`, because a later answer may show
         // that its entry belongs to an equal request.
-        if !(is_open && self.connections[command.connection].is_client) {
+        let is_abandoned_request =
+            may_still_apply && self.connections[command.connection].is_client;
+        if !is_abandoned_request {
             self.unconfirmed.remove(&(command.digest, id));
         }
-        if is_open {
+        if may_still_apply {
             self.unsettled.push(id);
         } else {
             command.result = None;
@@ -506,12 +509,12 @@ impl Commands {
         if !is_whole {
             self.unapplied.remove(&(command.digest, id));
         }
-        let own = &mut self.connections[command.connection];
-        own.name = match server {
+        let state = &mut self.connections[command.connection];
+        state.name = match server {
             Some(_) => "all clients".into(),
             None => client.to_string(),
         };
-        own.server = server;
+        state.server = server;
     }
 
     /// Adds a client's direct request as a command, and returns its id.
@@ -549,7 +552,7 @@ impl Commands {
         let at = *self.open.get(&(client.0, DIRECT_REQUESTS))?;
         let open = &mut self.connections[at].unanswered;
         let wanted = (answer.invoked_at, digest(&(&*answer.operation).into()));
-        let place = open
+        let position = open
             .iter()
             .position(|id| (self.all[*id].sent, self.all[*id].digest) == wanted);
 
@@ -567,7 +570,7 @@ impl Commands {
             other => Some(format!("+{}\r\n", told(other).0).into()),
         };
 
-        let id = open.remove(place?)?;
+        let id = open.remove(position?)?;
         if let Some(reply) = &reply {
             self.correct_entry(id, |command| {
                 command.has_result(reply)
@@ -595,7 +598,7 @@ impl Commands {
     /// Returns the open commands that may explain a slow step: a script that ran for at least half
     /// of `took`, or else one command of each name whose cost grows with the data.
     pub fn suspects(&self, took: Duration) -> Vec<usize> {
-        let mut found: Vec<usize> = Vec::new();
+        let mut suspects: Vec<usize> = Vec::new();
 
         for &id in self
             .unanswered()
@@ -614,13 +617,13 @@ impl Commands {
             });
             if may_be_long
                 && !command.blocks
-                && found
+                && suspects
                     .iter()
                     .all(|other| self.all[*other].words[0] != command.words[0])
             {
-                found.push(id);
+                suspects.push(id);
             }
         }
-        found
+        suspects
     }
 }

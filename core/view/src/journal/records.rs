@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Roughly how many of the newest requests have their origin remembered.
-const ORIGINS: usize = 10_000;
+const RETAINED_ORIGINS: usize = 10_000;
 
 #[derive(Debug)]
 pub(crate) struct Record {
@@ -65,13 +65,13 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    /// Passes each record of a step to `take`. `world` is the state after the step.
-    pub fn read(&mut self, world: &World, step: &Step, mut take: impl FnMut(Record)) {
-        let known = self.newest;
+    /// Passes each record of a step to `emit`. `world` is the state after the step.
+    pub fn read(&mut self, world: &World, step: &Step, mut emit: impl FnMut(Record)) {
+        let newest_before = self.newest;
         let time = step.time;
-        for (place, sim_event) in step.events.iter().enumerate() {
-            let event = event_id(step.number, place);
-            let mut add = |what| take(Record { time, event, what });
+        for (position, sim_event) in step.events.iter().enumerate() {
+            let event = event_id(step.number, position);
+            let mut add = |what| emit(Record { time, event, what });
             match (sim_event.place, &sim_event.kind) {
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(request))) => {
                     add(What::Asked(client, Arc::clone(request)))
@@ -95,7 +95,7 @@ impl Reader {
                         command,
                         taken,
                     }),
-                ) if *index > known => {
+                ) if *index > newest_before => {
                     self.newest = self.newest.max(*index);
                     if *taken == Execution::Done {
                         self.on_entry(world, node, command, |applied| {
@@ -104,7 +104,7 @@ impl Reader {
                     }
                 }
                 (_, SimEventKind::Replica(Event::KeysRemoved { index, removed }))
-                    if *index > known =>
+                    if *index > newest_before =>
                 {
                     self.newest = self.newest.max(*index);
                     for removal in removed {
@@ -144,11 +144,11 @@ impl Reader {
                 .entry((apply.session, apply.sequence))
                 .or_insert(origin);
         }
-        if self.origins.len() > 2 * ORIGINS {
+        if self.origins.len() > 2 * RETAINED_ORIGINS {
             let mut steps = Vec::from_iter(self.origins.values().map(|origin| origin.step));
             steps.sort_unstable();
             self.origins
-                .retain(|_, origin| origin.step > steps[ORIGINS]);
+                .retain(|_, origin| origin.step > steps[RETAINED_ORIGINS]);
         }
     }
 
@@ -174,8 +174,8 @@ impl Reader {
         // A series can stop early. Its operations without an answer did not run, so they get no
         // record.
         let count = answers.map_or(usize::MAX, <[Answer]>::len);
-        for (place, operation) in requests(entry).iter().enumerate().take(count) {
-            let answer = answers.map(|all| &all[place]);
+        for (position, operation) in requests(entry).iter().enumerate().take(count) {
+            let answer = answers.map(|all| &all[position]);
             add(Applied {
                 server,
                 operation: operation.clone(),

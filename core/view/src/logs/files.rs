@@ -9,6 +9,7 @@ use flotilla_storage::{
     Disk, Ending, Identity, Record, SnapshotError, SurveyedSegment, SurveyedSnapshot, survey,
 };
 use flotilla_types::{Index, Position, Term};
+use std::cmp::Reverse;
 
 /// The limit of the indexes that are shown. No log is that long, and JavaScript can't count
 /// further.
@@ -59,7 +60,7 @@ impl Files {
         let survey = survey(disk).unwrap_or_default();
         let snapshots = survey.snapshots.into_iter().filter_map(SnapshotFound::of);
         let mut snapshots: Vec<_> = snapshots.collect();
-        snapshots.sort_by_key(|snapshot| u64::MAX - snapshot.covers.index.0);
+        snapshots.sort_by_key(|snapshot| Reverse(snapshot.covers.index));
         let segments = survey.segments.iter();
         Files {
             identity,
@@ -97,10 +98,10 @@ impl Files {
 
     /// Tells whether every finished snapshot and every durable record can be read.
     pub(crate) fn is_intact(&self) -> bool {
-        let is_damaged = |segment: &SegmentFound| matches!(segment.ending, Ending::Damaged { .. });
+        let is_corrupt = |segment: &SegmentFound| matches!(segment.ending, Ending::Damaged { .. });
         let is_readable =
             |snapshot: &SnapshotFound| snapshot.content.is_ok() || snapshot.file.ends_with(".tmp");
-        !self.segments.iter().any(is_damaged) && self.snapshots.iter().all(is_readable)
+        !self.segments.iter().any(is_corrupt) && self.snapshots.iter().all(is_readable)
     }
 
     fn is_own(&self, owner: Identity) -> bool {
@@ -119,12 +120,12 @@ impl Files {
         let mut intact = self.snapshots.iter().filter(is_own);
         let used = intact.find(|snapshot| Some(snapshot.covers) == used);
         let covered = used.map_or(0, |used| used.covers.index.0);
-        let mut own = LogRow {
+        let mut own_row = LogRow {
             bars: used.map(|used| self.bar(used)).into_iter().collect(),
             entries: within(&self.log(), covered + 1, u64::MAX),
             ..LogRow::default()
         };
-        own.note = own_note(&own);
+        own_row.note = own_note(&own_row);
 
         // Leave out the server's intact snapshots up to the one in use: keeping an older one is
         // normal, and not worth a row.
@@ -134,7 +135,7 @@ impl Files {
         let others = others.filter(|snapshot| !self.is_foreign(snapshot)).take(2);
         let others = others.map(|snapshot| vec![self.bar(snapshot)]);
         let others = others.chain(Some(self.foreign_bars()).filter(|bars| !bars.is_empty()));
-        let mut rows = vec![own];
+        let mut rows = vec![own_row];
         rows.extend(others.map(|bars| LogRow {
             kind: LogRowKind::Disk,
             bars,
@@ -288,20 +289,20 @@ fn continue_after(log: &mut Vec<EntriesView>, index: u64) {
 
 /// Describes the server's own row: `44 on its disk, the last write half done`
 fn own_note(row: &LogRow) -> String {
-    let of = |look| {
+    let with_look = |look| {
         row.entries
             .iter()
             .filter(move |entries| entries.look == look)
     };
-    let stored = of(EntriesLook::Stored).map(|entries| entries.last);
+    let stored = with_look(EntriesLook::Stored).map(|entries| entries.last);
     let last = stored.chain(row.bars.iter().map(|bar| bar.last)).max();
-    let missing = of(EntriesLook::Missing).next();
+    let missing = with_look(EntriesLook::Missing).next();
     let parts = [
         Some(last.map_or("no entries on its disk".into(), |last| {
             format!("{last} on its disk")
         })),
         missing.map(|entries| format!("{} can't be read", range_text(entries.first, entries.last))),
-        of(EntriesLook::Unreadable)
+        with_look(EntriesLook::Unreadable)
             .next()
             .map(|_| "the last write is incomplete".into()),
     ];
@@ -331,7 +332,7 @@ impl SegmentFound {
         let mut changes = Vec::new();
         let mut offset = 0;
         while offset < end {
-            // After damage, the next intact record may begin at any byte.
+            // After corruption, the next intact record may begin at any byte.
             let found = Record::decode(&bytes[offset..end]).ok();
             let change = match &found {
                 Some((Record::Entry(entry), _))

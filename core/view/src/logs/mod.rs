@@ -32,8 +32,9 @@ type Cached<K, V> = Option<(K, V)>;
 
 /// Returns the cached value, and recomputes it first if its key has changed.
 fn cached<K: PartialEq, V>(slot: &mut Cached<K, V>, key: K, make: impl FnOnce() -> V) -> &V {
-    slot.take_if(|(known, _)| *known != key);
-    &slot.get_or_insert_with(|| (key, make())).1
+    slot.take_if(|(cached_key, _)| *cached_key != key);
+    let (_, value) = slot.get_or_insert_with(|| (key, make()));
+    value
 }
 
 impl Logs {
@@ -63,10 +64,12 @@ impl Logs {
         // its disk may have finished a write that the recording lacks.
         if world.is_replay()
             && node.replica().is_none()
-            && let Some(own) = rows.first_mut()
-            && own.note.starts_with(|letter: char| letter.is_ascii_digit())
+            && let Some(own_row) = rows.first_mut()
+            && own_row
+                .note
+                .starts_with(|letter: char| letter.is_ascii_digit())
         {
-            own.note.insert_str(0, "at least ");
+            own_row.note.insert_str(0, "at least ");
         }
 
         let recovery = self.recovery(node);

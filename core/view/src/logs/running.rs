@@ -25,31 +25,29 @@ pub(super) fn rows(world: &World, node: &Node, replica: &Replica) -> Vec<LogRow>
         .map_or(Index::ZERO, |_| commit.min(applied));
     let reference = reference(world).unwrap_or(raft);
     let snapshot = raft.snapshot().map(|snapshot| snapshot.covers.index);
-    let mut own = LogRow {
+    let mut own_row = LogRow {
         bars: snapshot.map(BarView::snapshot).into_iter().collect(),
         entries: entries(raft, reference.log(), skipped),
         commit: Some(commit.0),
         ..LogRow::default()
     };
-    own.note = note(&own, raft, reference);
+    own_row.note = note(&own_row, raft, reference);
 
     if skipped > Index::ZERO {
-        own.note = format!("{} stored, none applied", stored_last(raft));
-        own.tone = Tone::Bad;
+        own_row.note = format!("{} stored, none applied", stored_last(raft));
+        own_row.tone = Tone::Bad;
     }
     if foreign.is_none() && (applied > commit || commit.since(applied) >= FAR_BEHIND) {
-        own.applied = Some(applied.0);
-        own.tone = if applied > commit {
-            Tone::Bad
-        } else {
-            own.tone
-        };
+        own_row.applied = Some(applied.0);
+        if applied > commit {
+            own_row.tone = Tone::Bad;
+        }
     }
 
     let incoming = raft.incoming();
     let mut rows = match incoming.filter(|incoming| incoming.covers.index > commit) {
-        Some(incoming) => transfer(raft, incoming, own, reference),
-        None => vec![own],
+        Some(incoming) => transfer(raft, incoming, own_row, reference),
+        None => vec![own_row],
     };
     rows.extend(foreign);
     rows
@@ -84,12 +82,12 @@ fn foreign_cache(world: &World, node: &Node, replica: &Replica) -> Option<LogRow
     })
 }
 
-/// Returns a text such as `GET new-2-2 from n3: nil`, if that is the last answer of a client.
+/// Returns a string such as `GET new-2-2 from n3: nil`, if that is the last answer of a client.
 fn failed_read(world: &World, node: &Node) -> Option<String> {
     let mut answers = world.clients().iter().filter_map(Client::last_answer);
     let failed = answers.find(|last| {
-        let asked = last.operation.read().and_then(|(server, _)| server);
-        asked == Some(node.id())
+        let target = last.operation.read().and_then(|(server, _)| server);
+        target == Some(node.id())
             && matches!(last.result, OperationResult::Found { value: None, .. })
     })?;
     Some(format!("{}: nil", failed.operation))
@@ -143,39 +141,39 @@ fn note(row: &LogRow, raft: &Raft, reference: &Raft) -> String {
     let commit = raft.commit().0;
     let last = raft.log().last().index.0;
     let stored = stored_last(raft);
-    let all = reference.log().last().index;
-    if raft.is_vote_on_hold() && stored < all {
-        return format!("{stored} of {all} stored");
+    let reference_last = reference.log().last().index;
+    if raft.is_vote_on_hold() && stored < reference_last {
+        return format!("{stored} of {reference_last} stored");
     }
     if last == 0 {
         return "no entries".into();
     }
 
-    let open = super::entries::within(&row.entries, commit + 1, last);
-    let differing = || open.iter().filter(|entries| entries.differs);
-    let are_wrong = match differing().next() {
+    let uncommitted = super::entries::within(&row.entries, commit + 1, last);
+    let differing = || uncommitted.iter().filter(|entries| entries.differs);
+    let conflict_text = match differing().next() {
         Some(first) if differing().all(|entries| entries.term == first.term) => {
             format!("from term {}", first.term)
         }
         _ => "from other terms".into(),
     };
-    // Unstored entries are sought in the whole row, not only in `open`, because a follower may
-    // learn of a commit before it has stored the entry.
+    // Unstored entries are sought in the whole row, not only in `uncommitted`, because a follower
+    // may learn of a commit before it has stored the entry.
     let agreeing = |list: &[EntriesView], look| {
-        let those = list
+        let ranges = list
             .iter()
             .filter(|entries| !entries.differs && entries.look == look);
-        those.copied().collect()
+        ranges.copied().collect()
     };
-    let part = |those: Vec<EntriesView>, are: &str| {
-        let range = range_text(those.first()?.first, those.last()?.last);
-        Some(format!("{range} {are}"))
+    let part = |ranges: Vec<EntriesView>, state: &str| {
+        let range = range_text(ranges.first()?.first, ranges.last()?.last);
+        Some(format!("{range} {state}"))
     };
 
     let parts = [
         Some(format!("{commit} committed")),
-        part(differing().copied().collect(), &are_wrong),
-        part(agreeing(&open, EntriesLook::Stored), "stored"),
+        part(differing().copied().collect(), &conflict_text),
+        part(agreeing(&uncommitted, EntriesLook::Stored), "stored"),
         part(
             agreeing(&row.entries, EntriesLook::Unstored),
             "not stored yet",

@@ -97,10 +97,10 @@ fn append_label(request: &AppendRequest, receiver: Option<&Raft>) -> String {
 }
 
 fn rejection_label(conflict: &Conflict, term: Term) -> String {
-    let asked = conflict.previous.index;
+    let previous = conflict.previous.index;
     match conflict.conflicting {
-        Some(held) => format!("no, my {asked} is from term {}", held.term),
-        None if conflict.last < asked => format!("no, my log {}", ends_at(conflict.last)),
+        Some(held) => format!("no, my {previous} is from term {}", held.term),
+        None if conflict.last < previous => format!("no, my log {}", ends_at(conflict.last)),
         // The logs don't conflict, so the append was rejected for its outdated term.
         None => format!("no, I am in term {term}"),
     }

@@ -23,7 +23,7 @@ pub(super) fn phase(world: &World, replica: &Replica, recovery: &Recovery) -> Re
     let (caption, text) = if is_done(replica, recovery.target) {
         done(replica, was_on_hold, trusted)
     } else {
-        on_the_way(world, replica)
+        in_progress(world, replica)
     };
     RecoveryPhase {
         title: if was_on_hold {
@@ -70,7 +70,7 @@ fn done(replica: &Replica, was_on_hold: bool, trusted: bool) -> (String, String)
 }
 
 /// Returns the caption and the text for a server that is still catching up.
-fn on_the_way(world: &World, replica: &Replica) -> (String, String) {
+fn in_progress(world: &World, replica: &Replica) -> (String, String) {
     let node = replica.id();
     let stored = stored_last(replica.raft());
     let leader = world.leader().and_then(|id| world.node(id).replica());

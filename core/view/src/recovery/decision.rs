@@ -1,5 +1,5 @@
 //! Describes the third phase of a recovery, after reading and comparing: which data the server
-//! starts with, and which files it sets aside.
+//! starts with, and which files it quarantines.
 
 use crate::explain::{entries as entries_text, list, size};
 use crate::logs::entries::{push, range_text, within};
@@ -40,31 +40,34 @@ pub(super) fn refused(node: NodeId, error: &RecoveryError, marked: &[LogRow]) ->
     )
 }
 
-/// Describes a successful start. Also returns the rows of the files that are set aside.
+/// Describes a successful start. Also returns the rows of the files that are quarantined.
 pub(super) fn started(
     disk: &dyn Disk,
     files: &Files,
     recovered: &Recovered,
-    gravest: Case,
+    most_severe: Case,
 ) -> (RecoveryPhase, Vec<LogRow>) {
     let node = recovered.identity.node;
-    let aside: Vec<(&str, &AsideReason)> = set_aside(recovered).collect();
-    let is_aside = |name: &str| aside.iter().any(|(file, _)| *file == name);
-    let sizes = disk.list().into_iter().filter(|info| is_aside(&info.name));
+    let quarantined: Vec<(&str, &AsideReason)> = quarantined_files(recovered).collect();
+    let is_quarantined = |name: &str| quarantined.iter().any(|(file, _)| *file == name);
+    let sizes = disk
+        .list()
+        .into_iter()
+        .filter(|info| is_quarantined(&info.name));
     let bytes = size(sizes.map(|info| info.len).sum());
-    let amount = match aside.len() {
+    let amount = match quarantined.len() {
         1 => format!("1 file, {bytes}"),
         many => format!("{many} files, {bytes}"),
     };
-    let mut aside_rows = aside_rows(&files.only(is_aside), &aside, recovered);
-    if let Some(first) = aside_rows.first_mut() {
+    let mut quarantine_rows = quarantine_rows(&files.only(is_quarantined), &quarantined, recovered);
+    if let Some(first) = quarantine_rows.first_mut() {
         first.note = format!("{amount}; nothing deleted");
     }
 
     let on_hold = recovered.completeness != Completeness::Complete;
     if !on_hold
-        && let [(_, AsideReason::SnapshotUnnamed)] = &aside[..]
-        && let [row] = &mut aside_rows[..]
+        && let [(_, AsideReason::SnapshotUnnamed)] = &quarantined[..]
+        && let [row] = &mut quarantine_rows[..]
         && let [bar] = &mut row.bars[..]
         && bar.last > covered(recovered).0
     {
@@ -80,7 +83,7 @@ pub(super) fn started(
 
     let own = own_row(recovered);
     let kept = kept(recovered);
-    let caption = match (&kept, aside.is_empty(), on_hold) {
+    let caption = match (&kept, quarantined.is_empty(), on_hold) {
         (None, false, _) => format!("{node} sets the data aside and deletes nothing."),
         (None, true, true) => format!("{node} starts empty, with its vote on hold."),
         (Some(_), _, true) => format!("{node} keeps what it can trust, and puts its vote on hold."),
@@ -94,7 +97,7 @@ pub(super) fn started(
         Some(kept) => format!("It keeps {kept}."),
         None => "It starts with an empty log.".into(),
     };
-    if !aside.is_empty() {
+    if !quarantined.is_empty() {
         decided += &format!(" It sets aside {amount}.");
     }
     if on_hold {
@@ -102,13 +105,13 @@ pub(super) fn started(
     }
 
     let mut text = vec![decided];
-    // Add the explanation of the gravest case, except for another cluster's data, where it would
-    // only repeat the text above.
-    if gravest != Case::OtherCluster {
-        text.push(gravest.row().explanation.into());
+    // Add the explanation of the most severe case, except for another cluster's data, where it
+    // would only repeat the text above.
+    if most_severe != Case::OtherCluster {
+        text.push(most_severe.row().explanation.into());
     }
-    let rows = [vec![own], aside_rows.clone()].concat();
-    (phase(caption, text, rows), aside_rows)
+    let rows = [vec![own], quarantine_rows.clone()].concat();
+    (phase(caption, text, rows), quarantine_rows)
 }
 
 /// Describes a start in which an injected bug trusts a snapshot without checking it.
@@ -160,7 +163,7 @@ fn skip_to(row: &mut LogRow, last: Index) {
     row.entries = [skipped, within(&row.entries, last.0 + 1, u64::MAX)].concat();
 }
 
-fn set_aside(recovered: &Recovered) -> impl Iterator<Item = (&str, &AsideReason)> {
+fn quarantined_files(recovered: &Recovered) -> impl Iterator<Item = (&str, &AsideReason)> {
     recovered
         .report
         .steps
@@ -209,8 +212,12 @@ fn own_row(recovered: &Recovered) -> LogRow {
     row
 }
 
-/// Returns the rows for `files`, which are those that recovery sets aside.
-fn aside_rows(files: &Files, aside: &[(&str, &AsideReason)], recovered: &Recovered) -> Vec<LogRow> {
+/// Returns the rows for `files`, which are those that recovery quarantines.
+fn quarantine_rows(
+    files: &Files,
+    quarantined: &[(&str, &AsideReason)],
+    recovered: &Recovered,
+) -> Vec<LogRow> {
     let log = files.log();
     // Show at most one of the server's own snapshots. If log entries are shown too, skip intact
     // snapshots that cover no more than the one in use.
@@ -232,7 +239,9 @@ fn aside_rows(files: &Files, aside: &[(&str, &AsideReason)], recovered: &Recover
     let mut parts: Vec<_> = parts
         .filter(|(bars, log)| bars.len() + log.len() > 0)
         .collect();
-    if let (true, Some((file, _))) = (parts.is_empty(), aside.first()) {
+    if parts.is_empty()
+        && let Some((file, _)) = quarantined.first()
+    {
         parts.push((vec![BarView::file((*file).into())], Vec::new()));
     }
 

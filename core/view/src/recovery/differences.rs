@@ -20,12 +20,12 @@ pub(super) struct Difference {
     /// A clause that continues `n3 finds that`.
     pub phrase: String,
     pub compared: ComparedView,
-    pub place: Place,
+    pub highlight: Highlight,
 }
 
 /// What the picture marks.
 #[derive(Clone, Debug)]
-pub(super) enum Place {
+pub(super) enum Highlight {
     /// A range of entries, and the look of those among them that the log lacks.
     Entries((u64, u64), EntriesLook),
     /// A snapshot that contradicts the log, and the entry that shows it.
@@ -38,7 +38,7 @@ pub(super) enum Place {
 /// What is compared, what the disk has, and what it should have.
 type Compared<'a> = (&'a str, String, String);
 
-fn difference(case: Case, phrase: String, compared: Compared, place: Place) -> Difference {
+fn difference(case: Case, phrase: String, compared: Compared, highlight: Highlight) -> Difference {
     let (what, found, expected) = compared;
     let compared = ComparedView {
         what: what.into(),
@@ -50,7 +50,7 @@ fn difference(case: Case, phrase: String, compared: Compared, place: Place) -> D
         case,
         phrase,
         compared,
-        place,
+        highlight,
     }
 }
 
@@ -59,16 +59,16 @@ fn file_name(file: &str) -> String {
     segment_sequence(file).map_or("a snapshot".into(), |number| format!("log file {number}"))
 }
 
-fn file(label: String) -> Place {
-    Place::Bar(BarView::file(label))
+fn file(label: String) -> Highlight {
+    Highlight::Bar(BarView::file(label))
 }
 
-fn entry(index: u64) -> Place {
-    Place::Entries((index, index), EntriesLook::Unreadable)
+fn entry(index: u64) -> Highlight {
+    Highlight::Entries((index, index), EntriesLook::Unreadable)
 }
 
-fn missing(first: u64, last: u64) -> Place {
-    Place::Entries((first, last), EntriesLook::Missing)
+fn missing(first: u64, last: u64) -> Highlight {
+    Highlight::Entries((first, last), EntriesLook::Missing)
 }
 
 /// Finds the differences on one disk.
@@ -79,7 +79,7 @@ pub(super) struct Comparison<'a> {
 
 impl Comparison<'_> {
     pub(super) fn refusal(&self, error: &RecoveryError) -> Difference {
-        let (phrase, compared, place) = match error {
+        let (phrase, compared, highlight) = match error {
             RecoveryError::Disk(
                 DiskError::NotFound { file: name }
                 | DiskError::Full { file: name }
@@ -92,7 +92,7 @@ impl Comparison<'_> {
             RecoveryError::OtherServer { found, .. } => (
                 format!("its data belongs to {}", found.node),
                 self.owner(*found),
-                Place::Foreign,
+                Highlight::Foreign,
             ),
             RecoveryError::Format { file: name, given } => (
                 format!("{} has another format", file_name(name)),
@@ -103,17 +103,17 @@ impl Comparison<'_> {
                 file(format!("{}, format {given}", file_name(name))),
             ),
         };
-        difference(error.case(), phrase, compared, place)
+        difference(error.case(), phrase, compared, highlight)
     }
 
     /// Returns the difference for a finding, or `None` if the finding is normal or only follows
     /// from another one.
     pub(super) fn of(&self, finding: &Finding) -> Option<Difference> {
-        let (phrase, compared, place) = self
+        let (phrase, compared, highlight) = self
             .of_owner(finding)
             .or_else(|| self.of_segments(finding))
             .or_else(|| of_indexes(finding))?;
-        Some(difference(finding.case(), phrase, compared, place))
+        Some(difference(finding.case(), phrase, compared, highlight))
     }
 
     fn owner(&self, found: Identity) -> Compared<'static> {
@@ -138,8 +138,8 @@ impl Comparison<'_> {
         owner.map_or("unknown".into(), |owner| owner.incarnation.to_string())
     }
 
-    /// Describes findings about whose data the disk has, and about files that are set aside.
-    fn of_owner(&self, finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
+    /// Describes findings about whose data the disk has, and about files that are quarantined.
+    fn of_owner(&self, finding: &Finding) -> Option<(String, Compared<'static>, Highlight)> {
         Some(match finding {
             Finding::DataMissing { .. } => (
                 "its disk is empty, although it has run before".into(),
@@ -164,7 +164,7 @@ impl Comparison<'_> {
                     ..self.identity
                 };
                 let phrase = format!("its {what} belongs to another cluster");
-                (phrase, self.owner(found), Place::Foreign)
+                (phrase, self.owner(found), Highlight::Foreign)
             }
             Finding::LogMissing { snapshots } => (
                 format!(
@@ -177,7 +177,7 @@ impl Comparison<'_> {
             Finding::StraySegment { file: name, found } => {
                 let phrase = format!("{} is not part of its log", file_name(name));
                 if found.cluster != self.identity.cluster {
-                    return Some((phrase, self.owner(*found), Place::Foreign));
+                    return Some((phrase, self.owner(*found), Highlight::Foreign));
                 }
                 let found = found.incarnation;
                 let label = format!("{} of incarnation {found}", file_name(name));
@@ -206,13 +206,17 @@ impl Comparison<'_> {
         })
     }
 
-    fn of_file(&self, name: &str, why: &AsideReason) -> Option<(String, Compared<'static>, Place)> {
+    fn of_file(
+        &self,
+        name: &str,
+        why: &AsideReason,
+    ) -> Option<(String, Compared<'static>, Highlight)> {
         let snapshot = self
             .files
             .snapshots
             .iter()
             .find(|snapshot| snapshot.file == name);
-        let bar = snapshot.map(|snapshot| Place::Bar(self.files.bar(snapshot)));
+        let bar = snapshot.map(|snapshot| Highlight::Bar(self.files.bar(snapshot)));
         let bar = bar.unwrap_or_else(|| file(name.into()));
         let last = snapshot.map_or(0, |snapshot| snapshot.covers.index.0);
         let subject = format!("its snapshot to {last}");
@@ -254,7 +258,7 @@ impl Comparison<'_> {
                 } else {
                     "a snapshot belongs to another cluster".into()
                 };
-                (phrase, self.owner(*found), Place::Foreign)
+                (phrase, self.owner(*found), Highlight::Foreign)
             }
             AsideReason::SnapshotDamaged { error } => {
                 let compared = match error {
@@ -277,7 +281,7 @@ impl Comparison<'_> {
         })
     }
 
-    fn of_segments(&self, finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
+    fn of_segments(&self, finding: &Finding) -> Option<(String, Compared<'static>, Highlight)> {
         Some(match finding {
             Finding::TornTail { file, valid, lost } => (
                 "its last write is incomplete".into(),
@@ -304,7 +308,7 @@ impl Comparison<'_> {
                 covered,
             } => {
                 let last = self.files.last_before(name, *offset);
-                let (phrase, compared, place) = damage(last, *offset, *fault);
+                let (phrase, compared, highlight) = corruption(last, *offset, *fault);
                 if *covered {
                     let name = file_name(name);
                     (
@@ -313,7 +317,7 @@ impl Comparison<'_> {
                         file(format!("{name}, damaged")),
                     )
                 } else {
-                    (phrase, compared, place)
+                    (phrase, compared, highlight)
                 }
             }
             Finding::SegmentMissing {
@@ -326,14 +330,16 @@ impl Comparison<'_> {
                     .segments
                     .iter()
                     .find(|segment| segment.file > *name);
-                let had = next.and_then(|next| next.follows).filter(|had| *had > last);
+                let last_missing = next
+                    .and_then(|next| next.follows)
+                    .filter(|last_missing| *last_missing > last);
                 let name = file_name(name);
                 (
                     format!("{name} is missing"),
                     ("log files", format!("no {name}"), "no gap".into()),
-                    had.map_or_else(
+                    last_missing.map_or_else(
                         || file(format!("{name}, missing")),
-                        |had| missing(last + 1, had),
+                        |last_missing| missing(last + 1, last_missing),
                     ),
                 )
             }
@@ -342,8 +348,8 @@ impl Comparison<'_> {
     }
 }
 
-/// Describes a damaged log. `last` is the last entry before the bad record.
-fn damage(last: u64, offset: u64, fault: Fault) -> (String, Compared<'static>, Place) {
+/// Describes a corrupt log. `last` is the last entry before the bad record.
+fn corruption(last: u64, offset: u64, fault: Fault) -> (String, Compared<'static>, Highlight) {
     let damaged = match last {
         0 => "its log is damaged from the start".into(),
         _ => format!("its log is damaged after entry {last}"),
@@ -378,7 +384,7 @@ fn damage(last: u64, offset: u64, fault: Fault) -> (String, Compared<'static>, P
 }
 
 /// Describes findings about intact data whose indexes and terms don't fit together.
-fn of_indexes(finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
+fn of_indexes(finding: &Finding) -> Option<(String, Compared<'static>, Highlight)> {
     let term = |at: &Position| format!("term {}", at.term);
     Some(match finding {
         Finding::TermBehind { found, term } => (
@@ -395,7 +401,7 @@ fn of_indexes(finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
             (
                 format!("its snapshot to {last} is missing"),
                 ("snapshot", "missing".into(), format!("to {last}")),
-                Place::Bar(BarView::new(last, label, BarLook::Unusable)),
+                Highlight::Bar(BarView::new(last, label, BarLook::Unusable)),
             )
         }
         Finding::SnapshotAhead { covers, last } => (
@@ -405,17 +411,17 @@ fn of_indexes(finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
                 last.index.to_string(),
                 format!("{} or later", covers.index),
             ),
-            Place::SnapshotAndEntry(*covers, last.index.0),
+            Highlight::SnapshotAndEntry(*covers, last.index.0),
         ),
         Finding::SnapshotTermBehind { covers, last } => (
             "its snapshot ends in an earlier term than its log".into(),
             ("snapshot", term(covers), format!("{} or later", term(last))),
-            Place::SnapshotAndEntry(*covers, last.index.0),
+            Highlight::SnapshotAndEntry(*covers, last.index.0),
         ),
         Finding::SnapshotConflict { covers, held } => (
             format!("snapshot and log disagree about entry {}", held.index),
             ("entry", term(held), term(covers)),
-            Place::SnapshotAndEntry(*covers, held.index.0),
+            Highlight::SnapshotAndEntry(*covers, held.index.0),
         ),
         Finding::Gap { covered, first } => {
             let gap_first = covered.0 + 1;
@@ -437,7 +443,7 @@ fn of_indexes(finding: &Finding) -> Option<(String, Compared<'static>, Place)> {
         Finding::CommitRaised { from, to } => (
             "its snapshot is ahead of its commit index".into(),
             ("committed", from.to_string(), format!("{to} or more")),
-            Place::Bar(BarView::snapshot(*to)),
+            Highlight::Bar(BarView::snapshot(*to)),
         ),
         _ => return None,
     })
@@ -447,21 +453,23 @@ impl Difference {
     /// Marks the difference in the rows of its disk, and adds a row if they don't show it yet.
     pub(super) fn mark(&self, rows: &mut Vec<LogRow>, files: &Files, tone: Tone) {
         // Find the index of the marked row. Row 0 is the server's own.
-        let place = match &self.place {
-            Place::Entries(range, lacking) => {
+        let row_index = match &self.highlight {
+            Highlight::Entries(range, lacking) => {
                 let (first, last) = *range;
                 entries::mark(&mut rows[0].entries, first, last, *lacking);
                 0
             }
-            Place::Foreign => {
-                let bars = files.foreign_bars();
-                let places = bars.iter().map(|bar| mark_bar(rows, bar));
-                places.last().unwrap_or(0)
+            Highlight::Foreign => {
+                let mut last_marked = 0;
+                for bar in &files.foreign_bars() {
+                    last_marked = mark_bar(rows, bar);
+                }
+                last_marked
             }
-            Place::Bar(bar) => mark_bar(rows, bar),
-            Place::SnapshotAndEntry(covers, index) => {
-                let place = mark_bar(rows, &BarView::snapshot(covers.index));
-                rows[place].note = format!("its last entry is from term {}", covers.term);
+            Highlight::Bar(bar) => mark_bar(rows, bar),
+            Highlight::SnapshotAndEntry(covers, index) => {
+                let row_index = mark_bar(rows, &BarView::snapshot(covers.index));
+                rows[row_index].note = format!("its last entry is from term {}", covers.term);
                 let mut log = files.log();
                 log.retain(|entries| entries.look == EntriesLook::Stored);
                 if *index > 0 {
@@ -477,10 +485,10 @@ impl Difference {
             }
         };
 
-        // Keep the note of a row that is already marked: differences are marked gravest first.
-        if rows[place].tone == Tone::Plain {
-            rows[place].note = self.phrase.clone();
-            rows[place].tone = tone;
+        // Keep the note of a row that is already marked: differences are marked most severe first.
+        if rows[row_index].tone == Tone::Plain {
+            rows[row_index].note = self.phrase.clone();
+            rows[row_index].tone = tone;
         }
     }
 }
@@ -489,18 +497,22 @@ impl Difference {
 fn mark_bar(rows: &mut Vec<LogRow>, wanted: &BarView) -> usize {
     let is_wanted = |bar: &BarView| (&bar.label, bar.last) == (&wanted.label, wanted.last);
     let is_empty = |row: &LogRow| row.bars.is_empty() && row.entries.is_empty();
-    let known = rows.iter().position(|row| row.bars.iter().any(is_wanted));
-    let place = known.or(rows.iter().position(is_empty)).unwrap_or_else(|| {
-        rows.push(LogRow {
-            kind: LogRowKind::Disk,
-            ..LogRow::default()
+    let existing = rows.iter().position(|row| row.bars.iter().any(is_wanted));
+    let row_index = existing
+        .or(rows.iter().position(is_empty))
+        .unwrap_or_else(|| {
+            rows.push(LogRow {
+                kind: LogRowKind::Disk,
+                ..LogRow::default()
+            });
+            rows.len() - 1
         });
-        rows.len() - 1
-    });
-    let bars = &mut rows[place].bars;
-    bars.extend(known.is_none().then(|| wanted.clone()));
+    let bars = &mut rows[row_index].bars;
+    if existing.is_none() {
+        bars.push(wanted.clone());
+    }
     for bar in bars.iter_mut().filter(|bar| is_wanted(bar)) {
         bar.differs = true;
     }
-    place
+    row_index
 }

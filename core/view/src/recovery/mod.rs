@@ -3,7 +3,7 @@
 //!
 //! The core decides in one step. The first three steps here are made from the disk that the server
 //! found and from the report that recovery returns for it; the fourth follows the run.
-//! `differences.rs` has the comparison, `decision.rs` what is used and what is set aside, and
+//! `differences.rs` has the comparison, `decision.rs` what is used and what is quarantined, and
 //! `catch_up.rs` the last step.
 
 mod catch_up;
@@ -29,6 +29,7 @@ use flotilla_storage::{
     segment_sequence,
 };
 use flotilla_types::{ClusterId, Index, Instant, KnownBug, NodeId, Position};
+use std::cmp::Reverse;
 
 /// How many differences fit into the table. The most serious come first.
 const MAX_DIFFERENCES: usize = 3;
@@ -57,7 +58,7 @@ struct Found {
     set_aside: Vec<LogRow>,
 }
 
-/// Returns the step's most serious recovery event, if the recovery sets files aside, puts the vote
+/// Returns the step's most serious recovery event, if the recovery quarantines files, puts the vote
 /// on hold or refuses to start.
 pub(crate) fn key_event(step: &Step) -> Option<&SimEvent> {
     let is_severe = |event: &&SimEvent| severity(event) >= Some(Outcome::SetAside);
@@ -117,8 +118,8 @@ impl Recovery {
         self.found.outcome >= Outcome::SetAside
     }
 
-    /// Returns the rows of the files that were set aside, while the disk has such files or is about
-    /// to.
+    /// Returns the rows of the files that were quarantined, while the disk has such files or is
+    /// about to.
     pub(crate) fn set_aside(&self, node: &Node) -> Vec<LogRow> {
         let kept = match node.replica() {
             Some(replica) => replica.quarantine().files().next().is_some(),
@@ -179,7 +180,7 @@ impl Found {
 
         let files = Files::read(disk, identity);
         let differences = differences(&files, identity, &result);
-        let gravest = differences.first()?;
+        let most_severe = differences.first()?;
         let used = match &result {
             Ok(recovered) => recovered.snapshot.as_ref().map(|file| file.mark.position),
             Err(_) => files.snapshots.first().map(|newest| newest.covers),
@@ -192,7 +193,7 @@ impl Found {
                 decision::refused(identity.node, error, &compare.rows),
                 Vec::new(),
             ),
-            (Ok(recovered), None) => decision::started(disk, &files, recovered, gravest.case),
+            (Ok(recovered), None) => decision::started(disk, &files, recovered, most_severe.case),
             (Ok(recovered), Some((covers, cluster))) => {
                 for row in compare.rows.iter_mut().filter(|row| row.tone == Tone::Warn) {
                     row.note = format!("not noticed: {}", row.note);
@@ -200,8 +201,10 @@ impl Found {
                 }
                 compare.text = vec!["Without the bug, it would have found this.".into()];
                 compare.title = "Compare: the bug skips this".into();
-                compare.caption =
-                    format!("{} doesn't notice that {}.", identity.node, gravest.phrase);
+                compare.caption = format!(
+                    "{} doesn't notice that {}.",
+                    identity.node, most_severe.phrase
+                );
                 (decision::trusted(recovered, covers, cluster), Vec::new())
             }
         };
@@ -211,7 +214,7 @@ impl Found {
                 .snapshots
                 .iter()
                 .any(|snapshot| snapshot.content.is_ok());
-        let case = deciding_rule(identity, &result, gravest);
+        let case = deciding_rule(identity, &result, most_severe);
         Some(Found {
             case: match trusted {
                 Some(_) => case.ignored_by(KnownBug::RecoveryIgnoresIdentity),
@@ -249,18 +252,21 @@ fn differences(
         Err(error) => return vec![comparison.refusal(error)],
     };
 
-    let mut all: Vec<Difference> = Vec::new();
+    let mut distinct: Vec<Difference> = Vec::new();
     for finding in findings
         .iter()
         .filter(|finding| !is_implied(finding, findings))
     {
-        if all.iter().all(|known| known.case != finding.case()) {
-            all.extend(comparison.of(finding));
+        if distinct
+            .iter()
+            .all(|earlier| earlier.case != finding.case())
+        {
+            distinct.extend(comparison.of(finding));
         }
     }
-    all.sort_by_key(|difference| Outcome::Refused as u64 - difference.case.outcome() as u64);
-    all.truncate(MAX_DIFFERENCES);
-    all
+    distinct.sort_by_key(|difference| Reverse(difference.case.outcome()));
+    distinct.truncate(MAX_DIFFERENCES);
+    distinct
 }
 
 /// Tells whether a finding follows from another one, which says more.
@@ -300,12 +306,12 @@ fn read(node: NodeId, disk: &dyn Disk, files: &Files, rows: Vec<LogRow>) -> Reco
         many => format!("{many} snapshots"),
     };
     let segments = count(segments as u64, "log file", "log files");
-    let there = format!("{segments} and {snapshots}");
+    let contents = format!("{segments} and {snapshots}");
     RecoveryPhase {
         title: "Read what is there".into(),
-        caption: format!("{node} finds {there}."),
+        caption: format!("{node} finds {contents}."),
         table: Vec::new(),
-        text: vec![format!("Its disk has {there}.")],
+        text: vec![format!("Its disk has {contents}.")],
         rows,
     }
 }
@@ -322,28 +328,28 @@ fn compare(
     }
 
     let has_data = !files.snapshots.is_empty() || !files.segments.is_empty();
-    let always = [
+    let standard_rows = [
         ("checksums", "right".into()),
         ("server", identity.node.to_string()),
         ("cluster", short_name(identity.cluster)),
     ];
-    let gravest = &differences[0];
+    let most_severe = &differences[0];
     // Nothing is called right that any file has wrong, even a file that no difference names.
-    let is_known = |what: &str| match what {
+    let holds_for_all_files = |what: &str| match what {
         "server" => files.owners().all(|owner| owner.node == identity.node),
         "cluster" => files
             .owners()
             .all(|owner| owner.cluster == identity.cluster),
         _ => files.is_intact(),
     };
-    let agree = always.into_iter().filter(|(what, _)| {
+    let matching = standard_rows.into_iter().filter(|(what, _)| {
         has_data
-            && is_known(what)
+            && holds_for_all_files(what)
             && differences
                 .iter()
                 .all(|difference| difference.compared.what != *what)
     });
-    let agree = agree.map(|(what, value): (&str, String)| ComparedView {
+    let matching = matching.map(|(what, value): (&str, String)| ComparedView {
         what: what.into(),
         found: value.clone(),
         expected: value,
@@ -354,8 +360,8 @@ fn compare(
         .snapshots
         .iter()
         .find(|snapshot| files.is_foreign(snapshot));
-    let is_about_cluster = gravest.compared.what == "cluster";
-    let why = match (gravest.case, foreign) {
+    let is_about_cluster = most_severe.compared.what == "cluster";
+    let why = match (most_severe.case, foreign) {
         (Case::OtherCluster | Case::SnapshotForeign, Some(newest)) if is_about_cluster => {
             let last = newest.covers.index;
             format!("Entry {last} of another cluster says nothing about the entries of this one.")
@@ -364,8 +370,8 @@ fn compare(
     };
     RecoveryPhase {
         title: "Compare".into(),
-        caption: format!("{} finds that {}.", identity.node, gravest.phrase),
-        table: agree
+        caption: format!("{} finds that {}.", identity.node, most_severe.phrase),
+        table: matching
             .chain(
                 differences
                     .iter()
@@ -377,11 +383,11 @@ fn compare(
     }
 }
 
-/// Returns the rule behind the gravest difference, or else its row in the table of cases.
+/// Returns the rule behind the most severe difference, or else its row in the table of cases.
 fn deciding_rule(
     me: Identity,
     result: &Result<Recovered, RecoveryError>,
-    gravest: &Difference,
+    most_severe: &Difference,
 ) -> DecisionView {
     let findings = result
         .iter()
@@ -389,7 +395,7 @@ fn deciding_rule(
         .collect();
     let start = Start { me, findings };
     let compared = match result {
-        Ok(_) => start.case(gravest.case),
+        Ok(_) => start.case(most_severe.case),
         Err(error) => start.refusal(error),
     };
     match compared {
@@ -399,6 +405,6 @@ fn deciding_rule(
             bug: None,
             ..compared.decision
         },
-        None => of_case(gravest.case, gravest.phrase.clone()),
+        None => of_case(most_severe.case, most_severe.phrase.clone()),
     }
 }

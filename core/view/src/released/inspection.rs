@@ -17,13 +17,13 @@ pub struct Inspection {
     pub segments: Vec<SegmentPart>,
     /// The snapshot files, finished or not, sorted by name.
     pub snapshots: Vec<SnapshotPart>,
-    /// Files that an earlier recovery set aside.
+    /// Files that an earlier recovery quarantined.
     pub quarantine: Vec<Part>,
     /// Files that no server wrote.
     pub others: Vec<Part>,
     /// The result for each segment and snapshot; none unless asked for.
     pub checks: Option<Vec<FileCheck>>,
-    /// Why the data is damaged, or may not be trusted; empty if it is intact.
+    /// Why the data is corrupt, or may not be trusted; empty if it is intact.
     pub problems: Vec<String>,
 }
 
@@ -97,9 +97,9 @@ pub struct Part {
 pub struct FileCheck {
     pub file: String,
     pub finding: String,
-    /// Where the first damaged record starts, or the part whose checksum is wrong.
+    /// Where the first corrupt record starts, or the part whose checksum is wrong.
     pub bad_byte: Option<u64>,
-    /// Whether the file is damaged. False for a write that a crash cut off.
+    /// Whether the file is corrupt. False for a write that a crash cut off.
     pub damaged: bool,
 }
 
@@ -114,7 +114,7 @@ pub fn inspect(disk: &dyn Disk, verify: bool) -> Result<Inspection, DiskError> {
         file: part.file,
         bytes: part.bytes,
     };
-    let told = |explanation: flotilla_storage::Explanation| Found {
+    let finding = |explanation: flotilla_storage::Explanation| Found {
         caption: explanation.caption,
         reason: explanation.reason,
         rule: Some(Rule {
@@ -156,7 +156,7 @@ pub fn inspect(disk: &dyn Disk, verify: bool) -> Result<Inspection, DiskError> {
             commit: recovery.commit,
             last: recovery.last,
         }),
-        report: found.report.into_iter().map(told).collect(),
+        report: found.report.into_iter().map(finding).collect(),
         segments: found.segments.into_iter().map(segment).collect(),
         snapshots: found.snapshots.into_iter().map(snapshot).collect(),
         quarantine: found.quarantine.into_iter().map(part).collect(),

@@ -5,7 +5,7 @@ use super::{Counts, Span, State};
 use crate::model::ChartView;
 
 /// How many spans a rate or share is averaged over. Over a single one, it would jump up and down.
-const RECENT: usize = 8;
+const AVERAGING_SPANS: usize = 8;
 
 /// A server at the end of a span.
 struct Moment {
@@ -108,15 +108,15 @@ const CHARTS: [Chart; 10] = [
     },
 ];
 
-fn ratio(of: u64, by: f64) -> Option<f64> {
-    (by > 0.0).then(|| of as f64 / by)
+fn ratio(numerator: u64, denominator: f64) -> Option<f64> {
+    (denominator > 0.0).then(|| numerator as f64 / denominator)
 }
 
 /// Computes all charts. `until` says when each span ends, in microseconds.
 pub(super) fn charts(servers: &[Vec<Span>], until: &[u64]) -> Vec<ChartView> {
     let moments = |spans: &Vec<Span>| {
-        let places = 0..spans.len();
-        places.map(|at| moment(spans, until, at)).collect()
+        let indexes = 0..spans.len();
+        indexes.map(|at| moment(spans, until, at)).collect()
     };
     let servers: Vec<Vec<Option<Moment>>> = servers.iter().map(moments).collect();
     let view = |chart: &Chart| {
@@ -137,7 +137,7 @@ pub(super) fn charts(servers: &[Vec<Span>], until: &[u64]) -> Vec<ChartView> {
 
 /// Returns a server's values at the end of span `at`, or `None` if it was down.
 fn moment(spans: &[Span], until: &[u64], at: usize) -> Option<Moment> {
-    let first = (at + 1).saturating_sub(RECENT);
+    let first = (at + 1).saturating_sub(AVERAGING_SPANS);
     let began = first.checked_sub(1).map_or(0, |before| until[before]);
     Some(Moment {
         state: spans[at].state?,

@@ -29,7 +29,7 @@ pub(crate) fn compare(series: &Series, world: &World, now: Instant) -> Compariso
     let servers: Vec<Server> = nodes.map(|node| Server::new(series, node, now)).collect();
     let leader = world.leader();
     let row = |(name, unit, help): (&str, &str, &str), values: Vec<Value>| {
-        let leads = match leader.map(|id| &values[id.0 as usize - 1]) {
+        let leader_value = match leader.map(|id| &values[id.0 as usize - 1]) {
             Some(Value::Number(number)) => Some(*number),
             _ => None,
         };
@@ -37,11 +37,14 @@ pub(crate) fn compare(series: &Series, world: &World, now: Instant) -> Compariso
             name: name.into(),
             unit: unit.into(),
             hint: help.into(),
-            cells: values.into_iter().map(|value| cell(value, leads)).collect(),
+            cells: values
+                .into_iter()
+                .map(|value| cell(value, leader_value))
+                .collect(),
         }
     };
 
-    let own = OWN.iter().map(|metric| {
+    let reported = REPORTED.iter().map(|metric| {
         let value = |server: &Server| {
             let metrics = server.metrics.as_ref();
             metrics.map_or(Value::None, metric.value)
@@ -58,12 +61,16 @@ pub(crate) fn compare(series: &Series, world: &World, now: Instant) -> Compariso
     ComparisonView {
         servers: servers.iter().map(|server| server.id.0).collect(),
         leader: leader.map(|id| id.0),
-        rows: [status].into_iter().chain(own).chain(simulated).collect(),
+        rows: [status]
+            .into_iter()
+            .chain(reported)
+            .chain(simulated)
+            .collect(),
     }
 }
 
 /// The metrics that a server reports itself.
-const OWN: &[Metric<Metrics>] = &[
+const REPORTED: &[Metric<Metrics>] = &[
     metric::TERM,
     metric::LAST,
     metric::STORED,
@@ -128,8 +135,8 @@ const SIMULATED: &[Metric<Server>] = &[
 impl Server {
     fn new(series: &Series, node: &Node, now: Instant) -> Server {
         let (sent, received) = series.messages(node.id());
-        let its_now = node.clock().at(now);
-        let metrics = node.replica().map(|replica| replica.metrics(its_now));
+        let local_now = node.clock().at(now);
+        let metrics = node.replica().map(|replica| replica.metrics(local_now));
         let snapshot = node.replica().and_then(|replica| replica.raft().snapshot());
         let disk = node.device().disk();
         let status = match (node.status(), &metrics) {
@@ -153,7 +160,7 @@ impl Server {
             sent,
             received,
             waiting: node.input_queue().waiting() as u64,
-            ahead: i128::from(its_now.0) - i128::from(now.0),
+            ahead: i128::from(local_now.0) - i128::from(now.0),
         }
     }
 }
@@ -162,8 +169,8 @@ fn cell(value: Value, leader: Option<u64>) -> CellView {
     let beside_leader = match &value {
         Value::Number(number) => leader
             .map(|leader| i128::from(*number) - i128::from(leader))
-            .and_then(|beside| i64::try_from(beside).ok())
-            .filter(|beside| *beside != 0),
+            .and_then(|difference| i64::try_from(difference).ok())
+            .filter(|difference| *difference != 0),
         Value::None | Value::Word(_) | Value::Text(_) | Value::Span(_) => None,
     };
     CellView {

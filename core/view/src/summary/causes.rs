@@ -26,14 +26,14 @@ type Cause = (String, String);
 
 /// Lists servers in order, each once: `n1 and n3`.
 pub(super) fn names(servers: impl IntoIterator<Item = NodeId>) -> String {
-    let mut all = ranked(
+    let mut ids = ranked(
         servers
             .into_iter()
             .map(|node| (node.0.into(), node.0 as usize))
             .collect(),
     );
-    all.dedup();
-    list(all.into_iter().map(|id| NodeId(id as u32)))
+    ids.dedup();
+    list(ids.into_iter().map(|id| NodeId(id as u32)))
 }
 
 impl Incident {
@@ -68,16 +68,16 @@ impl Summary {
     pub(super) fn cause(&self, incident: &Incident, world: &World) -> Cause {
         let fault = &incident.fault;
         let name = names(incident.servers());
-        let all = names(incident.occurrences().flat_map(Incident::servers));
-        let is_one = all == list(fault.server);
+        let all_names = names(incident.occurrences().flat_map(Incident::servers));
+        let is_one = all_names == list(fault.server);
         let who = if is_one
             && incident
                 .occurrences()
                 .all(|occurrence| occurrence.fault.led)
         {
-            format!("The leader {all}")
+            format!("The leader {all_names}")
         } else {
-            all.clone()
+            all_names.clone()
         };
         let lasted = fault
             .until
@@ -85,14 +85,14 @@ impl Summary {
         let during = lasted
             .as_ref()
             .map_or("Until the end".into(), |lasted| format!("For {lasted}"));
-        let back = lasted
+        let restart_text = lasted
             .as_ref()
             .map_or(format!("{name} did not start again."), |lasted| {
                 format!("{name} started again after {lasted}.")
             });
 
         match fault.kind {
-            Kind::Stopped | Kind::ShutDown => (format!("{who} {}", ended(fault.end)), back),
+            Kind::Stopped | Kind::ShutDown => (format!("{who} {}", ended(fault.end)), restart_text),
             Kind::RecordingEnds => (
                 format!("{name}'s recording ends"),
                 format!("{during}, the recording has nothing of {name}, and doesn't show why."),
@@ -125,7 +125,10 @@ impl Summary {
                 };
                 let disks = if is_one { "disk" } else { "disks" };
                 let title = format!("The {disks} of {} {how}", who.replace("The", "the"));
-                (title, self.syncs(incident, &name, name == all, &during))
+                (
+                    title,
+                    self.syncs(incident, &name, name == all_names, &during),
+                )
             }
             Kind::SlowServer => (
                 format!("{who} was slow"),
@@ -134,7 +137,7 @@ impl Summary {
                     rounded_span(fault.longest)
                 ),
             ),
-            Kind::Condition(condition) => condition.words(&all, is_one, &during),
+            Kind::Condition(condition) => condition.words(&all_names, is_one, &during),
             Kind::NoWinner => (
                 "No server could win an election".into(),
                 format!(
@@ -252,10 +255,11 @@ impl Summary {
             .server
             .raft
             .snapshot_bytes_per_second;
-        let least = Duration(fault.count.saturating_mul(1_000_000) / limit.max(1));
+        let min_duration = Duration(fault.count.saturating_mul(1_000_000) / limit.max(1));
         // Blame the rate limit if it accounts for at least a second, and half the time.
-        let is_limited =
-            fault.kind == Kind::Snapshot && least >= Duration::secs(1) && 2 * least.0 >= length.0;
+        let is_limited = fault.kind == Kind::Snapshot
+            && min_duration >= Duration::secs(1)
+            && 2 * min_duration.0 >= length.0;
         let (how, why) = match fault.transfer {
             Some(transfer) => (
                 " over a full link",
@@ -270,7 +274,7 @@ impl Summary {
                 format!(
                     "With {}, that needs {}. ",
                     code(&format!("snapshot_bytes_per_second = {limit}")),
-                    rounded_span(least)
+                    rounded_span(min_duration)
                 ),
             ),
             None => ("", String::new()),
@@ -399,7 +403,7 @@ impl Summary {
         format!("{limit} {} {end}", self.describe_writers(filling))
     }
 
-    /// Names who made a change, such as ` by admin`. Returns an empty text if that is unknown.
+    /// Names who made a change, such as ` by admin`. Returns an empty string if that is unknown.
     fn changed_by(&self, change: Change) -> String {
         let sender = change.command.map(|id| format!(" by {}", self.sender(id)));
         sender.unwrap_or_default()
@@ -482,7 +486,10 @@ impl Summary {
             (Kind::Stopped | Kind::ShutDown, _) | (_, None) => self.now,
             (_, Some(until)) => until + AFTERMATH,
         };
-        (self.faults.elections.iter()).any(|election| (fault.from..=until).contains(&election.time))
+        self.faults
+            .elections
+            .iter()
+            .any(|election| (fault.from..=until).contains(&election.time))
     }
 
     fn succession(&self, incident: &Incident) -> String {

@@ -18,9 +18,9 @@ impl Summary {
     /// failures.
     pub(super) fn bars(&self, end: Instant) -> Vec<SummaryBar> {
         let mut bars = vec![SummaryBar::default(); BARS as usize];
-        let place = |time: Instant| (time.0 * BARS / (end.0 + 1)).min(BARS - 1) as usize;
+        let bar_index = |time: Instant| (time.0 * BARS / (end.0 + 1)).min(BARS - 1) as usize;
         for command in self.commands.all.iter().filter(|command| !command.blocks) {
-            let bar = &mut bars[place(command.sent)];
+            let bar = &mut bars[bar_index(command.sent)];
             // At least 1, because 0 means that no command was sent.
             bar.slowest = bar.slowest.max(command.took(self.now).0.max(1));
         }
@@ -29,13 +29,13 @@ impl Summary {
             let number = (at < MAX_INCIDENTS).then_some(at);
             for id in incident.affected(Affected::Waited) {
                 let command = &self.commands.all[id];
-                let bar = &mut bars[place(command.sent)];
+                let bar = &mut bars[bar_index(command.sent)];
                 if bar.slowest == command.took(self.now).0 {
                     bar.incident = number;
                 }
             }
             for id in FAILED.into_iter().flat_map(|how| incident.affected(how)) {
-                let bar = &mut bars[place(self.ended(id))];
+                let bar = &mut bars[bar_index(self.ended(id))];
                 bar.failed += 1;
                 bar.failed_by = bar.failed_by.or(number);
             }
@@ -44,8 +44,9 @@ impl Summary {
     }
 
     pub(super) fn failures(&self) -> Vec<FailureSpan> {
-        let all = self.incidents.iter().flat_map(Incident::occurrences);
-        all.filter_map(|incident| self.failure_span(incident))
+        let occurrences = self.incidents.iter().flat_map(Incident::occurrences);
+        occurrences
+            .filter_map(|incident| self.failure_span(incident))
             .collect()
     }
 

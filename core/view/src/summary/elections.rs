@@ -50,10 +50,10 @@ impl Leadership {
             Event::Raft(RaftEvent::TransferAborted { to, .. }) => {
                 self.aborted_transfer_to = Some(*to)
             }
-            Event::Raft(RaftEvent::TransferStarted { to }) => {
-                _ = self
-                    .aborted_transfer_to
-                    .take_if(|successor| successor == to)
+            Event::Raft(RaftEvent::TransferStarted { to })
+                if self.aborted_transfer_to == Some(*to) =>
+            {
+                self.aborted_transfer_to = None;
             }
             _ => {}
         }
@@ -89,7 +89,7 @@ impl Election {
         matches!(self.campaign, Some(Campaign { waited: None, .. }))
     }
 
-    /// Says why the leader `former` was replaced. The text is empty for a hand-over that went as
+    /// Says why the leader `former` was replaced. The text is empty for a transfer that went as
     /// ordered.
     pub fn reason(&self, former: &str) -> String {
         match self.term_end {

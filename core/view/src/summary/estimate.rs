@@ -7,7 +7,7 @@
 //! memory. Commands take no time, so a long one is played as a delay of all servers.
 
 use super::Summary;
-use super::faults::Kind;
+use super::faults::{Fault, Kind};
 use super::words::counted;
 use crate::explain::span;
 use crate::journal::commands::Command;
@@ -21,10 +21,12 @@ use flotilla_types::{Duration, Instant, NodeId};
 /// How much time is simulated before an incident, and after its end.
 const MARGIN: Duration = Duration::millis(500);
 const MAX_LENGTH: Duration = Duration::secs(30);
-/// How many commands are simulated before an incident begins; `MAX_AFTER` limits those after that.
-/// The playground waits for each run.
-const MAX_BEFORE: usize = 500;
-const MAX_AFTER: usize = 10_000;
+/// How many commands are simulated before an incident begins; `MAX_COMMANDS_AFTER` limits those
+/// after that. The playground waits for each run.
+const MAX_COMMANDS_BEFORE: usize = 500;
+const MAX_COMMANDS_AFTER: usize = 10_000;
+/// How many of a script's recorded calls are simulated.
+const MAX_SCRIPT_CALLS: usize = 100;
 /// The number of simulated connections for requests whose real connection is unknown.
 const LANES: usize = 64;
 /// A stand-in command that goes through the log and changes nothing.
@@ -41,7 +43,7 @@ pub(super) struct Part<'a> {
 
 /// Tells whether a command is simulated. Commands about a connection or a server don't reach the
 /// cluster.
-fn is_played(command: &Command) -> bool {
+fn is_simulated(command: &Command) -> bool {
     command.row().map_or(command.writes, |row| {
         !matches!(row.run, Run::Server(_))
             || row.family == Family::Transactions
@@ -81,7 +83,7 @@ fn lines(command: &Command) -> Vec<String> {
         command
             .calls()
             .filter(|call| !call.is_empty())
-            .take(100)
+            .take(MAX_SCRIPT_CALLS)
             .map(line),
     );
     lines.push(EMPTY_WRITE.into());
@@ -95,10 +97,10 @@ fn lines(command: &Command) -> Vec<String> {
 impl Summary {
     /// Chooses the part around an incident, or the first commands if there is no such incident.
     pub(super) fn part(&self, incident: usize) -> Part<'_> {
-        let all = &self.commands.all;
+        let commands = &self.commands.all;
         let (began, ended) = match self.incidents.get(incident) {
             Some(incident) => {
-                let slowest = incident.slowest.map(|(took, id)| all[id].sent + took);
+                let slowest = incident.slowest.map(|(took, id)| commands[id].sent + took);
                 (
                     incident.fault.from,
                     slowest
@@ -108,35 +110,37 @@ impl Summary {
                 )
             }
             None => (
-                all.first().map_or(Instant::ZERO, |command| command.sent),
+                commands
+                    .first()
+                    .map_or(Instant::ZERO, |command| command.sent),
                 self.now,
             ),
         };
 
-        let at = all.partition_point(|command| command.sent < began);
-        let from = Instant(began.0.saturating_sub(MARGIN.0)).max(
-            at.checked_sub(MAX_BEFORE)
-                .map_or(Instant::ZERO, |first| all[first].sent),
-        );
-        let until = (ended + MARGIN).min(began + MAX_LENGTH).min(
-            all.get(at + MAX_AFTER)
-                .map_or(self.now, |command| command.sent),
-        );
+        let first_index = commands.partition_point(|command| command.sent < began);
+        let earliest = first_index
+            .checked_sub(MAX_COMMANDS_BEFORE)
+            .map_or(Instant::ZERO, |first| commands[first].sent);
+        let latest = commands
+            .get(first_index + MAX_COMMANDS_AFTER)
+            .map_or(self.now, |command| command.sent);
+        let from = Instant(began.0.saturating_sub(MARGIN.0)).max(earliest);
+        let until = (ended + MARGIN).min(began + MAX_LENGTH).min(latest);
         Part {
             from,
             until,
             is_cut: until < ended.min(self.now),
-            commands: all
+            commands: commands
                 .iter()
-                .filter(|command| (from..=until).contains(&command.sent) && is_played(command))
+                .filter(|command| (from..=until).contains(&command.sent) && is_simulated(command))
                 .collect(),
         }
     }
 
-    fn waits_of(&self, all: &[Duration], elections: u64) -> Waits {
+    fn waits_of(&self, waits: &[Duration], elections: u64) -> Waits {
         Waits {
-            longest: all.iter().max().map_or(0, |wait| wait.0),
-            waited: all
+            longest: waits.iter().max().map_or(0, |wait| wait.0),
+            waited: waits
                 .iter()
                 .filter(|wait| **wait > self.wait_threshold)
                 .count(),
@@ -214,17 +218,19 @@ impl Summary {
         let mut rerun = Rerun::default();
         let mut replied_at = vec![Instant::ZERO; self.commands.connections.len()];
         for (number, command) in part.commands.iter().enumerate() {
-            let own = &self.commands.connections[command.connection];
+            let recorded = &self.commands.connections[command.connection];
             let at = Instant(command.sent.since(part.from).0);
 
             // Each real connection has `LANES` simulated ones. Direct requests use them in turn,
             // and blocking commands use the second, so that they don't hold up others.
-            let lane = if own.is_client {
+            let lane = if recorded.is_client {
                 number % LANES
             } else {
                 usize::from(command.blocks)
             };
-            let Some(server) = own.server else { continue };
+            let Some(server) = recorded.server else {
+                continue;
+            };
             let connection = (server, (command.connection * LANES + lane) as u32);
 
             if command.blocks {
@@ -272,9 +278,10 @@ impl Summary {
             ]
         };
 
-        for fault in faults.iter().filter(|fault| {
+        let overlaps_part = |fault: &&Fault| {
             fault.from <= part.until && fault.until.is_none_or(|end| end > part.from)
-        }) {
+        };
+        for fault in faults.iter().filter(overlaps_part) {
             for node in world
                 .nodes()
                 .iter()
@@ -302,12 +309,11 @@ impl Summary {
                     ),
                     // Play the slow syncs back to back, each with their mean time. The disk
                     // recovers halfway through the last, so that no further sync is slow.
-                    Kind::SlowDisk => (
-                        slow(node, fault.total.0 / fault.count),
-                        Some(
-                            fault.from + Duration(fault.total.0 - fault.total.0 / fault.count / 2),
-                        ),
-                    ),
+                    Kind::SlowDisk => {
+                        let mean = fault.total.0 / fault.count;
+                        let recovers_at = fault.from + Duration(fault.total.0 - mean / 2);
+                        (slow(node, mean), Some(recovers_at))
+                    }
                     // Play a long command as one slow sync, which also delays replies without
                     // stopping heartbeats. The disk recovers halfway through it.
                     Kind::LongStep => {

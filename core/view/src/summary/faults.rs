@@ -28,7 +28,7 @@ const SLOW_SYNC: Duration = Duration::millis(50);
 /// A disk counts as hung once a sync takes this long.
 const HUNG_SYNC: Duration = Duration::secs(1);
 /// Slow syncs, or long steps, that are at most this far apart count as one fault.
-const GAP: Duration = Duration::secs(1);
+const MERGE_GAP: Duration = Duration::secs(1);
 
 #[derive(Debug, Default)]
 pub(super) struct Faults {
@@ -73,9 +73,9 @@ struct Server {
     unheard_since: Option<Instant>,
     unheard: u32,
     /// Whether it has timed out or lost its quorum since it last got a message.
-    misses_others: bool,
+    has_lost_contact: bool,
     campaign: Option<Campaign>,
-    /// The place of its latest catch-up among the faults.
+    /// The index of its latest catch-up among the faults.
     catch_up: Option<usize>,
 }
 
@@ -100,7 +100,7 @@ impl Faults {
         self.links.observe(world, step);
 
         let now = step.time;
-        let known = self.all.len();
+        let count_before = self.all.len();
         if world.is_replay() {
             for node in world.nodes() {
                 if self.server(node.id()).changes != node.changes() {
@@ -125,7 +125,7 @@ impl Faults {
         }
         self.follow_catch_ups(world, step);
 
-        for at in known..self.all.len() {
+        for at in count_before..self.all.len() {
             self.all[at].cluster = self.cluster(world, at);
         }
     }
@@ -135,8 +135,8 @@ impl Faults {
         // A server that is cut off counts as out only in a recording, which doesn't show single
         // links. For a simulation, `cuts` has the exact links.
         let is_out = |node: &NodeId| {
-            self.all.open().any(|(place, fault)| {
-                place != at
+            self.all.open().any(|(index, fault)| {
+                index != at
                     && fault.server == Some(*node)
                     && fault.kind.is_outage()
                     && (fault.kind != Kind::CutOff || world.is_replay())
@@ -261,8 +261,9 @@ impl Faults {
         let server = self.server(node);
         let since = server.waits_since();
         server.syncs_since = None;
+        let was_hung = std::mem::take(&mut server.disk_hangs);
         match since {
-            _ if std::mem::take(&mut server.disk_hangs) => {
+            _ if was_hung => {
                 self.all.end(&[Kind::HungDisk], Some(node), now);
             }
             Some(since) if now.since(since) >= SLOW_SYNC => {
@@ -278,9 +279,9 @@ impl Faults {
 
     fn on_server_event(&mut self, world: &World, node: NodeId, event: &SimEventKind) {
         let now = world.now();
-        let own = Some(node);
+        let server = Some(node);
         if let SimEventKind::Replica(event) = event {
-            self.leadership.on_event(node, self.leader == own, event);
+            self.leadership.on_event(node, self.leader == server, event);
         }
         if let Some(condition) = Condition::of(event) {
             self.set_condition(node, condition, now);
@@ -297,7 +298,7 @@ impl Faults {
             SimEventKind::Started { .. } | SimEventKind::RecordingBegins => {
                 self.all.end(
                     &[Kind::Stopped, Kind::ShutDown, Kind::RecordingEnds],
-                    own,
+                    server,
                     now,
                 );
                 self.server(node).continues_at(now);
@@ -307,18 +308,18 @@ impl Faults {
             }
             SimEventKind::Paused => {
                 if !world.node(node).input_queue().is_paused_by_throttle() {
-                    self.begin(Kind::Paused, own, now);
+                    self.begin(Kind::Paused, server, now);
                 }
                 self.server(node).due = None;
             }
             SimEventKind::Resumed { .. } => {
-                self.all.end(&[Kind::Paused], own, now);
+                self.all.end(&[Kind::Paused], server, now);
                 self.server(node).continues_at(now);
             }
             SimEventKind::ServerSlowed { factor } => {
-                self.all.end(&[Kind::SlowServer], own, now);
+                self.all.end(&[Kind::SlowServer], server, now);
                 if *factor > 1 {
-                    self.begin(Kind::SlowServer, own, now).longest =
+                    self.begin(Kind::SlowServer, server, now).longest =
                         Duration::millis((*factor).into());
                 }
             }
@@ -338,8 +339,9 @@ impl Faults {
                 ..
             } if world.is_replay() => {
                 self.server(node).unheard_since = None;
-                if std::mem::take(&mut self.server(node).misses_others) {
-                    self.all.end(&[Kind::CutOff], own, now);
+                let had_lost_contact = std::mem::take(&mut self.server(node).has_lost_contact);
+                if had_lost_contact {
+                    self.all.end(&[Kind::CutOff], server, now);
                 }
             }
             SimEventKind::WriteIssued { write, .. } if write.queue == DiskQueue::Log => {
@@ -366,7 +368,7 @@ impl Faults {
                             began: now,
                             waited: Some(*waited),
                         });
-                        server.misses_others = true;
+                        server.has_lost_contact = true;
                     }
                     CampaignReason::AskedByLeader { .. } => {
                         server.campaign = Some(Campaign {
@@ -381,7 +383,7 @@ impl Faults {
             RaftEvent::BecameFollower {
                 why: FollowReason::QuorumLost { .. },
                 ..
-            } => server.misses_others = true,
+            } => server.has_lost_contact = true,
             RaftEvent::ClockJumped { .. } => {
                 let is_recent = |end| now <= end + LATE;
                 let long_step = self.all.recent(Kind::LongStep, None, is_recent);
@@ -413,7 +415,9 @@ impl Faults {
             SimEventKind::NetworkCut { .. } => {
                 let server = nodes.clone().find(|node| cuts(*node) + 1 == nodes.len());
                 match self.all.find_open(|fault| fault.kind == Kind::CutOff) {
-                    Some(open) => open.server = open.server.filter(|known| Some(*known) == server),
+                    Some(open) => {
+                        open.server = open.server.filter(|isolated| Some(*isolated) == server)
+                    }
                     None => _ = self.begin(Kind::CutOff, server, now),
                 }
             }
@@ -462,9 +466,9 @@ impl Faults {
             .all()
             .filter(|(_, catch_up)| catch_up.is_large())
         {
-            let place = &mut self.servers[node.0 as usize - 1].catch_up;
-            place.take_if(|at| self.all[*at].from != catch_up.began);
-            let at = *place.get_or_insert_with(|| {
+            let fault_index = &mut self.servers[node.0 as usize - 1].catch_up;
+            fault_index.take_if(|at| self.all[*at].from != catch_up.began);
+            let at = *fault_index.get_or_insert_with(|| {
                 self.all
                     .add(Fault::new(Kind::CatchUp, Some(node), catch_up.began))
             });
@@ -494,7 +498,7 @@ impl Faults {
     fn set_condition(&mut self, node: NodeId, condition: Condition, now: Instant) {
         let is_replaced = |fault: &Fault| {
             fault.server == Some(node)
-                && matches!(fault.kind, Kind::Condition(known) if condition.replaces(known))
+                && matches!(fault.kind, Kind::Condition(earlier) if condition.replaces(earlier))
         };
         self.all.end_if(is_replaced, now);
         if condition.is_fault() {
@@ -530,7 +534,7 @@ impl Faults {
         let server = self.server(node);
         server.due = None;
         server.campaign = None;
-        server.misses_others = false;
+        server.has_lost_contact = false;
         if kind == Kind::Stopped {
             server.syncs_since = None;
             server.disk_hangs = false;
@@ -554,7 +558,7 @@ impl Faults {
         from: Instant,
         until: Instant,
     ) -> &mut Fault {
-        let fault = match self.all.recent(kind, server, |end| from <= end + GAP) {
+        let fault = match self.all.recent(kind, server, |end| from <= end + MERGE_GAP) {
             Some(at) => &mut self.all[at],
             None => self.begin(kind, server, from),
         };

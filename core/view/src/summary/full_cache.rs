@@ -92,7 +92,8 @@ pub(super) struct FullCaches {
 
 /// Returns the name and the size of the limit that a cache is closer to.
 pub(crate) fn nearest_limit(cache: &Cache) -> (&'static str, u64) {
-    Limits::of(cache).nearest(cache).0
+    let (limit, _used) = Limits::of(cache).nearest(cache);
+    limit
 }
 
 impl Limits {
@@ -120,11 +121,11 @@ impl Limits {
     fn change_since(self, former: Limits) -> String {
         match self.maxmemory {
             _ if self.policy != former.policy => format!("the policy was set to {}", self.policy),
-            own if own == former.maxmemory => {
+            bytes if bytes == former.maxmemory => {
                 format!("capacity_bytes was set to {}", rounded_size(self.capacity))
             }
             0 => "maxmemory was set to 0".into(),
-            own => format!("maxmemory was set to {}", rounded_size(own)),
+            bytes => format!("maxmemory was set to {}", rounded_size(bytes)),
         }
     }
 }
@@ -146,7 +147,8 @@ impl FullCaches {
     pub fn after_entries(&mut self, world: &World, commands: &Commands) {
         let now = world.now();
         let evicted = std::mem::take(&mut self.evicted);
-        let is_full = std::mem::take(&mut self.has_refused) || evicted > 0;
+        let has_refused = std::mem::take(&mut self.has_refused);
+        let is_full = has_refused || evicted > 0;
         let has_expired = std::mem::take(&mut self.has_expired);
         let begin = std::mem::replace(&mut self.step_begins, commands.in_log_order.len());
         let Some(cache) = newest(world).map(|replica| replica.cache()) else {
@@ -154,10 +156,9 @@ impl FullCaches {
         };
 
         let limits = Limits::of(cache);
-        if let Some(former) = self
-            .limits
-            .replace(limits)
-            .filter(|former| *former != limits)
+        let former_limits = self.limits.replace(limits);
+        if let Some(former) = former_limits
+            && former != limits
         {
             let change = Change {
                 time: now,
@@ -225,11 +226,11 @@ impl FullCaches {
 }
 
 fn may_free(command: &Command) -> bool {
-    command.writes && !adds(command)
+    command.writes && !may_add(command)
 }
 
 /// Tells whether a command may add data. Redis flags those commands `DENYOOM`.
-fn adds(command: &Command) -> bool {
+fn may_add(command: &Command) -> bool {
     let row = command.row();
     row.is_some_and(|row| row.flags.contains(&Flag::DenyOom))
 }
@@ -242,7 +243,7 @@ fn writers(cache: &Cache, commands: &Commands, since: usize) -> Vec<Writer> {
     let ids = applied.flat_map(|id| all[*id].queued.iter().chain([id]).copied());
     let writes = ids.filter(|id| {
         let command = &all[*id];
-        (adds(command) || command.is_script()) && !command.has_met_full_cache()
+        (may_add(command) || command.is_script()) && !command.has_met_full_cache()
     });
     let parts = Vec::from_iter(writes.flat_map(|id| {
         let keys = all[id].keys();
@@ -255,12 +256,12 @@ fn writers(cache: &Cache, commands: &Commands, since: usize) -> Vec<Writer> {
         *sent.entry(key).or_insert(0) += bytes;
     }
 
-    let mut found = BTreeMap::new();
+    let mut by_sender = BTreeMap::new();
     for (id, key, bytes) in &parts {
         let Some(held) = key.get(cache).map(Entry::size) else {
             continue;
         };
-        let writer = found.entry(commands.sender_of(*id)).or_insert(Writer {
+        let writer = by_sender.entry(commands.sender_of(*id)).or_insert(Writer {
             bytes: 0,
             commands: 0,
             first: *id,
@@ -275,5 +276,5 @@ fn writers(cache: &Cache, commands: &Commands, since: usize) -> Vec<Writer> {
             writer.largest = *id;
         }
     }
-    found.into_values().collect()
+    by_sender.into_values().collect()
 }

@@ -111,10 +111,10 @@ impl Incident {
     }
 
     pub fn longest_wait(&self) -> Duration {
-        let all = self
+        let waits = self
             .occurrences()
             .filter_map(|occurrence| occurrence.slowest);
-        all.max().map_or(Duration::ZERO, |(wait, _)| wait)
+        waits.max().map_or(Duration::ZERO, |(wait, _)| wait)
     }
 
     fn is_significant(&self, wait_threshold: Duration) -> bool {
@@ -217,10 +217,10 @@ impl Summary {
 
         let mut faults = self.faults.found(world, self.now);
         faults.extend(self.full_caches.all.iter().cloned());
-        let mut all = self.with_elections(self.merged(faults));
-        self.add_commands(&mut all);
-        all.retain(|incident| incident.is_significant(self.wait_threshold));
-        self.incidents = self.worst_first(self.with_repeats(self.worst_first(all)));
+        let mut incidents = self.with_elections(self.merged(faults));
+        self.add_commands(&mut incidents);
+        incidents.retain(|incident| incident.is_significant(self.wait_threshold));
+        self.incidents = self.worst_first(self.with_repeats(self.worst_first(incidents)));
         SummaryView {
             title: self.title(end),
             about: self.about(median),
@@ -238,25 +238,28 @@ impl Summary {
         }
     }
 
-    fn worst_first(&self, all: Vec<Incident>) -> Vec<Incident> {
-        let ranks = all
+    fn worst_first(&self, incidents: Vec<Incident>) -> Vec<Incident> {
+        let ranks = incidents
             .iter()
             .map(|incident| u64::MAX - incident.severity(self.now));
         let order = ranked(ranks.zip(0..).collect());
-        let mut all = Vec::from_iter(all.into_iter().map(Some));
-        order.into_iter().filter_map(|at| all[at].take()).collect()
+        let mut incidents = Vec::from_iter(incidents.into_iter().map(Some));
+        order
+            .into_iter()
+            .filter_map(|at| incidents[at].take())
+            .collect()
     }
 
     /// Attaches each election to the incident that may have caused it, or makes it an incident of
     /// its own.
-    fn with_elections(&self, mut all: Vec<Incident>) -> Vec<Incident> {
-        let mut earlier = Instant::ZERO;
+    fn with_elections(&self, mut incidents: Vec<Incident>) -> Vec<Incident> {
+        let mut previous_election = Instant::ZERO;
         for election in &self.faults.elections {
             let campaign = election.campaign.unwrap_or(Campaign {
                 began: election.time,
                 waited: None,
             });
-            let cause = all
+            let cause = incidents
                 .iter_mut()
                 .filter(|incident| incident.may_have_caused(election, campaign))
                 .max_by_key(|incident| (incident.fault.kind.is_outage(), incident.fault.from));
@@ -265,26 +268,27 @@ impl Summary {
                 Some(cause) => _ = cause.election.get_or_insert(*election),
                 None => {
                     let waited = campaign.waited.unwrap_or_default();
-                    let from = Instant(campaign.began.0.saturating_sub(waited.0)).max(earlier);
+                    let from =
+                        Instant(campaign.began.0.saturating_sub(waited.0)).max(previous_election);
                     let fault = Fault {
                         led: true,
                         until: Some(election.time),
                         ..Fault::new(Kind::Election, election.former, from)
                     };
-                    all.push(Incident {
+                    incidents.push(Incident {
                         election: Some(*election),
                         ..Incident::of(fault)
                     });
                 }
             }
-            earlier = election.time;
+            previous_election = election.time;
         }
-        all
+        incidents
     }
 
     /// Assigns each command that waited, failed or lost its reply to the incident that explains it
     /// best.
-    fn add_commands(&self, all: &mut Vec<Incident>) {
+    fn add_commands(&self, incidents: &mut Vec<Incident>) {
         for (id, command) in self.commands.all.iter().enumerate() {
             let took = command.took(self.now);
             let waited =
@@ -299,15 +303,15 @@ impl Summary {
                 if is_refused_by_cluster(command) {
                     failed = Some(Affected::Failed);
                 } else {
-                    let at = self.cause_of_error(all, id);
-                    all[at].commands.push((Affected::Failed, id));
+                    let at = self.cause_of_error(incidents, id);
+                    incidents[at].commands.push((Affected::Failed, id));
                 }
             }
             if waited.or(lost).or(failed).is_none() {
                 continue;
             }
 
-            let best = all
+            let best = incidents
                 .iter()
                 .map(|incident| self.blame(incident, command))
                 .zip(0..)
@@ -318,9 +322,9 @@ impl Summary {
                 // No reply, no long wait and no fault: the client has just disconnected, which is
                 // no incident.
                 None if waited.is_none() && command.reply.is_none() => continue,
-                None => unexplained(all, command.sent, command.sent + took),
+                None => unexplained(incidents, command.sent, command.sent + took),
             };
-            all[at].commands.extend(
+            incidents[at].commands.extend(
                 waited
                     .into_iter()
                     .chain(lost)
@@ -328,21 +332,21 @@ impl Summary {
                     .map(|how| (how, id)),
             );
             if waited.is_some() {
-                all[at].slowest = all[at].slowest.max(Some((took, id)));
+                incidents[at].slowest = incidents[at].slowest.max(Some((took, id)));
             }
         }
     }
 
     /// Finds or adds the incident for an error that a full cache or the command itself has caused,
     /// and returns its index.
-    fn cause_of_error(&self, all: &mut Vec<Incident>, id: usize) -> usize {
+    fn cause_of_error(&self, incidents: &mut Vec<Incident>, id: usize) -> usize {
         let command = &self.commands.all[id];
         let ended = self.ended(id);
         let is_full = |incident: &Incident| {
             incident.fault.kind == Kind::FullCache && incident.fault.from <= ended
         };
         if command.has_met_full_cache()
-            && let Some(at) = all.iter().rposition(is_full)
+            && let Some(at) = incidents.iter().rposition(is_full)
         {
             return at;
         }
@@ -351,19 +355,19 @@ impl Summary {
             let name = |command: &Command| command.row().map(|row| row.name);
             first.code() == command.code() && name(first) == name(command)
         };
-        let known = all.iter().rposition(|incident| {
+        let existing = incidents.iter().rposition(|incident| {
             incident.fault.kind == Kind::Errors
                 && is_alike(&self.commands.all[incident.fault.suspects[0]])
         });
-        let at = known.unwrap_or_else(|| {
-            all.push(Incident::of(Fault {
+        let at = existing.unwrap_or_else(|| {
+            incidents.push(Incident::of(Fault {
                 suspects: vec![id],
                 ..Fault::new(Kind::Errors, None, ended)
             }));
-            all.len() - 1
+            incidents.len() - 1
         });
 
-        all[at].fault.until = all[at].fault.until.max(Some(ended));
+        incidents[at].fault.until = incidents[at].fault.until.max(Some(ended));
         at
     }
 
@@ -373,24 +377,24 @@ impl Summary {
         let fault = &incident.fault;
         let ended = command.ended.unwrap_or(self.now);
         let asked_server = self.commands.connections[command.connection].server;
-        let is_own = fault.server.is_some() && asked_server == fault.server;
+        let is_on_asked_server = fault.server.is_some() && asked_server == fault.server;
         let until = fault.until.unwrap_or(self.now);
         let elected = incident.election.map(|election| election.time);
 
         // The weights rank how directly a fault delays a command: outages highest, another server's
         // catch-up lowest.
         let (weight, until) = match fault.kind {
-            Kind::Stopped | Kind::RecordingEnds if is_own && ended == fault.from => {
+            Kind::Stopped | Kind::RecordingEnds if is_on_asked_server && ended == fault.from => {
                 return u64::MAX;
             }
             Kind::Waits | Kind::FullCache | Kind::Errors => return 0,
-            Kind::FullLink => (if is_own { 4 } else { 2 }, until),
-            Kind::CatchUp | Kind::Snapshot => (if is_own { 4 } else { 1 }, until),
+            Kind::FullLink => (if is_on_asked_server { 4 } else { 2 }, until),
+            Kind::CatchUp | Kind::Snapshot => (if is_on_asked_server { 4 } else { 1 }, until),
             Kind::Condition(condition) if !condition.delays() => return 0,
             Kind::NoWinner => (9, until),
             Kind::SlowDisk | Kind::SlowServer | Kind::Condition(_) => (3, until),
             Kind::LongStep | Kind::LargeCommand | Kind::Election => (6, until),
-            _ if is_own || fault.server.is_none() || incident.has_lost_majority() => {
+            _ if is_on_asked_server || fault.server.is_none() || incident.has_lost_majority() => {
                 (8, until.max(elected.unwrap_or(until)))
             }
             _ if fault.led => (8, elected.unwrap_or(until)),
@@ -408,10 +412,10 @@ impl Summary {
         };
         // Add a microsecond, so that a command that was refused at once still overlaps the fault.
         let ended = ended + Duration(1);
-        let shared = ended.min(until).since(command.sent.max(fault.from)).0;
+        let overlap = ended.min(until).since(command.sent.max(fault.from)).0;
         // Without an election, the fault must cover a quarter of the wait.
-        if elected.is_some() || 4 * shared >= command.took(self.now).0 {
-            weight * shared
+        if elected.is_some() || 4 * overlap >= command.took(self.now).0 {
+            weight * overlap
         } else {
             0
         }
@@ -419,20 +423,20 @@ impl Summary {
 }
 
 /// Finds or adds the incident for a wait without a known cause, and returns its index.
-fn unexplained(all: &mut Vec<Incident>, from: Instant, until: Instant) -> usize {
-    let last = all
+fn unexplained(incidents: &mut Vec<Incident>, from: Instant, until: Instant) -> usize {
+    let last = incidents
         .iter()
         .rposition(|incident| incident.fault.kind == Kind::Waits);
     let is_recent = |at: &usize| {
-        all[*at]
+        incidents[*at]
             .fault
             .until
             .is_some_and(|end| from <= end + AFTERMATH)
     };
-    let at = last.filter(is_recent).unwrap_or(all.len());
-    if at == all.len() {
-        all.push(Incident::of(Fault::new(Kind::Waits, None, from)));
+    let at = last.filter(is_recent).unwrap_or(incidents.len());
+    if at == incidents.len() {
+        incidents.push(Incident::of(Fault::new(Kind::Waits, None, from)));
     }
-    all[at].fault.until = all[at].fault.until.max(Some(until));
+    incidents[at].fault.until = incidents[at].fault.until.max(Some(until));
     at
 }

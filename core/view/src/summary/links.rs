@@ -11,11 +11,11 @@ use flotilla_types::{Duration, Instant, NodeId, SmallMap};
 /// A message that takes this long has found its link full, or fills it.
 const SLOW_MESSAGE: Duration = Duration::millis(20);
 /// Besides a round trip, a sender that fills a link pauses for at most this time.
-const GAP: Duration = Duration::millis(100);
+const MAX_SENDER_PAUSE: Duration = Duration::millis(100);
 const MIN_TIME: Duration = Duration::millis(500);
 /// The average message size, in bytes, below which late messages in a recording indicate latency
 /// and not a lack of bandwidth.
-const MIN_AVERAGE: u64 = 1 << 10;
+const MIN_AVERAGE_BYTES: u64 = 1 << 10;
 
 /// What a full link carried.
 #[derive(Clone, Copy, Debug)]
@@ -67,13 +67,13 @@ impl Period {
         let length = self.until.since(self.from);
         length >= MIN_TIME
             && 3 * self.busy.0 >= 2 * length.0
-            && (!self.is_inferred || self.bytes >= MIN_AVERAGE * self.slow_messages)
+            && (!self.is_inferred || self.bytes >= MIN_AVERAGE_BYTES * self.slow_messages)
     }
 }
 
 impl Link {
     fn continues(&self, period: &Period, now: Instant) -> bool {
-        now <= period.until + GAP + Duration(2 * self.fastest.unwrap_or_default().0)
+        now <= period.until + MAX_SENDER_PAUSE + Duration(2 * self.fastest.unwrap_or_default().0)
     }
 
     fn record_message(&mut self, world: &World, bytes: u64, took: Duration) {
@@ -144,8 +144,8 @@ impl Links {
     }
 
     /// Returns a fault for each period in which a link was full. In a recording, it skips periods
-    /// that a stalled server in `known` explains.
-    pub fn found(&self, known: &[Fault], now: Instant) -> Vec<Fault> {
+    /// that a stalled server in `other_faults` explains.
+    pub fn found(&self, other_faults: &[Fault], now: Instant) -> Vec<Fault> {
         let mut found = Vec::new();
         for (&(sender, receiver), link) in self.all.iter() {
             for period in link.periods.iter().filter(|period| period.is_full()) {
@@ -154,7 +154,7 @@ impl Links {
                 let part = u128::from(period.bytes) * u128::from(took.0);
                 let bytes = (part / u128::from(period.until.since(period.from).0)) as u64;
 
-                let stalls = known.iter().filter(|fault| match fault.kind {
+                let stalls = other_faults.iter().filter(|fault| match fault.kind {
                     Kind::LongStep => true,
                     kind => {
                         kind.is_outage() && [Some(sender), Some(receiver)].contains(&fault.server)

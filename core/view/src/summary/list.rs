@@ -26,11 +26,11 @@ pub(super) fn find_in(text: &[u8], wanted: &[u8]) -> Match {
         text.get(at)
             .is_none_or(|byte| !byte.is_ascii_alphanumeric())
     };
-    let places = text
+    let occurrences = text
         .windows(wanted.len())
         .zip(0usize..)
         .filter(|(window, _)| window.eq_ignore_ascii_case(wanted));
-    let how = places.map(|(_, at)| {
+    let matches = occurrences.map(|(_, at)| {
         // At the start, the index wraps out of range, which counts as a border.
         if is_border(at.wrapping_sub(1)) && is_border(at + wanted.len()) {
             Match::Whole
@@ -38,7 +38,7 @@ pub(super) fn find_in(text: &[u8], wanted: &[u8]) -> Match {
             Match::Part
         }
     });
-    how.max().unwrap_or(Match::None)
+    matches.max().unwrap_or(Match::None)
 }
 
 impl Command {
@@ -60,11 +60,12 @@ impl Command {
                 .first()
                 .and_then(|name| name.get(..5))
                 .is_some_and(|prefix| prefix.eq_ignore_ascii_case(b"flush"));
-            (may_flush || words.contains(&key.bytes)) && {
-                let mut command = RedisCommand::new(words.to_vec());
-                command.database = self.database;
-                key.is_in(&Operation::Redis(command))
+            if !may_flush && !words.contains(&key.bytes) {
+                return false;
             }
+            let mut command = RedisCommand::new(words.to_vec());
+            command.database = self.database;
+            key.is_in(&Operation::Redis(command))
         })
     }
 }
@@ -73,28 +74,30 @@ impl Summary {
     /// Returns a page of the commands that match a query. Parts of words count only if no command
     /// has the whole ones, and a part of a number never does.
     pub fn list(&self, query: &SentQuery, shown: Instant) -> SentList {
-        let all = &self.commands.all;
+        let commands = &self.commands.all;
         let mut ids = match query.incident {
             Some((at, how)) => self.incidents.get(at).map_or(Vec::new(), |incident| {
                 ranked(incident.affected(how).map(|id| (id as u64, id)).collect())
             }),
-            None => Vec::from_iter(0..all.len()),
+            None => Vec::from_iter(0..commands.len()),
         };
         ids.retain(|id| {
             query
                 .connection
-                .is_none_or(|connection| connection == all[*id].connection)
+                .is_none_or(|connection| connection == commands[*id].connection)
         });
 
         for wanted in query.text.split_whitespace() {
-            let matches =
-                Vec::from_iter(ids.iter().map(|id| self.find(&all[*id], wanted.as_bytes())));
-            let least = if wanted.ends_with(|letter: char| letter.is_ascii_digit()) {
+            let matches = Vec::from_iter(
+                ids.iter()
+                    .map(|id| self.find(&commands[*id], wanted.as_bytes())),
+            );
+            let min_match = if wanted.ends_with(|letter: char| letter.is_ascii_digit()) {
                 Match::Whole
             } else {
                 Match::Part
             };
-            let best = matches.iter().copied().fold(least, Match::max);
+            let best = matches.iter().copied().fold(min_match, Match::max);
             ids = ids
                 .into_iter()
                 .zip(matches)
@@ -103,7 +106,7 @@ impl Summary {
                 .collect();
         }
 
-        let past = ids.partition_point(|id| all[*id].sent <= shown);
+        let past = ids.partition_point(|id| commands[*id].sent <= shown);
         let mut around = past.saturating_sub(query.limit / 2);
         let mut whereabouts = Vec::new();
         if !query.text.trim().is_empty() && query.limit > 0 {
@@ -121,7 +124,7 @@ impl Summary {
                 };
                 base - command.took(self.now).0
             };
-            ids = ranked(ids.iter().map(|id| (rank(&all[*id]), *id)).collect());
+            ids = ranked(ids.iter().map(|id| (rank(&commands[*id]), *id)).collect());
             around = 0;
         }
 
@@ -142,9 +145,10 @@ impl Summary {
     }
 
     pub fn in_log_order(&self, ids: impl IntoIterator<Item = usize>) -> Vec<usize> {
-        let mut all = Vec::from_iter(ids.into_iter().map(|id| self.commands.place_in_log(id)));
-        all.sort_unstable();
-        all.into_iter().map(|(_, _, id)| id).collect()
+        let mut sort_keys =
+            Vec::from_iter(ids.into_iter().map(|id| self.commands.place_in_log(id)));
+        sort_keys.sort_unstable();
+        sort_keys.into_iter().map(|(_, _, id)| id).collect()
     }
 
     fn find(&self, command: &Command, wanted: &[u8]) -> Match {

@@ -26,11 +26,11 @@ impl Summary {
         let large = commands.filter(|(_, command)| {
             command.exec.is_none() && command.largest_size() >= LARGE_FOR_LINK
         });
-        let mut all =
+        let mut incidents =
             Vec::from_iter(large.filter_map(|(id, _)| self.large_command(id, &mut faults)));
         add_links_to_catch_ups(&mut faults, self.now);
-        all.extend(simultaneous(faults, self.now));
-        all
+        incidents.extend(merge_simultaneous(faults, self.now));
+        incidents
     }
 
     /// Makes an incident of a large command, and moves the stalls, slow syncs and full links that
@@ -85,7 +85,7 @@ impl Summary {
     }
 
     /// Returns a key that is equal for incidents with the same cause.
-    fn cause_of(&self, incident: &Incident) -> impl PartialEq + use<'_> {
+    fn cause_key(&self, incident: &Incident) -> impl PartialEq + use<'_> {
         let fault = &incident.fault;
         let server = match fault.kind {
             // These count as one cause on whichever server they happen, because servers may share a
@@ -115,13 +115,13 @@ impl Summary {
         (fault.kind, server, fault.end, command, election)
     }
 
-    /// Folds incidents with the same cause into the worst of them. `all` and the result have the
-    /// worst first.
-    pub(super) fn with_repeats(&self, all: Vec<Incident>) -> Vec<Incident> {
+    /// Folds incidents with the same cause into the worst of them. `incidents` and the result have
+    /// the worst first.
+    pub(super) fn with_repeats(&self, incidents: Vec<Incident>) -> Vec<Incident> {
         let mut cards: Vec<(_, Incident)> = Vec::new();
-        for incident in all {
-            let cause = self.cause_of(&incident);
-            match cards.iter_mut().find(|(known, _)| *known == cause) {
+        for incident in incidents {
+            let cause = self.cause_key(&incident);
+            match cards.iter_mut().find(|(earlier, _)| *earlier == cause) {
                 Some((_, worst)) => worst.repeats.push(incident),
                 None => cards.push((cause, incident)),
             }
@@ -137,18 +137,22 @@ fn add_links_to_catch_ups(faults: &mut Vec<Fault>, now: Instant) {
     for link in links {
         let until = link.until.unwrap_or(now);
         let catch_up = faults.iter_mut().find(|fault| {
-            matches!(fault.kind, Kind::CatchUp | Kind::Snapshot)
-                && fault.server == link.server
-                && 2 * fault.shared_time(link.from, until).0
-                    >= until
-                        .since(link.from)
-                        .min(fault.shared_time(fault.from, now))
-                        .0
-                        .max(1)
+            let is_catch_up = matches!(fault.kind, Kind::CatchUp | Kind::Snapshot);
+            if !is_catch_up || fault.server != link.server {
+                return false;
+            }
+            let overlap = fault.shared_time(link.from, until);
+            let shorter = until
+                .since(link.from)
+                .min(fault.shared_time(fault.from, now));
+            2 * overlap.0 >= shorter.0.max(1)
         });
         match (catch_up, link.transfer) {
             (Some(fault), Some(more)) => match &mut fault.transfer {
-                Some(own) => (own.bytes, own.took) = (own.bytes + more.bytes, own.took + more.took),
+                Some(total) => {
+                    total.bytes += more.bytes;
+                    total.took = total.took + more.took;
+                }
                 none => *none = Some(more),
             },
             _ => faults.push(link),
@@ -158,44 +162,47 @@ fn add_links_to_catch_ups(faults: &mut Vec<Fault>, now: Instant) {
 
 /// Makes incidents of faults, and merges similar ones that overlap in time. Servers that share a
 /// machine or a disk have their faults together.
-fn simultaneous(faults: Vec<Fault>, now: Instant) -> Vec<Incident> {
-    let mut all: Vec<Incident> = Vec::new();
+fn merge_simultaneous(faults: Vec<Fault>, now: Instant) -> Vec<Incident> {
+    let mut incidents: Vec<Incident> = Vec::new();
     for fault in faults {
-        let alike = all
+        let alike = incidents
             .iter_mut()
             .rfind(|incident| are_alike(&incident.fault, &fault, now));
         match alike {
             Some(Incident {
-                fault: known, also, ..
+                fault: earlier,
+                also,
+                ..
             }) => {
                 also.extend(fault.server);
-                known.from = known.from.min(fault.from);
-                known.until = known.until.max(fault.until);
-                known.longest = known.longest.max(fault.longest);
-                known.led = known.led || fault.led;
+                earlier.from = earlier.from.min(fault.from);
+                earlier.until = earlier.until.max(fault.until);
+                earlier.longest = earlier.longest.max(fault.longest);
+                earlier.led = earlier.led || fault.led;
             }
-            None => all.push(Incident::of(fault)),
+            None => incidents.push(Incident::of(fault)),
         }
     }
-    all
+    incidents
 }
 
 /// Tells whether two faults of one kind overlap for more than half of their joint span, and their
 /// total delays are within a factor of three.
-fn are_alike(known: &Fault, fault: &Fault, now: Instant) -> bool {
+fn are_alike(earlier: &Fault, fault: &Fault, now: Instant) -> bool {
     let can_merge = matches!(
         fault.kind,
         Kind::SlowDisk | Kind::HungDisk | Kind::StoodStill | Kind::Condition(_)
     );
-    if !can_merge || known.kind != fault.kind || known.until.is_some() != fault.until.is_some() {
+    if !can_merge || earlier.kind != fault.kind || earlier.until.is_some() != fault.until.is_some()
+    {
         return false;
     }
 
     let until = fault.until.unwrap_or(now);
-    let end = until.max(known.until.unwrap_or(now));
-    let overlap = known.shared_time(fault.from, until);
-    let joint_span = end.since(fault.from.min(known.from));
-    let shorter = fault.total.min(known.total);
-    let longer = fault.total.max(known.total);
+    let end = until.max(earlier.until.unwrap_or(now));
+    let overlap = earlier.shared_time(fault.from, until);
+    let joint_span = end.since(fault.from.min(earlier.from));
+    let shorter = fault.total.min(earlier.total);
+    let longer = fault.total.max(earlier.total);
     2 * overlap.0 > joint_span.0 && 3 * shorter.0 >= longer.0
 }

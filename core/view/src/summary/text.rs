@@ -44,10 +44,9 @@ fn word_text(word: &[u8], length: usize, max_chars: usize, quote: fn(String) -> 
     let text = readable(word, is_cut);
     let shown = text.map_or_else(|| word.escape_ascii().to_string(), String::from);
     let size = rounded_size(length as u64);
+    let fits = max_chars == usize::MAX || (!is_cut && shown.chars().count() <= max_chars);
     match text {
-        _ if max_chars == usize::MAX || !is_cut && shown.chars().count() <= max_chars => {
-            quote(shown)
-        }
+        _ if fits => quote(shown),
         Some(_) => format!("{} ({size})", quote(shortened(shown + "…", max_chars / 2))),
         None => format!("({size} of binary data)"),
     }
@@ -69,9 +68,9 @@ fn as_argument(text: String) -> String {
 /// keys are seen.
 pub(super) fn line(words: &[Bytes], lengths: &[usize], max_chars: usize) -> String {
     let mut shown = Vec::new();
-    let mut left = max_chars;
+    let mut remaining = max_chars;
     for (at, word) in words.iter().enumerate() {
-        if left == 0 {
+        if remaining == 0 {
             shown.push("…".into());
             break;
         }
@@ -79,13 +78,18 @@ pub(super) fn line(words: &[Bytes], lengths: &[usize], max_chars: usize) -> Stri
             .get(at)
             .map_or(word.len(), |length| word.len().max(*length));
         // With the length 0 and no limit, `word_text` only makes the bytes printable.
-        let cut = |most| as_argument(shortened(word_text(word, 0, usize::MAX, |text| text), most));
+        let cut = |limit| {
+            as_argument(shortened(
+                word_text(word, 0, usize::MAX, |text| text),
+                limit,
+            ))
+        };
         let text = match &words[0].to_ascii_lowercase()[..] {
             b"eval" | b"eval_ro" if at == 1 => cut(40.min(max_chars / 2)),
             b"evalsha" | b"evalsha_ro" if at == 1 => cut(8),
-            _ => word_text(word, length, left.max(MIN_CHARS), as_argument),
+            _ => word_text(word, length, remaining.max(MIN_CHARS), as_argument),
         };
-        left = left.saturating_sub(text.chars().count() + 1);
+        remaining = remaining.saturating_sub(text.chars().count() + 1);
         shown.push(text);
     }
     shown.join(" ")
@@ -94,26 +98,26 @@ pub(super) fn line(words: &[Bytes], lengths: &[usize], max_chars: usize) -> Stri
 /// Formats the values of a reply in RESP, which may be cut. With `usize::MAX` letters, none is
 /// shortened.
 pub(super) fn values(mut reply: &[u8], max_chars: usize) -> Vec<String> {
-    let mut all = Vec::new();
+    let mut formatted = Vec::new();
     while let [kind, rest @ ..] = reply
-        && all.len() < MAX_VALUES
+        && formatted.len() < MAX_VALUES
     {
         let head = rest.split(|byte| *byte == b'\r').next().unwrap_or(rest);
         reply = rest.get(head.len() + 2..).unwrap_or_default();
         match (kind, flotilla_redis::number(head)) {
-            (b'_', _) | (b'$' | b'*', Some(-1)) => all.push("(nil)".into()),
+            (b'_', _) | (b'$' | b'*', Some(-1)) => formatted.push("(nil)".into()),
             (b'*' | b'%' | b'~' | b'>', count) => {
-                all.extend((count == Some(0)).then(|| "(empty)".into()))
+                formatted.extend((count == Some(0)).then(|| "(empty)".into()))
             }
             (b'$' | b'=', Some(len)) => {
                 let value = reply.get(..len as usize).unwrap_or(reply);
-                all.push(word_text(value, len as usize, max_chars, quoted));
+                formatted.push(word_text(value, len as usize, max_chars, quoted));
                 reply = reply.get(value.len() + 2..).unwrap_or_default();
             }
-            _ => all.push(word_text(head, 0, usize::MAX, |text| text)),
+            _ => formatted.push(word_text(head, 0, usize::MAX, |text| text)),
         }
     }
-    all
+    formatted
 }
 
 pub(super) fn reply_text(reply: &[u8], max_chars: usize) -> String {

@@ -34,7 +34,7 @@ fn newest_cache(world: &World) -> Option<&Cache> {
 
 /// Copies the cache's settings into the scenario. `CONFIG SET` may have changed them since the
 /// servers started.
-fn take_settings(scenario: &mut Scenario, cache: &Cache) {
+fn copy_settings(scenario: &mut Scenario, cache: &Cache) {
     let settings = cache.settings();
     let added = settings.added.settings().into_iter();
     let changed = added.filter(|setting| setting.given != setting.default);
@@ -74,16 +74,16 @@ impl Summary {
         let world = timeline.world();
         let mut scenario = self.recorded_scenario(world)?;
         let part = self.part(incident);
-        let known = self.incidents.get(incident);
-        let at = |time: Instant| timeline.replay_from(timeline.step_at(time));
-        let began = at(known.map_or(part.from, |incident| incident.fault.from));
+        let selected = self.incidents.get(incident);
+        let replay_at = |time: Instant| timeline.replay_from(timeline.step_at(time));
+        let began = replay_at(selected.map_or(part.from, |incident| incident.fault.from));
         if let Some(cache) = newest_cache(began.world()) {
-            take_settings(&mut scenario, cache);
+            copy_settings(&mut scenario, cache);
         }
 
         let (mut rerun, leader) = self.rerun(world, &part, scenario.nodes);
-        let is_full = known.is_some_and(|incident| incident.fault.kind == Kind::FullCache);
-        let before = is_full.then(|| at(part.from));
+        let is_full = selected.is_some_and(|incident| incident.fault.kind == Kind::FullCache);
+        let before = is_full.then(|| replay_at(part.from));
         let content = before
             .as_ref()
             .and_then(|replay| newest_cache(replay.world()));
@@ -92,7 +92,7 @@ impl Summary {
             fill(&mut rerun, cache);
         }
 
-        let offered: &[&str] = match known.map(|incident| incident.fault.kind) {
+        let offered: &[&str] = match selected.map(|incident| incident.fault.kind) {
             Some(Kind::FullCache) if scenario.server.cache.maxmemory > 0 => {
                 &["cache.maxmemory", "cache.policy"]
             }
@@ -102,7 +102,7 @@ impl Summary {
             _ => &[ELECTION_TIMEOUT],
         };
         let incident = Incident {
-            title: known.map_or("The recording has no incident".into(), |incident| {
+            title: selected.map_or("The recording has no incident".into(), |incident| {
                 self.incident_view(incident, world).title
             }),
             rerun,
@@ -119,11 +119,11 @@ impl Summary {
         let elections = Vec::from_iter(elections.filter(is_within));
         let first = elections.first().copied().unwrap_or(part.from);
 
-        let all = self
+        let occurrences = self
             .incidents
             .iter()
             .flat_map(|incident| incident.occurrences());
-        let faults = all.map(|incident| &incident.fault);
+        let faults = occurrences.map(|incident| &incident.fault);
         let catch_ups = faults
             .filter(|fault| {
                 matches!(fault.kind, Kind::CatchUp | Kind::Snapshot) && is_within(&fault.from)

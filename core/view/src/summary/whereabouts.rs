@@ -16,15 +16,17 @@ const MAX_KEYS: usize = 6;
 fn holds(entry: &Entry, wanted: &[u8]) -> bool {
     let is_in = |text: &[u8]| find_in(text, wanted) == Match::Whole;
     match entry.collection() {
-        Some(all) => (all.read_all()).any(|item| is_in(item.name()) || is_in(item.value())),
+        Some(collection) => collection
+            .read_all()
+            .any(|item| is_in(item.name()) || is_in(item.value())),
         None => is_in(entry.value()),
     }
 }
 
 fn keys_of(command: &Command, words: &[Bytes]) -> Vec<Key> {
-    let mut own = RedisCommand::new(words.to_vec());
-    own.database = command.database;
-    Key::all_of(&Operation::Redis(own))
+    let mut call = RedisCommand::new(words.to_vec());
+    call.database = command.database;
+    Key::all_of(&Operation::Redis(call))
 }
 
 fn word(bytes: &Bytes) -> String {
@@ -61,25 +63,35 @@ impl Summary {
             let command = &self.commands.all[*id];
             command.writes
                 && command.find_in_reply(value.as_bytes()) == Match::Whole
-                && (self.commands.connections[command.connection].closed_at).is_some()
+                && self.commands.connections[command.connection]
+                    .closed_at
+                    .is_some()
         });
-        let left = taker.map_or(String::new(), |id| {
+        let taker_note = taker.map_or(String::new(), |id| {
             format!(
                 " {} took it last, and that connection has ended.",
                 self.sender(id)
             )
         });
-        phrases(&format!("At the end, {name} is in {}.{left}", list(places)))
+        phrases(&format!(
+            "At the end, {name} is in {}.{taker_note}",
+            list(places)
+        ))
     }
 
     /// Returns the keys of the applied writes that stored or returned the value, or `None` if there
     /// are none or too many.
     fn keys_with(&self, value: &str, ids: &[usize]) -> Option<Vec<Key>> {
-        let all = &self.commands.all;
+        let commands = &self.commands.all;
         let wanted = value.as_bytes();
         let mut found: Vec<Key> = Vec::new();
-        for command in ids.iter().map(|id| &all[*id]) {
-            if command.exec.map_or(command, |id| &all[id]).entry.is_none() {
+        for command in ids.iter().map(|id| &commands[*id]) {
+            if command
+                .exec
+                .map_or(command, |id| &commands[id])
+                .entry
+                .is_none()
+            {
                 continue;
             }
 

@@ -55,9 +55,10 @@ impl Summary {
             seconds => format!("these {} minutes", (seconds + 30) / 60),
         };
 
-        let all = self.incidents.iter();
+        let incidents = self.incidents.iter();
         let [applied, not_applied, failed] = FAILED.map(|how| {
-            all.clone()
+            incidents
+                .clone()
                 .flat_map(|incident| incident.affected(how))
                 .count()
         });
@@ -78,15 +79,21 @@ impl Summary {
         let still_hangs = |incident: &Incident| {
             incident.fault.kind == Kind::HungDisk && incident.fault.until.is_none()
         };
-        if all.clone().flat_map(Incident::occurrences).any(still_hangs) {
+        if incidents
+            .clone()
+            .flat_map(Incident::occurrences)
+            .any(still_hangs)
+        {
             return format!("A disk still hangs at the end of {time}");
         }
 
         // The headline speaks of waits only if the worst incident, which is the first card, caused
         // any.
-        let is_about_waits =
-            (self.incidents.first()).is_some_and(|incident| incident.longest_wait().0 > 0);
-        let occurrences = all.flat_map(Incident::occurrences);
+        let is_about_waits = self
+            .incidents
+            .first()
+            .is_some_and(|incident| incident.longest_wait().0 > 0);
+        let occurrences = incidents.flat_map(Incident::occurrences);
         match occurrences
             .filter(|incident| is_about_waits && incident.slowest.is_some())
             .count()
@@ -103,13 +110,13 @@ impl Summary {
     }
 
     pub(super) fn about(&self, median: Option<Duration>) -> String {
-        let all = &self.commands.all;
+        let commands = &self.commands.all;
         let connections = &self.commands.connections;
-        if all.is_empty() {
+        if commands.is_empty() {
             return "No client sent a command.".into();
         }
         let mut has_sent = vec![false; connections.len()];
-        for command in all {
+        for command in commands {
             has_sent[command.connection] = !connections[command.connection].is_client;
         }
         let from = match has_sent.into_iter().filter(|has_sent| *has_sent).count() {
@@ -121,7 +128,7 @@ impl Summary {
         });
         format!(
             "{}{from}.{usual}",
-            counted(all.len(), "command", "commands")
+            counted(commands.len(), "command", "commands")
         )
     }
 
@@ -197,9 +204,9 @@ impl Summary {
         }
     }
 
-    /// Describes the commands that waited. `is_all` means that the card has no other effect to
-    /// report.
-    fn waits(&self, incident: &Incident, is_all: bool) -> Vec<Vec<Phrase>> {
+    /// Describes the commands that waited. `is_only_effect` means that the card has no other effect
+    /// to report.
+    fn waits(&self, incident: &Incident, is_only_effect: bool) -> Vec<Vec<Phrase>> {
         let waited = incident.affected(Affected::Waited).count();
         let mut sentences = Vec::new();
         if waited > 0 {
@@ -207,7 +214,7 @@ impl Summary {
             let longest = if waited == 1 { "" } else { ", the longest" };
             let rest = format!("{longest} for {}.", rounded_span(incident.longest_wait()));
             sentences.push([vec![link(count, Affected::Waited)], phrases(&rest)].concat());
-        } else if is_all {
+        } else if is_only_effect {
             let wait_threshold = rounded_span(self.wait_threshold);
             sentences.push(phrases(&format!(
                 "No command waited more than {wait_threshold} for it."
@@ -262,9 +269,9 @@ impl Summary {
             && kind == Kind::Stopped
         {
             let all = self.commands.connections.iter();
-            let own =
+            let to_server =
                 all.filter(|connection| !connection.is_client && connection.server == Some(server));
-            if let ended @ 1.. = own
+            if let ended @ 1.. = to_server
                 .filter(|connection| is_stop(connection.closed_at))
                 .count()
             {

@@ -3,7 +3,7 @@
 //!
 //! `run.rs` gives each line a moment and an event, and `network.rs` follows messages and cut links.
 //! `screen.rs` draws the servers, `sequence.rs` the diagram, `why.rs` the causes of a step, and
-//! `verdict.rs` the checks and the story of a failure.
+//! `verdict.rs` the invariants and the story of a failure.
 //!
 //! A trace is foreign input, so all that is sent for one moment is bounded.
 
@@ -166,11 +166,12 @@ impl TraceSession {
         let sent_step = self.sent_step.replace(step);
         // After a short move forward, only the new events are sent. Otherwise the playground's list
         // is replaced.
-        let follows = sent_step.filter(|sent| (*sent..=sent + EVENTS_AFTER_JUMP).contains(&step));
-        let flying = self.network.in_flight(self.time);
-        let sent = std::mem::replace(&mut self.sent_messages, flying.clone());
-        let lacks = |all: &[u64], id: &u64| all.binary_search(id).is_err();
-        let new = flying.iter().filter(|id| lacks(&sent, id));
+        let continues_from =
+            sent_step.filter(|sent| (*sent..=sent + EVENTS_AFTER_JUMP).contains(&step));
+        let in_flight = self.network.in_flight(self.time);
+        let sent = std::mem::replace(&mut self.sent_messages, in_flight.clone());
+        let lacks = |ids: &[u64], id: &u64| ids.binary_search(id).is_err();
+        let new = in_flight.iter().filter(|id| lacks(&sent, id));
         let servers = 0..run.names().len();
         let has_details =
             |node: &usize| look.servers >= servers.len() || look.server == Some(*node as u32 + 1);
@@ -183,10 +184,10 @@ impl TraceSession {
             end_time: run.end(),
             nodes: Vec::from_iter(servers.clone().map(|node| screen::node(run, node, step))),
             messages: Vec::from_iter(new.filter_map(|id| self.network.view(run, *id))),
-            messages_gone: Vec::from_iter(sent.iter().copied().filter(|id| lacks(&flying, id))),
+            messages_gone: Vec::from_iter(sent.iter().copied().filter(|id| lacks(&in_flight, id))),
             cuts: self.network.cuts_at(self.time),
-            events_replaced: follows.is_none(),
-            events: match follows {
+            events_replaced: continues_from.is_none(),
+            events: match continues_from {
                 Some(sent) => Vec::from_iter((sent..step).map(|line| run.event(line))),
                 None => self.events_after_jump(),
             },
@@ -251,9 +252,9 @@ impl TraceSession {
     /// Returns a server's last notes until the moment shown, newest first.
     #[must_use]
     pub fn printed_by(&self, server: u32) -> Vec<PrintedView> {
-        let is_own = |line: &usize| self.run.matches(*line, EventFilter::Node(server));
-        let own = (0..self.step()).rev().filter(is_own);
-        let printed = own.filter_map(|line| self.run.printed(line));
+        let is_on_server = |line: &usize| self.run.matches(*line, EventFilter::Node(server));
+        let lines = (0..self.step()).rev().filter(is_on_server);
+        let printed = lines.filter_map(|line| self.run.printed(line));
         printed.take(MAX_PRINTED).collect()
     }
 

@@ -19,7 +19,7 @@ const MAX_BODY_CHARS: usize = 10_000;
 /// One delivery of a message, or a message that no step receives.
 #[derive(Debug)]
 pub(super) struct Flight {
-    /// Its place in the trace's messages.
+    /// Its index in the trace's messages.
     pub message: usize,
     pub sent_at: u64,
     /// When it arrives or is lost. This is an estimate unless it is received.
@@ -132,12 +132,12 @@ impl Network {
 /// has no flight.
 fn flights(run: &Run) -> Vec<Flight> {
     let messages = run.trace.messages();
-    let usual = median_latency(run);
+    let latency = median_latency(run);
     let mut flights = Vec::new();
-    for (place, message) in messages.iter().enumerate() {
+    for (index, message) in messages.iter().enumerate() {
         let sent_at = run.time(message.sent);
         let flight = |ends_at, received, fate| Flight {
-            message: place,
+            message: index,
             sent_at,
             ends_at,
             received,
@@ -153,10 +153,10 @@ fn flights(run: &Run) -> Vec<Flight> {
             let is_delayed = fault.is_some_and(|fault| fault.kind == FaultKind::Delay);
             // A message that no step receives counts as lost, unless it was delayed, or sent so
             // late that it may still arrive.
-            flights.push(if is_delayed || sent_at + 2 * usual > run.end() {
-                flight(run.end() + usual, None, Fate::InFlight)
+            flights.push(if is_delayed || sent_at + 2 * latency > run.end() {
+                flight(run.end() + latency, None, Fate::InFlight)
             } else {
-                flight(sent_at + usual, None, Fate::Lost)
+                flight(sent_at + latency, None, Fate::Lost)
             });
         }
     }
@@ -166,9 +166,12 @@ fn flights(run: &Run) -> Vec<Flight> {
 fn median_latency(run: &Run) -> u64 {
     let latency =
         |message: &Message| Some(run.time(*message.received.first()?) - run.time(message.sent));
-    let mut all = Vec::from_iter(run.trace.messages().iter().filter_map(latency));
-    all.sort_unstable();
-    all.get(all.len() / 2).copied().unwrap_or(DEFAULT_LATENCY)
+    let mut latencies = Vec::from_iter(run.trace.messages().iter().filter_map(latency));
+    latencies.sort_unstable();
+    latencies
+        .get(latencies.len() / 2)
+        .copied()
+        .unwrap_or(DEFAULT_LATENCY)
 }
 
 fn cuts(run: &Run) -> BTreeMap<(usize, usize), Vec<Range<u64>>> {

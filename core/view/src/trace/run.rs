@@ -98,11 +98,13 @@ impl Run {
     }
 
     pub fn kind(&self, line: usize) -> &'static str {
-        self.kinds[line].0
+        let (kind, _) = self.kinds[line];
+        kind
     }
 
     pub fn weight(&self, line: usize) -> Weight {
-        (self.failure_at(line)).map_or(self.kinds[line].1, |_| Weight::Story)
+        let (_, weight) = self.kinds[line];
+        self.failure_at(line).map_or(weight, |_| Weight::Story)
     }
 
     pub fn event(&self, line: usize) -> EventView {

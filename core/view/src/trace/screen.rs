@@ -115,18 +115,18 @@ fn servers(run: &Run, step: usize) -> impl Iterator<Item = &Server> {
 pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
     // In a faulty Raft, logs can have different commands at one index and term. Such an entry
     // becomes `None`, and is drawn without a command.
-    let mut known: BTreeMap<(u64, u64), Option<String>> = BTreeMap::new();
+    let mut commands: BTreeMap<(u64, u64), Option<String>> = BTreeMap::new();
     for (index, entry) in
         servers(run, step).flat_map(|server| newest(&server.log, ENTRIES_WITH_COMMANDS))
     {
         let key = (index, entry.term.0);
         let text = command(entry);
-        let first = known.entry(key).or_insert_with(|| Some(text.clone()));
+        let first = commands.entry(key).or_insert_with(|| Some(text.clone()));
         if first.as_ref() != Some(&text) {
             *first = None;
         }
     }
-    let entries = known.into_iter().filter_map(|((index, term), text)| {
+    let entries = commands.into_iter().filter_map(|((index, term), text)| {
         Some(StageEntry {
             index,
             term,
@@ -137,8 +137,8 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
         })
     });
 
-    let voters = (0..run.names().len()).map(|place| partition::Server {
-        view: node(run, place, step),
+    let voters = (0..run.names().len()).map(|index| partition::Server {
+        view: node(run, index, step),
         is_stalled: false,
         may_campaign: true,
     });

@@ -1,5 +1,5 @@
-//! Describes a trace of a user's own Raft as a whole: its name, the checks that apply to it, and
-//! the steps that lead to its failure.
+//! Describes a trace of a user's own Raft as a whole: its name, the invariants that apply to it,
+//! and the steps that lead to its failure.
 
 use super::run::{Run, address};
 use crate::model::trace::{
@@ -34,11 +34,11 @@ pub(super) fn view(run: &Run) -> TraceView {
     use Field::{Apply, Commit, Log, Role, Term, Vote};
     let fields = [Term, Role, Vote, Log, Commit, Apply].into_iter();
     let fields = fields.filter(|field| run.trace.fields().has(*field));
-    let on = run.trace.checks();
+    let enabled = run.trace.checks();
     let check = |check: Check| TraceCheck {
         name: check.name(),
         says: check.says(),
-        off: (!on.contains(&check)).then(|| why_off(&run.trace, check)),
+        off: (!enabled.contains(&check)).then(|| why_off(&run.trace, check)),
     };
 
     TraceView {
@@ -56,7 +56,12 @@ pub(super) fn view(run: &Run) -> TraceView {
             rule: failure.rule.map(|rule| rule.says),
             source: failure.rule.map(|rule| rule.source),
             passage: failure.rule.map(|rule| rule.passage()),
-            repeat: (run.trace.header().repeat.clone()).filter(|command| is_plain_repeat(command)),
+            repeat: run
+                .trace
+                .header()
+                .repeat
+                .clone()
+                .filter(|command| is_plain_repeat(command)),
         }),
     }
 }
@@ -66,7 +71,9 @@ pub(super) fn view(run: &Run) -> TraceView {
 fn is_plain_repeat(command: &str) -> bool {
     let rest = ["flotilla-tools", "cargo xtask"].map(|name| command.strip_prefix(name));
     let is_plain = |c: char| c.is_ascii_alphanumeric() || " +-./:=\\_".contains(c);
-    (rest.iter().flatten()).any(|rest| rest.starts_with(" test-raft --again "))
+    rest.iter()
+        .flatten()
+        .any(|rest| rest.starts_with(" test-raft --again "))
         && command.len() <= MAX_COMMAND_CHARS
         && command.chars().all(is_plain)
 }

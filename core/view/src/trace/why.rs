@@ -9,20 +9,20 @@ use std::collections::BTreeMap;
 
 /// Follows the causes of a line backward, newest first, up to `max_causes` of them.
 pub(super) fn why(run: &Run, line: usize, max_causes: usize) -> WhyView {
-    let own = reasons(run, line);
+    let direct = reasons(run, line);
     // The steps still to visit, each with its links to later steps. A step's number is its line
     // plus 1.
-    let mut open: BTreeMap<u64, Vec<ReasonView>> = BTreeMap::new();
+    let mut pending: BTreeMap<u64, Vec<ReasonView>> = BTreeMap::new();
     let mut causes = Vec::new();
-    let mut newest = own.clone();
+    let mut newest = direct.clone();
     loop {
         for reason in newest {
-            open.entry(reason.cause).or_default().push(reason);
+            pending.entry(reason.cause).or_default().push(reason);
         }
         if causes.len() >= max_causes {
             break;
         }
-        let Some((step, leads_to)) = open.pop_last() else {
+        let Some((step, leads_to)) = pending.pop_last() else {
             break;
         };
 
@@ -42,9 +42,9 @@ pub(super) fn why(run: &Run, line: usize, max_causes: usize) -> WhyView {
         event: run.event(line),
         commit: None,
         origin: None,
-        reasons: own,
+        reasons: direct,
         causes,
-        more: !open.is_empty(),
+        more: !pending.is_empty(),
     }
 }
 

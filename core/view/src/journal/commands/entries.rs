@@ -126,21 +126,23 @@ impl Commands {
         // the client must match.
         let mut candidates =
             with_digest(&self.unapplied, digest(&applied.operation)).filter(|id| {
-                let own = connection(id);
+                let candidate = connection(id);
                 sender.is_none_or(|sender| {
-                    sender == own.sender || own.is_client && sender.client == own.sender.client
+                    sender == candidate.sender
+                        || (candidate.is_client && sender.client == candidate.sender.client)
                 })
             });
 
-        let asked = applied.origin.map(|origin| origin.time);
-        let is_named = |id: &usize| connection(id).is_client && Some(self.all[*id].sent) == asked;
+        let sent_at = applied.origin.map(|origin| origin.time);
+        let is_exact_match =
+            |id: &usize| connection(id).is_client && Some(self.all[*id].sent) == sent_at;
         let mut open = candidates
             .clone()
             .filter(|id| self.all[*id].ended.is_none());
         candidates
             .clone()
             .take(MAX_EQUAL)
-            .find(is_named)
+            .find(is_exact_match)
             .or_else(|| open.next())
             .or_else(|| candidates.next_back())
     }

@@ -46,12 +46,12 @@ impl Commands {
             Operation::Batch(all) => &all[..],
             one => core::slice::from_ref(one),
         };
-        let mut own = self.all[id].queued.clone().into_iter().chain([id]);
+        let mut command_ids = self.all[id].queued.clone().into_iter().chain([id]);
         for part in parts {
             if let Operation::Redis(command) = part
                 && command.words.iter().any(|word| word.len() > LONG_WORD)
                 && let digest = words_digest(&mut command.words.iter())
-                && let Some(id) = own.find(|id| self.all[*id].digest == digest)
+                && let Some(id) = command_ids.find(|id| self.all[*id].digest == digest)
             {
                 let words = command.words.iter().take(self.all[id].words.len());
                 self.all[id].lengths = words.map(Bytes::len).collect();

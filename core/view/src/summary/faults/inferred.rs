@@ -24,7 +24,7 @@ impl Server {
 impl Faults {
     /// Returns all faults, including full links and those that only the end of a recording shows.
     pub fn found(&self, world: &World, now: Instant) -> Vec<Fault> {
-        let mut all = self.all.to_vec();
+        let mut faults = self.all.to_vec();
         for (server, id) in self.servers.iter().zip(1..) {
             // Saving a recording waits for a server that is in a long step. The other servers'
             // recordings then end earlier, which is no fault of theirs.
@@ -37,15 +37,15 @@ impl Faults {
                 && server.is_late(now, ENDS_EARLY)
                 && !self.all.iter().any(delays_saving)
             {
-                all.push(Fault {
+                faults.push(Fault {
                     led: server.leads,
-                    cluster: self.cluster(world, all.len()),
+                    cluster: self.cluster(world, faults.len()),
                     ..Fault::new(Kind::RecordingEnds, Some(NodeId(id)), server.active_at)
                 });
             }
         }
-        all.extend(self.links.found(&all, now));
-        all
+        faults.extend(self.links.found(&faults, now));
+        faults
     }
 
     /// Detects whether a recorded server has stood still or is cut off. Call it before handling the
@@ -56,15 +56,17 @@ impl Faults {
             self.begin(Kind::StoodStill, Some(node), server.active_at)
                 .until = Some(now);
             self.server(node).continues_at(now);
-        } else if let Some(since) = server.unheard_since.filter(|since| {
-            server.misses_others
-                && server.unheard >= UNHEARD_MESSAGES
-                && *since + UNHEARD < server.active_at
-        }) && !self
-            .all
-            .open()
-            .any(|(_, fault)| (fault.kind, fault.server) == (Kind::CutOff, Some(node)))
-        {
+            return;
+        }
+
+        let Some(since) = server.unheard_since else {
+            return;
+        };
+        let seems_cut_off = server.has_lost_contact
+            && server.unheard >= UNHEARD_MESSAGES
+            && since + UNHEARD < server.active_at;
+        let is_same_cut = |fault: &Fault| fault.kind == Kind::CutOff && fault.server == Some(node);
+        if seems_cut_off && !self.all.open().any(|(_, fault)| is_same_cut(fault)) {
             let led = self.leader_at(since) == Some(node);
             self.begin(Kind::CutOff, Some(node), since).led = led;
         }

@@ -141,7 +141,7 @@ impl FaultList {
         faults.filter(|(_, fault)| fault.until.is_none())
     }
 
-    /// Returns the place of the latest fault that was added with this kind and server, if it has
+    /// Returns the index of the latest fault that was added with this kind and server, if it has
     /// ended, and the end `is_recent`.
     pub fn recent(
         &self,
