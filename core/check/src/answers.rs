@@ -48,7 +48,7 @@ impl Answers {
         }
 
         let mut arrived = None;
-        let mut result = None;
+        let mut answered_client = None;
         let mut wrong = None;
         for SimEvent { place, kind } in &step.events {
             match (place, kind) {
@@ -85,7 +85,7 @@ impl Answers {
                     if is_outcome_unknown(&answered.result) {
                         self.received(*client).given_up += 1;
                     } else {
-                        result = Some(*client);
+                        answered_client = Some(*client);
                     }
                 }
                 _ => {}
@@ -109,7 +109,7 @@ impl Answers {
         let is_paused = world.clients()[client.0 as usize - 1]
             .paused_until()
             .is_some();
-        if is_first && !is_paused && result != Some(client) {
+        if is_first && !is_paused && answered_client != Some(client) {
             received.unused += 1;
         }
         let unused = received.unused;

@@ -80,8 +80,8 @@ fn measures(
     event: &Event,
     match_before: Option<Index>,
 ) -> Vec<Measure> {
-    let on = world.node(node);
-    let Some(replica) = on.replica() else {
+    let server = world.node(node);
+    let Some(replica) = server.replica() else {
         return Vec::new();
     };
     match event {
@@ -89,7 +89,7 @@ fn measures(
         Event::Raft(flotilla_raft::internal::Event::LogCompacted { .. }) => {
             log(replica, match_before).into_iter().collect()
         }
-        Event::SnapshotTaken { .. } => disk(replica, on.device().disk()).into(),
+        Event::SnapshotTaken { .. } => disk(replica, server.device().disk()).into(),
         _ => Vec::new(),
     }
 }
@@ -124,11 +124,12 @@ fn log(replica: &Replica, match_before: Option<Index>) -> Option<Measure> {
 
     let older = replica.wal().snapshots().map(|mark| mark.position.index);
     let previous = older.filter(|index| *index < covers).max();
+    let trailing_entries = replica.config().raft.trailing_entries;
     let kept = covers.since(previous.unwrap_or_default());
     Some(Measure {
         amount: (covers.0 + 1).saturating_sub(first.0),
         what: "log entries that its snapshot covers",
-        max: (replica.config().raft.trailing_entries).max(if is_needed { kept } else { 0 }),
+        max: trailing_entries.max(if is_needed { kept } else { 0 }),
     })
 }
 

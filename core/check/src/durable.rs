@@ -6,34 +6,34 @@ use flotilla_sim::World;
 use flotilla_types::{Index, NodeId, Position, SmallSet};
 
 /// Explains which voters have not stored the entry at `index`; `None` if a majority has. Servers
-/// that are down and those with `damaged` disks count as if they had: they may have stored it when
-/// they said so.
+/// that are down and those with `corrupted` disks count as if they had: they may have stored it
+/// when they said so.
 pub(super) fn missing(
     world: &World,
     leader: NodeId,
     index: Index,
-    damaged: &SmallSet<NodeId>,
+    corrupted: &SmallSet<NodeId>,
 ) -> Option<String> {
-    let leading = world.node(leader).replica()?.raft();
-    let committed = Position::new(leading.log().term_at(index)?, index);
+    let leader_raft = world.node(leader).replica()?.raft();
+    let committed = Position::new(leader_raft.log().term_at(index)?, index);
     let has_stored = |node: NodeId| {
         let running = world.nodes().iter().find(|server| server.id() == node);
         let running = running.and_then(|server| world.member(server.id()));
-        damaged.contains(&node)
+        corrupted.contains(&node)
             || running.is_none_or(|replica| is_durable(replica.raft(), committed))
     };
     let stored_index = |node| if has_stored(node) { index } else { Index::ZERO };
     // A leader may propose a membership change in the same step in which it commits, so a majority
     // of the newest members or of those at `index` is enough.
-    let memberships = [leading.membership(), leading.membership_at(index)];
-    let enough =
+    let memberships = [leader_raft.membership(), leader_raft.membership_at(index)];
+    let has_quorum =
         |members: &flotilla_raft::Membership| members.quorum().committed(stored_index) >= index;
-    if memberships.iter().any(|members| enough(members)) {
+    if memberships.iter().any(|members| has_quorum(members)) {
         return None;
     }
 
-    let voters = leading.membership().all_voters();
-    let without: Vec<String> = voters
+    let voters = leader_raft.membership().all_voters();
+    let lacking_voters: Vec<String> = voters
         .iter()
         .filter(|voter| !has_stored(**voter))
         .map(NodeId::to_string)
@@ -41,8 +41,8 @@ pub(super) fn missing(
     Some(format!(
         "{leader} commits {}, which is not stored on {}: {} of {} voters",
         committed.in_words(),
-        without.join(", "),
-        without.len(),
+        lacking_voters.join(", "),
+        lacking_voters.len(),
         voters.len()
     ))
 }

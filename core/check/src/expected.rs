@@ -9,15 +9,15 @@ use flotilla_types::internal::Release;
 /// of `world`, and its failures in later steps are ignored.
 #[must_use]
 pub fn expectations(world: &World, checker: &Checker) -> Vec<Expectation> {
-    let mut all = flotilla_sim::expectations(world);
+    let mut results = flotilla_sim::expectations(world);
     let expected = &world.current_scenario().expect.broken;
     let past = checker.failed().iter();
     let past = past.take_while(|seen| seen.step <= world.steps());
     let failed: Vec<&str> = past.map(|seen| seen.check.name()).collect();
     for name in expected {
         let met = failed.contains(&name.as_str());
-        let known = Check::ALL.into_iter().any(|check| check.name() == name);
-        let found = match (met, known) {
+        let exists = Check::ALL.into_iter().any(|check| check.name() == name);
+        let found = match (met, exists) {
             (true, _) => "it fails".into(),
             (false, true) => "it passes".into(),
             (false, false) => {
@@ -26,9 +26,9 @@ pub fn expectations(world: &World, checker: &Checker) -> Vec<Expectation> {
             }
         };
         let what = format!("the check \"{name}\" fails, because of the injected bug");
-        all.push(Expectation { what, met, found });
+        results.push(Expectation { what, met, found });
     }
-    all
+    results
 }
 
 /// The failed checks that the scenario does not expect to fail.

@@ -1,6 +1,6 @@
 //! The [`Checker`]: it remembers facts about a run and compares new events with them.
 //!
-//! This file passes each event on: `raft.rs` has Raft's properties, `clients.rs` the answers of
+//! This file dispatches each event: `raft.rs` has Raft's properties, `clients.rs` the answers of
 //! clients, and `restarts.rs` what a server has when it starts.
 
 mod clients;
@@ -80,7 +80,7 @@ pub struct Checker {
     files_removed: SmallSet<NodeId>,
     /// Servers whose disk may have lost stored data: those in `files_removed`, and those with
     /// flipped bits, torn writes or failed syncs.
-    damaged: SmallSet<NodeId>,
+    corrupted: SmallSet<NodeId>,
     /// The highest index that each server has acknowledged in a step that its recording lacks.
     unrecorded: SmallMap<NodeId, Index>,
     leases: Leases,
@@ -115,7 +115,7 @@ struct Facts {
 struct Committed {
     term: Term,
     /// The term of the first server that committed it; at least the term of the entry.
-    within: Term,
+    committed_in: Term,
 }
 
 /// The most violations that are kept. The first ones show the cause.
@@ -180,7 +180,7 @@ impl Observer for Checker {
                     | SimEventKind::DiskRestored { .. },
                 ) => {
                     self.files_removed.insert(*node);
-                    self.damaged.insert(*node);
+                    self.corrupted.insert(*node);
                 }
                 (
                     Place::Node(node),
@@ -188,7 +188,7 @@ impl Observer for Checker {
                     | SimEventKind::FileTorn { .. }
                     | SimEventKind::SyncsWillFail { .. },
                 ) => {
-                    self.damaged.insert(*node);
+                    self.corrupted.insert(*node);
                 }
                 (
                     Place::Node(node),
@@ -204,12 +204,13 @@ impl Observer for Checker {
                     self.history
                         .begin(step.time, *client, Arc::clone(operation));
                     let began = (*client, step.time);
-                    let known = (self.acknowledged, 0);
-                    self.invoked.get_or_insert_with(began, || known).1 += 1;
+                    let initial = (self.acknowledged, 0);
+                    let (_, open_count) = self.invoked.get_or_insert_with(began, || initial);
+                    *open_count += 1;
                 }
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
-                    let known = self.end_operation((*client, answered.invoked_at));
-                    self.on_answered(*client, known, answered, &mut failures);
+                    let acknowledged_before = self.end_operation((*client, answered.invoked_at));
+                    self.on_answered(*client, acknowledged_before, answered, &mut failures);
                     let answer = answer(step);
                     let sent = Sent {
                         step: answer.map(|(_, sent_step)| sent_step),
@@ -301,7 +302,7 @@ impl Checker {
 
     /// Whether the server's disk may have lost stored data.
     pub(super) fn is_disk_damaged(&self, node: NodeId) -> bool {
-        self.damaged.contains(&node)
+        self.corrupted.contains(&node)
     }
 
     fn forget(&mut self) {
@@ -347,13 +348,13 @@ impl Checker {
         self.comparisons[check as usize] += 1;
     }
 
-    /// Forgets all facts about the old cluster when a new one replaces it. Damage to disks and
-    /// clocks stays, and so do violations.
+    /// Forgets all facts about the old cluster when a new one replaces it. Faults of disks and
+    /// clocks stay, and so do violations.
     fn start_new_cluster(&mut self) {
         let before = std::mem::take(self);
         *self = Checker {
             files_removed: before.files_removed,
-            damaged: before.damaged,
+            corrupted: before.corrupted,
             leases: before.leases.for_new_cluster(),
             history: before.history.restart(),
             watch: before.watch,
@@ -393,9 +394,9 @@ impl Checker {
             } => {
                 if *taken == Execution::Done {
                     let request = (apply.session, apply.sequence);
-                    let known = self.requests.get(&request).copied();
-                    let first = known.unwrap_or(*index);
-                    match known {
+                    let applied_at = self.requests.get(&request).copied();
+                    let first = applied_at.unwrap_or(*index);
+                    match applied_at {
                         Some(_) => self.count(Check::ExactlyOnce),
                         None => {
                             self.requests.insert(request, first);

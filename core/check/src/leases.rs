@@ -31,12 +31,12 @@ impl Leases {
         }
     }
 
-    pub(super) fn on_clock(&mut self, world: &World, node: NodeId, what: &SimEventKind) {
-        if matches!(what, SimEventKind::ClockSet { .. }) {
+    pub(super) fn on_clock(&mut self, world: &World, node: NodeId, event: &SimEventKind) {
+        if matches!(event, SimEventKind::ClockSet { .. }) {
             self.unaware.insert(node);
         }
         let bound = world.current_scenario().server.raft.clock_drift_ppm;
-        self.clock_beyond_bound |= match what {
+        self.clock_beyond_bound |= match event {
             SimEventKind::ClockDrifts { ppm } => ppm.unsigned_abs() > bound,
             // Before there is a leader, there is no lease.
             SimEventKind::ClockSet { .. } => world.elections() > 0,
@@ -57,9 +57,9 @@ impl Leases {
         node: NodeId,
         newest: Option<(Term, NodeId)>,
     ) -> Option<Result<(), WrongLease>> {
-        let place = world.node(node);
-        let raft = place.replica()?.raft();
-        let now = place.clock().at(world.now());
+        let server = world.node(node);
+        let raft = server.replica()?.raft();
+        let now = server.clock().at(world.now());
         let until = raft.lease_until().filter(|until| now < *until)?;
 
         // A lease begins when a message is sent, and followers refuse to vote for only this long
@@ -77,15 +77,15 @@ impl Leases {
         if self.clock_beyond_bound {
             return None;
         }
-        let own = raft.term();
+        let lease_term = raft.term();
         let (term, successor) = newest?;
-        if term <= own {
+        if term <= lease_term {
             return Some(Ok(()));
         }
-        let is_new = self.reported.insert((own, node));
+        let is_new = self.reported.insert((lease_term, node));
         let left = until.since(now);
         let seen = format!(
-            "{node} may answer reads of term {own} by its lease for another {left}, but {successor} was \
+            "{node} may answer reads of term {lease_term} by its lease for another {left}, but {successor} was \
              elected in term {term}"
         );
         let nodes = vec![node, successor];

@@ -9,22 +9,21 @@ use std::sync::Arc;
 pub(super) struct Members(SmallMap<Position, Arc<Membership>>);
 
 /// How many memberships are kept. Older ones are in snapshots on every server.
-const REMEMBERED: usize = 256;
+const MAX_MEMBERSHIPS: usize = 256;
 
 impl Members {
     /// Records a membership that a server has in its log at `index`.
     pub(super) fn on_adopted(&mut self, raft: &Raft, index: Index, membership: &Arc<Membership>) {
         // Another input of the same step may have replaced the entry, so look whether it is still
         // there.
-        let is_there =
-            |entry: &Entry| matches!(&entry.payload, Payload::Membership(it) if it == membership);
+        let is_there = |entry: &Entry| matches!(&entry.payload, Payload::Membership(logged) if logged == membership);
         if let Some(term) = raft.log().term_at(index)
             && raft.log().get(index).is_none_or(is_there)
         {
             let at = Position::new(term, index);
             self.0.insert(at, Arc::clone(membership));
         }
-        if self.0.len() > REMEMBERED {
+        if self.0.len() > MAX_MEMBERSHIPS {
             self.0.pop_first();
         }
     }
@@ -68,9 +67,9 @@ impl Members {
         upto: Index,
         committed: impl Fn(Index) -> Option<Term>,
     ) -> Option<(Index, &Arc<Membership>)> {
-        let mut known: Vec<_> = self.0.iter().filter(|(at, _)| at.index <= upto).collect();
-        known.sort_by_key(|(at, _)| core::cmp::Reverse(at.index));
-        for (at, membership) in known {
+        let mut candidates: Vec<_> = self.0.iter().filter(|(at, _)| at.index <= upto).collect();
+        candidates.sort_by_key(|(at, _)| core::cmp::Reverse(at.index));
+        for (at, membership) in candidates {
             if committed(at.index)? == at.term {
                 return Some((at.index, membership));
             }

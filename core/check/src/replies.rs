@@ -34,20 +34,20 @@ pub(crate) struct Replies {
     single: Option<SingleCache>,
     /// The commands without a reply, by client and time of sending: what had happened before the
     /// first of them, and how many there are.
-    open: SmallMap<(ClientId, Instant), (Known, u32)>,
-    newest: Option<Told>,
+    open: SmallMap<(ClientId, Instant), (SendState, u32)>,
+    newest: Option<IndexedReply>,
 }
 
 /// What had happened when a command was sent.
 #[derive(Clone, Debug)]
-struct Known {
+struct SendState {
     applied: Index,
     /// The reply from the latest entry.
-    newest: Option<Told>,
+    newest: Option<IndexedReply>,
 }
 
 /// A reply, and the entry that it comes from.
-type Told = (Index, Arc<Answered>);
+type IndexedReply = (Index, Arc<Answered>);
 
 /// What the replies of one step have shown.
 #[derive(Debug, Default)]
@@ -91,7 +91,7 @@ impl Replies {
         }
         if let Some(single) = &mut self.single {
             single.follow(world, || {
-                self.open.values().map(|(known, _)| known.applied).min()
+                self.open.values().map(|(at_send, _)| at_send.applied).min()
             });
         }
 
@@ -105,8 +105,9 @@ impl Replies {
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered)))
                     if is_command(&answered.operation) =>
                 {
-                    let known = self.end((client, answered.invoked_at));
-                    let Some(verdict) = known.and_then(|known| self.judge(answered, known)) else {
+                    let at_send = self.end((client, answered.invoked_at));
+                    let Some(verdict) = at_send.and_then(|at_send| self.judge(answered, at_send))
+                    else {
                         continue;
                     };
                     compared.count += 1;
@@ -125,31 +126,32 @@ impl Replies {
 
     fn begin(&mut self, world: &World, command: (ClientId, Instant)) {
         let single = self.single.get_or_insert_with(|| SingleCache::of(world));
-        let known = Known {
+        let at_send = SendState {
             applied: single.applied(),
             newest: self.newest.clone(),
         };
-        self.open.get_or_insert_with(command, || (known, 0)).1 += 1;
+        let (_, open_count) = self.open.get_or_insert_with(command, || (at_send, 0));
+        *open_count += 1;
     }
 
-    fn end(&mut self, command: (ClientId, Instant)) -> Option<Known> {
-        let (known, others) = self.open.remove(&command)?;
-        if others > 1 {
-            self.open.insert(command, (known.clone(), others - 1));
+    fn end(&mut self, command: (ClientId, Instant)) -> Option<SendState> {
+        let (at_send, open_count) = self.open.remove(&command)?;
+        if open_count > 1 {
+            self.open.insert(command, (at_send.clone(), open_count - 1));
         }
-        Some(known)
+        Some(at_send)
     }
 
     /// Checks one reply. Returns `None` if the right reply is not known.
-    fn judge(&mut self, answered: &Arc<Answered>, known: Known) -> Option<Result<(), Wrong>> {
+    fn judge(&mut self, answered: &Arc<Answered>, at_send: SendState) -> Option<Result<(), Wrong>> {
         let (index, answer) = reply(answered)?;
-        if let Some(earlier) = known.newest.filter(|(seen, _)| *seen > index) {
+        if let Some(earlier) = at_send.newest.filter(|(seen, _)| *seen > index) {
             return Some(Err(Wrong::Outdated { index, earlier }));
         }
         if self.newest.as_ref().is_none_or(|(seen, _)| *seen < index) {
             self.newest = Some((index, Arc::clone(answered)));
         }
         let single = self.single.as_ref()?;
-        single.judge(&answered.operation, known.applied, index, answer)
+        single.judge(&answered.operation, at_send.applied, index, answer)
     }
 }

@@ -49,8 +49,8 @@ impl Acknowledged {
             Message::AppendResponse(_) | Message::SnapshotResponse(_) => None,
             _ => return,
         };
-        let known = self.terms.get_or_default(node);
-        *known = (*known).max((message.term(), vote));
+        let newest = self.terms.get_or_default(node);
+        *newest = (*newest).max((message.term(), vote));
     }
 
     /// The server has removed its entries from `first` on.
@@ -58,7 +58,7 @@ impl Acknowledged {
         if self
             .entries
             .get(&node)
-            .is_some_and(|known| known.last.index >= first)
+            .is_some_and(|acknowledged| acknowledged.last.index >= first)
         {
             self.entries.remove(&node);
         }
@@ -70,7 +70,7 @@ impl Acknowledged {
         let raft = world.member(node)?.raft();
         // A recording may lack the step in which a later leader has replaced the entries, so a
         // replay doesn't compare them once the term has grown.
-        let is_later = |known: &Acknowledgement| raft.term() > known.last.term;
+        let is_later = |acknowledged: &Acknowledgement| raft.term() > acknowledged.last.term;
         let is_unknown = world.is_replay() && self.entries.get(&node).is_some_and(is_later);
         let entries = if is_unknown {
             None
@@ -95,11 +95,11 @@ impl Acknowledged {
     }
 
     fn compare_entries(&self, node: NodeId, raft: &Raft) -> Option<Result<(), String>> {
-        let known = self.entries.get(&node)?;
+        let acknowledged = self.entries.get(&node)?;
         let incarnation = raft.incarnation();
         let end = raft.log().last();
-        let Acknowledgement { last, .. } = known;
-        let wrong = if incarnation != known.incarnation {
+        let Acknowledgement { last, .. } = acknowledged;
+        let wrong = if incarnation != acknowledged.incarnation {
             format!("{node} starts as if it had lost data, and no fault touched its disk")
         } else if !matches!(raft.log().fit(*last), Fit::Matches | Fit::BelowBase) {
             format!("{node} starts with a log that ends at {end}, and has acknowledged {last}")

@@ -1,7 +1,7 @@
 //! Tests a reader's rules, the versions of Raft's rules that a learner writes, on random runs: does
 //! a check fail, or does the cluster stop committing?
 //!
-//! The runs are the same for every rule and on every target, so the page and a grader agree.
+//! The runs are the same for every rule and on every target, so the playground and a grader agree.
 //! `trial.rs` judges one run; this file searches, and shrinks what it finds.
 
 #[cfg(test)]
@@ -146,7 +146,7 @@ impl RuleTest {
             if self
                 .difference
                 .as_ref()
-                .is_none_or(|known| decided.step < known.1.step)
+                .is_none_or(|(_, earliest)| decided.step < earliest.step)
             {
                 self.difference = Some((
                     Scenario::clone(run.world().current_scenario()),
@@ -165,14 +165,14 @@ impl RuleTest {
 
     fn keep(&mut self, found: Counterexample) {
         if let RuleFailure::NoProgress { .. } = found.failure {
-            let is_shorter = |known: &Counterexample| found.time < known.time;
+            let is_shorter = |best: &Counterexample| found.time < best.time;
             if self.blocked.as_ref().is_none_or(is_shorter) && is_due_to_rule(&found) {
                 self.blocked = Some(found);
             }
             return;
         }
         match &mut self.refuted {
-            Some((known, _)) if difficulty(&found) < difficulty(known) => *known = found,
+            Some((best, _)) if difficulty(&found) < difficulty(best) => *best = found,
             Some(_) => {}
             None => self.refuted = Some((found, self.runs)),
         }
@@ -198,7 +198,7 @@ impl RuleTest {
 /// Ranks how hard a counterexample is to understand: first by whether it shows only at a restart,
 /// which looks like the fault of a disk, and then by its number of steps.
 fn difficulty(found: &Counterexample) -> (bool, u64) {
-    let needs_restart = matches!(&found.failure, RuleFailure::CheckFailed(it) if it.check == Check::AcknowledgedSurvives);
+    let needs_restart = matches!(&found.failure, RuleFailure::CheckFailed(violation) if violation.check == Check::AcknowledgedSurvives);
     (needs_restart, found.step)
 }
 

@@ -71,8 +71,9 @@ pub(super) fn is_served(world: &World, client: ClientId) -> bool {
     let leader = world
         .leader()
         .and_then(|leader| world.node(leader).replica());
-    let both = leader.zip(world.server_of(client));
-    both.is_some_and(|(leader, own)| leader.raft().membership().members().contains(&own))
+    let leader_and_server = leader.zip(world.server_of(client));
+    leader_and_server
+        .is_some_and(|(leader, server)| leader.raft().membership().members().contains(&server))
         && all_faults_undone(world)
 }
 

@@ -30,7 +30,7 @@ pub(super) struct Contents {
 }
 
 /// How many answers and reads are remembered. A server answers soon after it has applied a command.
-const ANSWERS: usize = 1_000;
+const MAX_REMEMBERED: usize = 1_000;
 
 impl Contents {
     pub(super) fn of(scenario: &Scenario) -> Contents {
@@ -46,7 +46,7 @@ impl Contents {
     /// Checks a step, and describes the first difference from the naive cache.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         let mut changed = None;
-        for (place, event) in step.events.iter().enumerate() {
+        for (position, event) in step.events.iter().enumerate() {
             match (event.place, &event.kind) {
                 (_, SimEventKind::ClusterRecreated { .. }) => {
                     *self = Contents::of(world.current_scenario());
@@ -54,7 +54,7 @@ impl Contents {
                 (Place::Node(node), SimEventKind::Replica(Event::Applied { index, .. }))
                     if self.is_comparable && *index > self.applied =>
                 {
-                    let next = step.events.get(place + 1).map(|event| &event.kind);
+                    let next = step.events.get(position + 1).map(|event| &event.kind);
                     let removed: &[Removed] = match next {
                         Some(SimEventKind::Replica(Event::KeysRemoved { removed, .. })) => removed,
                         _ => &[],
@@ -89,7 +89,7 @@ impl Contents {
                     _,
                 ) => {
                     self.reads.insert((*client, *id), query.clone());
-                    if self.reads.len() > ANSWERS {
+                    if self.reads.len() > MAX_REMEMBERED {
                         self.reads.pop_first();
                     }
                     None
@@ -144,7 +144,7 @@ impl Contents {
         match self.naive.apply_entry(index.0, &stamped, removed) {
             Ok(answer) => {
                 self.answers.insert(index, answer);
-                if self.answers.len() > ANSWERS {
+                if self.answers.len() > MAX_REMEMBERED {
                     self.answers.pop_first();
                 }
                 None
@@ -166,7 +166,7 @@ impl Contents {
         let cache = replica.cache();
         let time = self.naive.time();
         let live = cache.iter().filter(|(_, cached)| !cached.is_expired(time));
-        let same =
+        let entries =
             live.map(|(_, cached)| (Bytes::copy_from_slice(cached.key()), cached.versioned()));
         let applied = self.applied;
         if cache.time() != time {
@@ -176,15 +176,15 @@ impl Contents {
             ));
         }
 
-        let keys: SmallMap<_, _> = same.collect();
-        let all = keys.keys().chain(self.naive.keys().keys());
-        let differs = all
+        let keys: SmallMap<_, _> = entries.collect();
+        let all_keys = keys.keys().chain(self.naive.keys().keys());
+        let differing_key = all_keys
             .into_iter()
             .find(|key| keys.get(*key) != self.naive.keys().get(*key))?;
-        let found = keys.get(differs);
-        let expected = self.naive.keys().get(differs);
+        let found = keys.get(differing_key);
+        let expected = self.naive.keys().get(differing_key);
         Some(format!(
-            "after entry {applied}, {node} has {differs:?} as {found:?}, not {expected:?}"
+            "after entry {applied}, {node} has {differing_key:?} as {found:?}, not {expected:?}"
         ))
     }
 

@@ -9,7 +9,7 @@
 //! cargo llvm-cov report --profile quick --show-missing-lines -p flotilla-raft -p flotilla-replica
 //! ```
 //!
-//! The fixed seeds miss RESP3, sharded channels, commands about other connections, the founding of
+//! The fixed seeds miss RESP3, sharded channels, commands about other connections, the bootstrap of
 //! a cluster, invalid input, former formats, the repair of a server that loses acknowledged entries
 //! under one leader, and what only large or long runs reach. Other tests must cover these.
 
@@ -206,8 +206,8 @@ impl Coverage {
 
 impl Observer for Coverage {
     fn observe(&mut self, world: &World, step: &Step) {
-        for SimEvent { place, kind: what } in &step.events {
-            match what {
+        for SimEvent { place, kind } in &step.events {
+            match kind {
                 SimEventKind::Replica(event) => {
                     self.on_replica(event);
                     if let (Event::SnapshotTaken { .. }, Place::Node(node)) = (event, place)
@@ -301,11 +301,11 @@ impl Coverage {
             return;
         };
         for (kind, .., restored) in TYPES {
-            let mut all = replica
+            let mut collections = replica
                 .cache()
                 .iter()
                 .filter_map(|(_, entry)| entry.collection());
-            if all.any(|candidate| candidate.kind() == kind) {
+            if collections.any(|candidate| candidate.kind() == kind) {
                 self.count_one(restored);
             }
         }

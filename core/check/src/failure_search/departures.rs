@@ -14,7 +14,7 @@ pub(super) struct Departures {
     /// By connection, the key of its latest pop.
     popped: BTreeMap<(ClientId, u32), Bytes>,
     /// The keys whose client has disconnected.
-    left: BTreeSet<Bytes>,
+    abandoned: BTreeSet<Bytes>,
 }
 
 fn own_key(words: &[Bytes]) -> Option<&Bytes> {
@@ -64,7 +64,7 @@ impl Departures {
     /// Returns which pop should not have been sent.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         for event in &step.events {
-            if !self.left.is_empty()
+            if !self.abandoned.is_empty()
                 && let SimEventKind::Sent { message, .. } = &event.kind
                 && let Some(Payload::Request(request)) =
                     world.network().get(*message).map(|sent| &sent.payload)
@@ -92,7 +92,7 @@ impl Departures {
                     if let Some(key) = self.popped.remove(&connection)
                         && is_seen
                     {
-                        self.left.insert(key);
+                        self.abandoned.insert(key);
                     }
                 }
                 _ => {}
@@ -103,10 +103,10 @@ impl Departures {
 
     fn late_pop<'a>(&self, operation: &'a Operation) -> Option<&'a Operation> {
         match operation {
-            Operation::Series(all) => all.iter().find_map(|part| self.late_pop(part)),
+            Operation::Series(parts) => parts.iter().find_map(|part| self.late_pop(part)),
             Operation::Redis(command) => {
                 let key = own_key(&command.words)?;
-                self.left.contains(key).then_some(operation)
+                self.abandoned.contains(key).then_some(operation)
             }
             _ => None,
         }

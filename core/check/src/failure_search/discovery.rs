@@ -57,11 +57,11 @@ pub(super) fn is_sentinel_message(event: &ConnectionEvent) -> bool {
     matches!(&event.traffic, Traffic::Message(bytes) if line(bytes, 4).starts_with('+'))
 }
 
-/// Returns line `place` of a RESP2 reply, counted from 0, or an empty string. The strings of an
+/// Returns line `index` of a RESP2 reply, counted from 0, or an empty string. The strings of an
 /// array are in lines 2, 4, 6 and so on, so a message has its channel in line 4.
-fn line(bytes: &[u8], place: usize) -> &str {
+fn line(bytes: &[u8], index: usize) -> &str {
     let text = str::from_utf8(bytes).unwrap_or_default();
-    text.lines().nth(place).unwrap_or_default()
+    text.lines().nth(index).unwrap_or_default()
 }
 
 impl Discovery {
@@ -97,9 +97,10 @@ impl Discovery {
             server.substitutes_for = (has_others && names_substitutes).then_some(node.id());
 
             let leader = raft.and_then(|raft| raft.recent_leader());
-            if std::mem::replace(&mut server.leader, leader) != leader || raft.is_none() {
+            if server.leader != leader || raft.is_none() {
                 server.since = now;
             }
+            server.leader = leader;
             if leader.is_some() && now.since(server.since) > NAMES_LEADER_WITHIN {
                 server.had_leader_at = now;
             }
@@ -121,16 +122,17 @@ impl Discovery {
                 None
             }
             Traffic::Sent(words) => {
-                let asks = words[0] == "SENTINEL";
-                if asks || words[1..] == ["+switch-master"] {
+                let is_sentinel_command = words[0] == "SENTINEL";
+                if is_sentinel_command || words[1..] == ["+switch-master"] {
                     self.connections.entry(key).or_default();
                 }
 
-                let own = self.connections.get_mut(&key)?;
-                own.is_subscriber |= words[0].ends_with(b"SUBSCRIBE");
-                own.unanswered.push_back(words[0].clone());
-                let works = own.is_subscriber || !asks && !own.only_sentinel;
-                own.works_since = own.works_since.or(works.then_some(now));
+                let connection = self.connections.get_mut(&key)?;
+                connection.is_subscriber |= words[0].ends_with(b"SUBSCRIBE");
+                connection.unanswered.push_back(words[0].clone());
+                let works =
+                    connection.is_subscriber || !is_sentinel_command && !connection.only_sentinel;
+                connection.works_since = connection.works_since.or(works.then_some(now));
                 None
             }
             Traffic::Reply(bytes) => self.connections.get_mut(&key)?.judge(now, bytes, server),
@@ -138,9 +140,10 @@ impl Discovery {
             Traffic::SubstituteNamed { member } => {
                 let turn = self.turns.entry((event.client, server.substitutes_for?));
                 let (before, since) = turn.or_insert((*member, None));
-                if std::mem::replace(before, *member) == *member {
+                if *before == *member {
                     return None;
                 }
+                *before = *member;
 
                 // A server that has had a leader or has started meanwhile begins anew.
                 let began = since
@@ -183,12 +186,12 @@ impl Connection {
         // The words are the master's name, its old host and port, and its new host and port.
         let old = *words.get(1)?;
         let new = *words.get(3)?;
-        let known = self.master.replace(new.into())?;
+        let known_master = self.master.replace(new.into())?;
         // The client may already know the new master: after a substitute, a switch is announced
         // even if the leader has stayed the same.
-        if known != old && known != new || old == new {
+        if known_master != old && known_master != new || old == new {
             return Some(format!(
-                "hears of a switch from {old} to {new}, and knows {known}"
+                "hears of a switch from {old} to {new}, and knows {known_master}"
             ));
         }
         None
@@ -209,33 +212,35 @@ impl Connection {
         }
 
         let has_asked = command == "SENTINEL";
-        let worked_before = (self.works_since).is_some_and(|since| since < server.had_leader_at);
-        let right = match server.leader {
+        let worked_before = self
+            .works_since
+            .is_some_and(|since| since < server.had_leader_at);
+        let expected_master = match server.leader {
             Some(leader) if lasted > NAMES_LEADER_WITHIN => leader.to_string(),
             None if lasted > CLOSES_LATEST && worked_before => {
                 return Some(format!("stays at a server without a leader for {lasted}"));
             }
             None if lasted > NAMES_SUBSTITUTE_WITHIN && has_asked => {
-                let own = server.substitutes_for?.to_string();
+                let own_id = server.substitutes_for?.to_string();
                 let found = line(reply, 2);
-                if !found.is_empty() && found != own {
+                if !found.is_empty() && found != own_id {
                     return None;
                 }
                 return Some(format!(
-                    "gets no other member from {own}, which has had no leader for {lasted}"
+                    "gets no other member from {own_id}, which has had no leader for {lasted}"
                 ));
             }
             Some(_) | None => return None,
         };
         let found = match (has_asked, self.is_subscriber) {
             (true, _) => line(reply, 2),
-            (false, true) => self.master.get_or_insert_with(|| right.clone()),
+            (false, true) => self.master.get_or_insert_with(|| expected_master.clone()),
             (false, false) => return None,
         };
-        if found != right {
+        if found != expected_master {
             return Some(format!(
                 "takes \"{found}\" for the master, and its server has followed \
-                 \"{right}\" for {lasted}"
+                 \"{expected_master}\" for {lasted}"
             ));
         }
         None

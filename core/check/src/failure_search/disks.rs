@@ -1,6 +1,6 @@
 //! Checks that a server could start again at any moment: after a power failure, and even if its
-//! newest snapshot is damaged. Few runs crash a server at the right moment, so this check recovers
-//! copies of its disk.
+//! newest snapshot is corrupted. Few runs crash a server at the right moment, so this check
+//! recovers copies of its disk.
 
 use crate::Checker;
 use flotilla_raft::Raft;
@@ -13,7 +13,7 @@ use flotilla_types::{Incarnation, NodeId, Position, SmallSet};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Disks {
     /// Snapshots that came from a leader. The log may have a gap before such a snapshot, so the
-    /// older one can't replace it if it is damaged.
+    /// older one can't replace it if it is corrupted.
     installed: SmallSet<(NodeId, Position)>,
 }
 

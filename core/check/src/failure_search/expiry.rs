@@ -27,7 +27,7 @@ pub(super) struct Expiry {
 const PRECISION: Duration = Duration::millis(1);
 
 /// A server uses a reading of another clock for this long.
-const READING_LASTS: Duration = Duration::millis(3_100);
+const READING_LIFETIME: Duration = Duration::millis(3_100);
 
 impl Expiry {
     /// Returns which entry or read has a wrong time.
@@ -55,7 +55,8 @@ impl Expiry {
                         .current_scenario()
                         .voters
                         .unwrap_or(world.current_scenario().nodes);
-                    if !std::mem::replace(&mut self.had_leader, true) {
+                    if !self.had_leader {
+                        self.had_leader = true;
                         self.fewest_voters = first as usize;
                     }
                 }
@@ -127,11 +128,11 @@ impl Expiry {
         let tolerance = self.tolerance(world);
         // Fast calendars may move log time ahead only if at least half of the voters have one.
         let may_be_early = !self.ahead.is_empty() && self.ahead.len() * 2 >= self.fewest_voters;
-        let mut own = raft
+        let mut proposed_entries = raft
             .log()
             .range(before, last)
             .filter(|entry| entry.position.term == raft.term());
-        own.find_map(|entry| {
+        proposed_entries.find_map(|entry| {
             let stamped = super::log_time::command(entry)?;
             let time = Instant((epoch + Duration(stamped.time.0)).0);
             let is_early = time > world.now() + tolerance && !may_be_early;
@@ -172,5 +173,5 @@ fn reading_error(world: &World) -> Duration {
 /// directions.
 fn drift(world: &World) -> Duration {
     let ppm = world.current_scenario().server.raft.clock_drift_ppm;
-    Duration(READING_LASTS.0 * 2 * ppm / 1_000_000)
+    Duration(READING_LIFETIME.0 * 2 * ppm / 1_000_000)
 }

@@ -9,7 +9,7 @@ use flotilla_types::{Level, NodeId};
 /// An upper bound for the size of a request's entry in a run without faults.
 pub(super) const ENTRY_BYTES: u64 = 400;
 
-/// Returns whose folder is too large. It is largest when a snapshot has become durable.
+/// Returns whose directory is too large. It is largest when a snapshot has become durable.
 pub(super) fn observe(
     world: &World,
     step: &Step,

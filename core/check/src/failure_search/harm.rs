@@ -2,8 +2,8 @@
 //! gets a wrong answer.
 //!
 //! Most checks fail long before that, such as when a vote is not on the disk. That suits a sweep,
-//! but doesn't show a learner why the rule matters. Only the page's checks run here, so the page
-//! can show whatever is found.
+//! but doesn't show a learner why the rule matters. Only the playground's checks run here, so the
+//! playground can show whatever is found.
 
 use crate::Checker;
 use crate::internal::{Check, Violation};

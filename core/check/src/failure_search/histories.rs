@@ -15,7 +15,7 @@ pub(super) struct Histories {
     /// The histories of the running servers, as far as they are known.
     applied: SmallMap<NodeId, History>,
     /// The history of every state seen so far, to recognize it after a restart or in a snapshot.
-    known: SmallMap<AppliedDigest, History>,
+    by_digest: SmallMap<AppliedDigest, History>,
     /// Whether servers have lost data without knowing it. No other check holds then.
     pub(super) is_majority_wrong: bool,
 }
@@ -50,7 +50,7 @@ impl Histories {
     fn on_installed(&mut self, world: &World, node: NodeId) -> Option<String> {
         let before = self.applied.remove(&node)?;
         let replica = world.node(node).replica()?;
-        let after = self.known.get(&replica.applied_digest())?;
+        let after = self.by_digest.get(&replica.applied_digest())?;
         if replica.level() <= Level::ONE {
             return None;
         }
@@ -73,7 +73,7 @@ impl Histories {
         }
 
         let mut history = before
-            .or(self.known.get(&digest))
+            .or(self.by_digest.get(&digest))
             .cloned()
             .unwrap_or_default();
         let new = replica
@@ -83,7 +83,7 @@ impl Histories {
         history.extend(new.map(Fingerprint::of));
 
         if history.len() as u64 == applied.0 {
-            self.known.insert(digest, history.clone());
+            self.by_digest.insert(digest, history.clone());
             self.applied.insert(id, history);
         } else {
             self.applied.remove(&id);
@@ -93,14 +93,14 @@ impl Histories {
     /// Reports a server that still follows a leader with another history.
     pub(super) fn unnoticed(&self, world: &World) -> Option<String> {
         let leader = world.leader()?;
-        let theirs = self.applied.get(&leader)?;
-        self.applied.iter().find_map(|(node, own)| {
+        let history_of_leader = self.applied.get(&leader)?;
+        self.applied.iter().find_map(|(node, history_of_node)| {
             let replica = world.node(*node).replica()?;
             let follows = replica.raft().leader() == Some(leader) && replica.level() > Level::ONE;
             if !follows {
                 return None;
             }
-            let index = first_difference(own, theirs)?;
+            let index = first_difference(history_of_node, history_of_leader)?;
             Some(format!(
                 "{node} follows {leader}, which has applied another entry {index}"
             ))
@@ -109,9 +109,9 @@ impl Histories {
 }
 
 fn first_difference(one: &History, other: &History) -> Option<usize> {
-    let place = one
+    let offset = one
         .iter()
         .zip(other.iter())
         .position(|(one, other)| one != other);
-    place.map(|place| place + 1)
+    offset.map(|offset| offset + 1)
 }

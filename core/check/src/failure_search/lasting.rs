@@ -70,7 +70,7 @@ impl Lasting {
         self.alerts.observe(world, step);
         let wrong = first([
             ("Bounded work", self.work.observe(world, step)),
-            ("Folder", self.too_large_folder(world, step)),
+            ("Folder", self.oversized_directory(world, step)),
             ("Orders", self.orders.observe(world, step)),
             ("Expired keys", self.expired.observe(world, step)),
             ("Late writes", self.late_writes.observe(world, step)),
@@ -83,7 +83,7 @@ impl Lasting {
         self.look(world)
     }
 
-    fn too_large_folder(&self, world: &World, step: &Step) -> Option<String> {
+    fn oversized_directory(&self, world: &World, step: &Step) -> Option<String> {
         let is_bounded = |node| !self.health.hung_snapshots.contains(&node);
         folders::observe(world, step, self.health.largest_entry, is_bounded)
     }
@@ -134,7 +134,9 @@ impl Lasting {
 }
 
 fn first<const N: usize>(
-    all: [(&'static str, Option<String>); N],
+    results: [(&'static str, Option<String>); N],
 ) -> Option<(&'static str, String)> {
-    all.into_iter().find_map(|(name, seen)| Some((name, seen?)))
+    results
+        .into_iter()
+        .find_map(|(name, seen)| Some((name, seen?)))
 }

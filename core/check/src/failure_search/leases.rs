@@ -34,9 +34,9 @@ impl Leases {
             {
                 let sent = world.network().get(*message).map(|sent| &sent.payload);
                 if let Some(Payload::Peer(envelope)) = sent
-                    && let Message::TimeoutNow(asked) = &envelope.message
+                    && let Message::TimeoutNow(request) = &envelope.message
                 {
-                    self.gave_up.insert((node, asked.term));
+                    self.gave_up.insert((node, request.term));
                 }
             }
         }
@@ -62,14 +62,14 @@ impl Leases {
             ));
         }
 
-        let free = |voter: NodeId| {
+        let can_vote = |voter: NodeId| {
             let voter = world.node(voter);
             let knows_time = clocks.is_trusted(voter.id());
             voter
                 .replica()
-                .is_some_and(|replica| knows_time && is_free(world, voter, replica.raft()))
+                .is_some_and(|replica| knows_time && would_vote(world, voter, replica.raft()))
         };
-        if !raft.membership().quorum().is_quorum(free) {
+        if !raft.membership().quorum().is_quorum(can_vote) {
             return None;
         }
         Some(format!(
@@ -79,7 +79,7 @@ impl Leases {
 }
 
 /// Whether a server would vote for another leader now.
-fn is_free(world: &World, node: &Node, raft: &Raft) -> bool {
+fn would_vote(world: &World, node: &Node, raft: &Raft) -> bool {
     let leads = matches!(raft.role(), Role::Leader(_));
     let sticks = node.clock().at(world.now()) < raft.stickiness().until;
     !leads && !sticks && !raft.is_vote_on_hold()

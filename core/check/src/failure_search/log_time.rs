@@ -33,7 +33,7 @@ struct ServerTime {
 impl LogTimes {
     /// Returns what contradicts the model.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
-        let node = stepped(world, step)?;
+        let node = active_server(world, step)?;
         let replica = world.node(node).replica()?;
         if replica.level() > Level::ONE {
             // `expiry.rs` compares with true time instead.
@@ -42,13 +42,13 @@ impl LogTimes {
         }
 
         let now = world.node(node).clock().at(step.time);
-        let wrong = self.servers.get_mut(&node).and_then(|known| {
+        let wrong = self.servers.get_mut(&node).and_then(|model| {
             let jumped = step.events.iter().any(|event| is_clock_jump(&event.kind));
             if !jumped {
-                known.time = known.time + now.since(known.at);
+                model.time = model.time + now.since(model.at);
             }
-            known.at = now;
-            known.wrong_proposal(replica)
+            model.at = now;
+            model.wrong_proposal(replica)
         });
 
         for event in &step.events {
@@ -82,7 +82,7 @@ impl LogTimes {
     fn on_applied(&mut self, replica: &Replica, index: Index) {
         let node = replica.id();
         match (stamp(replica, index), self.servers.get_mut(&node)) {
-            (Some(time), Some(known)) if !leads(replica) || time > known.time => known.time = time,
+            (Some(time), Some(model)) if !leads(replica) || time > model.time => model.time = time,
             (Some(_), _) => {}
             // A snapshot has replaced the entry.
             (None, _) => {
@@ -95,8 +95,8 @@ impl LogTimes {
     /// expired since the read arrived, but a follower answers at once.
     fn expired_answer(&self, world: &World, replica: &Replica, step: &Step) -> Option<String> {
         let node = replica.id();
-        let known = self.servers.get(&replica.id())?;
-        let time = known.rounded(replica, known.time);
+        let model = self.servers.get(&replica.id())?;
+        let time = model.rounded(replica, model.time);
         let found = step.events.iter().find_map(|event| {
             let SimEventKind::Sent {
                 message,
@@ -145,8 +145,9 @@ impl ServerTime {
         let least = self.rounded(replica, self.time);
         let most = self.rounded(replica, self.time.max(replica.cache().time()));
         let new = log.range(before.min(self.last), self.last);
-        let mut own = new.filter(|entry| leads(replica) && entry.position.term == replica.term());
-        own.find_map(|entry| {
+        let mut proposed =
+            new.filter(|entry| leads(replica) && entry.position.term == replica.term());
+        proposed.find_map(|entry| {
             let node = replica.id();
             let index = entry.position.index;
             let time = stamp(replica, index)?;
@@ -161,7 +162,7 @@ impl ServerTime {
 }
 
 /// The server that handled an input.
-fn stepped(world: &World, step: &Step) -> Option<NodeId> {
+fn active_server(world: &World, step: &Step) -> Option<NodeId> {
     if let Cause::Deadline(node) | Cause::QueuedInput { node, .. } = step.cause {
         return Some(node);
     }
@@ -262,8 +263,8 @@ mod tests {
         {
             if step.time.0 >= from && !spoiled {
                 spoiled = true;
-                for known in times.servers.values_mut() {
-                    known.time = known.time + Duration(more);
+                for model in times.servers.values_mut() {
+                    model.time = model.time + Duration(more);
                 }
             }
             let wrong = times.observe(&world, &step);
@@ -276,7 +277,7 @@ mod tests {
             times
                 .servers
                 .values()
-                .all(|known| known.time > LogTime(1_000_000))
+                .all(|model| model.time > LogTime(1_000_000))
         );
         None
     }

@@ -39,7 +39,7 @@ impl Purpose {
     fn of(message: &Message) -> Purpose {
         match message {
             Message::AppendRequest(_) | Message::SnapshotRequest(_) => Purpose::FromLeader,
-            Message::VoteRequest(asked) if asked.campaign == CampaignType::Transfer => {
+            Message::VoteRequest(request) if request.campaign == CampaignType::Transfer => {
                 Purpose::TransferVoteRequest
             }
             Message::VoteRequest(_) | Message::PreVoteRequest(_) => Purpose::VoteRequest,
@@ -85,8 +85,9 @@ impl Messages {
                     }
                 }
                 (_, SimEventKind::MessageDuplicated { message, copy, .. }) => {
-                    let known = self.in_flight.get(message).copied();
-                    self.in_flight.extend(known.map(|known| (*copy, known)));
+                    let original = self.in_flight.get(message).copied();
+                    self.in_flight
+                        .extend(original.map(|original| (*copy, original)));
                 }
                 (_, SimEventKind::MessageLost { message, .. }) => {
                     self.in_flight.remove(message);
@@ -134,16 +135,16 @@ impl Messages {
             return None;
         }
 
-        let own = raft(node)?;
-        if sent.purpose == Purpose::FromLeader && own.term() == heard {
-            self.heard.insert(node, (own.incarnation(), now));
+        let receiver = raft(node)?;
+        if sent.purpose == Purpose::FromLeader && receiver.term() == heard {
+            self.heard.insert(node, (receiver.incarnation(), now));
         }
-        let counts = !matches!(
+        let must_adopt_term = !matches!(
             sent.purpose,
             Purpose::VoteRequest | Purpose::TransferVoteRequest
         );
-        let term = own.term();
-        if counts && term < heard {
+        let term = receiver.term();
+        if must_adopt_term && term < heard {
             return Some(format!(
                 "{node} is in term {term}, and hears of term {heard} from {from}"
             ));
@@ -156,10 +157,10 @@ impl Messages {
         world: &World,
         now: Instant,
         node: NodeId,
-        asked: Purpose,
+        purpose: Purpose,
         voted: Option<NodeId>,
     ) -> Option<String> {
-        if asked != Purpose::VoteRequest {
+        if purpose != Purpose::VoteRequest {
             return None;
         }
 
@@ -169,10 +170,10 @@ impl Messages {
         let config = &world.current_scenario().server.raft;
         let comparable = raft.incarnation() == *incarnation && !self.clock_set.contains(&node);
         // Allow for a clock that is fast by the whole drift bound.
-        let least =
+        let min_wait_micros =
             config.election_timeout_min.0 * 1_000_000 / (1_000_000 + config.clock_drift_ppm);
         let ago = now.since(*heard);
-        if comparable && config.check_quorum && ago.0 < least {
+        if comparable && config.check_quorum && ago.0 < min_wait_micros {
             return Some(format!(
                 "{node} votes for {candidate}, and heard from a leader {ago} before"
             ));

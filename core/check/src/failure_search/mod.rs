@@ -4,7 +4,7 @@
 //!
 //! Start with `verdict.rs` (what counts as a failure) and `coverage.rs` (the situations that runs
 //! came across), then read `run.rs`, `shrink.rs` and `harm.rs`. The other files are
-//! checks that are too slow for the page.
+//! checks that are too slow for the playground.
 
 pub(crate) mod applications;
 mod clocks;

@@ -16,7 +16,8 @@ pub(super) fn is_right(cache: &Cache, query: &Query, found: &Found) -> bool {
     let listed = page.iter().map(|(_, entry)| entry).filter(|entry| {
         entry.database() == 0 && entry.expires.is_none_or(|expires| expires > cache.time())
     });
-    (next.is_none() || !(page.is_empty() || rest.is_empty()))
+    let is_cursor_valid = next.is_none() || !(page.is_empty() || rest.is_empty());
+    is_cursor_valid
         && listed
             .map(|entry| entry.key())
             .eq(keys.iter().map(|key| &key[..]))

@@ -17,7 +17,7 @@ use flotilla_types::{NodeId, Position, SmallMap, SmallSet, Term};
 pub(super) struct Promises {
     /// What the disk of each server was found to have, until its log changes in another way than by
     /// growing.
-    kept: SmallMap<NodeId, Promise>,
+    verified: SmallMap<NodeId, Promise>,
     /// Servers that have overwritten entries since all of their log was last stored.
     overwrote: SmallSet<NodeId>,
     /// A log that has grown by fewer entries is not recovered again.
@@ -68,7 +68,7 @@ impl Promises {
                         | flotilla_raft::internal::Event::SnapshotInstalled { .. },
                     ),
                 ) => {
-                    self.kept.remove(&node);
+                    self.verified.remove(&node);
                     self.overwrote.insert(node);
                 }
                 SimEventKind::Sent {
@@ -135,8 +135,8 @@ impl Promises {
         promise: Promise,
         checker: &Checker,
     ) -> Option<String> {
-        let kept = self.kept.get_or_default(node);
-        let mut trusted = *kept;
+        let verified = self.verified.get_or_default(node);
+        let mut trusted = *verified;
         trusted.stored.index.0 += self.unchecked_entries;
         if promise.is_part_of(&trusted) || checker.is_disk_damaged(node) {
             return None;
@@ -149,7 +149,7 @@ impl Promises {
             Some(Err(why)) => Some(why),
             None => Some("it has no log".into()),
         };
-        kept.add(promise);
+        verified.add(promise);
         lacks.map(|why| format!("after a power failure, {why}"))
     }
 }
@@ -192,9 +192,9 @@ impl Promise {
         })
     }
 
-    fn is_part_of(self, known: &Promise) -> bool {
-        let has_vote = self.vote.is_none() || self.vote == known.vote || self.term < known.term;
-        self.term <= known.term && has_vote && self.stored.index <= known.stored.index
+    fn is_part_of(self, other: &Promise) -> bool {
+        let has_vote = self.vote.is_none() || self.vote == other.vote || self.term < other.term;
+        self.term <= other.term && has_vote && self.stored.index <= other.stored.index
     }
 
     fn add(&mut self, later: Promise) {
@@ -208,16 +208,16 @@ impl Promise {
 
     /// Describes the part of this promise that the recovered state lacks.
     fn missing_in(self, found: &Recovered) -> Option<String> {
-        let known = found.hard_state;
+        let persisted = found.hard_state;
         let Promise { term, vote, stored } = self;
         let matches = |entry: Position| {
             entry.index == stored.index && (entry.term == stored.term || stored.term == Term::ZERO)
         };
         let mut entries = found.entries.iter().map(|entry| entry.position);
         let is_stored = stored.index <= covered(found).index || entries.any(matches);
-        if known.term < term {
-            Some(format!("it is in term {}, not {term}", known.term))
-        } else if vote.is_some() && known.term == term && known.vote != vote {
+        if persisted.term < term {
+            Some(format!("it is in term {}, not {term}", persisted.term))
+        } else if vote.is_some() && persisted.term == term && persisted.vote != vote {
             Some(format!("it does not know its vote in term {term}"))
         } else if !is_stored {
             Some(format!("it does not have entry {stored}"))
@@ -232,10 +232,10 @@ fn unknown_to_leader(world: &World, leader: NodeId, promise: Promise) -> Option<
     let raft = world.node(leader).replica()?.raft();
     let leads = matches!(raft.role(), Role::Leader(_)) && raft.term() == promise.term;
     let stored = promise.stored;
-    let known = !leads
+    let is_consistent = !leads
         || stored.term == Term::ZERO
         || matches!(raft.log().fit(stored), Fit::Matches | Fit::BelowBase);
-    if !known {
+    if !is_consistent {
         return Some(format!("the log of {leader} does not have entry {stored}"));
     }
     None
@@ -271,8 +271,8 @@ mod tests {
             assert_eq!(broken, None);
         }
         let leader = world.leader().expect("nothing fails");
-        let kept = promises.kept[&leader];
-        let follower = promises.kept.iter().find(|(node, _)| **node != leader);
+        let verified = promises.verified[&leader];
+        let follower = promises.verified.iter().find(|(node, _)| **node != leader);
         let (follower, stored) = follower.expect("there are two");
         assert!(stored.stored.index > Index(5), "{stored:?}");
 
@@ -282,7 +282,7 @@ mod tests {
                 .broken(&world, *follower, promise, &Checker::default());
             seen.expect("it never promised that")
         };
-        let term = Term(kept.term.0 + 1);
+        let term = Term(verified.term.0 + 1);
         assert!(broken(Promise { term, ..*stored }).contains("it is in term"));
         let vote = Some(NodeId(9));
         assert!(broken(Promise { vote, ..*stored }).contains("its vote"));

@@ -11,7 +11,7 @@ use flotilla_types::{Address, Duration, Incarnation, Index, Instant, NodeId, Sma
 /// a server kept up for two round trips, and learns that a round trip later.
 const ROUND_TRIPS: u64 = 4;
 /// How many append times are kept: more entries than any run appends in `ROUND_TRIPS`.
-const REMEMBERED: usize = 1_000;
+const MAX_APPEND_TIMES: usize = 1_000;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Returns {
@@ -92,11 +92,15 @@ impl Returns {
             return;
         };
         let last = leader.raft().log().last().index;
-        if self.appended.last().is_none_or(|(known, _)| *known != last) {
+        if self
+            .appended
+            .last()
+            .is_none_or(|(newest, _)| *newest != last)
+        {
             self.appended.split_off(&last);
             self.appended.insert(last, world.now());
         }
-        if self.appended.len() > REMEMBERED {
+        if self.appended.len() > MAX_APPEND_TIMES {
             self.appended.pop_first();
         }
     }

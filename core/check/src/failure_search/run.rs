@@ -290,8 +290,8 @@ impl CheckedRun {
         }
     }
 
-    /// Runs the checks that are too slow for the page. Returns the name of the first that fails,
-    /// and what it saw.
+    /// Runs the checks that are too slow for the playground. Returns the name of the first that
+    /// fails, and what it saw.
     fn slow_checks(&mut self, step: &Step) -> Option<(&'static str, String)> {
         let world = self.run.world();
         let checker = &self.checker;
@@ -312,10 +312,10 @@ impl CheckedRun {
         let clocks_keep_bound = self.mode != Some(RunMode::ClocksBeyond);
         let is_calm = self.mode == Some(RunMode::Calm);
         let mut calm = None;
-        let mut folder = None;
+        let mut directory = None;
         if is_calm {
             calm = verdict::disturbance(world, step);
-            folder = folders::observe(world, step, folders::ENTRY_BYTES, |_| true);
+            directory = folders::observe(world, step, folders::ENTRY_BYTES, |_| true);
         }
 
         self.clocks.observe(step);
@@ -325,7 +325,7 @@ impl CheckedRun {
         let promises = self.promises.observe(world, step, checker);
         let reads = self.reads.observe(world, step);
 
-        let all = [
+        let results = [
             ("Contents", self.contents.observe(world, step)),
             ("Departures", self.departures.observe(world, step)),
             ("Restart", self.disks.observe(world, step, checker)),
@@ -337,11 +337,13 @@ impl CheckedRun {
             ("Late", self.late.observe(world, step, clocks)),
             ("Reads", if is_survivable { reads } else { None }),
             ("Calm", calm),
-            ("Folder", folder),
+            ("Folder", directory),
             ("Expiry", self.expiry.observe(world, step)),
             ("Returns", self.returns.observe(world, step)),
         ];
-        let wrong = all.into_iter().find_map(|(name, seen)| Some((name, seen?)));
+        let wrong = results
+            .into_iter()
+            .find_map(|(name, seen)| Some((name, seen?)));
         wrong.or_else(|| self.lasting.as_mut()?.observe(world, step))
     }
 

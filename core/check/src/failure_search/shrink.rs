@@ -102,11 +102,11 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
         while part > 0 {
             let mut from = 0;
             while from < self.best.actions.len() {
-                let gone = self.try_with(|scenario| {
+                let was_removed = self.try_with(|scenario| {
                     let upto = (from + part).min(scenario.actions.len());
                     scenario.actions.drain(from..upto);
                 });
-                if !gone {
+                if !was_removed {
                     from += part;
                 }
             }
@@ -118,13 +118,13 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
     fn each_action(&mut self) -> bool {
         loop {
             let before = self.best.actions.len();
-            let mut place = 0;
-            while place < self.best.actions.len() {
-                let gone = self.try_with(|scenario| {
-                    scenario.actions.remove(place);
+            let mut index = 0;
+            while index < self.best.actions.len() {
+                let was_removed = self.try_with(|scenario| {
+                    scenario.actions.remove(index);
                 });
-                if !gone {
-                    place += 1;
+                if !was_removed {
+                    index += 1;
                 }
             }
             if self.runs >= self.max_runs {
@@ -138,24 +138,12 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
 
     /// Removes the last server and its actions.
     fn fewer_nodes(&mut self) {
-        while self.best.nodes > 1
-            && self.try_with(|scenario| {
-                let gone = scenario.nodes;
-                let clients = scenario.clients.count;
-                scenario.nodes -= 1;
-                scenario.voters = scenario.voters.filter(|voters| *voters < gone);
-                let nodes = scenario.nodes;
-                let without = |timed: TimedAction| TimedAction {
-                    action: without(timed.action, NodeId(gone)),
-                    ..timed
-                };
-                let actions = std::mem::take(&mut scenario.actions);
-                let rest = actions.into_iter().map(without);
-                scenario.actions = rest
-                    .filter(|timed| timed.action.validate(nodes, clients).is_ok())
-                    .collect();
-            })
-        {}
+        while self.best.nodes > 1 {
+            let still_fails = self.try_with(remove_last_node);
+            if !still_fails {
+                break;
+            }
+        }
     }
 
     fn default_settings(&mut self) {
@@ -185,10 +173,13 @@ impl<F: FnMut(&Scenario) -> Option<Instant>> Shrinking<F> {
 
     /// Tries smaller batches, shorter workloads, fewer keys.
     fn smaller_actions(&mut self) {
-        for place in 0..self.best.actions.len() {
-            while place < self.best.actions.len()
-                && self.try_with(|scenario| smaller(&mut scenario.actions[place].action))
-            {
+        for index in 0..self.best.actions.len() {
+            while index < self.best.actions.len() {
+                let has_shrunk =
+                    self.try_with(|scenario| smaller(&mut scenario.actions[index].action));
+                if !has_shrunk {
+                    break;
+                }
             }
         }
     }
@@ -217,12 +208,29 @@ fn smaller(action: &mut Action) {
         *keys = keys.div_ceil(2);
     }
     if let Action::Workload(Workload {
-        duration: Some(lasting),
+        duration: Some(length),
         ..
     }) = action
     {
-        lasting.0 = (lasting.0 / 2).max(100_000);
+        length.0 = (length.0 / 2).max(100_000);
     }
+}
+
+fn remove_last_node(scenario: &mut Scenario) {
+    let gone = scenario.nodes;
+    scenario.nodes -= 1;
+    scenario.voters = scenario.voters.filter(|voters| *voters < gone);
+
+    let nodes = scenario.nodes;
+    let clients = scenario.clients.count;
+    scenario.actions = std::mem::take(&mut scenario.actions)
+        .into_iter()
+        .map(|timed| TimedAction {
+            action: without(timed.action, NodeId(gone)),
+            ..timed
+        })
+        .filter(|timed| timed.action.validate(nodes, clients).is_ok())
+        .collect();
 }
 
 /// The action without the removed server.

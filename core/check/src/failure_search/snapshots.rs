@@ -107,7 +107,9 @@ impl Source {
 
     fn restore(&self, bytes: &[u8]) -> Result<Cache, flotilla_cache::RestoreError> {
         let first_level = self.cache.level() == Level::ONE
-            || (self.later.iter())
+            || self
+                .later
+                .iter()
                 .any(|(_, stamped)| matches!(stamped.command, LogCommand::Found(_)));
         // From level 2 on, the settings must come from the snapshot.
         let mut reader = SnapshotReader::new(if first_level {

@@ -205,15 +205,15 @@ fn unfinished(world: &World, node: &Node) -> Vec<String> {
         why.push("an expired key or session is still there".into());
     }
 
-    let lasting = node.raised_alerts().iter().map(|raised| &raised.alert);
-    let lasting = lasting.filter(|alert| !is_justified(world, alert));
-    why.extend(lasting.map(|alert| format!("the alert {} lasts", alert.key().kind.name())));
+    let alerts = node.raised_alerts().iter().map(|raised| &raised.alert);
+    let alerts = alerts.filter(|alert| !is_justified(world, alert));
+    why.extend(alerts.map(|alert| format!("the alert {} lasts", alert.key().kind.name())));
     why.into_iter()
         .map(|reason| format!("{}: {reason}", node.id()))
         .collect()
 }
 
-/// Whether the alert tells of something that no server can mend.
+/// Whether the alert tells of something that no server can fix.
 fn is_justified(world: &World, alert: &Alert) -> bool {
     let is_down = |node: &Node| node.replica().is_none();
     match alert {

@@ -15,23 +15,24 @@ use std::sync::Arc;
 impl Checker {
     /// Ends an operation, and returns the index that was acknowledged before it was invoked.
     pub(super) fn end_operation(&mut self, operation: (ClientId, Instant)) -> Index {
-        let Some((known, open)) = self.invoked.get(&operation).copied() else {
+        let Some((acknowledged_before, open)) = self.invoked.get(&operation).copied() else {
             return Index::ZERO;
         };
         if open > 1 {
-            self.invoked.insert(operation, (known, open - 1));
+            self.invoked
+                .insert(operation, (acknowledged_before, open - 1));
         } else {
             self.invoked.remove(&operation);
         }
-        known
+        acknowledged_before
     }
 
-    /// Checks that a read is fresh, or that an acknowledged write is committed. `known` is the
-    /// highest index that was acknowledged before the operation began.
+    /// Checks that a read is fresh, or that an acknowledged write is committed.
+    /// `acknowledged_before` is the highest index that was acknowledged before the operation began.
     pub(super) fn on_answered(
         &mut self,
         client: ClientId,
-        known: Index,
+        acknowledged_before: Index,
         Answered {
             operation, result, ..
         }: &Answered,
@@ -51,12 +52,12 @@ impl Checker {
         let redis_read_at = if is_fresh_read { replied } else { None };
 
         if let Some(index) = read_at(result).or(redis_read_at) {
-            if known > Index::ZERO {
+            if acknowledged_before > Index::ZERO {
                 self.count(Check::FreshReads);
             }
-            if index < known {
+            if index < acknowledged_before {
                 let seen = format!(
-                    "{client} reads the state at index {index}, but index {known} was acknowledged \
+                    "{client} reads the state at index {index}, but index {acknowledged_before} was acknowledged \
                      before the read began"
                 );
                 failures.push((Check::FreshReads, Vec::new(), seen));

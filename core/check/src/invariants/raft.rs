@@ -77,10 +77,10 @@ impl Checker {
                 self.on_commit(world, node, *from, *to, failures);
                 if let flotilla_raft::CommitReason::Quorum { .. } = why {
                     self.count(Check::CommittedIsDurable);
-                    let mut unknown = self.damaged.clone();
+                    let mut assumed_durable = self.corrupted.clone();
                     let unrecorded = self.unrecorded.iter().filter(|(_, index)| *index >= to);
-                    unknown.extend(unrecorded.map(|(node, _)| *node));
-                    let missing = durable::missing(world, node, *to, &unknown);
+                    assumed_durable.extend(unrecorded.map(|(node, _)| *node));
+                    let missing = durable::missing(world, node, *to, &assumed_durable);
                     let failure = |seen| (Check::CommittedIsDurable, vec![node], seen);
                     failures.extend(missing.map(failure));
                 }
@@ -118,8 +118,8 @@ impl Checker {
             && let Message::AppendResponse(response) = &sent.message
             && let AppendOutcome::Accepted { matched } = response.outcome
         {
-            let known = self.unrecorded.get_or_default(from);
-            *known = matched.max(*known);
+            let highest = self.unrecorded.get_or_default(from);
+            *highest = matched.max(*highest);
         }
     }
 
@@ -153,9 +153,11 @@ impl Checker {
         };
         // A server may learn of its election so late that later terms have committed more. So
         // demand only the entries that were committed in earlier terms.
-        let all = self.facts.iter().rev();
-        let mut committed = all.filter_map(|(index, facts)| Some((index, facts.committed?)));
-        let Some((index, committed)) = committed.find(|(_, known)| known.within < term) else {
+        let newest_first = self.facts.iter().rev();
+        let mut committed =
+            newest_first.filter_map(|(index, facts)| Some((index, facts.committed?)));
+        let Some((index, committed)) = committed.find(|(_, entry)| entry.committed_in < term)
+        else {
             return;
         };
         let last = Position::new(committed.term, Index(index));
@@ -235,8 +237,8 @@ impl Checker {
                 self.compare(node, entry, previous, failures);
             }
             let Some(first) = self.committed(index) else {
-                let within = replica.term();
-                self.facts(index).committed = Some(Committed { term, within });
+                let committed_in = replica.term();
+                self.facts(index).committed = Some(Committed { term, committed_in });
                 continue;
             };
             if first.term != term {
@@ -250,9 +252,10 @@ impl Checker {
         }
 
         let run = world.node(node).runs();
-        let known = self.commits.insert(node, (run, to));
+        let last_commit = self.commits.insert(node, (run, to));
         self.count(Check::CommitMonotonic);
-        if let Some((_, before)) = known.filter(|(earlier, before)| *earlier == run && *before > to)
+        if let Some((_, before)) =
+            last_commit.filter(|(earlier_run, before)| *earlier_run == run && *before > to)
         {
             let seen = format!("the commit index of {node} goes from {before} to {to}");
             failures.push((Check::CommitMonotonic, vec![node], seen));
@@ -265,9 +268,9 @@ impl Checker {
         };
         let index = replica.applied().index;
         let digest = replica.applied_digest();
-        let known = &mut self.facts(index).applied;
-        let Some(first) = *known else {
-            *known = Some(digest);
+        let recorded = &mut self.facts(index).applied;
+        let Some(first) = *recorded else {
+            *recorded = Some(digest);
             return;
         };
 
@@ -298,9 +301,9 @@ impl Checker {
         if index == Index::ZERO && world.current_scenario().server.level > Level::ONE {
             return;
         }
-        let known = &mut self.facts(index).cache;
-        let Some(first) = *known else {
-            *known = Some(digest);
+        let recorded = &mut self.facts(index).cache;
+        let Some(first) = *recorded else {
+            *recorded = Some(digest);
             return;
         };
         self.count(Check::ReplicasAgree);
@@ -314,7 +317,7 @@ impl Checker {
         let Some(replica) = world.node(node).replica() else {
             return;
         };
-        let committed = |index| self.committed(index).map(|known| known.term);
+        let committed = |index| self.committed(index).map(|entry| entry.term);
         let result = self.members.compare(replica.raft(), committed);
         if result.is_some() {
             self.count(Check::MembersFollowLog);

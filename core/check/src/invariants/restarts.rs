@@ -14,8 +14,8 @@ impl Checker {
             return;
         };
         for (term, index) in table.safe_entries().into_iter().zip(1..) {
-            let within = table.term;
-            self.facts(Index(index)).committed = Some(Committed { term, within });
+            let committed_in = table.term;
+            self.facts(Index(index)).committed = Some(Committed { term, committed_in });
         }
         let row = table.rows.get(node.0 as usize - 1);
         let last = Index(row.map_or(0, |row| row.terms.len() as u64));
@@ -32,7 +32,7 @@ impl Checker {
 
         let stored = self.stored.on_started(world, node);
         if let Some(result) = stored
-            && !self.damaged.contains(&node)
+            && !self.corrupted.contains(&node)
         {
             self.count(Check::AcknowledgedSurvives);
             let failure = |seen| (Check::AcknowledgedSurvives, vec![node], seen);

@@ -744,7 +744,7 @@ fn a_new_cluster_clears_facts_but_keeps_violations() {
     assert_eq!(checker.contradictions().len(), 1);
     assert_eq!(checker.record().iter().count(), 1);
     assert!(checker.watch.environment().clocks_set);
-    assert!(checker.damaged.contains(&other));
+    assert!(checker.corrupted.contains(&other));
     assert_eq!(checker.comparisons(Check::ElectionSafety), 1);
 
     show_raft(&mut checker, &world, other, leads(term));

@@ -9,17 +9,17 @@ use std::collections::BTreeMap;
 /// All calls on one key.
 pub(super) struct Timeline<'a> {
     /// The index of each call in the whole history.
-    places: Vec<usize>,
+    history_indexes: Vec<usize>,
     calls: Vec<&'a Call>,
     /// The calls' beginnings and answers, in order of time.
     events: Vec<Event>,
     /// The answered calls, in order of their answers. The functions below name an answer by its
-    /// place here.
+    /// position here.
     answered: Vec<u32>,
     /// How many steps the search for an order has taken.
-    taken: usize,
+    steps_taken: usize,
     /// How many more steps the search for a smaller contradiction may take.
-    left: usize,
+    steps_left: usize,
 }
 
 /// The most steps of a search. They take some seconds, and at most a gigabyte.
@@ -32,8 +32,11 @@ const STEPS_TO_EXPLAIN_CALL: usize = 10_000;
 const STEPS_TO_PREPARE_CALL: usize = 40;
 
 impl<'a> Timeline<'a> {
-    pub(super) fn new(history: &'a [Call], places: Vec<usize>) -> Timeline<'a> {
-        let calls: Vec<&Call> = places.iter().map(|place| &history[*place]).collect();
+    pub(super) fn new(history: &'a [Call], history_indexes: Vec<usize>) -> Timeline<'a> {
+        let calls: Vec<&Call> = history_indexes
+            .iter()
+            .map(|index| &history[*index])
+            .collect();
         let mut events = Vec::new();
         for (call, one) in (0..).zip(&calls) {
             let event = |is_answer| Event { call, is_answer };
@@ -44,66 +47,67 @@ impl<'a> Timeline<'a> {
         let events: Vec<Event> = events.into_iter().map(|(_, event)| event).collect();
         let answers = events.iter().filter(|event| event.is_answer);
         Timeline {
-            places,
+            history_indexes,
             calls,
             answered: answers.map(|event| event.call).collect(),
             events,
-            taken: 0,
-            left: 0,
+            steps_taken: 0,
+            steps_left: 0,
         }
     }
 
-    /// Returns the call of the answer at this place.
-    fn call(&self, place: usize) -> &'a Call {
-        self.calls[self.answered[place] as usize]
+    /// Returns the call of the answer at this position.
+    fn call(&self, position: usize) -> &'a Call {
+        self.calls[self.answered[position] as usize]
     }
 
     /// The first answer that contradicts earlier ones, and its time; `None` if an order explains
     /// all answers.
     pub(super) fn first_contradiction(&mut self) -> Result<Option<(i128, usize)>, TooManyOrders> {
         let all: Vec<usize> = (0..self.answered.len()).collect();
-        let mut left = MAX_STEPS;
-        let found = self.first_wrong(&all, &mut left)?;
-        self.taken = MAX_STEPS - left;
+        let mut steps_left = MAX_STEPS;
+        let found = self.first_wrong(&all, &mut steps_left)?;
+        self.steps_taken = MAX_STEPS - steps_left;
         let Some(mut last) = found else {
             return Ok(None);
         };
         // The answers to calls that are open here may be needed, too. All answers together have no
         // order.
-        while self
-            .first_wrong(&all[..=last], &mut { MAX_STEPS })?
-            .is_none()
-        {
+        loop {
+            let mut budget = MAX_STEPS;
+            if self.first_wrong(&all[..=last], &mut budget)?.is_some() {
+                break;
+            }
             last += 1;
         }
         let ended = &self.call(last).ended;
         Ok(ended.as_ref().map(|(time, _)| (*time, last)))
     }
 
-    /// The fewest answers that contradict each other, up to this last one: their calls' places in
+    /// The fewest answers that contradict each other, up to this last one: their calls' indexes in
     /// the history.
     pub(super) fn explain(&mut self, last: usize) -> Vec<usize> {
-        let budget = (MIN_STEPS_TO_EXPLAIN + 16 * self.taken).min(MAX_STEPS / 10);
-        self.left = budget + STEPS_TO_EXPLAIN_CALL * self.calls.len();
+        let budget = (MIN_STEPS_TO_EXPLAIN + 16 * self.steps_taken).min(MAX_STEPS / 10);
+        self.steps_left = budget + STEPS_TO_EXPLAIN_CALL * self.calls.len();
         let mut kept: Vec<usize> = (0..=last).collect();
         // Reads go first: a write without an answer may take effect at any later time, which makes
         // the search longer.
         let (reads, writes): (_, Vec<_>) =
-            (0..last).partition(|place| self.call(*place).operation == Operation::Get);
+            (0..last).partition(|position| self.call(*position).operation == Operation::Get);
         self.leave_out(reads, &mut kept);
 
         // Writes of a value that was read wrongly go last. All of them may be needed, and to find
         // that out can take the whole budget.
         let (sources, others) = writes
             .into_iter()
-            .partition(|place| writes_value_read(self.call(*place), self.call(last)));
+            .partition(|position| writes_value_read(self.call(*position), self.call(last)));
         self.leave_out(others, &mut kept);
         self.leave_out(sources, &mut kept);
 
-        self.left = self.left.min(budget);
+        self.steps_left = self.steps_left.min(budget);
         let fewest = self.fewest(kept).into_iter();
         fewest
-            .map(|place| self.places[self.answered[place] as usize])
+            .map(|position| self.history_indexes[self.answered[position] as usize])
             .collect()
     }
 
@@ -114,16 +118,16 @@ impl<'a> Timeline<'a> {
         let mut size = candidates.len();
         while size > 0 {
             let mut needed = Vec::new();
-            for some in candidates.chunks(size) {
-                if self.left == 0 {
+            for chunk in candidates.chunks(size) {
+                if self.steps_left == 0 {
                     return;
                 }
                 let mut fewer = kept.clone();
-                fewer.retain(|place| some.binary_search(place).is_err());
+                fewer.retain(|position| chunk.binary_search(position).is_err());
                 if self.contradict(&fewer) {
                     *kept = fewer;
                 } else {
-                    needed.extend(some)
+                    needed.extend(chunk)
                 }
             }
             size = size.min(needed.len()) / 2;
@@ -136,25 +140,25 @@ impl<'a> Timeline<'a> {
     /// has one of each part that was left out, and the smallest choice without an order is the
     /// smallest contradiction (Ignatiev et al., "Smallest MUS extraction with minimal hitting set
     /// dualization", 2015).
-    fn fewest(&mut self, known: Vec<usize>) -> Vec<usize> {
-        let Some((last, _)) = known.split_last() else {
-            return known;
+    fn fewest(&mut self, smallest_so_far: Vec<usize>) -> Vec<usize> {
+        let Some((last, _)) = smallest_so_far.split_last() else {
+            return smallest_so_far;
         };
         let mut left_out: Vec<Vec<usize>> = Vec::new();
         let mut size = 1;
-        while size < known.len() && self.left > 0 {
+        while size < smallest_so_far.len() && self.steps_left > 0 {
             let mut chosen = vec![*last];
             if !choose(&left_out, size - 1, &mut chosen) {
                 size += 1;
                 continue;
             }
-            chosen.sort_by_key(|place| *place);
+            chosen.sort_by_key(|position| *position);
             if self.contradict(&chosen) {
                 return chosen;
             }
             left_out.push(self.left_out(&chosen, *last));
         }
-        known
+        smallest_so_far
     }
 
     /// Returns a minimal set of answers up to `last` without which all others have an order. It
@@ -162,17 +166,17 @@ impl<'a> Timeline<'a> {
     fn left_out(&mut self, kept: &[usize], last: usize) -> Vec<usize> {
         let mut all: Vec<usize> = (0..=last).collect();
         let mut left_out = Vec::new();
-        while let Some(first) = self.first_to_explain(&all) {
+        while let Some(first) = self.first_wrong_within_budget(&all) {
             let latest = all[..=first]
                 .iter()
-                .rposition(|place| kept.binary_search(place).is_err());
+                .rposition(|position| kept.binary_search(position).is_err());
             let Some(latest) = latest else { break };
             left_out.push(all.remove(latest));
         }
         // Put back each answer with which the others still have an order.
-        left_out.retain(|place| {
-            let at = all.partition_point(|other| other < place);
-            all.insert(at, *place);
+        left_out.retain(|position| {
+            let at = all.partition_point(|other| other < position);
+            all.insert(at, *position);
             let is_needed = self.contradict(&all);
             if is_needed {
                 all.remove(at);
@@ -182,35 +186,35 @@ impl<'a> Timeline<'a> {
         left_out
     }
 
-    fn contradict(&mut self, places: &[usize]) -> bool {
-        self.first_to_explain(places).is_some()
+    fn contradict(&mut self, positions: &[usize]) -> bool {
+        self.first_wrong_within_budget(positions).is_some()
     }
 
     /// Runs `first_wrong` on the budget for explanations. Returns `None` also if the search takes
     /// too long.
-    fn first_to_explain(&mut self, places: &[usize]) -> Option<usize> {
+    fn first_wrong_within_budget(&mut self, positions: &[usize]) -> Option<usize> {
         // Spend only an eighth, so that one long search leaves enough for the others.
-        let limit = (self.left / 8).min(MAX_STEPS);
-        let mut left = limit;
-        let found = self.first_wrong(places, &mut left);
-        let spent = limit - left + STEPS_TO_PREPARE_CALL * self.calls.len();
-        self.left = self.left.saturating_sub(spent);
+        let limit = (self.steps_left / 8).min(MAX_STEPS);
+        let mut steps_left = limit;
+        let found = self.first_wrong(positions, &mut steps_left);
+        let spent = limit - steps_left + STEPS_TO_PREPARE_CALL * self.calls.len();
+        self.steps_left = self.steps_left.saturating_sub(spent);
         found.unwrap_or(None)
     }
 
-    /// Returns the index in `places` of the first answer that no order explains, taking all other
-    /// calls as unanswered. The search subtracts its steps from `left`.
+    /// Returns the index in `positions` of the first answer that no order explains, taking all
+    /// other calls as unanswered. The search subtracts its steps from `steps_left`.
     fn first_wrong(
         &self,
-        places: &[usize],
-        left: &mut usize,
+        positions: &[usize],
+        steps_left: &mut usize,
     ) -> Result<Option<usize>, TooManyOrders> {
-        let Some(last) = places.last().map(|last| self.answered[*last]) else {
+        let Some(last) = positions.last().map(|last| self.answered[*last]) else {
             return Ok(None);
         };
         let mut is_answered = vec![false; self.calls.len()];
-        for place in places {
-            is_answered[self.answered[*place] as usize] = true;
+        for position in positions {
+            is_answered[self.answered[*position] as usize] = true;
         }
         let (mut values, steps) = Values::new(&self.calls, &is_answered);
         let is_last = |event: &Event| event.is_answer && event.call == last;
@@ -219,9 +223,9 @@ impl<'a> Timeline<'a> {
 
         // A call without an answer stays open, and slows every later step. So keep only those that
         // an order can use. Each answer that depends on the value needs at most one overwrite.
-        let answered_steps = places
+        let answered_steps = positions
             .iter()
-            .map(|place| steps[self.answered[*place] as usize]);
+            .map(|position| steps[self.answered[*position] as usize]);
         let dependent_answers = answered_steps.filter(|step| !step.overwrites()).count();
         let mut copies = BTreeMap::new();
         events.retain(|event| match steps[event.call as usize] {
@@ -234,7 +238,7 @@ impl<'a> Timeline<'a> {
             }
             _ => true,
         });
-        Search::new(&mut values, &steps, &events, left).run()
+        Search::new(&mut values, &steps, &events, steps_left).run()
     }
 }
 

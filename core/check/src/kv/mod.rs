@@ -70,13 +70,13 @@ pub struct Contradiction {
 /// The first contradiction, or `None` if the history is linearizable. Calls that began at the time
 /// of an answer are concurrent with it.
 pub fn check(calls: &[Call]) -> Result<Option<Contradiction>, TooManyOrders> {
-    let mut of_key: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-    for (place, call) in calls.iter().enumerate() {
-        of_key.entry(&call.key).or_default().push(place);
+    let mut by_key: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+    for (index, call) in calls.iter().enumerate() {
+        by_key.entry(&call.key).or_default().push(index);
     }
     let mut first = None;
-    for places in of_key.into_values() {
-        let mut timeline = Timeline::new(calls, places);
+    for indexes in by_key.into_values() {
+        let mut timeline = Timeline::new(calls, indexes);
         if let Some((time, last)) = timeline.first_contradiction()?
             && first.as_ref().is_none_or(|(first, _, _)| time < *first)
         {

@@ -81,7 +81,7 @@ pub(super) struct Search<'a, 'v> {
     /// What each call does to the key, by the call's number.
     steps: &'a [Step],
     events: &'a [Event],
-    /// The places of all answers in `events`.
+    /// The positions of all answers in `events`.
     answers: Vec<usize>,
     /// Each call's slot in `Effects`. Calls share slots if they are never open together.
     slot_of: Vec<u32>,
@@ -92,16 +92,16 @@ pub(super) struct Search<'a, 'v> {
     /// The open calls after `events[..at]`, by slot.
     open: Vec<Option<u32>>,
     at: usize,
-    /// The orders that were already reached, by place of the answer and state.
+    /// The orders that were already reached, by position of the answer and state.
     seen: BTreeMap<(u32, State), Vec<Effects>>,
     /// Orders to extend by the call that is answered next.
     next: Vec<(usize, Order)>,
-    /// By place of the answer: orders to extend by other calls first.
+    /// By position of the answer: orders to extend by other calls first.
     later: Vec<Vec<Order>>,
-    /// The place of the furthest answer that any order has reached.
+    /// The position of the furthest answer that any order has reached.
     deepest: usize,
     /// The remaining budget of work, in comparisons.
-    left: &'a mut usize,
+    budget: &'a mut usize,
 }
 
 impl<'a, 'v> Search<'a, 'v> {
@@ -109,14 +109,14 @@ impl<'a, 'v> Search<'a, 'v> {
         values: &'a mut Values<'v>,
         steps: &'a [Step],
         events: &'a [Event],
-        left: &'a mut usize,
+        budget: &'a mut usize,
     ) -> Search<'a, 'v> {
         let mut has_answer = vec![false; steps.len()];
         let mut answers = Vec::new();
-        for (place, event) in events.iter().enumerate() {
+        for (position, event) in events.iter().enumerate() {
             if event.is_answer {
                 has_answer[event.call as usize] = true;
-                answers.push(place);
+                answers.push(position);
             }
         }
 
@@ -155,11 +155,11 @@ impl<'a, 'v> Search<'a, 'v> {
             next: Vec::new(),
             later,
             deepest: 0,
-            left,
+            budget,
         }
     }
 
-    /// The place of the first answer that no order explains; `None` if one explains all.
+    /// The position of the first answer that no order explains; `None` if one explains all.
     pub(super) fn run(&mut self) -> Result<Option<usize>, TooManyOrders> {
         let words = self.open.len().div_ceil(PER_WORD);
         let begin = Order {
@@ -170,12 +170,12 @@ impl<'a, 'v> Search<'a, 'v> {
 
         let mut last = 0;
         loop {
-            if let Some((place, order)) = self.next.pop() {
-                if place == self.answers.len() {
+            if let Some((position, order)) = self.next.pop() {
+                if position == self.answers.len() {
                     return Ok(None);
                 }
-                last = last.max(place);
-                self.answer(place, order)?;
+                last = last.max(position);
+                self.answer(position, order)?;
             } else {
                 while self.later[last].is_empty() {
                     if last == 0 {
@@ -190,8 +190,8 @@ impl<'a, 'v> Search<'a, 'v> {
     }
 
     /// Brings `open` to the moment before this answer.
-    fn move_to(&mut self, place: usize) {
-        let to = self.answers[place];
+    fn move_to(&mut self, position: usize) {
+        let to = self.answers[position];
         while self.at != to {
             let is_forward = self.at < to;
             self.at -= usize::from(!is_forward);
@@ -204,32 +204,32 @@ impl<'a, 'v> Search<'a, 'v> {
     }
 
     fn spend(&mut self, steps: usize) -> Result<(), TooManyOrders> {
-        *self.left = self.left.checked_sub(steps).ok_or(TooManyOrders)?;
+        *self.budget = self.budget.checked_sub(steps).ok_or(TooManyOrders)?;
         Ok(())
     }
 
-    /// Adds an order that explains all answers before the one at `place`.
-    fn reach(&mut self, place: usize, mut order: Order) -> Result<(), TooManyOrders> {
-        if place == self.answers.len() {
-            self.next.push((place, order));
+    /// Adds an order that explains all answers before the one at `position`.
+    fn reach(&mut self, position: usize, mut order: Order) -> Result<(), TooManyOrders> {
+        if position == self.answers.len() {
+            self.next.push((position, order));
             return Ok(());
         }
-        let before = place
+        let before = position
             .checked_sub(1)
             .map_or(0, |before| self.answers[before] + 1);
-        for event in &self.events[before..self.answers[place]] {
+        for event in &self.events[before..self.answers[position]] {
             if !self.has_answer[event.call as usize] {
                 let slot = self.slot_of[event.call as usize] as usize;
                 order.effects.set(slot, Effect::Possible);
             }
         }
-        self.deepest = self.deepest.max(place);
-        self.add(place, order)
+        self.deepest = self.deepest.max(position);
+        self.add(position, order)
     }
 
     /// Remembers an order, unless another one covers it.
-    fn add(&mut self, place: usize, mut order: Order) -> Result<(), TooManyOrders> {
-        self.move_to(place);
+    fn add(&mut self, position: usize, mut order: Order) -> Result<(), TooManyOrders> {
+        self.move_to(position);
         // A call that fits this state and leaves it unchanged can take effect at once, so it is no
         // longer awaited.
         for (slot, call) in self.open.iter().enumerate() {
@@ -242,23 +242,23 @@ impl<'a, 'v> Search<'a, 'v> {
         }
 
         let words = self.open.len().div_ceil(PER_WORD);
-        let seen = self.seen.entry((place as u32, order.state)).or_default();
+        let seen = self.seen.entry((position as u32, order.state)).or_default();
         let steps = STEPS_PER_ORDER + self.open.len() + seen.len() * words;
-        *self.left = self.left.checked_sub(steps).ok_or(TooManyOrders)?;
+        *self.budget = self.budget.checked_sub(steps).ok_or(TooManyOrders)?;
         if seen.iter().any(|seen| seen.cover(&order.effects)) {
             return Ok(());
         }
 
         seen.retain(|seen| !order.effects.cover(seen));
         seen.push(order.effects.clone());
-        self.next.push((place, order));
+        self.next.push((position, order));
         Ok(())
     }
 
     /// Continues behind an answer, if its call can take effect now or has already.
-    fn answer(&mut self, place: usize, order: Order) -> Result<(), TooManyOrders> {
-        self.move_to(place);
-        let call = self.events[self.answers[place]].call;
+    fn answer(&mut self, position: usize, order: Order) -> Result<(), TooManyOrders> {
+        self.move_to(position);
+        let call = self.events[self.answers[position]].call;
         let step = self.steps[call as usize];
         let effect = order.effects.get(self.slot_of[call as usize] as usize);
         let after = match effect {
@@ -269,20 +269,20 @@ impl<'a, 'v> Search<'a, 'v> {
             Effect::Possible | Effect::Done => Some(order.clone()),
         };
         if effect == Effect::Awaited || effect == Effect::Possible && !step.only_reads() {
-            self.later[place].push(order);
+            self.later[position].push(order);
         }
         match after {
-            Some(after) => self.pass(place, after),
+            Some(after) => self.pass(position, after),
             None => Ok(()),
         }
     }
 
     /// Lets each other open call take effect before this answer. Then the answered call, if it may
     /// have been overwritten already.
-    fn extend(&mut self, place: usize, order: &Order) -> Result<(), TooManyOrders> {
-        self.move_to(place);
+    fn extend(&mut self, position: usize, order: &Order) -> Result<(), TooManyOrders> {
+        self.move_to(position);
         self.spend(self.open.len())?;
-        let answered = self.events[self.answers[place]].call;
+        let answered = self.events[self.answers[position]].call;
         for slot in 0..self.open.len() {
             if let Some(call) = self.open[slot]
                 && call != answered
@@ -293,7 +293,7 @@ impl<'a, 'v> Search<'a, 'v> {
                 && (self.has_answer[call as usize] || self.values.may_matter(order.state, state))
             {
                 let after = self.apply(order, call, state);
-                self.add(place, after)?;
+                self.add(position, after)?;
             }
         }
 
@@ -304,7 +304,7 @@ impl<'a, 'v> Search<'a, 'v> {
                 .after(order.state, self.steps[answered as usize])
         {
             let after = self.apply(order, answered, state);
-            self.pass(place, after)?;
+            self.pass(position, after)?;
         }
         Ok(())
     }
@@ -332,10 +332,10 @@ impl<'a, 'v> Search<'a, 'v> {
     }
 
     /// Goes on to the next answer. The slot of the answered call is free.
-    fn pass(&mut self, place: usize, mut after: Order) -> Result<(), TooManyOrders> {
-        let answered = self.events[self.answers[place]].call;
+    fn pass(&mut self, position: usize, mut after: Order) -> Result<(), TooManyOrders> {
+        let answered = self.events[self.answers[position]].call;
         let slot = self.slot_of[answered as usize] as usize;
         after.effects.set(slot, Effect::Awaited);
-        self.reach(place + 1, after)
+        self.reach(position + 1, after)
     }
 }

@@ -76,7 +76,7 @@ impl Step {
 /// All values that a key may have.
 #[derive(Debug)]
 pub(super) struct Values<'a> {
-    texts: Vec<Cow<'a, str>>,
+    strings: Vec<Cow<'a, str>>,
     numbers: BTreeMap<Cow<'a, str>, State>,
     appended: BTreeMap<(State, State), State>,
     /// Values that answers can tell from others; `None` if lengths or numbers matter too.
@@ -97,7 +97,7 @@ impl<'a> Values<'a> {
             });
         let mut values = Values {
             // Placeholders for `ABSENT` and `UNSEEN`.
-            texts: vec![Cow::default(); 2],
+            strings: vec![Cow::default(); 2],
             numbers: BTreeMap::new(),
             appended: BTreeMap::new(),
             named: named(answers.clone()),
@@ -138,18 +138,18 @@ impl<'a> Values<'a> {
     }
 
     fn number(&mut self, text: Cow<'a, str>) -> State {
-        if let Some(known) = self.numbers.get(&text) {
-            return *known;
+        if let Some(cached) = self.numbers.get(&text) {
+            return *cached;
         }
-        let number = self.texts.len() as State;
-        self.texts.push(text.clone());
+        let number = self.strings.len() as State;
+        self.strings.push(text.clone());
         self.numbers.insert(text, number);
         number
     }
 
     fn state(&mut self, text: Cow<'a, str>) -> State {
         match &self.named {
-            Some(named) if !is_part(named, &text) => UNSEEN,
+            Some(named) if !is_prefix_of_any(named, &text) => UNSEEN,
             _ => self.number(text),
         }
     }
@@ -198,7 +198,7 @@ impl<'a> Values<'a> {
             Step::Append { text, length } => {
                 let after = self.append(state, text);
                 let fits =
-                    length.is_none_or(|length| self.texts[after as usize].len() as i64 == length);
+                    length.is_none_or(|length| self.strings[after as usize].len() as i64 == length);
                 fits.then_some(after)
             }
             Step::CompareAndSet { from, to, changed } => {
@@ -215,7 +215,7 @@ impl<'a> Values<'a> {
             Step::Add { by, sum } => {
                 let before = match state {
                     ABSENT => Some(0),
-                    state => self.texts[state as usize].parse::<i64>().ok(),
+                    state => self.strings[state as usize].parse::<i64>().ok(),
                 };
                 let after = before.and_then(|before| before.checked_add(by));
                 match (after, sum) {
@@ -233,10 +233,14 @@ impl<'a> Values<'a> {
         if state == UNSEEN {
             return UNSEEN;
         }
-        if let Some(known) = self.appended.get(&(state, text)) {
-            return *known;
+        if let Some(cached) = self.appended.get(&(state, text)) {
+            return *cached;
         }
-        let whole = [&self.texts[state as usize][..], &self.texts[text as usize]].concat();
+        let whole = [
+            &self.strings[state as usize][..],
+            &self.strings[text as usize],
+        ]
+        .concat();
         let after = self.state(whole.into());
         self.appended.insert((state, text), after);
         after
@@ -280,7 +284,7 @@ fn named<'a>(
     loop {
         let before = named.len();
         causes.retain(|(from, to)| {
-            let matters = is_part(&named, to);
+            let matters = is_prefix_of_any(&named, to);
             if matters {
                 named.insert(from);
             }
@@ -293,7 +297,7 @@ fn named<'a>(
 }
 
 /// Whether a named value begins with this text.
-fn is_part(named: &BTreeSet<&str>, text: &str) -> bool {
+fn is_prefix_of_any(named: &BTreeSet<&str>, text: &str) -> bool {
     let next = named.range(text..).next();
     next.is_some_and(|next| next.starts_with(text))
 }

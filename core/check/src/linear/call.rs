@@ -255,7 +255,7 @@ impl<'a> Response<'a> {
             Answer::AsExpected => Response::AsExpected,
             Answer::Found(Found::Described(all)) => Response::Described(all),
             // One of several operations in an entry.
-            Answer::Series(own) => own.first().map_or(Response::Nothing, Response::of_answer),
+            Answer::Series(parts) => parts.first().map_or(Response::Nothing, Response::of_answer),
             Answer::Found(
                 Found::Counted { .. }
                 | Found::Scanned { .. }
@@ -286,22 +286,23 @@ impl<'a> Response<'a> {
 
 /// Classifies an answer.
 pub(super) fn classify(operation: &Operation, result: &OperationResult) -> AnswerKind {
-    // `None` for a real answer, and otherwise whether the operation may have been applied.
-    let unknown = match result {
+    let may_have_been_applied = match result {
         OperationResult::GivenUp {
             may_have_been_applied,
-        } => Some(*may_have_been_applied),
+        } => *may_have_been_applied,
         OperationResult::Refused(
             Refusal::SessionExpired { .. } | Refusal::AnswerForgotten { .. },
-        ) => Some(true),
-        OperationResult::Refused(Refusal::NotANumber | Refusal::Overflow { .. }) => None,
-        OperationResult::Refused(_) => Some(false),
-        _ => None,
+        ) => true,
+        OperationResult::Refused(Refusal::NotANumber | Refusal::Overflow { .. }) => {
+            return AnswerKind::Conclusive;
+        }
+        OperationResult::Refused(_) => false,
+        _ => return AnswerKind::Conclusive,
     };
-    match unknown {
-        Some(true) if operation.writes() => AnswerKind::OutcomeUnknown,
-        Some(_) => AnswerKind::NotApplied,
-        None => AnswerKind::Conclusive,
+    if may_have_been_applied && operation.writes() {
+        AnswerKind::OutcomeUnknown
+    } else {
+        AnswerKind::NotApplied
     }
 }
 
@@ -333,14 +334,14 @@ impl<'a> Footprint<'a> {
         footprint
     }
 
-    fn add(&mut self, operation: &'a Operation, counts: &dyn Fn(&Operation) -> bool) {
+    fn add(&mut self, operation: &'a Operation, is_included: &dyn Fn(&Operation) -> bool) {
         match operation {
             Operation::Batch { operations } => {
                 for part in operations {
-                    self.add(part, counts);
+                    self.add(part, is_included);
                 }
             }
-            one if !counts(one) => {}
+            one if !is_included(one) => {}
             Operation::Put { key, .. }
             | Operation::Delete { key }
             | Operation::Get { key, .. }

@@ -19,7 +19,7 @@ pub struct Contradiction {
 /// The maximum number of search steps for one part.
 const MAX_STEPS: u32 = 5_000;
 /// The maximum number of small parts to try. After that, answers are removed one by one.
-const PARTS: usize = 1_500;
+const MAX_SUBSETS: usize = 1_500;
 
 /// Finds the fewest answers that contradict the answer to `call`. The answers before it must have a
 /// linearization. `writers` are the earlier calls that wrote the values in `orders`.
@@ -51,7 +51,7 @@ pub(super) fn smallest(
         .into_iter()
         .chain(others.iter().map(|number| vec![*number]))
         .chain(pairs(&others))
-        .take(PARTS)
+        .take(MAX_SUBSETS)
         .find(|kept| contradicts(kept));
     let kept = small.unwrap_or_else(|| {
         let mut kept = others.clone();
@@ -160,19 +160,19 @@ fn possible(
     };
     let mut budget = Budget(MAX_STEPS);
 
-    let mut now: SmallSet<Linearization> = orders.iter().cloned().collect();
+    let mut current: SmallSet<Linearization> = orders.iter().cloned().collect();
     for other in part.answered() {
         if other.number() == call.number() {
             break;
         }
         let mut after = SmallSet::new();
-        for order in now.iter() {
+        for order in current.iter() {
             after.extend(part.extensions(order, other, &mut budget).ok()?);
         }
-        now = after;
+        current = after;
     }
     let mut before = SmallSet::new();
-    for order in now.iter() {
+    for order in current.iter() {
         before.extend(part.orders_before(order, call, &mut budget).ok()?);
     }
 
@@ -201,21 +201,21 @@ fn pairs(all: &[u64]) -> impl Iterator<Item = Vec<u64>> + '_ {
 /// Removes all answers except `kept`. A linearization of the whole history remains one of the
 /// result.
 fn without_answers(calls: &Calls, kept: &SmallSet<u64>) -> Calls {
-    let mut left = Calls::new();
+    let mut remaining = Calls::new();
     for (number, call) in calls {
         if kept.contains(number) || call.ended().is_none() {
-            left.insert(*number, Arc::clone(call));
+            remaining.insert(*number, Arc::clone(call));
         } else if call.operation.writes() {
-            left.insert(*number, Arc::new(call.without_answer()));
+            remaining.insert(*number, Arc::new(call.without_answer()));
         }
     }
-    left
+    remaining
 }
 
 impl fmt::Display for Contradiction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (place, call) in self.calls.iter().enumerate() {
-            if place > 0 {
+        for (index, call) in self.calls.iter().enumerate() {
+            if index > 0 {
                 f.write_str("; ")?;
             }
             write!(f, "{} {} ({}", call.client, call.operation, call.began.time)?;

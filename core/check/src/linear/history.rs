@@ -32,8 +32,8 @@ pub struct History {
     /// Groups of keys that some call uses together. The name of a group is the number of the first
     /// call that needed it.
     groups: NumberMap<Arc<Group>>,
-    of_key: Map<Arc<str>, u64>,
-    of_prefix: Map<Arc<str>, u64>,
+    group_by_key: Map<Arc<str>, u64>,
+    group_by_prefix: Map<Arc<str>, u64>,
     undecided: u64,
     undecided_answers: u64,
     checked: u64,
@@ -144,18 +144,21 @@ impl History {
             ids.extend(self.group_of(key));
         }
         for prefix in footprint.prefixes.iter() {
-            let is_known = self.of_prefix.contains_key(*prefix);
+            let is_known = self.group_by_prefix.contains_key(*prefix);
             if is_known {
-                ids.extend(self.of_prefix.get(*prefix).copied());
+                ids.extend(self.group_by_prefix.get(*prefix).copied());
                 continue;
             }
             let keys = self
-                .of_key
+                .group_by_key
                 .iter()
                 .filter(|(key, _)| key.starts_with(*prefix));
             ids.extend(keys.map(|(_, id)| *id));
             let nested = |known: &str| known.starts_with(*prefix) || prefix.starts_with(known);
-            let prefixes = self.of_prefix.iter().filter(|(known, _)| nested(known));
+            let prefixes = self
+                .group_by_prefix
+                .iter()
+                .filter(|(known, _)| nested(known));
             ids.extend(prefixes.map(|(_, id)| *id));
         }
         if footprint.keys.is_empty() && footprint.prefixes.is_empty() {
@@ -170,20 +173,20 @@ impl History {
         self.groups.get_or_insert_with(id, new);
 
         for key in footprint.keys.iter() {
-            if self.of_key.get(*key) != Some(&id) {
-                self.of_key.insert((*key).into(), id);
+            if self.group_by_key.get(*key) != Some(&id) {
+                self.group_by_key.insert((*key).into(), id);
             }
         }
         for prefix in footprint.prefixes.iter() {
-            self.of_prefix.insert((*prefix).into(), id);
+            self.group_by_prefix.insert((*prefix).into(), id);
         }
         Some(id)
     }
 
     fn group_of(&self, key: &str) -> Option<u64> {
-        let known = self.of_key.get(key).copied();
+        let known = self.group_by_key.get(key).copied();
         known.or_else(|| {
-            let mut prefixes = self.of_prefix.iter();
+            let mut prefixes = self.group_by_prefix.iter();
             let covers = prefixes.find(|(prefix, _)| key.starts_with(&***prefix));
             covers.map(|(_, id)| *id)
         })
@@ -196,7 +199,7 @@ impl History {
         if let Some(group) = self.groups.get_mut(id) {
             Arc::make_mut(group).absorb(&absorbed);
         }
-        for map in [&mut self.of_key, &mut self.of_prefix] {
+        for map in [&mut self.group_by_key, &mut self.group_by_prefix] {
             let moved: Vec<Arc<str>> = map
                 .iter()
                 .filter(|(_, group)| **group == other)
@@ -230,7 +233,7 @@ impl History {
         self.record.set_sent_step(number, sent.step);
         let kind = call::classify(&answered.operation, &answered.result);
         let is_given_up = matches!(kind, AnswerKind::OutcomeUnknown);
-        let known = self
+        let fate = self
             .writes
             .as_mut()
             .map_or(WriteFate::Unknown, |writes| writes.end(&call, is_given_up));
@@ -250,7 +253,7 @@ impl History {
                 answered: Arc::clone(answered),
                 led_since: sent.led_since,
             },
-            AnswerKind::OutcomeUnknown => match known {
+            AnswerKind::OutcomeUnknown => match fate {
                 WriteFate::Unknown => Outcome::Unknown,
                 WriteFate::NotApplied => {
                     self.record
@@ -280,8 +283,8 @@ impl History {
         self.undecided_answers += u64::from(status == OperationStatus::Undecided);
         self.record.end(number, answer, status);
         call.outcome = outcome;
-        let seen = group.add_outcome(Arc::new(call), environment);
-        self.finish_answer(id, number, seen, environment)
+        let search_result = group.add_outcome(Arc::new(call), environment);
+        self.finish_answer(id, number, search_result, environment)
     }
 
     /// The group that checks an operation; `None` if it is not checked.
@@ -291,7 +294,11 @@ impl History {
         }
         let footprint = Footprint::of(operation);
         let first = footprint.keys.first().and_then(|key| self.group_of(key));
-        first.or_else(|| self.of_prefix.get(*footprint.prefixes.first()?).copied())
+        first.or_else(|| {
+            self.group_by_prefix
+                .get(*footprint.prefixes.first()?)
+                .copied()
+        })
     }
 
     /// Updates the record after a search, and folds calls if it succeeded.
@@ -299,16 +306,16 @@ impl History {
         &mut self,
         id: u64,
         number: u64,
-        seen: Result<Option<Contradiction>, BudgetSpent>,
+        search_result: Result<Option<Contradiction>, BudgetSpent>,
         environment: Environment,
     ) -> Option<Contradiction> {
         let group = Arc::make_mut(self.groups.get_mut(id)?);
-        let seen = match seen {
+        let search_result = match search_result {
             Ok(None) => group.fold_answers(environment),
-            seen => seen,
+            search_result => search_result,
         };
 
-        match seen {
+        match search_result {
             Ok(None) => {
                 if let Some(witness) = &mut group.witness {
                     self.record.set_points(&std::mem::take(&mut witness.points));
@@ -367,12 +374,12 @@ impl Group {
         self.orders = vec![Linearization::new(state)];
         let calls = std::mem::take(&mut self.calls).into_iter();
         let open = calls.filter(|(_, call)| call.ended().is_none());
-        let left = |call: &Arc<Call>| match writes {
+        let carry_over = |call: &Arc<Call>| match writes {
             Some(writes) => writes.after_restart(call),
             None => Some(Arc::new(call.without_answer())),
         };
         self.calls = open
-            .filter_map(|(number, call)| Some((number, left(&call)?)))
+            .filter_map(|(number, call)| Some((number, carry_over(&call)?)))
             .collect();
         self.witness = None;
         self.writers = Calls::new();
@@ -509,8 +516,8 @@ impl Group {
             }
         }
 
-        // The witness order may continue a linearization that was dropped. The page must show one
-        // that continues a remaining one.
+        // The witness order may continue a linearization that was dropped. The playground must show
+        // one that continues a remaining one.
         if folded
             && let SearchResult::Witness(order) = (Search {
                 calls: &self.calls,

@@ -17,7 +17,7 @@
 //!
 //! Start with `call.rs` (operations and answers), `model.rs` (a single cache) and `search.rs`, then
 //! `history.rs` (the incremental part), `contradiction.rs` (the smallest explanation), `record.rs`
-//! (what the page shows) and `watch.rs` (clocks and capacity).
+//! (what the playground shows) and `watch.rs` (clocks and capacity).
 
 mod call;
 mod contradiction;

@@ -107,7 +107,11 @@ impl State {
 
     /// Returns the key's value: `Some(None)` if the key is absent; `None` if its value is unknown.
     pub(super) fn value_of(&self, key: &str) -> Option<Option<&Bytes>> {
-        match self.keys.get(key).map(|known| known.content.as_ref()) {
+        match self
+            .keys
+            .get(key)
+            .map(|key_state| key_state.content.as_ref())
+        {
             Some(Some(content)) => content.value.as_ref().map(Some),
             Some(None) => Some(None),
             None => (!self.others_unknown).then_some(None),
@@ -126,9 +130,9 @@ impl State {
     /// Whether both states have the same contents of these keys, written by the same calls.
     pub(super) fn agrees_on(&self, other: &State, touched: &Footprint<'_>) -> bool {
         fn compared<'s>(
-            (key, known): (&'s Arc<str>, &'s Arc<KeyState>),
+            (key, key_state): (&'s Arc<str>, &'s Arc<KeyState>),
         ) -> (&'s str, &'s Option<Content>, Option<u64>) {
-            (key, &known.content, known.writer)
+            (key, &key_state.content, key_state.writer)
         }
         let mut keys = touched.keys.iter();
         let mut prefixes = touched.prefixes.iter();
@@ -145,7 +149,11 @@ impl State {
 
     /// All possible contents of a key at this point.
     fn possible(&self, key: &str, context: &Context<'_>) -> Vec<Possible> {
-        match self.keys.get(key).map(|known| known.content.as_ref()) {
+        match self
+            .keys
+            .get(key)
+            .map(|key_state| key_state.content.as_ref())
+        {
             Some(None) => vec![Possible::Absent],
             Some(Some(content)) if context.must_vanish(content.expiry) => {
                 vec![Possible::Absent]
@@ -171,9 +179,9 @@ impl State {
 
     /// Returns the state after an answer revealed the content of a key.
     fn learn(&self, key: &str, content: Option<Content>) -> State {
-        let known = self.keys.get(key);
-        let writer = known.and_then(|known| known.writer);
-        let newest = known.map_or(0, |known| known.newest);
+        let key_state = self.keys.get(key);
+        let writer = key_state.and_then(|key_state| key_state.writer);
+        let newest = key_state.map_or(0, |key_state| key_state.newest);
         self.set(
             key,
             KeyState {
@@ -187,10 +195,10 @@ impl State {
     /// Returns the state after an answer revealed the version of a key. A call is one log entry, so
     /// everything that it wrote has this version. `None` if that contradicts what is known.
     fn with_version(&self, key: &str, version: u64) -> Option<State> {
-        let known = self.keys.get(key);
-        let writer = known.and_then(|known| known.writer);
-        let is_new = known
-            .and_then(|known| known.content.as_ref()?.version)
+        let key_state = self.keys.get(key);
+        let writer = key_state.and_then(|key_state| key_state.writer);
+        let is_new = key_state
+            .and_then(|key_state| key_state.content.as_ref()?.version)
             .is_none();
         let writer = match writer {
             Some(writer) if is_new => writer,
@@ -198,12 +206,12 @@ impl State {
         };
 
         let mut state = self.clone();
-        for (other, known) in self
+        for (other, key_state) in self
             .keys
             .iter()
-            .filter(|(_, known)| known.writer == Some(writer))
+            .filter(|(_, key_state)| key_state.writer == Some(writer))
         {
-            let Some(content) = known.content.clone() else {
+            let Some(content) = key_state.content.clone() else {
                 continue;
             };
             if !content.may_have(version) {
@@ -217,7 +225,7 @@ impl State {
 
     fn write(&self, context: &Context<'_>, key: &str, content: Option<Content>) -> State {
         let writer = Some(context.call.number());
-        let newest = self.keys.get(key).map_or(0, |known| known.newest);
+        let newest = self.keys.get(key).map_or(0, |key_state| key_state.newest);
         self.set(
             key,
             KeyState {
@@ -228,12 +236,12 @@ impl State {
         )
     }
 
-    fn set(&self, key: &str, known: KeyState) -> State {
+    fn set(&self, key: &str, key_state: KeyState) -> State {
         let mut state = self.clone();
         match self.keys.get_key_value(key) {
-            Some((_, former)) if **former == known => None,
-            Some((key, _)) => state.keys.insert(Arc::clone(key), Arc::new(known)),
-            None => state.keys.insert(key.into(), Arc::new(known)),
+            Some((_, former)) if **former == key_state => None,
+            Some((key, _)) => state.keys.insert(Arc::clone(key), Arc::new(key_state)),
+            None => state.keys.insert(key.into(), Arc::new(key_state)),
         };
         state
     }
@@ -245,7 +253,7 @@ impl State {
     ) -> impl Iterator<Item = u64> + 's {
         let is_meant = move |key: &str| keys.is_none_or(|keys| keys.names(key));
         let meant = self.keys.iter().filter(move |(key, _)| is_meant(key));
-        meant.filter_map(|(_, known)| known.writer)
+        meant.filter_map(|(_, key_state)| key_state.writer)
     }
 
     /// All states after the operation that agree with its answer, if it has one. Empty if its
@@ -263,17 +271,17 @@ impl State {
             .prefixes
             .iter()
             .flat_map(|prefix| self.with_prefix(prefix));
-        let mut before = named.chain(listed.map(|(_, known)| known));
+        let mut before = named.chain(listed.map(|(_, key_state)| key_state));
         // The calls on a key must take effect in the order of their log indexes.
-        if before.any(|known| effect_index.is_late(known.newest)) {
+        if before.any(|key_state| effect_index.is_late(key_state.newest)) {
             return Vec::new();
         }
 
         let mut states = self.execute(context, operation, response.as_ref());
         for state in &mut states {
             for key in touched.keys.iter() {
-                if let Some(known) = state.keys.get_mut(*key) {
-                    Arc::make_mut(known).newest = effect_index.index();
+                if let Some(key_state) = state.keys.get_mut(*key) {
+                    Arc::make_mut(key_state).newest = effect_index.index();
                 }
             }
         }
@@ -303,13 +311,14 @@ impl State {
                 self.swap(context, key, *expected, written, response)
             }
             Operation::Delete { key } => {
-                let is_told = |existed: bool| match response {
+                let matches_response = |existed: bool| match response {
                     None => true,
                     Some(Response::Deleted(response)) => *response == existed,
                     Some(_) => false,
                 };
                 let mut possible = self.possible(key, context).into_iter();
-                let fits = possible.any(|content| is_told(matches!(content, Possible::Present(_))));
+                let fits = possible
+                    .any(|content| matches_response(matches!(content, Possible::Present(_))));
                 fits.then(|| self.write(context, key, None))
                     .into_iter()
                     .collect()
@@ -538,8 +547,8 @@ impl State {
             return Vec::new();
         }
 
-        let mut asked = keys.iter().zip(values);
-        let state = asked.try_fold(self.clone(), |state, (key, response)| {
+        let mut reads = keys.iter().zip(values);
+        let state = reads.try_fold(self.clone(), |state, (key, response)| {
             state.read_key(context, key, *response)
         });
         state.into_iter().collect()
@@ -577,23 +586,24 @@ impl State {
         response: &[&[u8]],
         more: bool,
     ) -> Vec<State> {
-        let is_meant = |key: &[u8]| {
+        let is_in_range = |key: &[u8]| {
             let follows = after.is_none_or(|after| key > after.as_bytes());
             follows && key.starts_with(prefix.as_bytes())
         };
-        if !response.iter().all(|key| is_meant(key)) {
+        if !response.iter().all(|key| is_in_range(key)) {
             return Vec::new();
         }
 
         let last = response.last().copied();
         let mut state = self.clone();
-        let is_told = |key: &str| response.contains(&key.as_bytes());
+        let is_listed = |key: &str| response.contains(&key.as_bytes());
         let is_covered =
-            |key: &[u8]| is_meant(key) && (!more || last.is_some_and(|last| key <= last));
-        let there = self.with_prefix(prefix);
-        for (key, _) in there.filter(|(key, _)| is_covered(key.as_bytes())) {
+            |key: &[u8]| is_in_range(key) && (!more || last.is_some_and(|last| key <= last));
+        let candidates = self.with_prefix(prefix);
+        for (key, _) in candidates.filter(|(key, _)| is_covered(key.as_bytes())) {
             let mut possible = self.possible(key, context).into_iter();
-            let fits = |content: &Possible| matches!(content, Possible::Present(_)) == is_told(key);
+            let fits =
+                |content: &Possible| matches!(content, Possible::Present(_)) == is_listed(key);
             match possible.find(fits) {
                 Some(Possible::Present(content)) => state = state.learn(key, Some(content)),
                 Some(Possible::Absent) => state = state.learn(key, None),
@@ -601,9 +611,9 @@ impl State {
             }
         }
 
-        let known =
+        let is_known =
             |key: &&&[u8]| core::str::from_utf8(key).is_ok_and(|key| self.keys.contains_key(key));
-        let unknown = response.iter().filter(|key| !known(key)).count();
+        let unknown = response.iter().filter(|key| !is_known(key)).count();
         if unknown > 0 && !self.others_unknown {
             Vec::new()
         } else {
@@ -624,14 +634,14 @@ impl State {
                 states.iter().flat_map(after).collect::<Vec<State>>()
             };
 
-        let begin = vec![self.clone()];
+        let initial = vec![self.clone()];
         match response {
-            None => operations.iter().fold(begin, |states, operation| {
+            None => operations.iter().fold(initial, |states, operation| {
                 execute_on_all(states, operation, None)
             }),
             Some(Response::Batch(answers)) if answers.len() == operations.len() => {
                 let all = operations.iter().zip(*answers);
-                all.fold(begin, |states, (operation, answer)| {
+                all.fold(initial, |states, (operation, answer)| {
                     execute_on_all(states, operation, Some(answer))
                 })
             }
@@ -640,7 +650,7 @@ impl State {
                     return Vec::new();
                 };
                 let response = Response::of_answer(answer);
-                let before = operations[..*at].iter().fold(begin, |states, operation| {
+                let before = operations[..*at].iter().fold(initial, |states, operation| {
                     execute_on_all(states, operation, None)
                 });
                 // The failed operation's answer must be possible after the operations before it.
@@ -660,7 +670,7 @@ impl State {
 
 impl Content {
     fn may_have(&self, version: u64) -> bool {
-        self.version.is_none_or(|known| known == version)
+        self.version.is_none_or(|actual| actual == version)
     }
 
     /// Adds what the answer says; `None` if that contradicts what is known.
@@ -739,9 +749,9 @@ impl Context<'_> {
         };
         let passed = self.call.began.time.since(ended.max(led_since)).as_micros();
         let rate = 1_000_000 - u128::from(self.environment.slowest_ppm);
-        let late =
+        let max_lifetime =
             u128::from(ttl.as_micros()) + u128::from(self.environment.resolution.as_micros());
-        !self.environment.clocks_set && u128::from(passed) * rate >= late * 1_000_000
+        !self.environment.clocks_set && u128::from(passed) * rate >= max_lifetime * 1_000_000
     }
 }
 

@@ -1,5 +1,5 @@
-//! The latest operations of clients with their linearization points, for the page. The points come
-//! from the witness order, the linearization that the checker has found so far.
+//! The latest operations of clients with their linearization points, for the playground. The points
+//! come from the witness order, the linearization that the checker has found so far.
 
 use super::call::{Call, EventTime};
 use flotilla_sim::Answered;
@@ -246,7 +246,7 @@ mod tests {
         assert_eq!(first.call.began, at(4));
     }
 
-    /// The linearization point of each call, as the page shows it.
+    /// The linearization point of each call, as the playground shows it.
     fn shown(order: &WitnessOrder) -> Vec<Option<(u64, u32)>> {
         let mut record = Record::default();
         for number in 1..=4 {

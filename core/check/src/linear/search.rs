@@ -82,11 +82,11 @@ struct Concurrent<'a> {
 
 impl<'a> Concurrent<'a> {
     fn new(calls: Vec<&'a Arc<Call>>) -> Concurrent<'a> {
-        let with_mark = |call: &&Arc<Call>| {
+        let with_index = |call: &&Arc<Call>| {
             call.effect_index()
                 .map(|effect_index| (effect_index, call.number()))
         };
-        let mut indexed: Vec<(EffectIndex, u64)> = calls.iter().filter_map(with_mark).collect();
+        let mut indexed: Vec<(EffectIndex, u64)> = calls.iter().filter_map(with_index).collect();
         indexed.sort_by_key(|(effect_index, _)| effect_index.index());
         Concurrent { calls, indexed }
     }
@@ -129,8 +129,11 @@ impl Search<'_> {
         loop {
             let next = match first.pop() {
                 Some((at, order)) if at == answered.len() => return SearchResult::Witness(order),
-                Some((at, order)) if !seen.insert((at, order.clone())) => continue,
                 Some((at, order)) => {
+                    let is_new = seen.insert((at, order.clone()));
+                    if !is_new {
+                        continue;
+                    }
                     let next = self.apply_alone(&order, answered[at], budget);
                     later.push((at, order));
                     next.map(|orders| (at, orders))
@@ -199,20 +202,22 @@ impl Search<'_> {
                 continue;
             }
             budget.spend()?;
-            let left = others.iter().map(|other| &***other);
-            let left = left.filter(|other| !order.done.contains(&other.number()));
-            let mut all = iter::once(call).chain(left.clone());
+            let remaining = others.iter().map(|other| &***other);
+            let remaining = remaining.filter(|other| !order.done.contains(&other.number()));
+            let mut all = iter::once(call).chain(remaining.clone());
             if let Some(next) = all.find_map(|candidate| {
                 self.apply_without_effect(&order, candidate, call, &concurrent)
             }) {
-                waiting.extend(seen.insert(next.clone()).then_some(next));
+                if seen.insert(next.clone()) {
+                    waiting.push(next);
+                }
                 continue;
             }
             found.extend(
                 self.apply_next(&order, call, call, &concurrent)
                     .map(|order| order.without_answered(call)),
             );
-            for other in left {
+            for other in remaining {
                 budget.spend()?;
                 for next in self.apply_next(&order, other, call, &concurrent) {
                     if seen.insert(next.clone()) {
@@ -236,10 +241,10 @@ impl Search<'_> {
         until: &Call,
         concurrent: &Concurrent<'_>,
     ) -> Option<Linearization> {
-        let here = call
+        let fits_current_index = call
             .effect_index()
             .is_none_or(|effect_index| effect_index == EffectIndex::Read(order.newest));
-        if !here || call.ended().is_none() || call.writes() {
+        if !fits_current_index || call.ended().is_none() || call.writes() {
             return None;
         }
         let mut orders = self.apply_next(order, call, until, concurrent);
@@ -285,8 +290,8 @@ impl Search<'_> {
         };
         let earlier = self.calls.range(..ended.number).map(|(_, call)| call);
         let is_open = |other: &&Arc<Call>| {
-            let still = other.ended().is_none_or(|other| other > ended);
-            still && !order.done.contains(&other.number())
+            let is_unanswered = other.ended().is_none_or(|other| other > ended);
+            is_unanswered && !order.done.contains(&other.number())
         };
         Concurrent::new(earlier.filter(is_open).collect())
     }
@@ -366,7 +371,7 @@ fn relevant<'c>(call: &Call, concurrent: &[&'c Arc<Call>]) -> Vec<&'c Arc<Call>>
                 changed.meets(&observed) || (changed.keys.len() > 1 && changed.meets(&touched))
             }
         };
-        let (more, left): (Vec<_>, Vec<_>) = rest.into_iter().partition(matters);
+        let (more, remaining): (Vec<_>, Vec<_>) = rest.into_iter().partition(matters);
         if more.is_empty() {
             return relevant;
         }
@@ -377,6 +382,6 @@ fn relevant<'c>(call: &Call, concurrent: &[&'c Arc<Call>]) -> Vec<&'c Arc<Call>>
             newest = newest.max(index(other));
         }
         relevant.extend(more);
-        rest = left;
+        rest = remaining;
     }
 }

@@ -27,7 +27,7 @@ pub struct Watch {
 }
 
 /// The length of the longest number that an increment writes.
-const NUMBER: u64 = 20;
+const MAX_INTEGER_BYTES: u64 = 20;
 
 impl Watch {
     #[must_use]
@@ -131,7 +131,7 @@ impl Watch {
             Operation::PutWhen { key, value, .. }
             | Operation::Put { key, value, .. }
             | Operation::CompareAndSwap { key, value, .. } => (key, value.len() as u64),
-            Operation::Increment { key, .. } => (key, NUMBER),
+            Operation::Increment { key, .. } => (key, MAX_INTEGER_BYTES),
             Operation::Append { key, value } => {
                 let size = self.sizes.get(key.as_str()).copied().unwrap_or(0);
                 let before = size.saturating_sub(key.len() as u64);
@@ -164,10 +164,10 @@ impl Watch {
             | Operation::List { .. } => return,
         };
 
-        let known = self.sizes.get(key.as_str()).copied().unwrap_or(0);
+        let largest = self.sizes.get(key.as_str()).copied().unwrap_or(0);
         let size = key.len() as u64 + value;
-        if size > known {
-            self.bytes += size - known;
+        if size > largest {
+            self.bytes += size - largest;
             self.sizes.insert(key.as_str().into(), size);
         }
     }

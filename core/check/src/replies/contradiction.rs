@@ -1,6 +1,6 @@
 //! Says what is wrong with a reply, and finds the commands that it contradicts.
 
-use super::{Told, reply};
+use super::{IndexedReply, reply};
 use crate::linear::{Contradiction, Record, Recorded};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Operation};
@@ -26,7 +26,7 @@ pub(super) enum Wrong {
     /// A client had a reply from a later entry when the command was sent.
     Outdated {
         index: Index,
-        earlier: Told,
+        earlier: IndexedReply,
     },
     NotInEntry {
         index: Index,
@@ -42,8 +42,8 @@ impl Wrong {
         record: &Record,
     ) -> Contradiction {
         let got = reply(answered).map_or(String::new(), |(_, answer)| reply_text(answer));
-        let own = recorded(record, answered);
-        let (others, but) = match self {
+        let wrong_call = recorded(record, answered);
+        let (others, objection) = match self {
             Wrong::Differs {
                 index,
                 operation,
@@ -66,10 +66,10 @@ impl Wrong {
             } => {
                 let earlier = recorded(record, &earlier);
                 let name = earlier.map_or("another command".into(), named);
-                let but = format!(
+                let objection = format!(
                     "That comes from entry {index}, but {name} was already answered from entry {seen}"
                 );
-                (Vec::from_iter(earlier), but)
+                (Vec::from_iter(earlier), objection)
             }
             Wrong::NotInEntry { index } => {
                 (Vec::new(), format!("But entry {index} lacks that command"))
@@ -77,17 +77,18 @@ impl Wrong {
         };
 
         let command = &answered.operation;
-        let calls = others.into_iter().chain(own);
+        let calls = others.into_iter().chain(wrong_call);
         Contradiction {
             calls: calls.map(|recorded| Arc::clone(&recorded.call)).collect(),
-            why: format!("{client} gets {got} for \"{command}\". {but}."),
+            why: format!("{client} gets {got} for \"{command}\". {objection}."),
         }
     }
 }
 
 fn recorded<'a>(record: &'a Record, answered: &Arc<Answered>) -> Option<&'a Recorded> {
     let mut newest_first = record.iter().rev();
-    newest_first.find(|recorded| answer(recorded).is_some_and(|known| Arc::ptr_eq(known, answered)))
+    newest_first
+        .find(|recorded| answer(recorded).is_some_and(|candidate| Arc::ptr_eq(candidate, answered)))
 }
 
 fn answer(recorded: &Recorded) -> Option<&Arc<Answered>> {

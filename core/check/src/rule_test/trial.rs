@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 /// After the last action, the cluster has this long to commit everything: about 20 election
 /// timeouts.
-const PATIENCE: Duration = Duration::secs(5);
+const PROGRESS_TIMEOUT: Duration = Duration::secs(5);
 /// The most steps of a run. A leader repeats a rejected append at once, so a rule that always
 /// rejects makes ever more messages.
 const MAX_STEPS: u64 = 15_000;
@@ -101,7 +101,8 @@ impl Trial {
         let last_action = actions.last().map_or(Instant::ZERO, |timed| timed.at);
         if let Some(step) = &step {
             self.checker.observe(world, step);
-            if self.note_decisions(step, is_over.then_some(last_action)) {
+            let is_impossible = self.note_decisions(step, is_over.then_some(last_action));
+            if is_impossible {
                 return Some(self.failed(world, RuleFailure::Impossible));
             }
             if let Some(violation) = self.checker.failed().front() {
@@ -109,7 +110,7 @@ impl Trial {
             }
         }
 
-        let is_late = is_over && world.now() >= last_action + PATIENCE;
+        let is_late = is_over && world.now() >= last_action + PROGRESS_TIMEOUT;
         let gives_up = is_late || step.is_none() || world.steps() >= MAX_STEPS;
         if !is_over && !gives_up {
             return None;
@@ -142,7 +143,7 @@ impl Trial {
                 time: step.time,
                 decision: decision.clone(),
             });
-            let is_calm = |known: &Decided| calm_since.is_some_and(|since| known.time >= since);
+            let is_calm = |earlier: &Decided| calm_since.is_some_and(|since| earlier.time >= since);
             match (decision.answer, decision.question) {
                 (RuleAnswer::No, _) if self.refused.as_ref().is_some_and(is_calm) => {}
                 (RuleAnswer::No, _) => self.refused = decided,
@@ -190,8 +191,8 @@ fn missing(world: &World) -> Option<Missing> {
     if let Some(behind) = running().find(|replica| replica.raft().log().last() != last) {
         return Some(Missing::Entry(behind.id(), last.index));
     }
-    let mut all = [leader].into_iter().chain(running());
-    if let Some(behind) = all.find(|replica| replica.raft().commit() < last.index) {
+    let mut leader_first = [leader].into_iter().chain(running());
+    if let Some(behind) = leader_first.find(|replica| replica.raft().commit() < last.index) {
         return Some(Missing::Commit(behind.id(), last.index));
     }
     let mut clients = world.clients().iter();

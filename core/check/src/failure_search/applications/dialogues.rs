@@ -22,13 +22,16 @@ struct Dialogue {
 }
 
 /// Formats a reply as `dialogues.txt` writes it.
-fn short(reply: &Reply) -> String {
+fn abbreviate(reply: &Reply) -> String {
     match reply {
         Reply::Nil => "nil".into(),
         Reply::Text(text) => text.clone(),
         Reply::Number(number) => number.to_string(),
         Reply::Error(error) => error.split(' ').take(1).collect(),
-        Reply::List(all) => format!("[{}]", Vec::from_iter(all.iter().map(short)).join(" ")),
+        Reply::List(items) => format!(
+            "[{}]",
+            Vec::from_iter(items.iter().map(abbreviate)).join(" ")
+        ),
     }
 }
 
@@ -68,14 +71,14 @@ impl Dialogues {
 impl Dialogue {
     fn judge(&mut self, reply: &Reply, is_calm: bool) -> CheckResult {
         let line = self.unanswered.pop_front().unwrap_or_default();
-        if let Some(all) = line.strip_prefix(ANNOUNCEMENT) {
-            self.expected = all.split('|').map(String::from).collect();
+        if let Some(announced) = line.strip_prefix(ANNOUNCEMENT) {
+            self.expected = announced.split('|').map(String::from).collect();
             self.answered = Vec::new();
             return Ok(());
         }
 
         self.answered.push(line);
-        let found = short(reply);
+        let found = abbreviate(reply);
         // After a full cache or a fault, the announced replies no longer hold.
         let is_full = matches!(reply, Reply::Error(error) if error.contains("OOM"));
         if is_full || !is_calm && ["CLUSTERDOWN", "UNCERTAIN"].contains(&&found[..]) {

@@ -204,27 +204,27 @@ impl Reply {
         Reply::read(&mut bytes).unwrap_or(Reply::Error("it is not RESP2".into()))
     }
 
-    /// All texts in it, in their order.
+    /// All strings in it, in their order.
     pub fn texts(&self) -> Vec<&str> {
         match self {
             Reply::Text(text) => vec![text],
-            Reply::List(all) => all.iter().flat_map(Reply::texts).collect(),
+            Reply::List(items) => items.iter().flat_map(Reply::texts).collect(),
             Reply::Nil | Reply::Number(_) | Reply::Error(_) => Vec::new(),
         }
     }
 
     fn into_list(self) -> Vec<Reply> {
         match self {
-            Reply::List(all) => all,
+            Reply::List(items) => items,
             _ => Vec::new(),
         }
     }
 }
 
 impl Call {
-    /// Returns the word at `place`, or an empty string if there is none.
-    pub fn word(&self, place: usize) -> &str {
-        self.words.get(place).map_or("", |word| word)
+    /// Returns the word at `index`, or an empty string if there is none.
+    pub fn word(&self, index: usize) -> &str {
+        self.words.get(index).map_or("", |word| word)
     }
 
     pub fn name(&self) -> &str {
@@ -352,12 +352,12 @@ fn calls(words: Vec<String>) -> (Vec<Call>, Option<usize>) {
     match script {
         None => (vec![call(words)], None),
         Some(list) => {
-            let all = list
+            let parsed = list
                 .split(';')
                 .map(|line| line.split_whitespace().map(String::from).collect());
-            let all = Vec::from_iter(all.map(call));
-            let count = all.len();
-            (all, Some(count))
+            let parsed = Vec::from_iter(parsed.map(call));
+            let count = parsed.len();
+            (parsed, Some(count))
         }
     }
 }
@@ -404,12 +404,12 @@ impl History {
                     .iter()
                     .map(|word| String::from_utf8_lossy(word).into_owned());
                 let op = open.send(self.ops.len(), event.client, words.collect(), now);
-                let history_event = Vec::from_iter(op.iter().map(|op| HistoryEvent::Sent(op.id)));
+                let sent_events = Vec::from_iter(op.iter().map(|op| HistoryEvent::Sent(op.id)));
                 if let Some(op) = op {
                     self.by_topic.entry(op.topic).or_default().push(op.id);
                     self.ops.push(op.into());
                 }
-                history_event
+                sent_events
             }
             Traffic::Reply(bytes) => {
                 open.since = time;

@@ -115,12 +115,12 @@ impl Jobs {
 
             let takers = unanswered(history, &job.queue);
             // Each unanswered pop excuses one missing job, and a BLMPOP two.
-            let most = |pop: &Op| 1 + pop.calls_of("BLMPOP").count();
+            let max_jobs = |pop: &Op| 1 + pop.calls_of("BLMPOP").count();
             let lost = lost.entry(&job.queue).or_default();
             *lost += 1;
             if is_moved
                 || !takers.clone().any(|pop| may_take(pop, push, is_calm))
-                || *lost > takers.map(most).sum()
+                || *lost > takers.map(max_jobs).sum()
             {
                 return Err(format!(
                     "{op} lacks the job {name}, which was acknowledged and not taken"
@@ -139,11 +139,11 @@ impl Jobs {
             if !push.is_done() || !push.ended_at().is_some_and(is_old) {
                 continue;
             }
-            let (left, open): (Vec<_>, Vec<_>) =
+            let (abandoned, open): (Vec<_>, Vec<_>) =
                 unanswered(history, &job.queue).partition(|pop| pop.ended.is_some());
             if let Some(pop) = open.iter().find(|pop| is_old(pop.sent.time))
                 && open.iter().all(|pop| pop.calls[0].name() != "LPOP")
-                && !left.iter().any(|pop| may_take(pop, push, true))
+                && !abandoned.iter().any(|pop| may_take(pop, push, true))
             {
                 return Err(format!(
                     "{pop} still waits, although the job {name} has been there for {CALM_DEADLINE}"

@@ -10,9 +10,9 @@ use std::collections::BTreeMap;
 pub(super) struct Lists {
     /// By value, the operation that appends it and its list.
     sent: BTreeMap<String, (usize, String)>,
-    /// The values that clients have seen, by list and place, from 1.
+    /// The values that clients have seen, by list and position, from 1.
     values: BTreeMap<(String, usize), String>,
-    places: BTreeMap<String, usize>,
+    positions: BTreeMap<String, usize>,
     /// By list: the operations that have seen it, with its length after them.
     lengths: BTreeMap<String, Vec<(usize, usize)>>,
     /// When a client first saw a value of each operation that appends several.
@@ -31,7 +31,7 @@ impl Lists {
         if op.outcome == Outcome::Refused
             && let Some(call) = op
                 .calls_of("RPUSH")
-                .find(|push| self.places.contains_key(push.last_word()))
+                .find(|push| self.positions.contains_key(push.last_word()))
         {
             return Err(format!(
                 "{op} is refused, but {} has {}",
@@ -47,19 +47,19 @@ impl Lists {
         {
             // Find the list's length before and after the call. Only database 0 has these lists.
             let (before, after) = match (call.name(), &call.reply) {
-                (_, Reply::List(all)) if op.database != "0" && all.is_empty() => continue,
+                (_, Reply::List(items)) if op.database != "0" && items.is_empty() => continue,
                 _ if op.database != "0" => return Err(format!("{op} sees database 0")),
                 ("RPUSH", &Reply::Number(length @ 1..)) => {
-                    self.note(history, op, call, length as usize, call.last_word())?;
+                    self.record_position(history, op, call, length as usize, call.last_word())?;
                     (length as usize - 1, length as usize)
                 }
                 ("LLEN", &Reply::Number(length)) => (length as usize, length as usize),
-                ("LRANGE", Reply::List(all)) => {
-                    for (value, place) in call.reply.texts().into_iter().zip(1..) {
-                        self.note(history, op, call, place, value)?;
+                ("LRANGE", Reply::List(items)) => {
+                    for (value, position) in call.reply.texts().into_iter().zip(1..) {
+                        self.record_position(history, op, call, position, value)?;
                     }
                     self.judge_order(history, op, call)?;
-                    (all.len(), all.len())
+                    (items.len(), items.len())
                 }
                 (_, reply) => return Err(format!("{op} gets {reply:?}")),
             };
@@ -69,25 +69,25 @@ impl Lists {
                 .or_default()
                 .push((op.id, after));
         }
-        self.judge_wholeness(history, op)
+        self.judge_atomicity(history, op)
     }
 
-    /// Records that `value` is at `place` in the call's list, and checks that against what is
+    /// Records that `value` is at `position` in the call's list, and checks that against what is
     /// known.
-    fn note(
+    fn record_position(
         &mut self,
         history: &History,
         op: &Op,
         call: &Call,
-        place: usize,
+        position: usize,
         value: &str,
     ) -> CheckResult {
         let list = call.key();
-        let seen = || format!("{op} finds {value} at place {place} of {list}");
-        let Some(writer) = self.sent.get(value).filter(|(_, to)| to == list) else {
+        let seen = || format!("{op} finds {value} at place {position} of {list}");
+        let Some((writer_id, _)) = self.sent.get(value).filter(|(_, to)| to == list) else {
             return Err(format!("{}, and no client has sent that", seen()));
         };
-        let writer = &history[writer.0];
+        let writer = &history[*writer_id];
         if writer.outcome == Outcome::Refused {
             return Err(format!("{}, but {writer} was refused", seen()));
         }
@@ -95,17 +95,17 @@ impl Lists {
             return Err(format!("{}, which its connection has sent later", seen()));
         }
 
-        match self.places.get(value) {
-            Some(known) if *known == place => return Ok(()),
-            Some(known) => return Err(format!("{}, which is also at place {known}", seen())),
-            None => self.places.insert(value.into(), place),
+        match self.positions.get(value) {
+            Some(earlier) if *earlier == position => return Ok(()),
+            Some(earlier) => return Err(format!("{}, which is also at place {earlier}", seen())),
+            None => self.positions.insert(value.into(), position),
         };
         if writer.calls_of("RPUSH").count() > 1 {
             self.seen
                 .entry(writer.id)
                 .or_insert(op.ended.unwrap_or_default());
         }
-        match self.values.insert((list.into(), place), value.into()) {
+        match self.values.insert((list.into(), position), value.into()) {
             Some(other) => Err(format!("{}, where {other} was", seen())),
             None => Ok(()),
         }
@@ -116,7 +116,8 @@ impl Lists {
     fn judge_order(&self, history: &History, op: &Op, read: &Call) -> CheckResult {
         let mut latest = BTreeMap::new();
         for value in read.reply.texts() {
-            let writer = &history[self.sent[value].0];
+            let (writer_id, _) = &self.sent[value];
+            let writer = &history[*writer_id];
             if let Some(later) = latest.insert(writer.connection, writer.id)
                 && later > writer.id
             {
@@ -129,7 +130,10 @@ impl Lists {
     /// Checks that a list of length `found` is no shorter than an earlier operation has left it.
     /// Within one operation, the length must be exactly what the previous call left.
     fn judge_length(&self, history: &History, op: &Op, call: &Call, found: usize) -> CheckResult {
-        let known = self.lengths.get(call.key()).map_or(&[][..], |known| known);
+        let observed = self
+            .lengths
+            .get(call.key())
+            .map_or(&[][..], |observed| observed);
         let is_stale = op.may_be_stale && call.name() != "RPUSH";
         let contradicts = |(earlier, length): &&(usize, usize)| {
             let earlier = &history[*earlier];
@@ -142,10 +146,10 @@ impl Lists {
                 }
         };
 
-        let own = known
+        let mismatch_within_op = observed
             .last()
             .filter(|(id, length)| *id == op.id && *length != found);
-        match own.or_else(|| known.iter().find(contradicts)) {
+        match mismatch_within_op.or_else(|| observed.iter().find(contradicts)) {
             None => Ok(()),
             Some((earlier, length)) => Err(format!(
                 "{op} finds {found} values in {}, after {} has left {length}",
@@ -157,7 +161,7 @@ impl Lists {
 
     /// Checks atomicity: once a value of a transaction or script was seen, the other ones are there
     /// too.
-    fn judge_wholeness(&self, history: &History, op: &Op) -> CheckResult {
+    fn judge_atomicity(&self, history: &History, op: &Op) -> CheckResult {
         if !op.is_done() || op.database != "0" || op.may_be_stale {
             return Ok(());
         }

@@ -34,11 +34,11 @@ impl<'a> Lock<'a> {
 
     /// The earliest time at which another client may take the lock from `taker`.
     fn free_from(&self, taker: &Op) -> Instant {
-        let own = self
+        let later_ops = self
             .history
             .of(Topic::Locks)
             .filter(|op| op.connection == taker.connection && op.id > taker.id);
-        let mut releases = own.filter(|op| op.outcome != Outcome::Refused);
+        let mut releases = later_ops.filter(|op| op.outcome != Outcome::Refused);
         let release = releases.find(|op| op.calls_of("DEL").any(|call| call.key() == self.key));
         let expires = taker.sent.time + self.ttl - self.tolerance;
         release.map_or(expires, |release| expires.min(release.sent.time))
@@ -80,7 +80,7 @@ pub(super) fn judge(history: &History, op: &Op, is_calm: bool) -> CheckResult {
 
     // If the reply shows an existing lock, get its least remaining time and its value. PTTL
     // gives -1 for a key without an expiry, and -2 for a missing key.
-    let (left, value) = match (call.name(), &call.reply) {
+    let (remaining, value) = match (call.name(), &call.reply) {
         ("SET", Reply::Text(_)) => {
             let overlaps = |other: &&Op| {
                 lock.free_from(other) > ended
@@ -95,7 +95,7 @@ pub(super) fn judge(history: &History, op: &Op, is_calm: bool) -> CheckResult {
         }
         ("SET", _) => (Duration::ZERO, None),
         ("GET", Reply::Text(value)) => (Duration::ZERO, Some(value)),
-        ("PTTL", &Reply::Number(left @ 0..)) => (Duration::millis(left as u64), None),
+        ("PTTL", &Reply::Number(remaining @ 0..)) => (Duration::millis(remaining as u64), None),
         ("PTTL", Reply::Number(-1)) => return Err(format!("{op} finds a lock that never expires")),
         ("GET", Reply::Nil) | ("PTTL", Reply::Number(-2)) => {
             let mut holders = lock
@@ -111,8 +111,8 @@ pub(super) fn judge(history: &History, op: &Op, is_calm: bool) -> CheckResult {
     let mut takers = lock
         .takers()
         .filter(|taker| value.is_none_or(|value| taker.calls[0].word(2) == value));
-    if left <= lock.ttl + lock.tolerance
-        && takers.any(|taker| op.sent.time + left <= lock.lasts_until(taker))
+    if remaining <= lock.ttl + lock.tolerance
+        && takers.any(|taker| op.sent.time + remaining <= lock.lasts_until(taker))
     {
         return Ok(());
     }

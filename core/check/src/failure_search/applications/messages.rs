@@ -65,7 +65,7 @@ impl Feed {
 struct Publication {
     op: usize,
     /// The position among the calls of that operation.
-    place: usize,
+    call_index: usize,
 }
 
 impl Messages {
@@ -91,12 +91,17 @@ impl Messages {
                 {
                     self.subscribing.insert(history[*op].connection);
                 }
-                for (place, call) in history[*op].calls.iter().enumerate() {
+                for (call_index, call) in history[*op].calls.iter().enumerate() {
                     let Some(text) = self.feed.message_of(call) else {
                         continue;
                     };
-                    self.published
-                        .insert(text.into(), Publication { op: *op, place });
+                    self.published.insert(
+                        text.into(),
+                        Publication {
+                            op: *op,
+                            call_index,
+                        },
+                    );
                     for subscriber in self.subscribers.values_mut() {
                         subscriber.awaited.insert(text.into(), false);
                     }
@@ -114,8 +119,10 @@ impl Messages {
 
     fn end(&mut self, connection: usize, now: Instant) {
         self.subscribers.remove(&connection);
-        self.ended
-            .extend(self.subscribing.remove(&connection).then_some(now));
+        let was_subscribing = self.subscribing.remove(&connection);
+        if was_subscribing {
+            self.ended.push(now);
+        }
     }
 
     /// Checks the number of subscribers that PUBLISH returns. The upper limit holds only without
@@ -177,7 +184,8 @@ impl Messages {
     ) -> CheckResult {
         let subscriber = self.subscribers.get_mut(&connection);
         let publication = self.published.get(text);
-        let Some((subscriber, &Publication { op, place })) = subscriber.zip(publication) else {
+        let Some((subscriber, &Publication { op, call_index })) = subscriber.zip(publication)
+        else {
             return Err(format!(
                 "a connection gets the message {text}, which it has not subscribed to"
             ));
@@ -200,7 +208,7 @@ impl Messages {
             let publication = self.published[missing];
             let earlier = &history[publication.op];
             let is_earlier = earlier.connection == op.connection
-                && (earlier.id, publication.place) < (op.id, place);
+                && (earlier.id, publication.call_index) < (op.id, call_index);
             *is_overtaken |= is_earlier || earlier.precedes(op);
             if *is_overtaken && earlier.is_done() {
                 return Err(format!(
@@ -209,7 +217,7 @@ impl Messages {
             }
         }
         *self.receivers.entry(text.into()).or_default() += 1;
-        self.judge_count(op, &op.calls[place], false)
+        self.judge_count(op, &op.calls[call_index], false)
     }
 
     pub(super) fn look(&self, history: &History, now: Instant) -> CheckResult {

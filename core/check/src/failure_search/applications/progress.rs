@@ -125,13 +125,13 @@ pub(super) fn judge_shares(history: &History) -> CheckResult {
     {
         *shares.entry(pop.client).or_insert(0) += usize::from(pop.is_done());
     }
-    let all: usize = shares.values().sum();
+    let total: usize = shares.values().sum();
     match shares
         .iter()
-        .find(|(_, own)| all >= SHARED_JOBS && **own * 10 < all)
+        .find(|(_, share)| total >= SHARED_JOBS && **share * 10 < total)
     {
-        Some((client, own)) => Err(format!(
-            "the idle worker of {client} has got {own} of {all} jobs"
+        Some((client, share)) => Err(format!(
+            "the idle worker of {client} has got {share} of {total} jobs"
         )),
         None => Ok(()),
     }

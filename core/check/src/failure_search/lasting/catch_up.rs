@@ -63,7 +63,7 @@ impl CatchUp {
             .leader
             .filter(|(leader, _)| health.well.contains_key(leader));
         let Some((leader, raft)) =
-            leader.and_then(|leader| Some((leader, world.node(leader.0).replica()?.raft())))
+            leader.and_then(|(id, term)| Some(((id, term), world.node(id).replica()?.raft())))
         else {
             self.rounds.clear();
             return None;
@@ -78,10 +78,11 @@ impl CatchUp {
                 .push(self.total(Index(index)) + payload + HEADER_BYTES);
         }
 
+        let (leader_id, _) = leader;
         let mut followers = raft.membership().members();
         followers.retain(|node| {
-            let link = Link::round_trip(world, leader.0, *node);
-            *node != leader.0 && health.well.contains_key(node) && !link.is_cut && !link.is_lossy
+            let link = Link::round_trip(world, leader_id, *node);
+            *node != leader_id && health.well.contains_key(node) && !link.is_cut && !link.is_lossy
         });
         self.rounds.retain(|node, round| {
             followers.contains(node) && round.leader == leader && round.began >= health.acted_at
@@ -96,8 +97,8 @@ impl CatchUp {
     }
 
     fn total(&self, upto: Index) -> u64 {
-        let known = &self.totals[..self.totals.len().min(upto.0 as usize)];
-        known.last().copied().unwrap_or(0)
+        let prefix = &self.totals[..self.totals.len().min(upto.0 as usize)];
+        prefix.last().copied().unwrap_or(0)
     }
 
     fn follow(
@@ -108,6 +109,7 @@ impl CatchUp {
         raft: &Raft,
         node: NodeId,
     ) -> Option<String> {
+        let (leader_id, _) = leader;
         let now = world.now();
         let last = world.node(node).replica()?.raft().durable_last();
 
@@ -126,7 +128,7 @@ impl CatchUp {
             round.snapshot_bytes = round.snapshot_bytes.max(snapshot.data.len());
         }
 
-        let time_for = |bytes| transfer_time(world, health, leader.0, node, bytes);
+        let time_for = |bytes| transfer_time(world, health, leader_id, node, bytes);
         let written = self
             .total(raft.commit())
             .saturating_sub(self.total(round.target));
@@ -138,7 +140,7 @@ impl CatchUp {
             Index::ZERO
         });
         let lacking = self.total(round.target).saturating_sub(self.total(first));
-        let exchange = Link::round_trip(world, leader.0, node).delay + health.longest_sync(node);
+        let exchange = Link::round_trip(world, leader_id, node).delay + health.longest_sync(node);
         let allowed = PROBE_TIME
             + times(PROBE_ROUND_TRIPS, exchange)
             + times(2, time_for(lacking))

@@ -12,26 +12,30 @@ use flotilla_types::{Duration, Instant, NodeId};
 const DATABASE: u32 = 3;
 const PREFIX: &str = "gone";
 /// Replies in RESP2 that name no key.
-const NOTHING: [&[u8]; 4] = [b"$-1\r\n", b"*0\r\n", b":0\r\n", b":-2\r\n"];
+const EMPTY_REPLIES: [&[u8]; 4] = [b"$-1\r\n", b"*0\r\n", b":0\r\n", b":-2\r\n"];
 
-/// By when all these keys have expired. `None` while a batch is in progress.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Expired(Option<Instant>);
+pub(super) struct Expired {
+    /// By when all these keys have expired. `None` while a batch is in progress.
+    expired_by: Option<Instant>,
+}
 
 impl Expired {
     /// Describes a read of this step that finds an expired key, if there is one.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
         step.events.iter().find_map(|event| match &event.kind {
             SimEventKind::Client(ClientEvent::Invoked(operation)) => {
-                self.0.take_if(|_| time_to_live(operation).is_some());
+                if time_to_live(operation).is_some() {
+                    self.expired_by = None;
+                }
                 None
             }
             SimEventKind::Client(ClientEvent::Answered(answered)) => {
                 if let Some(ttl) = time_to_live(&answered.operation) {
-                    self.0 = Some(step.time + ttl + tolerance(world));
+                    self.expired_by = Some(step.time + ttl + tolerance(world));
                 }
                 let expired = self
-                    .0
+                    .expired_by
                     .filter(|at| *at < answered.invoked_at && finds_key(world, answered))?;
                 Some(format!(
                     "\"{}\" finds a key that had expired by {expired}",
@@ -66,7 +70,7 @@ fn time_to_live(operation: &Operation) -> Option<Duration> {
 
 fn finds_key(world: &World, answered: &Answered) -> bool {
     let lists_one = |keys: &[Bytes]| keys.iter().any(|key| key.starts_with(PREFIX.as_bytes()));
-    let names_only_them = match &*answered.operation {
+    let reads_only_expiring = match &*answered.operation {
         Operation::Get { key, .. } | Operation::GetExpiry { key } => key.starts_with(PREFIX),
         Operation::GetMany { of, .. } | Operation::Describe { of } => {
             of.iter().all(|key| key.starts_with(PREFIX))
@@ -82,26 +86,26 @@ fn finds_key(world: &World, answered: &Answered) -> bool {
         OperationResult::Applied {
             answer: Answer::Reply(reply),
             ..
-        } => names_only_them && !NOTHING.contains(&&reply[..]),
+        } => reads_only_expiring && !EMPTY_REPLIES.contains(&&reply[..]),
         OperationResult::Applied {
             answer: Answer::Found(found),
             ..
         } => match found {
             Found::Scanned { keys, .. } => lists_one(keys),
-            Found::Counted { keys } => *keys > lasting_keys(world),
-            Found::Expiry(expiry) => names_only_them && expiry.is_some(),
-            Found::Described(all) => names_only_them && all.iter().any(Option::is_some),
+            Found::Counted { keys } => *keys > persistent_keys(world),
+            Found::Expiry(expiry) => reads_only_expiring && expiry.is_some(),
+            Found::Described(all) => reads_only_expiring && all.iter().any(Option::is_some),
             Found::Watched(all) => {
-                names_only_them && all.iter().any(|key| matches!(key, Seen::Version(_)))
+                reads_only_expiring && all.iter().any(|key| matches!(key, Seen::Version(_)))
             }
             _ => false,
         },
-        other => names_only_them && other.hits_and_misses().0 > 0,
+        other => reads_only_expiring && other.hits_and_misses().0 > 0,
     }
 }
 
 /// Counts the keys of database 0 that never expire. No client removes one.
-fn lasting_keys(world: &World) -> u64 {
+fn persistent_keys(world: &World) -> u64 {
     let caches = world
         .nodes()
         .iter()

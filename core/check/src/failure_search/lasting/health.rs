@@ -15,7 +15,7 @@ const HEADER_BYTES: u64 = 400;
 
 /// How long a transfer excuses the cluster while it gets no closer to its end. A leader stops
 /// prolonging one after a stall of 2 s, and then has up to five timeouts of 300 ms left.
-const TRANSFER_STALLS: Duration = Duration::millis(3_500);
+const MAX_TRANSFER_STALL: Duration = Duration::millis(3_500);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Health {
@@ -170,10 +170,10 @@ pub(super) fn has_vote(world: &World, members: &Membership, node: NodeId) -> boo
     })
 }
 
-/// Makes `all` the servers in `since`. New ones get the time `now`, and the others keep theirs.
-fn update(since: &mut SmallMap<NodeId, Instant>, all: &[NodeId], now: Instant) {
-    since.retain(|node, _| all.contains(node));
-    for node in all {
+/// Makes `servers` the servers in `since`. New ones get the time `now`, and the others keep theirs.
+fn update(since: &mut SmallMap<NodeId, Instant>, servers: &[NodeId], now: Instant) {
+    since.retain(|node, _| servers.contains(node));
+    for node in servers {
         since.get_or_insert_with(*node, || now);
     }
 }
@@ -247,7 +247,7 @@ impl Health {
                 transfer.uncommitted = Some(uncommitted);
                 transfer.advanced_at = now;
             }
-            if now <= transfer.advanced_at + TRANSFER_STALLS {
+            if now <= transfer.advanced_at + MAX_TRANSFER_STALL {
                 self.disturb_until(now);
             }
         }

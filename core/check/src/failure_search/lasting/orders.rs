@@ -20,7 +20,7 @@ pub(super) struct Orders {
     accepted: Option<Order>,
     /// The first voters, and those of all orders. A new leader may lack the newest orders, so it
     /// may have any of these.
-    asked: Vec<Vec<NodeId>>,
+    requested: Vec<Vec<NodeId>>,
 }
 
 #[derive(Clone, Debug)]
@@ -55,8 +55,8 @@ impl Order {
 
 impl Orders {
     pub(super) fn has_orders(&self) -> bool {
-        // The first element of `asked` is the initial membership.
-        self.accepted.is_some() || self.asked.len() > 1
+        // The first element of `requested` is the initial membership.
+        self.accepted.is_some() || self.requested.len() > 1
     }
 
     /// Tells whether an accepted order would have to begin. Only a leader that stays owes that.
@@ -85,12 +85,12 @@ impl Orders {
         let id = replica.id();
         let voters = goal(members);
         let Some((earlier, before)) = self.before.replace((leader, Arc::clone(members))) else {
-            self.asked.push(voters.to_vec());
+            self.requested.push(voters.to_vec());
             return None;
         };
         if earlier != leader {
             self.accepted = None;
-            if self.asked.iter().any(|asked| asked == voters) {
+            if self.requested.iter().any(|requested| requested == voters) {
                 return None;
             }
             return Some(format!(
@@ -119,7 +119,7 @@ impl Orders {
             ));
         };
 
-        self.asked.push(order.voters.clone());
+        self.requested.push(order.voters.clone());
         if order.overlaps {
             return Some(format!(
                 "{id} accepts an order while another one is unfinished"

@@ -8,7 +8,7 @@ use flotilla_sim::{Application, ClientEvent, ConnectionEvent, Node, RetryReason,
 use flotilla_types::{Duration, Index, Instant, SmallSet};
 
 /// The share of a smaller load's throughput that a larger load must reach.
-const LEAST_PERCENT: u64 = 80;
+const MIN_THROUGHPUT_PERCENT: u64 = 80;
 /// How soon after the last reply a majority must have applied the whole log.
 const NORMAL_WITHIN: Duration = Duration::secs(2);
 
@@ -90,7 +90,9 @@ impl Overload {
         }
         let has_elected = world.elections() > self.elections;
         let harms = [self.too_little_work(load), load.any_uncertain()];
-        (harms.into_iter().flatten())
+        harms
+            .into_iter()
+            .flatten()
             .reduce(|one, other| format!("{one}; {other}"))
             .or_else(|| has_elected.then(|| "the load has caused an election".into()))
             .or_else(|| self.wrong.take())
@@ -171,9 +173,12 @@ impl Overload {
     }
 
     fn too_little_work(&self, load: Load) -> Option<String> {
-        let smaller = (self.loads.iter()).filter(|other| other.connections < load.connections);
+        let smaller = self
+            .loads
+            .iter()
+            .filter(|other| other.connections < load.connections);
         let best = smaller.max_by_key(|other| other.per_minute())?;
-        if 100 * load.per_minute() < LEAST_PERCENT * best.per_minute() {
+        if 100 * load.per_minute() < MIN_THROUGHPUT_PERCENT * best.per_minute() {
             return Some(format!(
                 "{} connections get {} writes done in a minute, and {} got {} done",
                 load.connections,
@@ -188,13 +193,13 @@ impl Overload {
     fn still_behind(&mut self, world: &World) -> Option<String> {
         let is_due = |(at, _): &mut (Instant, Index)| *at + NORMAL_WITHIN < world.now();
         let (_, last) = self.last_reply.take_if(is_due)?;
-        let has_it = |node| {
+        let has_applied = |node| {
             world
                 .node(node)
                 .replica()
                 .is_some_and(|replica| replica.applied().index >= last)
         };
-        if !are_majority(world, has_it) {
+        if !are_majority(world, has_applied) {
             return Some(format!(
                 "{NORMAL_WITHIN} after the last reply, no majority has applied entry {last}"
             ));

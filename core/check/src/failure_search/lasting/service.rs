@@ -15,7 +15,7 @@ use flotilla_sim::internal::{SimEventKind, Step};
 use flotilla_sim::{ClientEvent, Place, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, Term};
 
-/// A leader whose disk hangs hands over within this time.
+/// A leader whose disk hangs transfers leadership within this time.
 pub(super) const TRANSFERS_WITHIN: Duration = Duration::secs(5);
 /// How many election timeouts a cluster gets to elect a leader. Votes may split several times.
 const ELECTION_TIMEOUTS: u64 = 10;
@@ -133,7 +133,7 @@ fn serving(health: &Health) -> impl Iterator<Item = NodeId> {
 /// Returns the slowest exchange of two servers: a round trip with the data of all open requests, a
 /// sync, and one throttling pause of each.
 fn exchange(world: &World, health: &Health) -> Duration {
-    let stands = |node| {
+    let throttle_pause = |node| {
         world
             .node(node)
             .throttle()
@@ -144,8 +144,8 @@ fn exchange(world: &World, health: &Health) -> Duration {
         link.delay
             + link.time_for(health.load)
             + health.longest_sync(one)
-            + stands(one)
-            + stands(other)
+            + throttle_pause(one)
+            + throttle_pause(other)
     };
     let pairs = serving(health).flat_map(|one| serving(health).map(move |other| (one, other)));
     pairs

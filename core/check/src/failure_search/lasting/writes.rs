@@ -33,7 +33,7 @@ pub(super) struct Writes {
     outages: SmallMap<NodeId, Outage>,
     /// The servers that have led from outside the healthy majority since the latest action.
     faulty_leaders: SmallSet<NodeId>,
-    looked_at: Instant,
+    last_checked_at: Instant,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -109,9 +109,9 @@ impl Writes {
         }
     }
 
-    fn waits(&self, server: NodeId, is_meant: impl Fn(Size) -> bool) -> bool {
+    fn waits(&self, server: NodeId, matches_size: impl Fn(Size) -> bool) -> bool {
         let mut open = self.open.values();
-        open.any(|open| open.server == server && open.size.is_some_and(&is_meant))
+        open.any(|open| open.server == server && open.size.is_some_and(&matches_size))
     }
 
     /// Returns at which server of a healthy majority writes fail for too long.
@@ -176,7 +176,8 @@ impl Writes {
     /// Returns which server hides that its writes wait.
     pub(super) fn unreported(&mut self, world: &World, health: &Health) -> Option<String> {
         let now = world.now();
-        let passed = now.since(std::mem::replace(&mut self.looked_at, now));
+        let elapsed = now.since(self.last_checked_at);
+        self.last_checked_at = now;
         self.outages.retain(|node, outage| {
             runs_freely(world.node(*node)) && outage.since >= health.acted_at
         });
@@ -202,7 +203,7 @@ impl Writes {
                 (_, false) => "no server has a critical alert",
                 (Some(_), true) => return None,
             };
-            outage.hidden = outage.hidden + passed;
+            outage.hidden = outage.hidden + elapsed;
             if outage.hidden > READINESS_GRACE {
                 return Some(format!(
                     "no write has succeeded at {id} since {}, and {wrong}",

@@ -40,22 +40,22 @@ impl CommandKeys {
         }
 
         // Find out whether the command can change database 0.
-        let reaches_first = match row.name {
+        let affects_database_0 = match row.name {
             "flushall" => true,
             "swapdb" => words[1..].iter().any(|word| word == "0"),
             "copy" | "move" => database == 0 || words[2..].iter().any(|word| word == "0"),
             _ => database == 0,
         };
-        if !reaches_first || !matches!(row.run, Run::Write(_)) {
+        if !affects_database_0 || !matches!(row.run, Run::Write(_)) {
             return;
         }
-        let named = row.keys(&words);
+        let written_keys = row.keys(&words);
         // A write without keys, such as FLUSHDB, may change any key.
-        self.is_all |= named.len() == 0 || self.keys.len() + named.len() > MAX_KEYS;
+        self.is_all |= written_keys.len() == 0 || self.keys.len() + written_keys.len() > MAX_KEYS;
         if self.is_all {
             return;
         }
-        for key in named {
+        for key in written_keys {
             let key = String::from_utf8_lossy(key).into_owned();
             if !self.keys.contains(&key) {
                 Arc::make_mut(&mut self.keys).push(key);

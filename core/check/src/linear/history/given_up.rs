@@ -17,7 +17,7 @@ use std::sync::Arc;
 /// The most unapplied writes that are tracked. Beyond that, the oldest are forgotten.
 const MAX_WRITES: usize = 10_000;
 
-/// A request, and the place of an operation in it.
+/// A request, and the position of an operation in it.
 type Part = (SessionId, Sequence, usize);
 
 #[derive(Clone, Debug, Default)]
@@ -29,7 +29,7 @@ pub(super) struct Writes {
     open: SmallMap<u64, (ClientId, u64)>,
     /// The newest request of each session that was sent.
     newest: Map<SessionId, Sequence>,
-    /// The writes that were applied in this step, by their entry and their place in it.
+    /// The writes that were applied in this step, by their entry and their position in it.
     applied: SmallMap<(Index, usize), Arc<Call>>,
     /// The answers that were sent to open calls.
     sent: SmallMap<u64, OperationResult>,
@@ -66,8 +66,8 @@ fn parts(apply: &Apply) -> impl Iterator<Item = (Part, &Operation)> {
         Operation::Series(all) => all,
         operation => std::slice::from_ref(operation),
     };
-    let places = all.iter().enumerate();
-    places.map(|(place, operation)| ((apply.session, apply.sequence, place), operation))
+    let numbered = all.iter().enumerate();
+    numbered.map(|(position, operation)| ((apply.session, apply.sequence, position), operation))
 }
 
 impl Writes {
@@ -85,7 +85,9 @@ impl Writes {
     /// their calls. If its session has expired, it sends the refused operations again in a new one.
     fn send(&mut self, client: ClientId, part: Part, operation: &Operation) {
         let wanted = (client, Fingerprint::of(operation));
-        let is_unsent = |write: &Write| write.part.is_none_or(|(session, ..)| session < part.0);
+        let (new_session, ..) = part;
+        let is_unsent =
+            |write: &Write| write.part.is_none_or(|(session, ..)| session < new_session);
         let found = self.open.iter().find(|(number, open)| {
             **open == wanted && self.unapplied.get(number).is_some_and(is_unsent)
         });
@@ -136,9 +138,9 @@ impl Writes {
         if self.unapplied.contains_key(&call.number()) {
             return Some(Arc::clone(call));
         }
-        let may_come =
+        let may_still_apply =
             (call.writes() && digest(call).is_none()) || self.unsure.contains_key(&call.number());
-        may_come.then(|| Arc::new(call.without_answer()))
+        may_still_apply.then(|| Arc::new(call.without_answer()))
     }
 }
 
@@ -178,7 +180,8 @@ impl History {
             else {
                 continue;
             };
-            writes.applied.insert((index, part.2), Arc::clone(&call));
+            let (_, _, position) = part;
+            writes.applied.insert((index, position), Arc::clone(&call));
             if let Some(id) = self.checking_group(&call.operation)
                 && call.is_outcome_unknown()
                 && let Some(group) = self.groups.get_mut(id)
@@ -196,14 +199,14 @@ impl History {
         answer: impl Fn(Index) -> Option<&'a Answer>,
     ) -> Option<Contradiction> {
         let mut contradiction = None;
-        for ((index, place), call) in std::mem::take(&mut self.writes.as_mut()?.applied) {
-            let own = answer(index).and_then(|answer| match answer {
-                Answer::Series(all) => all.get(place),
+        for ((index, position), call) in std::mem::take(&mut self.writes.as_mut()?.applied) {
+            let part_answer = answer(index).and_then(|answer| match answer {
+                Answer::Series(all) => all.get(position),
                 Answer::Refused(Refusal::TooMany { .. } | Refusal::BatchTooLarge { .. }) => None,
-                single if place == 0 => Some(single),
+                single if position == 0 => Some(single),
                 _ => None,
             });
-            let result = match own {
+            let result = match part_answer {
                 None => {
                     if !call.is_outcome_unknown() {
                         self.writes.as_mut()?.unsure.insert(call.number(), ());
@@ -212,9 +215,9 @@ impl History {
                 }
                 Some(Answer::Refused(refusal)) => OperationResult::Refused(refusal.clone()),
                 // `Series` tells the search that other writes may share this index.
-                Some(own) => OperationResult::Applied {
+                Some(part_answer) => OperationResult::Applied {
                     index: index.0,
-                    answer: Answer::Series(vec![own.clone()]),
+                    answer: Answer::Series(vec![part_answer.clone()]),
                 },
             };
 
