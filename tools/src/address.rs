@@ -6,7 +6,7 @@ const SITE: &str = env!("CARGO_PKG_HOMEPAGE");
 pub const LOCAL_PAGE: &str = "http://localhost:7878/";
 
 /// Returns the playground that links open by default. Under `cargo xtask` that is the local one: a
-/// clone may have changed the core, and then only its own page repeats its runs.
+/// clone may have changed the core, and then only its own playground repeats its runs.
 pub fn page() -> &'static str {
     if std::env::var_os("FLOTILLA_XTASK").is_some() {
         LOCAL_PAGE
@@ -15,7 +15,7 @@ pub fn page() -> &'static str {
     }
 }
 
-/// The playground of the manual about the protocol of `test-raft`.
+/// The page of the manual about the protocol of `test-raft`.
 pub fn protocol() -> String {
     if SITE == LOCAL_PAGE {
         return "docs/reference/test-raft.md".into();

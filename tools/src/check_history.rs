@@ -32,37 +32,41 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
         }
     }
 
-    let found = match kv::check(&history.calls) {
-        Ok(found) => found,
+    let contradiction = match kv::check(&history.calls) {
+        Ok(contradiction) => contradiction,
         Err(TooManyOrders) => bail!(
             "undecided: too many operations overlap or have no reply; check a shorter part of {name}"
         ),
     };
 
     // If the file has a second possible meaning, both must lead to the same verdict.
-    if let Some(doubt) = &history.doubt
-        && doubt.calls.as_ref().map_or(found.is_none(), |calls| {
-            !kv::check(calls).is_ok_and(|other| other.is_some() == found.is_some())
-        })
-    {
-        bail!("no verdict, because {name} is ambiguous: {}", doubt.why);
+    if let Some(doubt) = &history.doubt {
+        let is_ambiguous = match &doubt.calls {
+            Some(calls) => {
+                !kv::check(calls).is_ok_and(|other| other.is_some() == contradiction.is_some())
+            }
+            None => contradiction.is_none(),
+        };
+        if is_ambiguous {
+            bail!("no verdict, because {name} is ambiguous: {}", doubt.why);
+        }
     }
 
-    let verdict = match &found {
+    let verdict = match &contradiction {
         None => format!(
             "{} One order explains all replies: {}.\n",
             style("Linearizable.").green(),
             size(&history)
         ),
-        Some(found) => explain(&history, found),
+        Some(contradiction) => explain(&history, contradiction),
     };
-    let others = other_readings(&args.reading, found.as_ref());
+    let others = other_readings(&args.reading, contradiction.as_ref());
     let differs = others.iter().find_map(|(reading, why)| {
         let other = content.history(reading).ok()?;
         if other.calls == history.calls {
             return None;
         }
-        let verdict = match (kv::check(&other.calls), &found) {
+        let verdict = match (kv::check(&other.calls), &contradiction) {
             (Ok(None), Some(_)) => "it is linearizable",
             (Ok(Some(_)), None) => "it is not linearizable",
             (Err(TooManyOrders), _) => "the search limit is reached",
@@ -72,7 +76,7 @@ pub fn run(args: &CheckHistoryArgs, flags: &Flags) -> Result<bool> {
     });
 
     anstream::print!("{verdict}{}{}", differs.unwrap_or_default(), history.notes);
-    Ok(found.is_none())
+    Ok(contradiction.is_none())
 }
 
 /// The readings of other checkers that could give the opposite verdict, each with what it assumes.
@@ -119,7 +123,7 @@ fn size(history: &History) -> String {
 }
 
 fn explain(history: &History, found: &Contradiction) -> String {
-    let key = found.calls.first().map(|place| &history.calls[*place].key);
+    let key = found.calls.first().map(|index| &history.calls[*index].key);
     let key = key.filter(|key| !key.is_empty());
     let key = key.map_or(String::new(), |key| format!(" for key {}", one_line(key)));
     let answers = match found.calls.len() {
@@ -147,8 +151,8 @@ fn explain(history: &History, found: &Contradiction) -> String {
 const MAX_ROWS: usize = 20;
 
 /// Draws these calls below each other, with time from left to right.
-fn rows(history: &History, places: &[usize]) -> Vec<String> {
-    let calls = || places.iter().map(|place| &history.calls[*place]);
+fn rows(history: &History, indexes: &[usize]) -> Vec<String> {
+    let calls = || indexes.iter().map(|index| &history.calls[*index]);
     let ended = |call: &Call| call.ended.as_ref().map_or(call.began, |(ended, _)| *ended);
     // Requests come before answers of the same time: such calls are concurrent.
     let times = calls().flat_map(|call| [(call.began, false), (ended(call), true)]);
@@ -157,11 +161,11 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
 
     let hidden = common_prefix(calls());
     let quote = if history.has_edn_values { "" } else { "\"" };
-    let rows: Vec<[String; 4]> = places
+    let rows: Vec<[String; 4]> = indexes
         .iter()
-        .map(|place| {
-            let call = &history.calls[*place];
-            let source = &history.sources[*place];
+        .map(|index| {
+            let call = &history.calls[*index];
+            let source = &history.sources[*index];
             let lines = match source.lines {
                 Some((line, Some(end))) => format!("lines {line}, {end}"),
                 Some((line, None)) => format!("line {line}"),
@@ -182,11 +186,11 @@ fn rows(history: &History, places: &[usize]) -> Vec<String> {
         let cells = rows.iter().map(|row| row[column].chars().count());
         cells.max().unwrap_or(0)
     };
-    let first = width(0);
-    let second = width(1);
-    let third = width(2);
-    let draw = |[lines, client, describe_call, bar]: &[String; 4]| {
-        format!("  {lines:first$}  {client:second$}  {describe_call:third$}  {bar}")
+    let lines_width = width(0);
+    let client_width = width(1);
+    let call_width = width(2);
+    let draw = |[lines, client, description, bar]: &[String; 4]| {
+        format!("  {lines:lines_width$}  {client:client_width$}  {description:call_width$}  {bar}")
     };
     rows.iter().map(draw).collect()
 }

@@ -375,9 +375,9 @@ pub struct Shard {
 }
 
 impl Shard {
-    /// Whether this part makes run number `place`.
-    pub fn has(self, place: u64) -> bool {
-        place % self.of == self.index
+    /// Whether this part makes run number `run_index`.
+    pub fn has(self, run_index: u64) -> bool {
+        run_index % self.of == self.index
     }
 }
 
@@ -426,10 +426,10 @@ fn setting(text: &str) -> Result<SettingChange, String> {
 
 fn known_bug(name: &str) -> Result<KnownBug, String> {
     KnownBug::named(name).ok_or_else(|| {
-        let all: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
+        let names: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
         format!(
             "unknown injected bug `{name}`; choose from {}",
-            all.join(", ")
+            names.join(", ")
         )
     })
 }

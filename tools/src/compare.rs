@@ -87,7 +87,7 @@ fn outcomes(experiment: &Experiment, threads: Option<NonZeroUsize>) -> Vec<RunOu
         Vec::from_iter(done.inspect(|_| bar.inc(1)))
     };
 
-    let all =
+    let results =
         thread::scope(|scope| {
             let workers = Vec::from_iter((0..threads).map(|_| scope.spawn(work)));
             let joined = workers.into_iter().map(thread::ScopedJoinHandle::join);
@@ -96,7 +96,7 @@ fn outcomes(experiment: &Experiment, threads: Option<NonZeroUsize>) -> Vec<RunOu
             }))
         });
     bar.finish_and_clear();
-    all
+    results
 }
 
 fn print(report: &CompareReport, [a, b]: &[String; 2], args: &CompareArgs) {

@@ -5,7 +5,7 @@ use flotilla_core::storage::inspection::DirectoryInspection;
 
 use crate::cli::InspectArgs;
 
-/// Prints the directory's contents. Returns false if the data is damaged or can't be trusted.
+/// Prints the directory's contents. Returns false if the data is corrupt or can't be trusted.
 pub fn run(args: &InspectArgs) -> Result<bool> {
     let found = DirectoryInspection::of(&args.dir, args.verify)?;
     let text = if args.json {

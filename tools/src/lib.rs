@@ -42,7 +42,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 /// The exit code for a wrong command line.
-const UNUSABLE: u8 = 2;
+const USAGE_ERROR: u8 = 2;
 
 /// The same allocator as the server's.
 #[global_allocator]
@@ -87,7 +87,7 @@ pub fn main() -> ExitCode {
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
             output::error(&format!("{error:#}"));
-            ExitCode::from(UNUSABLE)
+            ExitCode::from(USAGE_ERROR)
         }
     }
 }

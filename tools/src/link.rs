@@ -18,7 +18,7 @@ const MAX_CHARS: usize = 64 << 10;
 /// # Errors
 /// The scenario is too long for a link.
 pub fn link(page: &str, toml: &str, at: Option<(Instant, u64)>) -> Result<String> {
-    let mut fragment = format!("#s1={}", packed(toml)?);
+    let mut fragment = format!("#s1={}", compressed(toml)?);
     if let Some((time, step)) = at {
         fragment += &format!("&t={}&n={step}", time.0);
     }
@@ -30,14 +30,14 @@ pub fn link(page: &str, toml: &str, at: Option<(Instant, u64)>) -> Result<String
 /// # Errors
 /// It is too long for a link.
 pub fn to_comparison(page: &str, toml: &str, changes: &[SettingChange]) -> Result<String> {
-    let changes = packed(&serde_json::to_string(changes)?)?;
-    joined(page, &format!("#s1={}&c={changes}", packed(toml)?))
+    let changes = compressed(&serde_json::to_string(changes)?)?;
+    joined(page, &format!("#s1={}&c={changes}", compressed(toml)?))
 }
 
-fn packed(text: &str) -> Result<String> {
-    let mut packed = DeflateEncoder::new(Vec::new(), Compression::best());
-    packed.write_all(text.as_bytes()).context("packing")?;
-    Ok(URL_SAFE_NO_PAD.encode(packed.finish().context("packing")?))
+fn compressed(text: &str) -> Result<String> {
+    let mut compressed = DeflateEncoder::new(Vec::new(), Compression::best());
+    compressed.write_all(text.as_bytes()).context("packing")?;
+    Ok(URL_SAFE_NO_PAD.encode(compressed.finish().context("packing")?))
 }
 
 fn joined(page: &str, fragment: &str) -> Result<String> {
@@ -49,5 +49,5 @@ fn joined(page: &str, fragment: &str) -> Result<String> {
 
 /// The link that opens a trace of `test-raft`. `None` if the trace is too long for a link.
 pub fn trace_link(page: &str, trace: &str) -> Option<String> {
-    joined(page, &format!("#r1={}", packed(trace).ok()?)).ok()
+    joined(page, &format!("#r1={}", compressed(trace).ok()?)).ok()
 }

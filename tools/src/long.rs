@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use std::{fs, time};
 
 /// Steps between two updates of the progress bar.
-const STEPS: u64 = 100_000;
+const STEPS_PER_UPDATE: u64 = 100_000;
 /// How often the memory in use is measured.
 const MEASUREMENTS: u64 = 10;
 /// One second, in microseconds.
@@ -29,21 +29,21 @@ struct LongRun {
     in_use: Vec<u64>,
 }
 
-/// Runs the cluster and prints the result. Returns false if a check failed or the cluster did not
-/// become idle.
+/// Runs the cluster and prints the result. Returns false if an invariant failed or the cluster did
+/// not become idle.
 pub fn run(args: &LongArgs) -> Result<bool> {
     let endurance = args.endurance();
-    let lasting = endurance.duration.as_micros();
-    let bar = bar(lasting, args.json);
+    let total_micros = endurance.duration.as_micros();
+    let bar = bar(total_micros, args.json);
     let began = time::Instant::now();
     let mut run = CheckedRun::enduring(&endurance);
     let mut in_use = Vec::new();
 
     let verdict = loop {
-        let verdict = run.take_steps(STEPS);
+        let verdict = run.take_steps(STEPS_PER_UPDATE);
         let now = run.world().now().0;
         bar.set_position(now / SECOND);
-        while (in_use.len() as u64) < now * MEASUREMENTS / lasting {
+        while (in_use.len() as u64) < now * MEASUREMENTS / total_micros {
             in_use.push(memory("VmRSS:").unwrap_or(0));
         }
         if let Some(verdict) = verdict {
@@ -71,12 +71,12 @@ pub fn run(args: &LongArgs) -> Result<bool> {
 }
 
 /// Reads a figure in bytes from Linux: `VmRSS:` is the resident memory, and `VmHWM:` its peak.
-fn memory(which: &str) -> Option<u64> {
-    figure(&fs::read_to_string("/proc/self/status").ok()?, which)
+fn memory(field: &str) -> Option<u64> {
+    figure(&fs::read_to_string("/proc/self/status").ok()?, field)
 }
 
-fn figure(status: &str, which: &str) -> Option<u64> {
-    let line = status.lines().find(|line| line.starts_with(which))?;
+fn figure(status: &str, field: &str) -> Option<u64> {
+    let line = status.lines().find(|line| line.starts_with(field))?;
     let kilobytes: u64 = line.split_whitespace().nth(1)?.parse().ok()?;
     Some(kilobytes << 10)
 }
@@ -148,11 +148,11 @@ fn as_json(endurance: &Endurance, result: &LongRun) -> Value {
     })
 }
 
-fn bar(lasting: u64, quiet: bool) -> ProgressBar {
+fn bar(total_micros: u64, quiet: bool) -> ProgressBar {
     if quiet {
         return ProgressBar::hidden();
     }
-    let bar = ProgressBar::new(lasting / SECOND);
+    let bar = ProgressBar::new(total_micros / SECOND);
     let style = ProgressStyle::with_template(
         "{bar:30} {pos}/{len} simulated seconds, {per_sec}, ETA {eta}",
     );

@@ -28,7 +28,7 @@ struct Caught {
     job: Job,
     problem: Problem,
     /// The event that shows that the bug has acted. Without one, the failure does not count.
-    named: Option<BugEvent>,
+    bug_event: Option<BugEvent>,
 }
 
 /// The last event before the failure that names the injected bug.
@@ -86,8 +86,8 @@ pub fn run(args: &MutantsArgs) -> Result<bool> {
         bar.set_message(bug.name());
         let caught = search(*bug, &jobs, args.jobs, &bar)?;
         bar.finish_and_clear();
-        let counts = caught.as_ref().is_some_and(|run| run.named.is_some());
-        missed += usize::from(!counts);
+        let is_caught = caught.as_ref().is_some_and(|run| run.bug_event.is_some());
+        missed += usize::from(!is_caught);
         if args.json {
             rows.push(as_json(*bug, caught.as_ref()));
         } else {
@@ -138,7 +138,7 @@ fn search(
     Ok(Some(Caught {
         runs: index + 1,
         job,
-        named: BugEvent::in_run(*scenario, &problem),
+        bug_event: BugEvent::in_run(*scenario, &problem),
         problem,
     }))
 }
@@ -154,7 +154,7 @@ fn print(bug: KnownBug, caught: Option<&Caught>, tried: usize) {
                 caught.job.mode.name(),
                 caught.job.seed
             );
-            match &caught.named {
+            match &caught.bug_event {
                 Some(BugEvent {
                     caption,
                     steps_before,
@@ -170,7 +170,7 @@ fn print(bug: KnownBug, caught: Option<&Caught>, tried: usize) {
 }
 
 fn as_json(bug: KnownBug, caught: Option<&Caught>) -> Value {
-    let named = caught.and_then(|caught| caught.named.as_ref());
+    let bug_event = caught.and_then(|caught| caught.bug_event.as_ref());
     json!({
         "mutant": bug.name(),
         "says": bug.description(),
@@ -180,7 +180,7 @@ fn as_json(bug: KnownBug, caught: Option<&Caught>) -> Value {
         "seed": caught.map(|caught| caught.job.seed),
         "rule": caught.map(|caught| caught.problem.name()),
         "seen": caught.map(|caught| caught.problem.says()),
-        "named": named.map(|named| &named.caption),
-        "namedStepsBefore": named.map(|named| named.steps_before),
+        "named": bug_event.map(|bug_event| &bug_event.caption),
+        "namedStepsBefore": bug_event.map(|bug_event| bug_event.steps_before),
     })
 }

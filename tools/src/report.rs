@@ -62,8 +62,8 @@ pub fn sweep(
 /// Prints how often each situation occurred; those that never did stand out.
 pub fn coverage(coverage: &Coverage) {
     println!("situations covered:");
-    for (mark, count) in situations(coverage) {
-        let line = format!("  {count:>10}  {mark}");
+    for (situation, count) in situations(coverage) {
+        let line = format!("  {count:>10}  {situation}");
         match count {
             0 => println!("{}", style(line).yellow()),
             _ => println!("{line}"),
@@ -96,7 +96,7 @@ pub fn passed() {
 
 pub fn counts(coverage: &Coverage) -> Map<String, Value> {
     situations(coverage)
-        .map(|(mark, count)| (mark, count.into()))
+        .map(|(situation, count)| (situation, count.into()))
         .collect()
 }
 

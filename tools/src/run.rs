@@ -12,8 +12,8 @@ use flotilla_core::sim::internal::Timeline;
 use flotilla_core::view::Weight;
 use flotilla_core::view::internal::explain;
 
-/// Runs the scenario and prints its events. Returns false if an expectation was not met or a check
-/// failed.
+/// Runs the scenario and prints its events. Returns false if an expectation was not met or an
+/// invariant failed.
 pub fn run(args: &RunArgs) -> Result<bool> {
     let name = args.file.display();
     let text = file::read(&args.file, Input::Scenario)?;
@@ -62,17 +62,22 @@ pub fn run(args: &RunArgs) -> Result<bool> {
         println!("{met}: {} ({})", expectation.what, expectation.found);
     }
     let unexpected = check::internal::unexpected(world, checker);
-    for rule in Check::ALL {
-        let seen = || checker.failed().iter().filter(|seen| seen.check == rule);
+    for invariant in Check::ALL {
+        let seen = || {
+            checker
+                .failed()
+                .iter()
+                .filter(|seen| seen.check == invariant)
+        };
         let Some(first) = seen().next() else {
             continue;
         };
-        let result = if unexpected.contains(&rule) {
+        let result = if unexpected.contains(&invariant) {
             "FAILED"
         } else {
             "failed as expected"
         };
-        let name = rule.name();
+        let name = invariant.name();
         let step = first.step;
         let times = seen().count();
         println!(

@@ -50,9 +50,9 @@ pub fn missed_steps(file: &ScenarioFile, text: &str) -> Vec<Warning> {
     let steps = story.into_iter().flat_map(|story| story.steps).enumerate();
     let missed = steps
         .filter(|(_, step)| step.time.is_none())
-        .map(|(place, _)| {
-            let message = format!("the moment of step {} never comes in this run", place + 1);
-            file.warning(&format!("steps.{place}"), message)
+        .map(|(index, _)| {
+            let message = format!("the moment of step {} never comes in this run", index + 1);
+            file.warning(&format!("steps.{index}"), message)
         });
     missed.collect()
 }

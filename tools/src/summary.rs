@@ -108,14 +108,14 @@ fn print_commands(session: &mut Session, mut query: SentQuery) -> usize {
 }
 
 fn text(phrases: &[Phrase]) -> String {
-    let all = phrases.iter().map(|phrase| {
+    let parts = phrases.iter().map(|phrase| {
         if phrase.is_code {
             format!("`{}`", phrase.text)
         } else {
             phrase.text.clone()
         }
     });
-    all.collect()
+    parts.collect()
 }
 
 fn moment(session: &Session, time: u64) -> String {

@@ -35,7 +35,7 @@ pub struct ShrunkFailure {
     pub link: Result<String>,
 }
 
-/// Runs the sweep and prints its result. Returns false if a check failed, a required situation
+/// Runs the sweep and prints its result. Returns false if an invariant failed, a required situation
 /// never came up, or too many answers stay undecided.
 pub fn run(args: &SweepArgs) -> Result<bool> {
     let mutants = Mutants::named(&args.mutant)?;
@@ -80,7 +80,7 @@ fn jobs(args: &SweepArgs) -> Result<Vec<Job>> {
     let listed = args.also.iter().map(|path| listed_jobs(path));
     let listed = listed.collect::<Result<Vec<_>>>()?;
     let all = listed.into_iter().flatten().chain(all).zip(0..);
-    let part = all.filter(|(_, place)| args.shard.has(*place));
+    let part = all.filter(|(_, index)| args.shard.has(*index));
     Ok(part.map(|(job, _)| job).collect())
 }
 
@@ -90,8 +90,8 @@ fn listed_jobs(path: &Path) -> Result<Vec<Job>> {
     for (line, number) in file::read(path, Input::Runs)?.lines().zip(1..) {
         let run = line.split_once('#').map_or(line, |(run, _)| run).trim();
         if !run.is_empty() {
-            let place = || format!("{}, line {number}", path.display());
-            jobs.push(run.parse().with_context(place)?);
+            let location = || format!("{}, line {number}", path.display());
+            jobs.push(run.parse().with_context(location)?);
         }
     }
     Ok(jobs)
@@ -172,9 +172,9 @@ fn failure_moment(outcome: &pool::Outcome) -> Option<(Instant, u64)> {
     }
 }
 
-fn write(folder: &Path, job: &Job, suffix: &str, toml: &str) -> Result<PathBuf> {
-    fs::create_dir_all(folder).with_context(|| format!("can't create {}", folder.display()))?;
-    let file = folder.join(format!("{}-{}{suffix}.toml", job.mode.name(), job.seed));
+fn write(dir: &Path, job: &Job, suffix: &str, toml: &str) -> Result<PathBuf> {
+    fs::create_dir_all(dir).with_context(|| format!("can't create {}", dir.display()))?;
+    let file = dir.join(format!("{}-{}{suffix}.toml", job.mode.name(), job.seed));
     file::write(&file, FileKind::Scenario, toml)
         .with_context(|| format!("can't write {}", file.display()))?;
     Ok(file)

@@ -1,4 +1,4 @@
-//! Finds the students' files in a folder, as learning platforms and mail programs leave them.
+//! Finds the students' files in a directory, as learning platforms and mail programs leave them.
 
 use anyhow::{Context, Result};
 use std::fs;
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 pub struct File {
     pub path: PathBuf,
-    /// Its path within the folder.
+    /// Its path within the directory.
     pub name: String,
 }
 
@@ -18,19 +18,19 @@ pub struct Found {
     pub others: Vec<String>,
 }
 
-/// Lists the files in `folder` and its subfolders, ordered by name. Leaves out the teacher's
+/// Lists the files in `dir` and its subdirectories, ordered by name. Leaves out the teacher's
 /// `exercise`.
-pub fn find(folder: &Path, exercise: &Path) -> Result<Found> {
+pub fn find(dir: &Path, exercise: &Path) -> Result<Found> {
     let mut found = Found::default();
     let exercise = fs::canonicalize(exercise).ok();
-    walk(folder, "", exercise.as_deref(), &mut found)?;
+    walk(dir, "", exercise.as_deref(), &mut found)?;
     Ok(found)
 }
 
-fn walk(folder: &Path, prefix: &str, exercise: Option<&Path>, found: &mut Found) -> Result<()> {
-    let entries = fs::read_dir(folder).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+fn walk(dir: &Path, prefix: &str, exercise: Option<&Path>, found: &mut Found) -> Result<()> {
+    let entries = fs::read_dir(dir).and_then(Iterator::collect::<Result<Vec<_>, _>>);
     let mut entries =
-        entries.with_context(|| format!("can't read the directory {}", folder.display()))?;
+        entries.with_context(|| format!("can't read the directory {}", dir.display()))?;
     entries.sort_by_key(fs::DirEntry::file_name);
 
     for entry in entries {
@@ -40,7 +40,7 @@ fn walk(folder: &Path, prefix: &str, exercise: Option<&Path>, found: &mut Found)
         let lower = file_name.to_string_lossy().to_lowercase();
         let is_system_file = lower.starts_with('.')
             || ["__macosx", "thumbs.db", "desktop.ini"].contains(&lower.as_str());
-        // Take only real files and folders: a link could lead to the teacher's files or in a
+        // Take only real files and directories: a link could lead to the teacher's files or in a
         // circle, and a pipe might never end.
         let kind = entry.file_type().ok();
         // Notepad adds `.txt`.

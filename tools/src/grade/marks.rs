@@ -63,7 +63,7 @@ impl Teacher {
         let task = &exercise.exercise;
         let questions = exercise.questions.iter().enumerate();
         let graded = questions.filter(|(_, question)| question.right.is_some());
-        let mut parts: Vec<Part> = graded.map(|(place, _)| Part::Question(place)).collect();
+        let mut parts: Vec<Part> = graded.map(|(index, _)| Part::Question(index)).collect();
         if scenario.expect != Default::default() || !task.bugs.is_empty() {
             parts.push(Part::Goals);
         }
@@ -125,30 +125,30 @@ impl Teacher {
 
     fn marks(&self, path: &Path, row: &mut Row) -> Result<Vec<bool>> {
         let (file, Exercise { answer, .. }) = parse(&file::read(path, Input::Scenario)?)?;
-        let theirs = &file.scenario;
+        let submitted = &file.scenario;
         row.student = answer.student.trim().into();
         ensure!(
-            theirs.name == self.scenario.name,
+            submitted.name == self.scenario.name,
             "it answers another exercise, \"{}\"",
-            theirs.name
+            submitted.name
         );
 
         row.predictions = answer.predictions;
-        row.notes.extend(self.differences(theirs));
+        row.notes.extend(self.differences(submitted));
         row.notes.extend(self.new_warnings(file.warnings()));
 
         let task = &self.exercise.exercise;
         let judge = |part: &Part| match *part {
-            Part::Question(place) => {
-                let given = row.predictions.get(place);
+            Part::Question(index) => {
+                let given = row.predictions.get(index);
                 if given.is_none() {
-                    let number = place + 1;
+                    let number = index + 1;
                     row.notes.push(format!("no answer to question {number}"));
                 }
-                given == self.exercise.questions[place].right.as_ref()
+                given == self.exercise.questions[index].right.as_ref()
             }
             Part::Goals => passes(self.check_goals(&file, &mut row.notes), &mut row.notes),
-            Part::Rule(kind) => passes(self.check_rule(kind, theirs), &mut row.notes),
+            Part::Rule(kind) => passes(self.check_rule(kind, submitted), &mut row.notes),
             Part::Bug => {
                 let named = match answer.bug.as_str() {
                     "" => Err(anyhow!("names no bug")),
@@ -163,32 +163,35 @@ impl Teacher {
 
     /// Lists what the student changed in the given scenario. Grading ignores such changes, but they
     /// explain why the student saw a different run.
-    fn differences(&self, theirs: &Scenario) -> Option<String> {
-        let ours = &self.scenario;
-        let own = own_actions(&ours.actions, &theirs.actions).len();
-        let kept = theirs.actions.len() - own;
+    fn differences(&self, submitted: &Scenario) -> Option<String> {
+        let original = &self.scenario;
+        let added_actions = own_actions(&original.actions, &submitted.actions).len();
+        let kept = submitted.actions.len() - added_actions;
         // Take all but the settings from the teacher, so that only those can differ.
         let settings = Scenario {
-            about: ours.about.clone(),
-            notice: ours.notice.clone(),
-            seed: ours.seed,
-            mutants: ours.mutants,
-            expect: ours.expect.clone(),
-            actions: ours.actions.clone(),
-            ..theirs.clone()
+            about: original.about.clone(),
+            notice: original.notice.clone(),
+            seed: original.seed,
+            mutants: original.mutants,
+            expect: original.expect.clone(),
+            actions: original.actions.clone(),
+            ..submitted.clone()
         };
 
         let changed = [
-            ("seed", theirs.seed != ours.seed),
-            ("settings", settings != *ours),
-            ("known bugs", !theirs.mutants.bugs().eq(ours.mutants.bugs())),
+            ("seed", submitted.seed != original.seed),
+            ("settings", settings != *original),
+            (
+                "known bugs",
+                !submitted.mutants.bugs().eq(original.mutants.bugs()),
+            ),
             (
                 "rules",
-                self.with_their_rule(theirs)
-                    .is_ok_and(|used| used.rules() != theirs.mutants.rules()),
+                self.with_submitted_rule(submitted)
+                    .is_ok_and(|used| used.rules() != submitted.mutants.rules()),
             ),
-            ("goals", theirs.expect != ours.expect),
-            ("given actions", kept < ours.actions.len()),
+            ("goals", submitted.expect != original.expect),
+            ("given actions", kept < original.actions.len()),
         ];
 
         let changed = changed.iter().filter(|(_, is_changed)| *is_changed);
@@ -200,13 +203,13 @@ impl Teacher {
     }
 
     /// Returns the first few of a student's warnings that the teacher's own file doesn't have.
-    fn new_warnings(&self, theirs: &[Warning]) -> impl Iterator<Item = String> {
+    fn new_warnings(&self, submitted: &[Warning]) -> impl Iterator<Item = String> {
         let is_new = |warning: &&Warning| {
             self.warnings
                 .iter()
-                .all(|ours| ours.message != warning.message)
+                .all(|original| original.message != warning.message)
         };
-        theirs
+        submitted
             .iter()
             .filter(is_new)
             .take(MAX_WARNINGS)
@@ -214,14 +217,14 @@ impl Teacher {
     }
 
     fn check_goals(&self, file: &ScenarioFile, notes: &mut Vec<String>) -> Result<()> {
-        let theirs = &file.scenario;
+        let submitted = &file.scenario;
         let task = &self.exercise.exercise;
-        let mut replay = task.with_answer(&self.scenario, &theirs.actions)?;
-        replay.mutants = self.with_their_rule(theirs)?;
-        let own = replay.actions.len() - self.scenario.actions.len();
+        let mut replay = task.with_answer(&self.scenario, &submitted.actions)?;
+        replay.mutants = self.with_submitted_rule(submitted)?;
+        let added_actions = replay.actions.len() - self.scenario.actions.len();
         let (world, checker, refusals) = self.run(replay, file)?;
         notes.extend(self.new_warnings(&refusals));
-        let goals = goals(task, own, &world, &checker);
+        let goals = goals(task, added_actions, &world, &checker);
         let missed = goals.iter().filter(|goal| !goal.met);
         let missed = missed.map(|goal| format!("{} (found: {})", goal.what, goal.found));
         let missed: Vec<String> = missed.collect();
@@ -231,18 +234,18 @@ impl Teacher {
 
     /// Returns the teacher's injected bugs and rules, with the student's version of the rule to
     /// write.
-    fn with_their_rule(&self, theirs: &Scenario) -> Result<Mutants> {
-        let ours = self.scenario.mutants;
+    fn with_submitted_rule(&self, submitted: &Scenario) -> Result<Mutants> {
+        let original = self.scenario.mutants;
         let Some(kind) = self.exercise.exercise.rule_kind() else {
-            return Ok(ours);
+            return Ok(original);
         };
-        Ok(ours.with_rules(ours.rules().with(kind, &rule_text(theirs, kind))?)?)
+        Ok(original.with_rules(original.rules().with(kind, &rule_text(submitted, kind))?)?)
     }
 
     /// Tests the student's rule in random runs. As in the playground, all other rules are Raft's
     /// own.
-    fn check_rule(&self, kind: RuleKind, theirs: &Scenario) -> Result<()> {
-        let text = rule_text(theirs, kind);
+    fn check_rule(&self, kind: RuleKind, submitted: &Scenario) -> Result<()> {
+        let text = rule_text(submitted, kind);
         // Without a rule, Raft's own rule would be tested, and would pass.
         ensure!(!text.is_empty(), "has no {} rule", kind.name());
         let mut scenario = self.scenario.clone();

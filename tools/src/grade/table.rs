@@ -11,7 +11,7 @@ const NOTE_WIDTH: usize = 300;
 
 fn title(part: &Part) -> String {
     match part {
-        Part::Question(place) => format!("question {}", place + 1),
+        Part::Question(index) => format!("question {}", index + 1),
         Part::Goals => "goals".into(),
         Part::Bug => "bug".into(),
         Part::Rule(kind) => format!("{} rule", kind.name()),
@@ -50,10 +50,12 @@ pub fn text(teacher: &Teacher, rows: &[Row], others: &[String]) -> String {
     let mut lines = vec![printable(&teacher.scenario.name, NOTE_WIDTH), String::new()];
     lines.extend(aligned(&table));
     let graded = || rows.iter().filter_map(|row| row.marks.as_ref());
-    let full = graded().filter(|marks| points(marks) == max_points).count();
+    let with_full_marks = graded().filter(|marks| points(marks) == max_points).count();
     let graded = graded().count();
-    let all = rows.len();
-    lines.push(format!("\nGraded: {graded} of {all}. Full marks: {full}."));
+    let total = rows.len();
+    lines.push(format!(
+        "\nGraded: {graded} of {total}. Full marks: {with_full_marks}."
+    ));
 
     for (question, number) in teacher.exercise.questions.iter().zip(1..) {
         if question.right.is_none() {
@@ -120,7 +122,7 @@ pub fn csv(teacher: &Teacher, rows: &[Row]) -> String {
             max_points.to_string(),
         ];
         cells.extend((0..max_points).map(|part| number(marks.map(|marks| marks[part].into()))));
-        let prediction = |place| row.predictions.get(place).map_or("", String::as_str);
+        let prediction = |index| row.predictions.get(index).map_or("", String::as_str);
         cells.extend((0..questions).map(prediction).map(cell));
         cells.push(cell(&row.notes.join("; ")));
         text += &format!("{}\r\n", cells.join(","));
@@ -134,10 +136,10 @@ pub fn csv(teacher: &Teacher, rows: &[Row]) -> String {
 fn cell(text: &str) -> String {
     let text = one_line(text);
     let mut parts: Vec<String> = text.split(';').map(String::from).collect();
-    for (place, part) in parts.iter_mut().enumerate() {
+    for (index, part) in parts.iter_mut().enumerate() {
         let start = part.trim_start_matches([' ', '"']);
         let is_formula = start.starts_with(['=', '+', '-', '@']);
-        if is_formula || (place == 0 && part.starts_with(|first: char| !first.is_alphabetic())) {
+        if is_formula || (index == 0 && part.starts_with(|first: char| !first.is_alphabetic())) {
             part.insert(0, '\'');
         }
     }

@@ -51,8 +51,11 @@ pub fn read(text: &str) -> Result<Content<'_>> {
             } else {
                 error.ptr.unwrap_or(0)
             };
-            let place = items.place(ahead);
-            anyhow!("{place}: {}, in the map from line {line}", reason(&error))
+            let location = items.location(ahead);
+            anyhow!(
+                "{location}: {}, in the map from line {line}",
+                reason(&error)
+            )
         })?;
         items.take(rest.len() - after.len());
         check_depth(&map, MAX_DEPTH).with_context(|| format!("line {line}"))?;
@@ -98,8 +101,8 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
         notes.ignored(&written, line);
         let mut missing = ["key", "value", "error"]
             .into_iter()
-            .filter(|known| !has(known));
-        if let Some(missing) = missing.find(|known| resembles(&written, known)) {
+            .filter(|expected| !has(expected));
+        if let Some(missing) = missing.find(|expected| resembles(&written, expected)) {
             misnamed_fields.push(MisnamedField {
                 written,
                 missing,
@@ -123,25 +126,25 @@ pub fn event<'a>(line: usize, map: &Edn<'a>, notes: &mut Notes) -> Result<Event<
     })
 }
 
-/// The first value of a text, and what follows it.
+/// The first value of a string, and what follows it.
 pub fn first(text: &str) -> Result<(Edn<'_>, &str)> {
     let (value, rest) = edn::read(text).map_err(|error| anyhow!(reason(&error)))?;
     check_depth(&value, MAX_DEPTH)?;
     Ok((value, rest))
 }
 
-/// Refuses a value that is nested more than `left` deep. The EDN library parses any depth, but
+/// Refuses a value that is nested more than `max_depth` deep. The EDN library parses any depth, but
 /// copies and prints values by recursion.
-fn check_depth(value: &Edn, left: usize) -> Result<()> {
+fn check_depth(value: &Edn, max_depth: usize) -> Result<()> {
     ensure!(
-        left > 0,
+        max_depth > 0,
         "a value is nested more than {MAX_DEPTH} levels deep"
     );
-    let check = |inner| check_depth(inner, left - 1);
+    let check = |inner| check_depth(inner, max_depth - 1);
     match value {
-        Edn::Vector(all) | Edn::List(all) => all.iter().try_for_each(check),
-        Edn::Set(all) => all.iter().try_for_each(check),
-        Edn::Map(all) => all.keys().chain(all.values()).try_for_each(check),
+        Edn::Vector(children) | Edn::List(children) => children.iter().try_for_each(check),
+        Edn::Set(children) => children.iter().try_for_each(check),
+        Edn::Map(children) => children.keys().chain(children.values()).try_for_each(check),
         Edn::Tagged(_, inner) => check(inner),
         _ => Ok(()),
     }
@@ -163,7 +166,7 @@ fn reason(error: &Error) -> String {
     }
 }
 
-/// A keyword without its colon, or a text without its quotes.
+/// A keyword without its colon, or a string without its quotes.
 pub fn name(value: &Edn) -> String {
     match value {
         Edn::Key(name) | Edn::Str(name) => name.trim_start_matches(':').into(),
@@ -179,15 +182,18 @@ pub fn elements<'v, 'a>(value: &'v Edn<'a>) -> Option<&'v [Edn<'a>]> {
     }
 }
 
-/// Formats a value so that equal values give equal texts: in Clojure, `1N` equals `1`, and `(1 2)`
-/// equals `[1 2]`.
+/// Formats a value so that equal values give equal strings: in Clojure, `1N` equals `1`, and
+/// `(1 2)` equals `[1 2]`.
 pub fn printed(value: &Edn) -> String {
     let plain = |value: &Edn| match value {
         Edn::BigInt(number) => number.to_string(),
         other => other.to_string(),
     };
     match elements(value) {
-        Some(all) => format!("[{}]", all.iter().map(plain).collect::<Vec<_>>().join(" ")),
+        Some(items) => format!(
+            "[{}]",
+            items.iter().map(plain).collect::<Vec<_>>().join(" ")
+        ),
         None => plain(value),
     }
 }

@@ -56,9 +56,9 @@ impl<'a> Items<'a> {
                 self.take(1);
                 self.skip_blanks();
                 if !self.rest.is_empty() {
-                    let place = self.place(0);
+                    let location = self.location(0);
                     bail!(
-                        "{place}: text follows the closing `{closing}`; a file must contain only one history"
+                        "{location}: text follows the closing `{closing}`; a file must contain only one history"
                     );
                 }
                 Ok(None)
@@ -83,7 +83,7 @@ impl<'a> Items<'a> {
     }
 
     /// Formats the line and column of the position `ahead` bytes into the remaining text.
-    pub fn place(&self, ahead: usize) -> String {
+    pub fn location(&self, ahead: usize) -> String {
         let end = self.text.len() - self.rest.len() + ahead;
         let before = self.text.char_indices().take_while(|(at, _)| *at < end);
         let (line, column) = before.fold((1, 1), |(line, column), (_, letter)| match letter {

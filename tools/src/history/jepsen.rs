@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone)]
 pub struct Event<'a> {
     pub line: usize,
-    /// Its place in the history, if Jepsen has numbered it.
+    /// Its index in the history, if Jepsen has numbered it.
     pub index: Option<i64>,
     pub time: Option<i64>,
     pub client: String,
@@ -39,7 +39,7 @@ pub struct MisnamedField<'a> {
     pub value: Edn<'a>,
 }
 
-/// An event with its place in the file, which is its time.
+/// An event with its position in the file, which is its time.
 type Timed<'e> = (i128, &'e Event<'e>);
 
 /// An invocation, and its completion if the file has one.
@@ -111,7 +111,7 @@ pub fn history(events: &[Event], reading: &Reading, mut notes: Notes) -> Result<
     }
 
     if let Some(initial) = &reading.initial {
-        write_first(&mut history, &values, initial).context("--initial")?;
+        add_initial_writes(&mut history, &values, initial).context("--initial")?;
     }
     history.notes = notes;
     history.note_missing_keys();
@@ -142,7 +142,7 @@ pub fn doubt(events: &[Event], reading: &Reading) -> Option<Doubt> {
 }
 
 /// Adds a write of the initial value `text` to each key, before the first event.
-fn write_first(history: &mut History, values: &Values, text: &str) -> Result<()> {
+fn add_initial_writes(history: &mut History, values: &Values, text: &str) -> Result<()> {
     let (value, rest) = edn::first(text)?;
     ensure!(rest.trim().is_empty(), "`{text}` is more than one value");
     let operation = values.operation(Function::Put, &value)?;
@@ -161,7 +161,7 @@ fn write_first(history: &mut History, values: &Values, text: &str) -> Result<()>
 
 fn pairs<'e>(events: &'e [Event<'e>], notes: &mut Notes) -> Result<Vec<Pair<'e>>> {
     let mut pairs: Vec<Pair> = Vec::new();
-    // By client, the place in `pairs` of its request without an answer.
+    // By client, the index in `pairs` of its request without an answer.
     let mut open: BTreeMap<&str, usize> = BTreeMap::new();
     let mut index = None;
     let mut written_time = None;
@@ -191,14 +191,15 @@ fn pairs<'e>(events: &'e [Event<'e>], notes: &mut Notes) -> Result<Vec<Pair<'e>>
                     answer: None,
                 });
             }
-            ("invoke", Some(place)) => {
-                let before = pairs[place].request.1.line;
+            ("invoke", Some(pair_index)) => {
+                let (_, pending) = pairs[pair_index].request;
+                let before = pending.line;
                 bail!(
                     "line {line}: client {client} has no reply to its request in line {before} yet"
                 )
             }
-            ("ok" | "fail" | "info", Some(place)) => {
-                let (_, request) = pairs[place].request;
+            ("ok" | "fail" | "info", Some(pair_index)) => {
+                let (_, request) = pairs[pair_index].request;
                 ensure!(
                     request.function == event.function,
                     "line {line}: client {client} gets a reply to {}, but invoked {} in line {}",
@@ -206,7 +207,7 @@ fn pairs<'e>(events: &'e [Event<'e>], notes: &mut Notes) -> Result<Vec<Pair<'e>>
                     request.function,
                     request.line
                 );
-                pairs[place].answer = Some((time, event));
+                pairs[pair_index].answer = Some((time, event));
             }
             ("info", None) => notes.add("Skipped, an info event without a pending request", *line),
             ("ok" | "fail", None) => {

@@ -1,5 +1,5 @@
 //! Reads JSON: whole operations with their times, or Jepsen's events. Values of operations are
-//! texts, so 1 and "1" are the same, as in Redis.
+//! strings, so 1 and "1" are the same, as in Redis.
 
 use super::fields::{Object, misnamed, resembles};
 use super::items::Items;
@@ -40,7 +40,7 @@ struct Fields {
     #[serde(default, deserialize_with = "present")]
     result: Option<Value>,
     #[serde(flatten)]
-    further: Object,
+    unknown: Object,
 }
 
 impl Fields {
@@ -77,28 +77,28 @@ pub fn read(text: &str) -> Result<Content<'static>> {
     }
 
     let mut history = History::default();
-    let mut all = Vec::<(usize, Fields)>::new();
+    let mut records = Vec::<(usize, Fields)>::new();
     while let Some((line, fields)) = next::<Fields>(&mut items)? {
-        let first = all.first().map_or(&fields, |(_, first)| first);
+        let first = records.first().map_or(&fields, |(_, first)| first);
         let call = call(&fields, line, &first.start, &mut history.notes);
         let call = call.with_context(|| format!("line {line}"))?;
-        history.add(shown(&fields.client), Some((line, None)), call);
-        all.push((line, fields));
+        history.add(unquoted(&fields.client), Some((line, None)), call);
+        records.push((line, fields));
     }
 
     history.note_missing_keys();
-    history.doubt = doubt(&all, &history.calls);
+    history.doubt = doubt(&records, &history.calls);
     Ok(Content::Operations(history))
 }
 
 /// Returns a second reading of the operations, if they are ambiguous. An unknown field may stand
 /// for a missing one if its value fits, and no operation has both.
-fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
+fn doubt(records: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
     // The pairs of a known and an unknown field that some operation has both of.
     let mut together = BTreeSet::new();
-    for (_, fields) in all {
+    for (_, fields) in records {
         for (known, _) in fields.optional().into_iter().filter(|(_, has)| *has) {
-            together.extend(fields.further.0.iter().map(|(name, _)| (known, name)));
+            together.extend(fields.unknown.0.iter().map(|(name, _)| (known, name)));
         }
     }
 
@@ -106,12 +106,12 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
     let has_keys = calls.iter().any(|call| !call.key.is_empty());
     let mut calls = calls.to_vec();
     let mut why = None;
-    for ((line, fields), call) in all.iter().zip(&mut calls) {
+    for ((line, fields), call) in records.iter().zip(&mut calls) {
         let is_outcome = |name: &str| OUTCOMES.contains(&&*name.to_lowercase());
         // The unknown fields that could stand for a missing `key`, `end` and `result`.
         let [mut keys, ends, mut results] = fields.optional().map(|(known, has)| {
             let together = &together;
-            fields.further.0.iter().filter(move |(name, _)| {
+            fields.unknown.0.iter().filter(move |(name, _)| {
                 !has && !is_outcome(name) && !together.contains(&(known, name))
             })
         });
@@ -121,7 +121,7 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
 
         if let Some((name, key)) = keys.find(|(name, _)| has_keys || resembles(name, "key")) {
             doubt(misnamed(name, "key"));
-            call.key = shown(key);
+            call.key = unquoted(key);
         }
 
         let answer = |result: Option<&Value>| answer(&call.operation, result).ok();
@@ -137,14 +137,14 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
                 |(name, value)| match Time::of(value).map(|time| time.billionths) {
                     Ok(end) if end >= call.began => Some((0, end, name)),
                     Ok(took) => Some((1, call.began.saturating_add(took.max(0)), name)),
-                    Err(_) if shown(value).starts_with(char::is_numeric) => {
+                    Err(_) if unquoted(value).starts_with(char::is_numeric) => {
                         Some((2, call.began, name))
                     }
                     Err(_) => None,
                 },
             );
 
-        let has_outcome = fields.further.0.iter().any(|(name, _)| is_outcome(name));
+        let has_outcome = fields.unknown.0.iter().any(|(name, _)| is_outcome(name));
         let has_result = fields
             .result
             .as_ref()
@@ -190,7 +190,7 @@ fn doubt(all: &[(usize, Fields)], calls: &[Call]) -> Option<Doubt> {
 /// Returns the answer that a result stands for, if it says more than "done". It also accepts
 /// Redis's count of deleted keys, and numbers or booleans written as strings.
 fn lenient_answer(operation: &Operation, result: &Value) -> Option<Answer> {
-    let plain = match (operation, &*shown(result)) {
+    let plain = match (operation, &*unquoted(result)) {
         (Operation::Delete, count @ ("0" | "1")) => Value::Bool(count == "1"),
         (Operation::Get, _) => result.clone(),
         (_, text) => text.parse().ok()?,
@@ -229,7 +229,7 @@ fn next<T: DeserializeOwned>(items: &mut Items) -> Result<Option<(usize, T)>> {
         let reason = reason.split(" at line ").next().unwrap_or_default();
         anyhow!(
             "{}: {reason}; expected an operation such as {EXAMPLE}",
-            items.place(ahead)
+            items.location(ahead)
         )
     })?;
     items.take(values.byte_offset());
@@ -242,13 +242,13 @@ fn as_edn(value: Value) -> Edn<'static> {
         Value::Bool(truth) => Edn::Bool(truth),
         Value::Number(ref number) => match number.as_i64() {
             Some(whole) => Edn::Int(whole),
-            None => Edn::Symbol(shown(&value).into()),
+            None => Edn::Symbol(unquoted(&value).into()),
         },
         Value::String(text) => Edn::Str(text.into()),
-        Value::Array(all) => Edn::Vector(all.into_iter().map(as_edn).collect()),
-        Value::Object(all) => {
+        Value::Array(items) => Edn::Vector(items.into_iter().map(as_edn).collect()),
+        Value::Object(items) => {
             let field = |(name, value): (String, Value)| (Edn::Key(name.into()), as_edn(value));
-            Edn::Map(all.into_iter().map(field).collect())
+            Edn::Map(items.into_iter().map(field).collect())
         }
     }
 }
@@ -265,7 +265,7 @@ fn call(fields: &Fields, line: usize, first_start: &Value, notes: &mut Notes) ->
         Ok(time.billionths)
     };
 
-    for (name, value) in &fields.further.0 {
+    for (name, value) in &fields.unknown.0 {
         check_unknown_field(fields, name, value)?;
         notes.ignored(name, line);
     }
@@ -297,7 +297,7 @@ fn call(fields: &Fields, line: usize, first_start: &Value, notes: &mut Notes) ->
         notes.ignored("value", line);
     }
     Ok(Call {
-        key: shown(&fields.key),
+        key: unquoted(&fields.key),
         operation,
         began,
         ended,
@@ -319,7 +319,7 @@ fn check_unknown_field(fields: &Fields, name: &str, value: &Value) -> Result<()>
         ensure!(!(is_missing && is_similar), misnamed(name, known));
     }
 
-    let text = shown(value).to_lowercase();
+    let text = unquoted(value).to_lowercase();
     let has_failed = match lower.as_str() {
         "error" | "err" | "failed" | "timeout" => {
             !["", "false"].contains(&text.as_str()) && !value.is_number()
@@ -342,7 +342,7 @@ fn check_unknown_field(fields: &Fields, name: &str, value: &Value) -> Result<()>
 }
 
 /// A value without quotes.
-fn shown(value: &Value) -> String {
+fn unquoted(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
         Value::String(text) => text.clone(),
@@ -355,7 +355,7 @@ fn shown(value: &Value) -> String {
 }
 
 fn optional_text(value: &Value) -> Option<String> {
-    (!value.is_null()).then(|| shown(value))
+    (!value.is_null()).then(|| unquoted(value))
 }
 
 fn operation(name: &str, value: &Value) -> Result<Operation> {
@@ -369,7 +369,7 @@ fn operation(name: &str, value: &Value) -> Result<Operation> {
         Function::Cas => match value.as_array().map(Vec::as_slice) {
             Some([from, to]) if !to.is_null() => Operation::CompareAndSet {
                 from: optional_text(from),
-                to: shown(to),
+                to: unquoted(to),
             },
             _ => bail!("cas needs the old and the new value, like [1, 2], not {value}"),
         },

@@ -60,7 +60,7 @@ fn message(line: &str) -> Option<&str> {
     Some(rest.strip_prefix("- ").unwrap_or(rest))
 }
 
-/// Tells whether a line looks like an event. The test is generous, so that a damaged event gets an
+/// Tells whether a line looks like an event. The test is generous, so that a corrupt event gets an
 /// error and is not skipped.
 fn is_event(text: &str) -> bool {
     let (process, rest) = word(text);

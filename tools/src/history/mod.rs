@@ -30,7 +30,7 @@ use jepsen::Event;
 pub struct History {
     pub calls: Vec<Call>,
     pub sources: Vec<Source>,
-    /// Each value is in EDN, so that 1 and "1" differ. Otherwise it is a plain text.
+    /// Each value is in EDN, so that 1 and "1" differ. Otherwise it is a plain string.
     pub has_edn_values: bool,
     pub notes: Notes,
     pub doubt: Option<Doubt>,
@@ -65,7 +65,9 @@ impl History {
         let all = self.calls.iter().zip(&self.sources);
         let mut spans = Vec::from_iter(all.filter_map(|(call, source)| {
             let client = Some(&source.client).filter(|client| !client.is_empty())?;
-            Some((client, call.began, call.ended.as_ref()?.0, source.lines?.0))
+            let (ended, _) = call.ended.as_ref()?;
+            let (line, _) = source.lines?;
+            Some((client, call.began, *ended, line))
         }));
         spans.sort_unstable();
         spans.windows(2).find_map(|pair| {

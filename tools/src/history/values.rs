@@ -12,7 +12,8 @@ use std::mem;
 pub struct Values {
     /// Each value is `[key value]`, as `jepsen.independent` and Maelstrom write it.
     have_keys: bool,
-    /// Whether values are texts: the history has appends, which the checker can do only with texts.
+    /// Whether values are strings: the history has appends, which the checker can do only with
+    /// strings.
     pub are_strings: bool,
     /// Whether values must be numbers, because the history has `add`. This rejects Jepsen's tests
     /// of sets, where `add` means something else.
@@ -31,7 +32,8 @@ impl Values {
         let with_key = pairs.iter().find(|pair| shows_key(pair));
         if let Some(pair) = with_key {
             let note = "Each value is read as [key value], like this one";
-            notes.add(note, pair.request.1.line);
+            let (_, request) = pair.request;
+            notes.add(note, request.line);
         }
 
         let has = |function| pairs.iter().any(|pair| pair.function == function);
@@ -97,7 +99,7 @@ impl Values {
     /// Returns the answer in an `ok` event, or `None` if it fits every order of the operations.
     pub fn answer(&self, pair: &Pair, event: &Event, reading: &Reading) -> Result<Option<Answer>> {
         let (_, request) = pair.request;
-        let (key, asked) = self.split(request)?;
+        let (key, request_value) = self.split(request)?;
         let sent = &request.value;
         let got = &event.value;
         let mismatch = || {
@@ -108,7 +110,7 @@ impl Values {
         };
         // An answer may repeat the request's value, or have a word like "OK". So only a different
         // value of the same type contradicts the request.
-        let is_other =
+        let contradicts_request =
             mem::discriminant(sent) == mem::discriminant(got) && printed(sent) != printed(got);
         ensure!(
             event.key == Edn::Nil || event.key == request.key,
@@ -122,20 +124,21 @@ impl Values {
                 // A read whose request has a collection names keys in an unknown way. It is refused
                 // unless the answer has the same value.
                 let is_query = matches!(
-                    asked,
+                    request_value,
                     Edn::Vector(_) | Edn::List(_) | Edn::Map(_) | Edn::Set(_) | Edn::Tagged(..)
                 );
-                let fits = (!self.have_keys || key == other_key) && (!is_query || asked == found);
+                let fits =
+                    (!self.have_keys || key == other_key) && (!is_query || request_value == found);
                 ensure!(fits, mismatch());
                 match (found, reading.nil_read) {
                     (Edn::Nil, NilRead::Any) => None,
                     _ => Some(Answer::Found(self.value(found)?)),
                 }
             }
-            Function::Put | Function::Cas if is_other => bail!(mismatch()),
+            Function::Put | Function::Cas if contradicts_request => bail!(mismatch()),
             Function::Cas if *got == Edn::Bool(false) => bail!(mismatch()),
             Function::Cas => Some(Answer::Changed(true)),
-            Function::Append if self.value(asked)?.is_none() => None,
+            Function::Append if self.value(request_value)?.is_none() => None,
             Function::Put | Function::Append | Function::Delete | Function::Add => {
                 Some(Answer::Done)
             }

@@ -72,7 +72,7 @@ fn is_violation(problem: Option<&Problem>) -> bool {
 /// The first of these runs that fails, and that counts for the bug.
 fn catching(bug: KnownBug, mut jobs: &[Job]) -> Result<Option<Job>> {
     while let Some(caught) = search(bug, jobs, None, &ProgressBar::hidden())? {
-        if caught.named.is_some() {
+        if caught.bug_event.is_some() {
             return Ok(Some(caught.job));
         }
         let is_caught = |job: &Job| (job.mode, job.seed) == (caught.job.mode, caught.job.seed);

@@ -143,12 +143,12 @@ impl Calm {
             return None;
         }
 
-        if server.leads()
+        let is_new_leader = server.leads()
             && self
                 .leader
                 .as_ref()
-                .is_none_or(|leader| leader.term < server.term)
-        {
+                .is_none_or(|leader| leader.term < server.term);
+        if is_new_leader {
             self.first_elected.get_or_insert(now);
             let heard = vec![0; servers.len()];
             self.leader = Some(Leader {

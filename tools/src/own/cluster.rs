@@ -1,4 +1,4 @@
-//! The processes and data folders of a `test-raft` cluster, which one thread reuses for all its
+//! The processes and data directories of a `test-raft` cluster, which one thread reuses for all its
 //! runs.
 
 use super::process::{Process, Program, Reply};
@@ -11,20 +11,20 @@ struct Slot {
     process: Option<Process>,
     /// Whether the process may get another `start`.
     is_reusable: bool,
-    folder: Option<PathBuf>,
+    dir: Option<PathBuf>,
 }
 
 impl Slot {
     fn has_files(&self) -> bool {
-        let has_any = |folder| fs::read_dir(folder).is_ok_and(|mut files| files.next().is_some());
-        self.folder.as_ref().is_some_and(has_any)
+        let has_any = |dir| fs::read_dir(dir).is_ok_and(|mut files| files.next().is_some());
+        self.dir.as_ref().is_some_and(has_any)
     }
 }
 
 pub struct Cluster<'a> {
     program: &'a Program,
     root: PathBuf,
-    folders_made: u64,
+    dirs_created: u64,
     slots: Vec<Slot>,
 }
 
@@ -33,12 +33,12 @@ impl<'a> Cluster<'a> {
         Cluster {
             program,
             root,
-            folders_made: 0,
+            dirs_created: 0,
             slots: Vec::new(),
         }
     }
 
-    /// Gives each server an empty folder and a process. The processes start side by side.
+    /// Gives each server an empty directory and a process. The processes start side by side.
     pub fn prepare(&mut self, servers: usize) -> Result<()> {
         if self.slots.len() < servers {
             self.slots.resize_with(servers, Slot::default);
@@ -48,26 +48,26 @@ impl<'a> Cluster<'a> {
         }
         for node in 0..servers {
             let slot = &mut self.slots[node];
-            // Replace a used folder by one with a new name, because Windows can't delete files that
-            // a reused process still has open.
+            // Replace a used directory by one with a new name, because Windows can't delete files
+            // that a reused process still has open.
             if slot.has_files() {
-                drop(slot.folder.take().map(fs::remove_dir_all));
+                drop(slot.dir.take().map(fs::remove_dir_all));
             }
-            if !slot.folder.as_ref().is_some_and(|folder| folder.is_dir()) {
-                self.folders_made += 1;
-                let folder = self.root.join(self.folders_made.to_string());
-                fs::create_dir_all(&folder)
-                    .with_context(|| format!("can't create {}", folder.display()))?;
-                slot.folder = Some(folder);
+            if !slot.dir.as_ref().is_some_and(|dir| dir.is_dir()) {
+                self.dirs_created += 1;
+                let dir = self.root.join(self.dirs_created.to_string());
+                fs::create_dir_all(&dir)
+                    .with_context(|| format!("can't create {}", dir.display()))?;
+                slot.dir = Some(dir);
             }
-            self.revive(node)?;
+            self.ensure_process(node)?;
         }
         Ok(())
     }
 
-    pub fn folder(&self, node: usize) -> &Path {
+    pub fn dir(&self, node: usize) -> &Path {
         self.slots[node]
-            .folder
+            .dir
             .as_deref()
             .expect("the server was prepared")
     }
@@ -84,7 +84,7 @@ impl<'a> Cluster<'a> {
     }
 
     /// Spawns a process for the server, unless it has one. Call this before each `start` input.
-    pub fn revive(&mut self, node: usize) -> Result<()> {
+    pub fn ensure_process(&mut self, node: usize) -> Result<()> {
         let slot = &mut self.slots[node];
         if slot.process.is_none() {
             slot.process = Some(self.program.spawn()?);

@@ -10,9 +10,9 @@ use flotilla_core::types::Rng;
 const MAX_LATENCY: u64 = 10;
 
 /// What a flaky network does with a message, in parts per million.
-const LOST: u32 = 200_000;
-const DELAYED: u32 = 300_000;
-const COPIED: u32 = 100_000;
+const LOSS_PPM: u32 = 200_000;
+const DELAY_PPM: u32 = 300_000;
+const COPY_PPM: u32 = 100_000;
 
 /// A sender and a receiver.
 pub type Link = (usize, usize);
@@ -89,11 +89,11 @@ impl Network {
         }
     }
 
-    /// Decides when a message and its copy arrive, if at all. `place` is its index among the
+    /// Decides when a message and its copy arrive, if at all. `position` is its index among the
     /// messages of one step.
-    pub fn route(&mut self, link: Link, now: u64, place: usize) -> Route {
+    pub fn route(&mut self, link: Link, now: u64, position: usize) -> Route {
         let (from, to) = link;
-        let mut rng = rng_for(self.seed, &[now, from as u64, to as u64, place as u64]);
+        let mut rng = rng_for(self.seed, &[now, from as u64, to as u64, position as u64]);
         let on_time = (now + rng.between(1, MAX_LATENCY)).max(self.last_arrival[from][to]);
 
         let mut route = Route::default();
@@ -114,13 +114,13 @@ impl Network {
                 delay = Some(span);
             }
         } else if now < self.flaky_until {
-            if rng.chance(LOST) {
+            if rng.chance(LOSS_PPM) {
                 return route;
             }
-            if rng.chance(DELAYED) {
+            if rng.chance(DELAY_PPM) {
                 delay = Some(self.flaky_delay(&mut rng));
             }
-            if rng.chance(COPIED) && self.expected == Expected::Any {
+            if rng.chance(COPY_PPM) && self.expected == Expected::Any {
                 copy = Some(self.flaky_delay(&mut rng));
             }
         }

@@ -117,14 +117,15 @@ pub struct Choices {
 
 impl Choices {
     fn triggers(&self) -> Vec<Trigger> {
-        let all = [
+        let required_fields = [
             (Trigger::Candidacy, Field::Role),
             (Trigger::Vote, Field::Vote),
             (Trigger::Election, Field::Role),
             (Trigger::Append, Field::Log),
             (Trigger::Commit, Field::Apply),
         ];
-        all.into_iter()
+        required_fields
+            .into_iter()
             .filter(|(_, field)| self.fields.has(*field))
             .map(|(trigger, _)| trigger)
             .collect()
@@ -167,11 +168,12 @@ impl Plan {
         for _ in 0..draw.choose(&[units / 3, units, 2 * units]) {
             actions.push(draw.command(choices.fields.has(Field::Role)));
         }
-        for _ in 0..if faults.is_empty() {
+        let fault_count = if faults.is_empty() {
             0
         } else {
             draw.rng.between(2, units)
-        } {
+        };
+        for _ in 0..fault_count {
             let is_triggered = !triggers.is_empty() && draw.rng.below(100) < triggered_percent;
             let kind = draw.choose(&faults);
             let after = is_triggered.then(|| draw.choose(&triggers));
@@ -260,20 +262,20 @@ struct Draw {
 }
 
 impl Draw {
-    fn choose<T: Copy>(&mut self, all: &[T]) -> T {
-        all[self.rng.below(all.len() as u64) as usize]
+    fn choose<T: Copy>(&mut self, items: &[T]) -> T {
+        items[self.rng.below(items.len() as u64) as usize]
     }
 
-    /// Draws a subset, which is empty only if `all` is.
-    fn subset<T: Copy>(&mut self, all: &[T]) -> Vec<T> {
+    /// Draws a subset, which is empty only if `items` is.
+    fn subset<T: Copy>(&mut self, items: &[T]) -> Vec<T> {
         let mut chosen = Vec::new();
-        for item in all {
+        for item in items {
             if self.rng.below(5) < 2 {
                 chosen.push(*item);
             }
         }
-        if chosen.is_empty() && !all.is_empty() {
-            chosen.push(self.choose(all));
+        if chosen.is_empty() && !items.is_empty() {
+            chosen.push(self.choose(items));
         }
         chosen
     }

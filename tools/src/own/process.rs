@@ -21,6 +21,8 @@ const MAX_NOTES: usize = 100;
 /// The placeholder for omitted notes.
 pub const LEFT_OUT: &str = "(more lines)";
 const MAX_NOTE_CHARS: usize = 1_000;
+/// How much of an invalid answer an error message quotes.
+const MAX_QUOTED_CHARS: usize = 600;
 
 pub const SECONDS_FOR_START: u32 = 30;
 pub const SECONDS_FOR_STEP: u32 = 5;
@@ -137,7 +139,7 @@ impl Program {
 
 /// Finds the program's file. `Command` adds only `.exe` to a name, but `npx` and `gradlew` are
 /// batch files. This looks for all extensions in `PATHEXT`, on the path and then in the current
-/// folder.
+/// directory.
 #[cfg(windows)]
 fn find(program: &OsStr) -> OsString {
     let here = std::path::Path::new(".").join(program);
@@ -180,18 +182,18 @@ impl Process {
         notes: &mut VecDeque<String>,
     ) -> Result<Result<Answer, Silence>> {
         let mut bytes = Vec::new();
-        let mut left = MAX_STEP_BYTES;
-        while left > 0 {
+        let mut bytes_left = MAX_STEP_BYTES;
+        while bytes_left > 0 {
             bytes.clear();
-            self.read_line(&mut bytes, left);
+            self.read_line(&mut bytes, bytes_left);
             if bytes.is_empty() {
                 return Ok(Err(self.why_closed()));
             }
-            left -= bytes.len();
+            bytes_left -= bytes.len();
 
             let line = String::from_utf8_lossy(&bytes);
             let line = line.trim_end();
-            let answer = if left > 0 {
+            let answer = if bytes_left > 0 {
                 Answer::read(line, nodes)
             } else {
                 None
@@ -200,14 +202,19 @@ impl Process {
                 Some(Ok(_)) if !bytes.ends_with(b"\n") && self.watched.has_hung.load(SeqCst) => {
                     bail!(
                         "it has no trailing newline. Print a newline after each answer\n  answer: {}",
-                        shorten(line, 600)
+                        shorten(line, MAX_QUOTED_CHARS)
                     )
                 }
                 Some(Ok(Answer {
                     hangs: Some(cause), ..
                 })) => return Ok(Err(Silence::SaysItHangs(cause))),
                 Some(Ok(answer)) => return self.refuse_second_answer(nodes).map(|()| Ok(answer)),
-                Some(Err(what)) => return Err(anyhow!("{what}\n  answer: {}", shorten(line, 600))),
+                Some(Err(what)) => {
+                    return Err(anyhow!(
+                        "{what}\n  answer: {}",
+                        shorten(line, MAX_QUOTED_CHARS)
+                    ));
+                }
                 None if line.is_empty() => {}
                 None => {
                     if notes.len() > MAX_NOTES {
@@ -221,9 +228,9 @@ impl Process {
         Ok(Err(Silence::TooMuchOutput))
     }
 
-    /// Reads up to a line end, the end of the output, or `most` bytes.
-    fn read_line(&mut self, line: &mut Vec<u8>, most: usize) {
-        while line.len() < most && !line.ends_with(b"\n") {
+    /// Reads up to a line end, the end of the output, or `max_bytes` bytes.
+    fn read_line(&mut self, line: &mut Vec<u8>, max_bytes: usize) {
+        while line.len() < max_bytes && !line.ends_with(b"\n") {
             let arrived = match self.output.fill_buf() {
                 Err(error) if error.kind() == ErrorKind::Interrupted => continue,
                 Ok([]) | Err(_) => return,
@@ -232,15 +239,15 @@ impl Process {
             let end = arrived.iter().position(|byte| *byte == b'\n');
             let count = end
                 .map_or(arrived.len(), |end| end + 1)
-                .min(most - line.len());
+                .min(max_bytes - line.len());
             line.extend(&arrived[..count]);
             self.output.consume(count);
             // Output that resembles an answer shows that the program has started, so cut the long
             // timeout for a start down to that of a step.
             let left = &self.watched.ticks_left;
-            let usual = ticks(SECONDS_FOR_STEP);
-            if left.load(SeqCst) > usual && says_done(&String::from_utf8_lossy(line)) {
-                left.fetch_min(usual, SeqCst);
+            let step_ticks = ticks(SECONDS_FOR_STEP);
+            if left.load(SeqCst) > step_ticks && says_done(&String::from_utf8_lossy(line)) {
+                left.fetch_min(step_ticks, SeqCst);
             }
         }
     }
@@ -255,7 +262,7 @@ impl Process {
         {
             bail!(
                 "it has a second line with \"done\":true. To log an answer, print a word before it\n  answer: {}",
-                shorten(line, 600)
+                shorten(line, MAX_QUOTED_CHARS)
             );
         }
         Ok(())

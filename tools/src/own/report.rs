@@ -252,14 +252,14 @@ fn excerpt(line: &str, column: usize) -> String {
     format!("{} {}", shorten(line, 45), shorten(&rest, 100))
 }
 
-/// Checks the trace of `--trace`, and prints the verdict. Returns false if a check fails.
+/// Checks the trace of `--trace`, and prints the verdict. Returns false if an invariant fails.
 pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool> {
     trace.omit(
         Check::ALL
             .into_iter()
             .filter(|check| args.omits_check(*check)),
     );
-    let on = trace.checks();
+    let enabled = trace.checks();
     let failure = trace.failure();
     let doubt = if failure.is_none() {
         trace.warnings().first_doubt()
@@ -285,7 +285,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
         None => trace.not_covered(),
     };
     ensure!(
-        failure.is_some() || !on.is_empty(),
+        failure.is_some() || !enabled.is_empty(),
         "no invariant can be checked on {}. Its steps need `apply`, or `term` and `role`: see {}",
         path.display(),
         crate::address::protocol()
@@ -293,7 +293,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
 
     let link = link::trace_link(&args.page, &trace.text());
     if args.json {
-        let mut json = summary(&on, trace.fields(), failure.is_some());
+        let mut json = summary(&enabled, trace.fields(), failure.is_some());
         json["warnings"] = json!([args.warnings(), warnings].concat());
         json["not_covered"] = json!(gaps);
         json["failure"] = json!(
@@ -310,7 +310,7 @@ pub fn trace(args: &TestRaftArgs, path: &Path, mut trace: Trace) -> Result<bool>
             || format!("No invariant is violated.{}", coverage::text(&gaps)),
             tell,
         );
-        let checks = checks(args, &on, trace.fields());
+        let checks = checks(args, &enabled, trace.fields());
         let watch = watch(args, path, link.as_deref());
         print(&format!(
             "The trace has {lines} and {servers}. {checks}\n\n{verdict}\n\n{watch}"
@@ -362,15 +362,15 @@ fn shrinking(shrunk: &Shrunk) -> String {
     let mut text = format!("Run {} fails.", plan.run);
     if let Some(is_finished) = shrunk.is_finished {
         let faults = plan.faults();
-        let left = plan.actions.len();
+        let remaining = plan.actions.len();
         let parts = format!(
             "{} and {}",
             count_in_digits(faults as u64, "fault"),
-            count_in_digits((left - faults) as u64, "command")
+            count_in_digits((remaining - faults) as u64, "command")
         );
-        text += &if left < shrunk.actions_before {
+        text += &if remaining < shrunk.actions_before {
             format!(
-                " Shrunk from {} to {left}: {parts}.",
+                " Shrunk from {} to {remaining}: {parts}.",
                 count_in_digits(shrunk.actions_before as u64, "action")
             )
         } else {

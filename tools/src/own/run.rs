@@ -281,7 +281,7 @@ impl Running<'_, '_> {
         match event {
             Event::Start(node) if self.hosts[node].stays_down => Ok(()),
             Event::Start(node) => {
-                self.cluster.revive(node)?;
+                self.cluster.ensure_process(node)?;
                 self.hosts[node].started = self.now;
                 self.step(node, Request::Start)
             }

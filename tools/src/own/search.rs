@@ -8,7 +8,7 @@ use super::report::{Outcome, Report, Shrunk};
 use super::run::{Run, Setup};
 use super::shrink::shrink;
 use super::survey::{self, Survey};
-use super::tree::Folder;
+use super::tree::TempDirectory;
 use super::workers::Workers;
 use crate::file::{self, Input};
 use anyhow::{Context, Result, bail};
@@ -37,11 +37,11 @@ pub fn run(args: &TestRaftArgs) -> Result<bool> {
         .as_deref()
         .map(|path| plan_in(path, args, &mut outcome))
         .transpose()?;
-    let folder = Folder::new().context("can't create a temporary directory")?;
+    let temp_dir = TempDirectory::new().context("can't create a temporary directory")?;
     let program = Program::new(&args.program);
     let mut search = Search {
         args,
-        workers: Workers::new(&program, args.jobs, folder.path()),
+        workers: Workers::new(&program, args.jobs, temp_dir.path()),
         report: Report::new(args),
         began: Instant::now(),
     };

@@ -55,7 +55,7 @@ pub fn shrink(workers: &mut Workers, setup: &Setup, bar: &ProgressBar, failed: R
 }
 
 impl Shrinker<'_, '_> {
-    /// Takes the first plan that still fails. Returns its place.
+    /// Takes the first plan that still fails. Returns its index.
     fn adopt_first(&mut self, plans: &[Plan]) -> Option<usize> {
         let actions = self.best.plan.actions.len();
         self.bar
@@ -224,7 +224,7 @@ fn with_other_seeds(plan: &Plan) -> Vec<Plan> {
 /// Returns plans with a shorter wait before an action, a shorter fault, or an earlier end of all
 /// faults.
 fn with_less_time(plan: &Plan) -> Vec<Plan> {
-    let least = plan.unit.unwrap_or(0) / 4;
+    let min_saving = plan.unit.unwrap_or(0) / 4;
     let mut plans = Vec::new();
     let times = Vec::from_iter(
         plan.actions
@@ -236,7 +236,7 @@ fn with_less_time(plan: &Plan) -> Vec<Plan> {
         let wait = at.saturating_sub(index.checked_sub(1).map_or(0, |before| times[before]));
         for saved in [wait, wait * 3 / 4, wait / 2, wait / 4]
             .into_iter()
-            .filter(|saved| *saved > least)
+            .filter(|saved| *saved > min_saving)
         {
             let mut earlier = plan.clone();
             for action in &mut earlier.actions[index..] {
@@ -248,7 +248,7 @@ fn with_less_time(plan: &Plan) -> Vec<Plan> {
     }
 
     for (index, action) in plan.actions.iter().enumerate() {
-        if let Some(span) = action.span.filter(|span| span / 2 > least) {
+        if let Some(span) = action.span.filter(|span| span / 2 > min_saving) {
             let mut shorter = plan.clone();
             shorter.actions[index].span = Some(span / 2);
             plans.push(shorter);

@@ -8,7 +8,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::Path;
 
-/// Each file's name, and its text in a folder of `tools/starters`.
+/// Each file's name, and its text in a directory of `tools/starters`.
 macro_rules! files {
     ($from:literal => $to:literal: $($name:literal),+) => {
         &[$((concat!($to, $name), include_str!(concat!("../../starters/", $from, $name)))),+]

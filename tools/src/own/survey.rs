@@ -142,7 +142,8 @@ fn without_notes(run: &Run) -> impl Iterator<Item = Line> {
         match &mut line.event {
             Event::Step(step) if step.is_idle() => return None,
             Event::Step(step) => step.notes.clear(),
-            // Ignore the text, which may quote the server's folder, and that differs between runs.
+            // Ignore the text, which may quote the server's directory, and that differs between
+            // runs.
             Event::Failed(verdict) => verdict.says = None,
             Event::Fault(_) => {}
         }

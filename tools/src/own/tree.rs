@@ -9,7 +9,7 @@ use std::io::{self, PipeReader};
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
 use std::sync::{Mutex, PoisonError};
 
-pub use system::Folder;
+pub use system::TempDirectory;
 
 /// Lets one thread spawn at a time. macOS can't create a pipe and mark it close-on-exec atomically,
 /// so another thread's child could inherit it.
@@ -23,7 +23,7 @@ pub struct Tree {
 impl Tree {
     /// Starts the program. Both of its output streams go into one pipe, which keeps their order.
     pub fn spawn(mut command: Command) -> io::Result<(Tree, ChildStdin, PipeReader)> {
-        let _alone = SPAWNING.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = SPAWNING.lock().unwrap_or_else(PoisonError::into_inner);
         let (output, writer) = io::pipe()?;
         command
             .stdin(Stdio::piped())
@@ -65,11 +65,11 @@ mod system {
     use tempfile::TempDir;
 
     /// A shell that runs a script when it is dropped, or when this process has ended.
-    struct AtEnd(Child);
+    struct CleanupShell(Child);
 
-    impl AtEnd {
+    impl CleanupShell {
         /// Starts the shell in a process group of its own, so Ctrl C does not reach it.
-        fn new(script: &str, argument: &OsStr) -> io::Result<AtEnd> {
+        fn new(script: &str, argument: &OsStr) -> io::Result<CleanupShell> {
             let mut shell = Command::new("/bin/sh");
             shell
                 .args(["-c", &format!("read line; {script}"), "test-raft"])
@@ -78,11 +78,11 @@ mod system {
                 .stdin(Stdio::piped())
                 .stdout(Stdio::null())
                 .stderr(Stdio::null());
-            shell.process_group(0).spawn().map(AtEnd)
+            shell.process_group(0).spawn().map(CleanupShell)
         }
     }
 
-    impl Drop for AtEnd {
+    impl Drop for CleanupShell {
         fn drop(&mut self) {
             // `wait` closes the shell's input, which ends its `read` and so runs the script.
             drop(self.0.wait());
@@ -90,34 +90,34 @@ mod system {
     }
 
     pub struct Group {
-        _killer: AtEnd,
+        _killer: CleanupShell,
     }
 
     impl Group {
         pub fn spawn(mut command: Command) -> io::Result<(Group, Child)> {
-            let killer = AtEnd::new("kill -s KILL 0", OsStr::new(""))?;
+            let killer = CleanupShell::new("kill -s KILL 0", OsStr::new(""))?;
             let child = command.process_group(killer.0.id().cast_signed()).spawn()?;
             Ok((Group { _killer: killer }, child))
         }
     }
 
-    /// A temporary folder that is also removed after Ctrl C.
-    pub struct Folder {
-        folder: TempDir,
-        _remover: AtEnd,
+    /// A temporary directory that is also removed after Ctrl C.
+    pub struct TempDirectory {
+        dir: TempDir,
+        _remover: CleanupShell,
     }
 
-    impl Folder {
-        pub fn new() -> io::Result<Folder> {
-            let folder = TempDir::with_prefix("test-raft-")?;
-            // Try twice, because a program may still write to the folder for a moment.
+    impl TempDirectory {
+        pub fn new() -> io::Result<TempDirectory> {
+            let dir = TempDir::with_prefix("test-raft-")?;
+            // Try twice, because a program may still write to the directory for a moment.
             let script = r#"rm -rf "$1" || { sleep 1; rm -rf "$1"; }"#;
-            let _remover = AtEnd::new(script, folder.path().as_os_str())?;
-            Ok(Folder { folder, _remover })
+            let _remover = CleanupShell::new(script, dir.path().as_os_str())?;
+            Ok(TempDirectory { dir, _remover })
         }
 
         pub fn path(&self) -> &Path {
-            self.folder.path()
+            self.dir.path()
         }
     }
 }
@@ -134,7 +134,7 @@ mod system {
 
     /// The job of this process. It catches the children that a program starts before the program is
     /// assigned to its own job.
-    static EVERYTHING: OnceLock<Option<Job>> = OnceLock::new();
+    static ROOT_JOB: OnceLock<Option<Job>> = OnceLock::new();
 
     fn job() -> io::Result<Job> {
         let mut limits = ExtendedLimitInfo::new();
@@ -148,7 +148,7 @@ mod system {
 
     impl Group {
         pub fn spawn(mut command: Command) -> io::Result<(Group, Child)> {
-            EVERYTHING.get_or_init(|| {
+            ROOT_JOB.get_or_init(|| {
                 job()
                     .ok()
                     .filter(|job| job.assign_current_process().is_ok())
@@ -162,11 +162,11 @@ mod system {
         }
     }
 
-    pub struct Folder(TempDir);
+    pub struct TempDirectory(TempDir);
 
-    impl Folder {
-        pub fn new() -> io::Result<Folder> {
-            TempDir::with_prefix("test-raft-").map(Folder)
+    impl TempDirectory {
+        pub fn new() -> io::Result<TempDirectory> {
+            TempDir::with_prefix("test-raft-").map(TempDirectory)
         }
 
         pub fn path(&self) -> &Path {

@@ -18,9 +18,9 @@ pub struct Workers<'a> {
 }
 
 impl<'a> Workers<'a> {
-    pub fn new(program: &'a Program, jobs: Option<NonZeroUsize>, folder: &Path) -> Workers<'a> {
+    pub fn new(program: &'a Program, jobs: Option<NonZeroUsize>, dir: &Path) -> Workers<'a> {
         let jobs = jobs.or_else(|| thread::available_parallelism().ok());
-        let cluster = |job: usize| Cluster::new(program, folder.join(job.to_string()));
+        let cluster = |job: usize| Cluster::new(program, dir.join(job.to_string()));
         let clusters = (0..jobs_that_fit(jobs.map_or(1, NonZeroUsize::get)))
             .map(cluster)
             .collect();
@@ -40,7 +40,7 @@ impl<'a> Workers<'a> {
     }
 
     /// Runs `plan(0)`, `plan(1)` and so on until one is `None`. Returns the first result that is
-    /// wanted, and its place.
+    /// wanted, and its index.
     pub fn first(
         &mut self,
         setup: &Setup,
@@ -85,7 +85,7 @@ impl<'a> Workers<'a> {
 fn jobs_that_fit(jobs: usize) -> usize {
     use flotilla_core::trace::internal::MAX_SERVERS;
     use rustix::process::{Resource, getrlimit, setrlimit};
-    /// Three pipes for each server, and the folders that a job reads or removes.
+    /// Three pipes for each server, and the directories that a job reads or removes.
     const FILES_PER_JOB: u64 = 3 * MAX_SERVERS as u64 + 5;
 
     // Count one more job for the files of the tool itself.

@@ -10,13 +10,16 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Which checks run, and what the others lack.
-pub fn checks(args: &TestRaftArgs, on: &[Check], fields: Fields) -> String {
-    let all = Check::ALL.len();
-    if on.len() == all {
-        return format!("All {all} invariants can be checked.");
+pub fn checks(args: &TestRaftArgs, enabled: &[Check], fields: Fields) -> String {
+    let total = Check::ALL.len();
+    if enabled.len() == total {
+        return format!("All {total} invariants can be checked.");
     }
-    let mut off = BTreeMap::<String, Vec<&str>>::new();
-    for check in Check::ALL.into_iter().filter(|check| !on.contains(check)) {
+    let mut disabled = BTreeMap::<String, Vec<&str>>::new();
+    for check in Check::ALL
+        .into_iter()
+        .filter(|check| !enabled.contains(check))
+    {
         let why = match check.lacks(fields).next() {
             _ if args.trace.is_some() && check.needs_runner() => {
                 "Only for a running program".into()
@@ -24,25 +27,28 @@ pub fn checks(args: &TestRaftArgs, on: &[Check], fields: Fields) -> String {
             Some(field) if !args.omits_check(check) => format!("Without `{}`", field.name()),
             _ => "Disabled".into(),
         };
-        off.entry(why).or_default().push(check.id());
+        disabled.entry(why).or_default().push(check.id());
     }
-    let off = String::from_iter(
-        off.iter()
+    let disabled = String::from_iter(
+        disabled
+            .iter()
             .map(|(why, ids)| format!("\n  {why}: {}", ids.join(", "))),
     );
     format!(
-        "{} of {all} invariants can be checked. Not checked:{off}",
-        on.len()
+        "{} of {total} invariants can be checked. Not checked:{disabled}",
+        enabled.len()
     )
 }
 
-pub fn summary(on: &[Check], fields: Fields, has_failed: bool) -> Value {
+pub fn summary(enabled: &[Check], fields: Fields, has_failed: bool) -> Value {
     let lacks = |check: Check| Vec::from_iter(check.lacks(fields).map(|field| field.name()));
-    let off = Check::ALL.into_iter().filter(|check| !on.contains(check));
+    let disabled = Check::ALL
+        .into_iter()
+        .filter(|check| !enabled.contains(check));
     json!({
         "verdict": if has_failed { "failed" } else { "survived" },
-        "checks": Vec::from_iter(on.iter().map(|check| check.id())),
-        "off": BTreeMap::from_iter(off.map(|check| (check.id(), lacks(check)))),
+        "checks": Vec::from_iter(enabled.iter().map(|check| check.id())),
+        "off": BTreeMap::from_iter(disabled.map(|check| (check.id(), lacks(check)))),
         "failure": null,
     })
 }

@@ -47,8 +47,8 @@ impl Running<'_, '_> {
                 (action.kind == Kind::Command) == is_command
                     && action.after.is_some_and(has_happened)
             };
-            if let Some(place) = self.armed.iter().position(is_due) {
-                let action = self.armed.remove(place);
+            if let Some(index) = self.armed.iter().position(is_due) {
+                let action = self.armed.remove(index);
                 self.act(&action, node)?;
             }
         }
@@ -67,8 +67,8 @@ impl Running<'_, '_> {
     /// Carries out an action, whose servers are offsets from the server `first`.
     pub(super) fn act(&mut self, action: &Action, first: usize) -> Result<(), Stop> {
         let servers = self.plan.servers;
-        let left = self.plan.until.saturating_sub(self.now);
-        if left == 0 {
+        let time_left = self.plan.until.saturating_sub(self.now);
+        if time_left == 0 {
             return Ok(());
         }
 
@@ -87,7 +87,9 @@ impl Running<'_, '_> {
             return Ok(());
         };
 
-        let span = action.span.map_or(left, |span| span.clamp(1, left));
+        let span = action
+            .span
+            .map_or(time_left, |span| span.clamp(1, time_left));
         let end = self.now + span;
         match (kind, &on[..]) {
             (FaultKind::Crash, _) => return self.crash(on, action.span.map(|_| span)),

@@ -83,7 +83,7 @@ impl Running<'_, '_> {
 
         let before = self.checker.servers()[node].clone();
         before.accepts(&answer.change).map_err(unusable)?;
-        self.keep(&step, &mut answer);
+        self.update_from_answer(&step, &mut answer);
         self.seen.warnings.add_at(
             format_args!("the answer of {name} to `{}`", step.input.name()),
             &answer.warnings,
@@ -139,13 +139,12 @@ impl Running<'_, '_> {
         let (name, rest) = match request {
             Request::Start => {
                 let stored = or_null(&self.hosts[node].stored);
-                let folder = self.cluster.folder(node).to_string_lossy();
-                let own = json!(self.names[node]);
-                let all = json!(self.names);
-                let folder = json!(folder);
+                let name = json!(self.names[node]);
+                let names = json!(self.names);
+                let dir = json!(self.cluster.dir(node).to_string_lossy());
                 (
                     "start",
-                    format!(r#","node":{own},"nodes":{all},"stored":{stored},"folder":{folder}"#),
+                    format!(r#","node":{name},"nodes":{names},"stored":{stored},"folder":{dir}"#),
                 )
             }
             Request::Wake => ("wake", String::new()),
@@ -161,7 +160,7 @@ impl Running<'_, '_> {
     }
 
     /// Takes from an answer what is not part of the trace.
-    fn keep(&mut self, step: &Step, answer: &mut Answer) {
+    fn update_from_answer(&mut self, step: &Step, answer: &mut Answer) {
         let node = step.node;
         let traits = &mut self.traits;
         traits.has_answered = true;
@@ -223,8 +222,8 @@ impl Running<'_, '_> {
     }
 
     fn send(&mut self, from: usize, messages: Vec<Sent>) -> Result<(), Stop> {
-        for (place, Sent { id, to, body, .. }) in messages.into_iter().enumerate() {
-            let route = self.network.route((from, to), self.now, place);
+        for (index, Sent { id, to, body, .. }) in messages.into_iter().enumerate() {
+            let route = self.network.route((from, to), self.now, index);
             if let Some(kind) = route.fault {
                 self.record_fault(kind, vec![from, to], None, id)?;
             }
