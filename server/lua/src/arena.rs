@@ -11,6 +11,7 @@ use std::io::{self, Write as _};
 use std::{process, ptr, slice};
 
 const ALIGNMENT: usize = 1 << 32;
+const BLOCK_ALIGNMENT: usize = 8;
 
 /// The highest value of the setting `script_bytes`.
 pub const LARGEST_LIMIT_BYTES: usize = 512 << 20;
@@ -114,16 +115,18 @@ impl Arena {
         // SAFETY: the caller's promise.
         let arena = unsafe { &*arena.cast::<Arena>() };
 
-        // The newest block grows in place. Any other is copied to the end. Blocks are aligned to 8
-        // bytes.
+        // The newest block grows in place. Any other is copied to the end.
         let offset = block.addr() % ALIGNMENT;
-        let is_last = !block.is_null() && offset + old_size.next_multiple_of(8) == arena.used();
+        let is_last =
+            !block.is_null() && offset + old_size.next_multiple_of(BLOCK_ALIGNMENT) == arena.used();
         let start = if is_last { offset } else { arena.used() };
         if new_size > CAPACITY_BYTES - start {
             return ptr::null_mut();
         }
 
-        arena.used.set(start + new_size.next_multiple_of(8));
+        arena
+            .used
+            .set(start + new_size.next_multiple_of(BLOCK_ALIGNMENT));
         if arena.used() > arena.writable.get() {
             arena.grow();
         }

@@ -53,10 +53,11 @@ pub enum Pending {
 /// Only Lua calls it, as the count hook of an entered state.
 pub unsafe extern "C-unwind" fn before_instruction(raw: *mut lua_State, _: *mut lua_Debug) {
     // SAFETY: the caller's promise.
-    let frame = Frame(unsafe { State::current(raw) });
+    let lua = unsafe { State::current(raw) };
+    let frame = Frame { lua };
     if let Err(error) = frame.finish_previous().and_then(|()| frame.inspect()) {
         // SAFETY: the error moves on, and nothing else here needs a drop.
-        unsafe { frame.0.raise(error, 0) }
+        unsafe { frame.lua.raise(error, 0) }
     }
 }
 
@@ -70,13 +71,15 @@ pub fn rehash_units(table: Table, nodes_before: *const [Node]) -> usize {
 }
 
 /// The frame of the Lua function that is about to run an instruction.
-struct Frame<'a>(State<'a>);
+struct Frame<'a> {
+    lua: State<'a>,
+}
 
 impl Frame<'_> {
     /// Reads a register or a constant that an instruction names.
     #[inline]
     fn operand(&self, index: usize) -> Value {
-        let thread = self.0.thread();
+        let thread = self.lua.thread();
         // SAFETY: the function is of Lua, and the compiler names only slots that exist.
         unsafe {
             Value::read(match index.checked_sub(FIRST_CONSTANT) {
@@ -91,12 +94,12 @@ impl Frame<'_> {
 
     fn set_register(&self, register: usize, value: Value) {
         // SAFETY: an instruction of this function has named the register.
-        unsafe { (*self.0.thread()).base.add(register).write(value.slot()) }
+        unsafe { (*self.lua.thread()).base.add(register).write(value.slot()) }
     }
 
     #[inline]
     fn finish_previous(&self) -> Result {
-        let lua = &self.0;
+        let lua = &self.lua;
         let Some(pending) = lua.run.pending.get() else {
             return Ok(());
         };
@@ -116,8 +119,8 @@ impl Frame<'_> {
     /// Decodes the next instruction, charges for it, and checks it.
     #[inline]
     fn inspect(&self) -> Result {
-        let lua = &self.0;
-        let thread = self.0.thread();
+        let lua = &self.lua;
+        let thread = self.lua.thread();
         lua.meter.charge(1)?;
         // SAFETY: Lua has fetched the instruction and saved the address of the next.
         let instruction = unsafe { *(*thread).next_instruction.sub(1) };
@@ -136,7 +139,9 @@ impl Frame<'_> {
                 .charge_coercion(b)
                 .and_then(|()| self.charge_coercion(c)),
             MOD => self.compute(a, [b, c], |x, y| x - (x / y).floor() * y),
-            POW => (lua.meter.charge(number::MATH_UNITS))
+            POW => lua
+                .meter
+                .charge(number::MATH_UNITS)
                 .and_then(|()| self.compute(a, [b, c], libm::pow)),
             LEN => match self.operand(b) {
                 Value::Table(table) => table.charge_length(lua.meter),
@@ -169,7 +174,7 @@ impl Frame<'_> {
 
     /// Charges for each table that Lua will search for `key`, and returns the last of them.
     fn search(&self, mut object: Value, key: Value, event: &str) -> Result<Option<Table>> {
-        let lua = &self.0;
+        let lua = &self.lua;
         for _ in 0..MAX_METATABLE_CHAIN {
             let Value::Table(table) = object else { break };
             let Some(metatable) = table.metatable() else {
@@ -193,11 +198,11 @@ impl Frame<'_> {
         let Some(table) = self.search(object, key, "__newindex")? else {
             return Ok(());
         };
-        if self.0.run.is_read_only(table) {
+        if self.lua.run.is_read_only(table) {
             return Err(Error::message(READ_ONLY));
         }
         let nodes = table.nodes();
-        self.0
+        self.lua
             .run
             .pending
             .set(Some(Pending::Rehash { table, nodes }));
@@ -207,7 +212,7 @@ impl Frame<'_> {
     #[inline]
     fn charge_coercion(&self, operand: usize) -> Result {
         match self.operand(operand) {
-            Value::String(text) => self.0.meter.charge(number::parsing_units(&text)),
+            Value::String(text) => self.lua.meter.charge(number::parsing_units(&text)),
             _ => Ok(()),
         }
     }
@@ -219,7 +224,7 @@ impl Frame<'_> {
         [x, y]: [usize; 2],
         operation: fn(f64, f64) -> f64,
     ) -> Result {
-        let lua = &self.0;
+        let lua = &self.lua;
         let operands = (
             lua.to_number(self.operand(x))?,
             lua.to_number(self.operand(y))?,
@@ -234,7 +239,7 @@ impl Frame<'_> {
     }
 
     fn concatenate(&self, register: usize, operands: std::ops::RangeInclusive<usize>) -> Result {
-        let lua = &self.0;
+        let lua = &self.lua;
         let mut bytes = 0;
         let mut pending = Some(Pending::Interning { register });
         for operand in operands {

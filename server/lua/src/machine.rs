@@ -68,11 +68,11 @@ impl Machine {
         let raw = unsafe { state::create(&arena) };
 
         let mut context = SetUp;
-        let none = Script::new(b"", "");
+        let empty_script = Script::new(b"", "");
         let run = Run::new(
-            Meter::new(&mut context, &arena, 0, none.memory_bytes),
+            Meter::new(&mut context, &arena, 0, empty_script.memory_bytes),
             0,
-            &none,
+            &empty_script,
         );
 
         // SAFETY: the state is new.

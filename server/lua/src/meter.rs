@@ -52,7 +52,8 @@ impl<'a> Meter<'a> {
     /// one copy from the memory image of a compiled script.
     pub fn charge_as_image(&self) -> Result {
         let bytes = self.allocated_bytes();
-        self.charge((bytes - self.reported_bytes.replace(bytes)) / IMAGE_BYTES_PER_UNIT)
+        let new_bytes = bytes - self.reported_bytes.replace(bytes);
+        self.charge(new_bytes / IMAGE_BYTES_PER_UNIT)
     }
 
     pub fn allocated_bytes(&self) -> usize {

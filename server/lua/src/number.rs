@@ -61,7 +61,7 @@ pub fn general(number: f64, digits: usize) -> String {
         return number.to_string();
     }
 
-    // As a shortcut, a whole number that fits into `digits` is printed as an integer.
+    // As a shortcut, an integer that fits into `digits` is printed directly.
     let integer = number as i64;
     let length = integer.unsigned_abs().checked_ilog10();
     if integer as f64 == number && length.is_some_and(|length| (length as usize) < digits.min(18)) {

@@ -327,7 +327,9 @@ impl<'a> State<'a> {
         // SAFETY: it only allocates. Without `debug`, a script cannot reach the upvalues.
         unsafe {
             ffi::lua_pushlightuserdata(self.raw, function as *mut c_void);
-            captured.inspect(|&value| self.push(value));
+            if let Some(value) = captured {
+                self.push(value);
+            }
             ffi::lua_pushcclosure(self.raw, call_function, 1 + c_int::from(captured.is_some()));
         }
         self.pop()

@@ -216,19 +216,19 @@ impl Table {
         };
 
         let nodes = nodes.cast::<Node>();
-        let mut passed = 0;
+        let mut collisions = 0;
         // SAFETY: `first` is below the number of nodes, and a node's successor is in the same
         // table.
         let index = unsafe {
             let mut node = nodes.add(first);
             while !node.is_null() && Value::read(&(*node).key) != key {
                 node = (*node).next;
-                passed += 1;
+                collisions += 1;
             }
             (!node.is_null()).then(|| node.offset_from_unsigned(nodes))
         };
 
-        meter.charge(passed / ENTRIES_PER_UNIT)?;
+        meter.charge(collisions / ENTRIES_PER_UNIT)?;
         Ok(index.map(|index| self.array_length() + index))
     }
 

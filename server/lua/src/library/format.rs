@@ -33,11 +33,11 @@ pub fn format(lua: &State) -> Result {
     buffer.give()
 }
 
-/// Takes at most `most` leading bytes that are among `allowed`.
-fn take<'a>(rest: &mut &'a [u8], allowed: &[u8], most: usize) -> &'a [u8] {
+/// Takes at most `max_len` leading bytes that are among `allowed`.
+fn take<'a>(rest: &mut &'a [u8], allowed: &[u8], max_len: usize) -> &'a [u8] {
     let count = rest
         .iter()
-        .take(most)
+        .take(max_len)
         .take_while(|byte| allowed.contains(byte))
         .count();
     let taken;
@@ -54,7 +54,8 @@ impl<'a> Conversion<'a> {
     fn parse(rest: &mut &'a [u8]) -> Result<Conversion<'a>> {
         let flags = take(rest, b"-+ #0", 5);
         let width = take_number(rest);
-        let precision = (!take(rest, b".", 1).is_empty()).then(|| take_number(rest));
+        let has_precision = !take(rest, b".", 1).is_empty();
+        let precision = has_precision.then(|| take_number(rest));
         match rest.split_off_first() {
             Some(b'0'..=b'9') => Err(Error::message(
                 "invalid format (width or precision too long)",
@@ -127,11 +128,14 @@ impl<'a> Conversion<'a> {
     }
 
     fn sign(&self, number: f64) -> &'static str {
-        match () {
-            () if number.is_sign_negative() => "-",
-            () if self.has(b'+') => "+",
-            () if self.has(b' ') => " ",
-            () => "",
+        if number.is_sign_negative() {
+            "-"
+        } else if self.has(b'+') {
+            "+"
+        } else if self.has(b' ') {
+            " "
+        } else {
+            ""
         }
     }
 
@@ -154,7 +158,8 @@ impl<'a> Conversion<'a> {
             b'o' => ("", format!("{unsigned:o}")),
             _ => (if has_base { "0x" } else { "" }, format!("{unsigned:x}")),
         };
-        if self.precision == Some(0) && digits == "0" && !(self.kind == b'o' && self.has(b'#')) {
+        let keeps_zero = self.kind == b'o' && self.has(b'#');
+        if self.precision == Some(0) && digits == "0" && !keeps_zero {
             digits.clear();
         }
         let length = self.precision.unwrap_or(self.zero_padded_length(prefix));

@@ -54,7 +54,7 @@ impl Decoder<'_, '_> {
         self.text.get(self.at).copied()
     }
 
-    fn take(&mut self, byte: u8) -> bool {
+    fn consume(&mut self, byte: u8) -> bool {
         let is_there = self.peek() == Some(byte);
         self.at += usize::from(is_there);
         is_there
@@ -78,8 +78,8 @@ impl Decoder<'_, '_> {
         self.at += 1;
         let array = self.lua.table(0, 0)?;
         let mut length = 0;
-        while !self.take(b']') {
-            if length > 0 && !self.take(b',') {
+        while !self.consume(b']') {
+            if length > 0 && !self.consume(b',') {
                 return Err(self.expected("comma or array end"));
             }
             length += 1;
@@ -92,8 +92,8 @@ impl Decoder<'_, '_> {
         self.at += 1;
         let object = self.lua.table(0, 0)?;
         let mut is_first = true;
-        while !self.take(b'}') {
-            if !is_first && !self.take(b',') {
+        while !self.consume(b'}') {
+            if !is_first && !self.consume(b',') {
                 return Err(self.expected("comma or object end"));
             }
             is_first = false;
@@ -107,7 +107,7 @@ impl Decoder<'_, '_> {
             return Err(self.expected("object key string"));
         }
         let key = self.string()?;
-        if !self.take(b':') {
+        if !self.consume(b':') {
             return Err(self.expected("colon"));
         }
         Ok(key)

@@ -76,10 +76,10 @@ pub fn install_level_three(lua: &State) -> Result {
     lua.set_field(globals, "server", lua.field(globals, "redis")?)
 }
 
-/// Creates a table of `functions` with room for `more` entries: growing it would enlarge the memory
-/// image that is copied before each run.
-fn with_functions(lua: &State, functions: Functions, more: usize) -> Result<Table> {
-    let table = lua.table(0, functions.len() + more)?;
+/// Creates a table of `functions` with room for `spare_entries` entries: growing it would enlarge
+/// the memory image that is copied before each run.
+fn with_functions(lua: &State, functions: Functions, spare_entries: usize) -> Result<Table> {
+    let table = lua.table(0, functions.len() + spare_entries)?;
     for &(name, function) in functions {
         lua.set_field(table, name, lua.function(function, None))?;
     }

@@ -80,12 +80,12 @@ impl<'a, 'r> Matcher<'a, 'r> {
                 [b'%', b'b', open, close, rest @ ..] => (self.balanced(at, *open, *close)?, rest),
                 [b'%', b'b', ..] => return Err(Error::message("unbalanced pattern")),
                 [b'%', b'f', rest @ ..] => self.frontier(at, rest)?,
-                [b'%', digit @ b'0'..=b'9', rest @ ..] => (self.repeated(at, *digit)?, rest),
+                [b'%', digit @ b'0'..=b'9', rest @ ..] => (self.back_reference(at, *digit)?, rest),
                 _ => match self.class(pattern)? {
                     (class, [kind @ (b'?' | b'*' | b'+' | b'-'), rest @ ..]) => {
                         return self.repetition(at, class, *kind, rest, depth);
                     }
-                    (class, rest) => (self.is_at(at, class)?.then_some(at + 1), rest),
+                    (class, rest) => (self.class_matches_at(at, class)?.then_some(at + 1), rest),
                 },
             };
             let Some(end) = end else { return Ok(None) };
@@ -100,13 +100,13 @@ impl<'a, 'r> Matcher<'a, 'r> {
         if kind == b'-' {
             loop {
                 let found = self.matches(end, rest, depth + 1)?;
-                if found.is_some() || !self.is_at(end, class)? {
+                if found.is_some() || !self.class_matches_at(end, class)? {
                     return Ok(found);
                 }
                 end += 1;
             }
         }
-        while (kind != b'?' || end == at) && self.is_at(end, class)? {
+        while (kind != b'?' || end == at) && self.class_matches_at(end, class)? {
             end += 1;
         }
         for end in (at + usize::from(kind == b'+')..=end).rev() {
@@ -143,7 +143,7 @@ impl<'a, 'r> Matcher<'a, 'r> {
         Err(Error::message("invalid pattern capture"))
     }
 
-    /// Matches `%b()`: a text between balanced delimiters.
+    /// Matches `%b()`: a string between balanced delimiters.
     fn balanced(&self, at: usize, open: u8, close: u8) -> End {
         if self.subject.get(at) != Some(&open) {
             return Ok(None);
@@ -175,7 +175,7 @@ impl<'a, 'r> Matcher<'a, 'r> {
     }
 
     /// Matches a back reference like `%1`.
-    fn repeated(&self, at: usize, digit: u8) -> End {
+    fn back_reference(&self, at: usize, digit: u8) -> End {
         match self.captures.get(usize::from(digit.wrapping_sub(b'1'))) {
             Some(Capture::Closed(range)) => {
                 self.meter.charge_bytes(range.len())?;
@@ -187,7 +187,7 @@ impl<'a, 'r> Matcher<'a, 'r> {
         }
     }
 
-    fn is_at(&self, at: usize, class: Class) -> Result<bool> {
+    fn class_matches_at(&self, at: usize, class: Class) -> Result<bool> {
         self.meter.charge(match class {
             Class::Set(set) => 1 + set.len() / 4,
             _ => 1,

@@ -87,16 +87,16 @@ pub fn first_match(lua: &State) -> Result {
 
 pub fn gmatch(lua: &State) -> Result {
     // The iterator's state: the subject, the pattern, and the offset of the next search.
-    let progress = lua.table(3, 0)?;
-    lua.set(progress, 1, lua.text_at(1)?)?;
-    lua.set(progress, 2, lua.text_at(2)?)?;
-    lua.set(progress, 3, 0)?;
-    lua.give(lua.function(next_match, Some(progress.into())))
+    let cursor = lua.table(3, 0)?;
+    lua.set(cursor, 1, lua.text_at(1)?)?;
+    lua.set(cursor, 2, lua.text_at(2)?)?;
+    lua.set(cursor, 3, 0)?;
+    lua.give(lua.function(next_match, Some(cursor.into())))
 }
 
 fn next_match(lua: &State) -> Result {
-    let progress = lua.captured_table();
-    let part = |index: usize| progress.get(index, lua.meter);
+    let cursor = lua.captured_table();
+    let part = |index: usize| cursor.get(index, lua.meter);
     let (Value::String(subject), Value::String(pattern), Value::Number(start)) =
         (part(1)?, part(2)?, part(3)?)
     else {
@@ -110,7 +110,7 @@ fn next_match(lua: &State) -> Result {
     };
 
     // Move on by one byte after an empty match, or it would be found for ever.
-    lua.set(progress, 3, whole.end + usize::from(whole.is_empty()))?;
+    lua.set(cursor, 3, whole.end + usize::from(whole.is_empty()))?;
     lua.give_all(captures(lua, &matcher, &whole)?)
 }
 
@@ -123,19 +123,19 @@ pub fn gsub(lua: &State) -> Result {
         (None, other @ (Value::Table(_) | Value::Function(_))) => other,
         _ => return Err(Error::argument(3, "string/function/table expected")),
     };
-    let most = if pattern.starts_with(b"^") {
+    let max_replacements = if pattern.starts_with(b"^") {
         1
     } else {
         i64::MAX
     };
-    let most = most.min(lua.integer_or(4, most)?);
+    let max_replacements = max_replacements.min(lua.integer_or(4, max_replacements)?);
 
     let mut matcher = Matcher::new(lua.meter, &subject);
     let mut buffer = Buffer::new(lua);
     let mut count = 0;
     let mut start = 0;
     let mut copied = 0;
-    while count < most
+    while count < max_replacements
         && let Some(whole) = search(&mut matcher, pattern, start)?
     {
         buffer.add(&subject[copied..whole.start])?;
