@@ -24,11 +24,11 @@ pub(super) fn act(world: &mut World, action: &Action) {
         Action::Crash { node, keep } => world.crash(*node, keep),
         Action::Restart { node } => world.restart(*node),
         Action::Partition { groups } => {
-            let pairs = groups.iter().enumerate().flat_map(|(place, group)| {
+            let pairs = groups.iter().enumerate().flat_map(|(index, group)| {
                 let others = groups
                     .iter()
                     .enumerate()
-                    .filter(move |(other, _)| *other != place);
+                    .filter(move |(other, _)| *other != index);
                 others.flat_map(move |(_, other)| pairs(group, other))
             });
             world.cut(pairs.collect());
@@ -214,11 +214,11 @@ impl World {
     }
 
     fn cut(&mut self, cuts: Vec<(NodeId, NodeId)>) {
-        let fresh = cuts
+        let new_cuts = cuts
             .into_iter()
             .filter(|(from, to)| self.network.cut(*from, *to))
             .collect();
-        self.record(Place::World, SimEventKind::NetworkCut { cuts: fresh });
+        self.record(Place::World, SimEventKind::NetworkCut { cuts: new_cuts });
     }
 
     fn mend(&mut self, from: NodeId, to: NodeId) {
@@ -368,8 +368,8 @@ impl World {
 
     /// Returns one client, or all if `client` is `None`.
     fn clients_named(&self, client: Option<ClientId>) -> Vec<ClientId> {
-        let all = self.clients.iter().map(Client::id);
-        all.filter(|id| client.is_none_or(|client| client == *id))
+        let ids = self.clients.iter().map(Client::id);
+        ids.filter(|id| client.is_none_or(|client| client == *id))
             .collect()
     }
 

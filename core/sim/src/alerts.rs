@@ -78,7 +78,9 @@ impl Alerts {
         for Report { from, peer, health } in reports {
             if !peer.has_other_founding(replica) {
                 self.readiness.on_report(&peer);
-                (self.monitor.health).on_report(from, peer.commit, Some(health), now);
+                self.monitor
+                    .health
+                    .on_report(from, peer.commit, Some(health), now);
             }
             self.monitor.on_report(from, &peer, now);
         }
@@ -105,8 +107,8 @@ impl Alerts {
         });
 
         for alert in alerts().cloned() {
-            let known = |raised: &RaisedAlert| raised.alert.key() == alert.key();
-            if !is_muted && !self.raised.iter().any(known) {
+            let is_same_alert = |raised: &RaisedAlert| raised.alert.key() == alert.key();
+            if !is_muted && !self.raised.iter().any(is_same_alert) {
                 let raised = alert.clone();
                 events.push(SimEventKind::AlertRaised { alert: raised });
                 self.raised.push(RaisedAlert { alert, at: now });
@@ -119,8 +121,8 @@ impl Alerts {
 impl World {
     pub(super) fn update_alerts(&mut self, now: Instant) {
         let is_uncorrected = self.has(FormerBehavior::UncorrectedAlerts);
-        for place in 0..self.nodes.len() {
-            let node = &self.nodes[place];
+        for index in 0..self.nodes.len() {
+            let node = &self.nodes[index];
             let is_due = node.alerts.is_due(now);
             let hears_reports = node.alerts.next_reports <= now;
             // A paused server raises no alerts. One that resumes handles its queued inputs first.
@@ -134,8 +136,9 @@ impl World {
             let id = node.id;
             let is_replay = self.is_replay();
             let is_muted = self.waits_for_held_election(id);
-            let news = hears_reports.then(|| (self.reports_to(id), self.host_facts(id)));
-            let node = &mut self.nodes[place];
+            let reports_and_host =
+                hears_reports.then(|| (self.reports_to(id), self.host_facts(id)));
+            let node = &mut self.nodes[index];
             let Status::Up(replica) = &node.status else {
                 // The crash event says enough: a server that is down has no alerts.
                 if is_due {
@@ -148,7 +151,9 @@ impl World {
             // Alerts are timed by the server's own clock.
             let alerts = &mut node.alerts;
             let clock_now = node.clock.at(now);
-            if !std::mem::replace(&mut alerts.has_begun, true) && !is_uncorrected {
+            let is_first_check = !alerts.has_begun;
+            alerts.has_begun = true;
+            if is_first_check && !is_uncorrected {
                 alerts.monitor = Monitor::new(replica, clock_now);
             }
             if is_due {
@@ -168,7 +173,7 @@ impl World {
                     alerts.monitor.replica_alerts(replica, clock_now, usage)
                 };
             }
-            if let Some((reports, host)) = news {
+            if let Some((reports, host)) = reports_and_host {
                 alerts.next_reports = now + PeerReport::PAUSE;
                 alerts.on_reports(replica, clock_now, reports, host);
                 // The health monitor's inputs join the server's next step. A replay drops them,
@@ -197,7 +202,10 @@ impl World {
         let now = node.clock.at(self.now());
         let alerts = &node.alerts;
         let replica = node.replica()?;
-        (alerts.readiness.not_ready(replica, now)).or_else(|| alerts.health().not_ready(replica))
+        alerts
+            .readiness
+            .not_ready(replica, now)
+            .or_else(|| alerts.health().not_ready(replica))
     }
 
     /// Collects what a real host would know about its configuration and its connections.
@@ -208,12 +216,13 @@ impl World {
             return host;
         }
 
-        let seen = &mut host.connectivity;
-        seen.writes = self.client_writes(id);
+        let connectivity = &mut host.connectivity;
+        connectivity.writes = self.client_writes(id);
         let is_cut = |from, to| self.network.is_cut(Address::Node(from), Address::Node(to));
         let delay = |from, to| {
-            let own = self.network.limits(from, to).latency;
-            own.as_ref()
+            let link_latency = self.network.limits(from, to).latency;
+            link_latency
+                .as_ref()
                 .unwrap_or(&self.current_scenario().network.latency)
                 .shortest()
         };
@@ -225,13 +234,14 @@ impl World {
         {
             let other = other.id;
             if is_cut(id, other) || is_cut(other, id) {
-                seen.unreachable.push(other);
+                connectivity.unreachable.push(other);
                 continue;
             }
-            seen.round_trips
+            connectivity
+                .round_trips
                 .push((other, delay(id, other) + delay(other, id)));
             if self.network.carries_large(other, id, self.now()) {
-                seen.working.push(other);
+                connectivity.working.push(other);
             }
         }
         host
@@ -241,8 +251,8 @@ impl World {
     /// [`PeerReport::bootstraps_with`].
     fn bootstraps_with(&self, id: NodeId) -> Option<u32> {
         let scenario = self.current_scenario();
-        let listed = scenario.voters.unwrap_or(scenario.nodes);
-        (scenario.bootstrap && id.0 <= listed).then_some(listed)
+        let initial_voters = scenario.voters.unwrap_or(scenario.nodes);
+        (scenario.bootstrap && id.0 <= initial_voters).then_some(initial_voters)
     }
 
     /// Collects the reports of the servers that can reach `to`. They bypass the simulated network.
@@ -255,13 +265,10 @@ impl World {
     }
 
     fn report_reaches(&self, from: &Node, to: NodeId) -> bool {
+        let cluster_of = |node: &Node| node.last_start().map(|start| start.identity.cluster);
         from.id != to
             && !from.input_queue.is_paused()
-            && from.last_start().map(|start| start.identity.cluster)
-                == self
-                    .node(to)
-                    .last_start()
-                    .map(|start| start.identity.cluster)
+            && cluster_of(from) == cluster_of(self.node(to))
             && !self
                 .network
                 .is_cut(Address::Node(from.id), Address::Node(to))

@@ -33,10 +33,10 @@ impl Branch {
     /// # Errors
     /// The branch has no action with this id.
     pub fn remove(&mut self, id: u32) -> Result<TimedAction, ConfigError> {
-        let place = self.ids.iter().position(|known| *known == id);
-        let place = place.ok_or_else(|| ConfigError::new("action", id, "an action of this run"))?;
-        self.ids.remove(place);
-        Ok(Arc::make_mut(&mut self.scenario).actions.remove(place))
+        let index = self.ids.iter().position(|other_id| *other_id == id);
+        let index = index.ok_or_else(|| ConfigError::new("action", id, "an action of this run"))?;
+        self.ids.remove(index);
+        Ok(Arc::make_mut(&mut self.scenario).actions.remove(index))
     }
 
     /// Puts a removed action back, maybe at another time: after all others of that time.
@@ -46,11 +46,11 @@ impl Branch {
     pub fn put_back(&mut self, id: u32, timed: TimedAction) -> Result<(), ConfigError> {
         let scenario = Arc::make_mut(&mut self.scenario);
         timed.validate(scenario.servers(), scenario.clients.count)?;
-        let place = scenario
+        let index = scenario
             .actions
-            .partition_point(|known| known.at <= timed.at);
-        scenario.actions.insert(place, timed);
-        self.ids.insert(place, id);
+            .partition_point(|existing| existing.at <= timed.at);
+        scenario.actions.insert(index, timed);
+        self.ids.insert(index, id);
         Ok(())
     }
 
@@ -69,23 +69,27 @@ impl Branch {
 /// Returns the items of `own` that `theirs` lacks, counting duplicates.
 pub(crate) fn lacking<'a, T: PartialEq>(own: &'a [T], theirs: &[T]) -> Vec<&'a T> {
     let mut theirs = Vec::from_iter(theirs);
-    let lacks = |action: &&T| {
-        let same = theirs.iter().position(|their| their == action);
-        same.map(|place| theirs.remove(place)).is_none()
-    };
-    own.iter().filter(lacks).collect()
+    let mut missing = Vec::new();
+    for item in own {
+        if let Some(index) = theirs.iter().position(|their| *their == item) {
+            theirs.remove(index);
+        } else {
+            missing.push(item);
+        }
+    }
+    missing
 }
 
 /// Returns the earliest time at which two runs can differ. `None` if their settings differ, so they
 /// have nothing in common. Equal runs give the largest possible time.
 #[must_use]
 pub fn branch_point(one: &Scenario, other: &Scenario) -> Option<Instant> {
-    let bare = |scenario: &Scenario| {
+    let without_actions = |scenario: &Scenario| {
         let mut scenario = scenario.clone();
         scenario.actions.clear();
         scenario
     };
-    if bare(one) != bare(other) {
+    if without_actions(one) != without_actions(other) {
         return None;
     }
     let pairs = one.actions.iter().zip(&other.actions);

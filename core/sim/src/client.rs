@@ -88,7 +88,7 @@ pub struct Client {
     protocol_deadline: Option<Instant>,
     queue: List<Queued>,
     /// Holds what was queued when the client began to rest. It is `None` unless the client rests.
-    set_aside: Option<List<Queued>>,
+    deferred: Option<List<Queued>>,
     in_flight: SmallMap<CallId, SentOperation>,
     last_answer: Option<Arc<Answered>>,
     answers: Answers,
@@ -148,7 +148,7 @@ impl Answers {
 }
 
 /// The call ids of `show_invoked` begin above this. The client's own calls have lower ones.
-const OWN_CALLS: u64 = 1 << 62;
+const MAX_OWN_CALL_ID: u64 = 1 << 62;
 
 /// The queue length at which a workload begins to skip operations.
 const MAX_QUEUED: usize = 10_000;
@@ -206,7 +206,7 @@ impl Client {
             protocol: Protocol::new(id, config, servers, rng, behavior),
             protocol_deadline: None,
             queue: List::new(),
-            set_aside: None,
+            deferred: None,
             in_flight: SmallMap::new(),
             last_answer: None,
             answers: Answers::default(),
@@ -275,14 +275,14 @@ impl Client {
         self.on_deadline(now, out);
     }
 
-    /// Sets the queued operations aside and holds the workload. Later operations are still sent.
+    /// Defers the queued operations and holds the workload. Later operations are still sent.
     pub(super) fn rest(&mut self) {
-        self.set_aside = Some(std::mem::take(&mut self.queue));
+        self.deferred = Some(std::mem::take(&mut self.queue));
     }
 
     /// Ends the rest. The workload does not make up for the time that has passed.
     pub(super) fn wake(&mut self, now: Instant, out: &mut ClientOutput) {
-        self.queue.extend(self.set_aside.take().unwrap_or_default());
+        self.queue.extend(self.deferred.take().unwrap_or_default());
         if let Some(workload) = &mut self.workload {
             workload.skip_to(now);
             if workload.is_over() {
@@ -315,7 +315,7 @@ impl Client {
         while let Some(workload) = self
             .workload
             .as_mut()
-            .filter(|workload| self.set_aside.is_none() && workload.wakes_at() <= now)
+            .filter(|workload| self.deferred.is_none() && workload.wakes_at() <= now)
         {
             if workload.is_over() {
                 self.end_workload(out);
@@ -439,7 +439,7 @@ impl Client {
         out: &mut ClientOutput,
     ) -> CallId {
         let last = self.in_flight.last().map_or(0, |(last, _)| last.0);
-        let call = CallId(last.max(OWN_CALLS) + 1);
+        let call = CallId(last.max(MAX_OWN_CALL_ID) + 1);
         let operation = Arc::new(operation);
         out.events
             .push(ClientEvent::Invoked(Arc::clone(&operation)));
@@ -589,7 +589,7 @@ impl Client {
     #[doc(hidden)]
     #[must_use]
     pub fn is_resting(&self) -> bool {
-        self.set_aside.is_some()
+        self.deferred.is_some()
     }
 
     #[must_use]

@@ -17,7 +17,7 @@ pub struct Clock {
     /// The simulated time of the last change.
     changed_at: Instant,
     /// The reading at `changed_at`, in millionths of a microsecond. Never negative.
-    shown: i128,
+    base_reading: i128,
     /// The offset of a recorded server's clock, in microseconds. It does not count as a fault.
     origin: i64,
 }
@@ -56,7 +56,7 @@ impl Clock {
         if self.is_untouched() {
             return reading;
         }
-        let ahead = i128::from(reading.0) * MILLION - self.shown;
+        let ahead = i128::from(reading.0) * MILLION - self.base_reading;
         let rate = self.rate();
         let rounded_up = ahead.div_euclid(rate) + i128::from(ahead.rem_euclid(rate) > 0);
         clamp(i128::from(self.changed_at.0) + rounded_up)
@@ -77,26 +77,27 @@ impl Clock {
 
     pub fn jump_forward(&mut self, now: Instant, by: Duration) {
         self.start_line(now);
-        self.shown += i128::from(by.0) * MILLION;
+        self.base_reading += i128::from(by.0) * MILLION;
     }
 
     /// Sets the clock back, but not below zero.
     pub fn jump_back(&mut self, now: Instant, by: Duration) {
         self.start_line(now);
-        self.shown = (self.shown - i128::from(by.0) * MILLION).max(0);
+        self.base_reading = (self.base_reading - i128::from(by.0) * MILLION).max(0);
     }
 
     /// Sets the clock to the reading of a recorded server.
     pub(super) fn align(&mut self, now: Instant, reading: Instant) {
         self.origin = (reading.0 as i64).wrapping_sub(now.0 as i64);
-        self.shown = i128::from(self.origin) * MILLION;
+        self.base_reading = i128::from(self.origin) * MILLION;
     }
 
     /// Returns how many microseconds its faults had put it ahead at the last change; negative if
     /// behind.
     #[must_use]
     pub fn ahead(&self) -> i64 {
-        let ahead = self.shown / MILLION - i128::from(self.changed_at.0) - i128::from(self.origin);
+        let ahead =
+            self.base_reading / MILLION - i128::from(self.changed_at.0) - i128::from(self.origin);
         i64::try_from(ahead).unwrap_or(i64::MAX)
     }
 
@@ -107,13 +108,13 @@ impl Clock {
 
     /// Starts a new straight line at `now`.
     fn start_line(&mut self, now: Instant) {
-        self.shown = self.exactly_at(now);
+        self.base_reading = self.exactly_at(now);
         self.changed_at = now;
     }
 
     fn exactly_at(&self, time: Instant) -> i128 {
         let passed = i128::from(time.0) - i128::from(self.changed_at.0);
-        (self.shown + passed * self.rate()).max(0)
+        (self.base_reading + passed * self.rate()).max(0)
     }
 
     /// Returns the clock's speed, in millionths of a microsecond per microsecond of simulated time.

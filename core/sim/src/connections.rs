@@ -153,8 +153,9 @@ impl World {
         let served = self.served.get(&client)?;
         // `Served` recognizes its requests by their high numbers. With `clients.connections`, the
         // client's own requests have such numbers too, so exclude those.
-        let is_own = self.current_scenario().clients.connections > 0 && !served.has_asked(request);
-        if is_own {
+        let is_from_proxied_client =
+            self.current_scenario().clients.connections > 0 && !served.has_open_request(request);
+        if is_from_proxied_client {
             return None;
         }
         served.server_of_request(request)
@@ -162,19 +163,20 @@ impl World {
 
     /// Sums up the writes of all clients that are connected to this server.
     pub(crate) fn client_writes(&self, server: NodeId) -> ClientWrites {
-        let all = self
+        let of_connections = self
             .served
             .values()
-            .filter_map(|served| served.client_writes(server))
-            .chain(
-                self.clients
-                    .iter()
-                    .filter_map(|client| client.client_writes(server)),
-            );
-        all.fold(ClientWrites::default(), |sum, writes| ClientWrites {
-            are_waiting: sum.are_waiting || writes.are_waiting,
-            answered: sum.answered + writes.answered,
-        })
+            .filter_map(|served| served.client_writes(server));
+        let of_proxied_clients = self
+            .clients
+            .iter()
+            .filter_map(|client| client.client_writes(server));
+        of_connections
+            .chain(of_proxied_clients)
+            .fold(ClientWrites::default(), |sum, writes| ClientWrites {
+                are_waiting: sum.are_waiting || writes.are_waiting,
+                answered: sum.answered + writes.answered,
+            })
     }
 
     fn has_reliable_links(&self) -> bool {
@@ -189,10 +191,10 @@ impl World {
             Payload::Response(response) => (response.client, response.id),
             Payload::Peer(_) | Payload::Question(_) | Payload::Advice(_) => return None,
         };
-        let all_go_through = self.current_scenario().clients.connections > 0
+        let are_clients_proxied = self.current_scenario().clients.connections > 0
             && !self.has(FormerBehavior::SimplerConnections)
             && !self.is_replay();
-        let is_forwarded = all_go_through || self.server_of_request(client, request).is_some();
+        let is_forwarded = are_clients_proxied || self.server_of_request(client, request).is_some();
         (is_forwarded && self.has_reliable_links()).then_some(client)
     }
 
@@ -205,14 +207,14 @@ impl World {
     /// Breaks the connection that carried a lost message: as with TCP, no data is lost unless the
     /// connection ends.
     pub(crate) fn break_connection(&mut self, from: Address, to: Address, lost: &Payload) {
-        if let Some((client, server)) = self.relies_on(from, to, lost) {
+        if let Some((client, server)) = self.connection_ends(from, to, lost) {
             self.end_connection(client, server);
         }
     }
 
     /// Returns the client that relies on a connection for this message, and the server at the other
     /// end.
-    pub(crate) fn relies_on(
+    pub(crate) fn connection_ends(
         &self,
         from: Address,
         to: Address,
@@ -249,8 +251,9 @@ impl World {
     }
 
     pub(crate) fn connection_deadlines(&self) -> impl Iterator<Item = (ClientId, Option<Instant>)> {
-        let all = self.served.iter();
-        all.map(|(client, served)| (*client, served.deadline(&self.nodes)))
+        self.served
+            .iter()
+            .map(|(client, served)| (*client, served.deadline(&self.nodes)))
     }
 
     /// Advances the connections of all clients that have work to do. It runs at the end of each
@@ -265,14 +268,14 @@ impl World {
         let due = self.served.iter().filter(|(_, served)| is_due(served));
 
         // A replica hands out its notices once, but each client of that server needs them.
-        let mut notices = SmallMap::new();
+        let mut notices_by_server = SmallMap::new();
         for client in Vec::from_iter(due.map(|(client, _)| *client)) {
             let server = self.server_of(client);
-            let neighbors = self
+            let clients_of_server = self
                 .served
                 .values()
                 .filter(|other| other.server() == server);
-            let has_neighbors = neighbors.count() > 1;
+            let has_neighbors = clients_of_server.count() > 1;
 
             let Some(served) = self.served.get_mut(&client).map(Arc::make_mut) else {
                 continue;
@@ -283,14 +286,14 @@ impl World {
 
             let notices = served.server().map(|server| {
                 let node = &mut self.nodes[server.0 as usize - 1];
-                notices
+                notices_by_server
                     .get_or_insert_with(server, || take_notices(node))
                     .clone()
             });
             let mut out = ClientOutput::default();
             let notices = notices.unwrap_or_default();
             served.advance(now, &self.nodes, &notices, has_neighbors, events);
-            served.show(now, &mut self.clients[client.0 as usize - 1], &mut out);
+            served.send_requests(now, &mut self.clients[client.0 as usize - 1], &mut out);
             self.carry_out_client(client, out);
         }
     }

@@ -3,8 +3,7 @@
 use flotilla_types::Set;
 
 /// Counts the distinct numbers of each cluster, which come roughly in order.
-/// Only the newest ones are remembered, so a very
-/// late repetition counts again.
+/// Only the newest ones are remembered, so a very late repetition counts again.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DistinctCounter {
     count: u64,
@@ -12,12 +11,12 @@ pub(super) struct DistinctCounter {
 }
 
 /// How many numbers are remembered.
-const NEWEST: usize = 4_096;
+const MAX_REMEMBERED: usize = 4_096;
 
 impl DistinctCounter {
     pub(super) fn insert(&mut self, cluster: u64, number: u64) {
         self.count += u64::from(self.newest.insert((cluster, number)));
-        if self.newest.len() > NEWEST {
+        if self.newest.len() > MAX_REMEMBERED {
             self.newest.pop_first();
         }
     }
@@ -29,7 +28,7 @@ impl DistinctCounter {
 
 #[cfg(test)]
 mod tests {
-    use super::{DistinctCounter, NEWEST};
+    use super::{DistinctCounter, MAX_REMEMBERED};
 
     #[test]
     fn items_are_counted_once_and_only_the_newest_are_remembered() {
@@ -39,6 +38,6 @@ mod tests {
             counter.insert(0, n / 2 * 2);
         }
         assert_eq!(counter.count(), 10_000);
-        assert_eq!(counter.newest.len(), NEWEST);
+        assert_eq!(counter.newest.len(), MAX_REMEMBERED);
     }
 }

@@ -235,7 +235,7 @@ pub(super) fn leader(world: &World) -> Option<&Replica> {
 /// Returns the members in the leader's configuration; without a leader, all servers.
 fn members(world: &World) -> impl Iterator<Item = &Node> {
     let members = leader(world).map(|replica| replica.raft().membership().members());
-    let is_member = move |node: &&Node| members.as_ref().is_none_or(|all| all.contains(&node.id()));
+    let is_member = move |node: &&Node| members.as_ref().is_none_or(|ids| ids.contains(&node.id()));
     world.nodes().iter().filter(is_member)
 }
 

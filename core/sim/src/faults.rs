@@ -1,4 +1,4 @@
-//! Faults of machines and disks: crashes, killed processes, damaged and lost data, and a new
+//! Faults of machines and disks: crashes, killed processes, corrupt and lost data, and a new
 //! cluster on old machines.
 
 use super::capacity::Capacity;

@@ -27,8 +27,8 @@ impl World {
             Err(why) => return self.refuse(why),
         };
 
-        let former = replaces.and_then(|node| self.network.site_of(node));
-        let site = site.or(former).map(String::from);
+        let replaced_site = replaces.and_then(|node| self.network.site_of(node));
+        let site = site.or(replaced_site).map(String::from);
         if let Some(site) = &site {
             let mut nodes = self.network.sites().get(site).cloned().unwrap_or_default();
             nodes.push(id);

@@ -35,11 +35,11 @@ impl HitHistory {
         if new == HitCount::default() {
             return;
         }
-        let place = (now.0 / self.span.as_micros()) as usize;
-        while self.counts.len() <= place {
+        let index = (now.0 / self.span.as_micros()) as usize;
+        while self.counts.len() <= index {
             self.counts.push_back(HitCount::default());
         }
-        let count = &mut self.counts[place];
+        let count = &mut self.counts[index];
         count.hits += new.hits;
         count.misses += new.misses;
     }

@@ -188,16 +188,21 @@ impl World {
         }
 
         for envelope in effects.messages {
-            if matches!(&envelope.message, Message::SnapshotRequest(request) if request.to_read > 0)
-                && self.read_hangs(id, envelope.to)
-            {
+            let reads_disk = matches!(
+                &envelope.message,
+                Message::SnapshotRequest(request) if request.to_read > 0
+            );
+            if reads_disk && self.read_hangs(id, envelope.to) {
                 continue;
             }
             let Some(envelope) = self.with_piece(id, envelope) else {
                 continue;
             };
-            if matches!(&envelope.message, Message::AppendRequest(request) if request.entries.is_empty())
-            {
+            let is_heartbeat = matches!(
+                &envelope.message,
+                Message::AppendRequest(request) if request.entries.is_empty()
+            );
+            if is_heartbeat {
                 self.repeat_heartbeat(id, envelope.to);
             }
             let to = Address::Node(envelope.to);
@@ -249,7 +254,7 @@ fn time_for_work(replica: &Replica) -> Option<Duration> {
     (span > Duration::ZERO && !is_free).then_some(span)
 }
 
-/// Reads a piece of a snapshot. Returns `None` if the file is gone or damaged, which acts like a
+/// Reads a piece of a snapshot. Returns `None` if the file is gone or corrupt, which acts like a
 /// lost message.
 fn read_piece(disk: &dyn Disk, piece: &SnapshotRequest) -> Option<Bytes> {
     read_snapshot_piece(

@@ -301,12 +301,14 @@ impl Network {
 
         let mut moved = Vec::new();
         for (unsent, mut message) in unsent {
-            let (limits, route) = self.limits.of(unsent.link.0, unsent.link.1);
-            let left = limits.bandwidth.map_or(now, |bandwidth| {
-                self.queues.push(route, bandwidth, unsent, now).1
+            let (from, to) = unsent.link;
+            let (limits, route) = self.limits.of(from, to);
+            let leaves_at = limits.bandwidth.map_or(now, |bandwidth| {
+                let (_, leaves_at) = self.queues.push(route, bandwidth, unsent, now);
+                leaves_at
             });
             let before = message.arrives_at;
-            message.arrives_at = left + unsent.delay;
+            message.arrives_at = leaves_at + unsent.delay;
             if let Some(link) = self.links.get_mut(&(message.from, message.to)) {
                 message.arrives_at = link.keep_order(message.arrives_at);
             }
@@ -318,8 +320,8 @@ impl Network {
 
     /// Returns the bytes in the sender's queue if that is full, or `None` if it has room.
     fn full_queue(&mut self, servers: Servers, payload: &Payload, now: Instant) -> Option<u64> {
-        Some(self.unsent(servers, payload.traffic(), now))
-            .filter(|unsent| !has_room_behind(*unsent))
+        let unsent = self.unsent(servers, payload.traffic(), now);
+        (!has_room_behind(unsent)).then_some(unsent)
     }
 
     fn unsent(&mut self, servers: Servers, traffic: Traffic, now: Instant) -> u64 {
@@ -374,7 +376,7 @@ impl Network {
         let limits = limited.as_ref().map(|((limits, _), _)| limits);
         let (delay, will_be_lost) = self.config.draw(from, to, limits, &mut link.rng);
         let mut begins = now;
-        let mut left = now;
+        let mut leaves_at = now;
         if let Some(((limits, route), link)) = limited
             && let Some(bandwidth) = limits.bandwidth
         {
@@ -387,10 +389,10 @@ impl Network {
                 bytes,
                 delay,
             };
-            (begins, left) = self.queues.push(route, bandwidth, unsent, now);
+            (begins, leaves_at) = self.queues.push(route, bandwidth, unsent, now);
         }
 
-        let mut arrives_at = left + delay;
+        let mut arrives_at = leaves_at + delay;
         if !link.reordering.chance(self.config.reordering_ppm) {
             arrives_at = link.keep_order(arrives_at);
         }

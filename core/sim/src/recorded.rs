@@ -71,12 +71,13 @@ impl Playback {
     /// Lists a server's notes (its record of commands and long steps), from the next record back to
     /// `since`.
     fn notes_since(&self, server: NodeId, since: Instant) -> impl Iterator<Item = Note<'static>> {
-        let all = &self.recording.notes;
+        let all_notes = &self.recording.notes;
+        // Binary search for the number of notes that the replay has passed.
         let mut passed = 0;
-        let mut end = all.len();
+        let mut end = all_notes.len();
         while passed < end {
             let middle = passed.midpoint(end);
-            if all
+            if all_notes
                 .get(middle)
                 .is_some_and(|notes| notes.place <= self.place)
             {
@@ -88,7 +89,7 @@ impl Playback {
         (0..passed)
             .rev()
             .take(MAX_NOTES_SEARCHED)
-            .filter_map(|at| all.get(at))
+            .filter_map(|at| all_notes.get(at))
             .take_while(move |notes| notes.time >= since)
             .filter(move |notes| notes.node == server)
             .flat_map(|notes| Note::decode_all(&notes.encoded))
@@ -382,8 +383,8 @@ impl World {
 
         let mut cause = None;
         for input in &step.inputs {
-            let own = self.show_input(id, input);
-            cause = cause.or(own);
+            let input_cause = self.show_input(id, input);
+            cause = cause.or(input_cause);
         }
 
         self.playback().scripts.add(&step.scripts);
@@ -421,7 +422,7 @@ impl World {
                 // During a long step, a server does not hear from its disk. So don't blame the disk
                 // if such a step took most of the time.
                 let is_cause =
-                    |note| matches!(note, Note::LongStep { took: own } if own.0 > took.0 / 2);
+                    |note| matches!(note, Note::LongStep { took: step } if step.0 > took.0 / 2);
                 if write.queue == DiskQueue::Log
                     && took > SLOW_SYNC
                     && !self.playback().notes_since(id, issued).any(is_cause)

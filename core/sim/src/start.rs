@@ -36,21 +36,21 @@ impl World {
     /// Prepares the first start. With given logs, the disks get them and the timers are held.
     pub(super) fn prepare_boot(&mut self) {
         let table = self.current_scenario().logs.clone();
-        for place in 0..self.nodes.len() {
-            let id = self.nodes[place].id;
+        for index in 0..self.nodes.len() {
+            let id = self.nodes[index].id;
             if let Some(table) = &table {
-                let row = &table.rows[place];
+                let row = &table.rows[index];
                 let setup = self.next_setup(id);
                 write_given_log(
                     &setup,
                     table.term,
                     &row.terms,
-                    self.nodes[place].device.disk_mut(),
+                    self.nodes[index].device.disk_mut(),
                 )
                 .expect("the longest given log fits on the smallest disk");
                 if row.is_down {
                     // It has run before, so its next start is a restart.
-                    self.nodes[place].runs = 1;
+                    self.nodes[index].runs = 1;
                     continue;
                 }
             }
@@ -74,13 +74,17 @@ impl World {
     /// Returns what a server is told at its next start.
     fn next_setup(&self, id: NodeId) -> Setup {
         let cluster = self.node(id).setup.cluster(self.cluster());
-        let first = self
+        let initial_voters = self
             .current_scenario()
             .voters
             .unwrap_or(self.current_scenario().nodes);
         // Servers that are not among the first voters learn the members from the leader.
-        let first = if id.0 <= first { first } else { 0 };
-        let voters = (1..=first).map(NodeId).collect();
+        let known_voters = if id.0 <= initial_voters {
+            initial_voters
+        } else {
+            0
+        };
+        let voters = (1..=known_voters).map(NodeId).collect();
         let member = Member {
             cluster,
             node: id,
@@ -125,7 +129,8 @@ impl World {
         let mut effects = Effects::default();
         let disk = node.device.disk();
         let started = Replica::start_from(setup, disk, now, &mut effects);
-        if self.finish_start(identity, started, &effects) {
+        let is_running = self.finish_start(identity, started, &effects);
+        if is_running {
             self.carry_out_effects(id, effects);
         }
     }

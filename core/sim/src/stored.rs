@@ -5,7 +5,7 @@ use flotilla_storage::{Config, Identity, recover, survey};
 use flotilla_types::{Incarnation, Index, NodeId, Position, Term};
 
 /// The state that a restart would find, without anything that a crash could still remove. Recovery
-/// decides what counts of a damaged disk.
+/// decides what counts of a corrupt disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StoredState {
     pub term: Term,

@@ -17,7 +17,7 @@ pub struct Throttle {
     pub runs: Duration,
     pub stands: Duration,
     /// Whether the cycle is in its pause.
-    is_standing: bool,
+    is_paused: bool,
     /// The key of the next pause or resumption in the world's queue.
     due: (Instant, u64),
 }
@@ -31,7 +31,7 @@ impl World {
         self.node_mut(id).throttle = Some(Throttle {
             runs,
             stands,
-            is_standing: false,
+            is_paused: false,
             due,
         });
     }
@@ -49,17 +49,17 @@ impl World {
         let Some(mut throttle) = self.node(id).throttle else {
             return;
         };
-        throttle.is_standing = !throttle.is_standing;
-        let lasts = if throttle.is_standing {
+        throttle.is_paused = !throttle.is_paused;
+        let duration = if throttle.is_paused {
             throttle.stands
         } else {
             throttle.runs
         };
         let now = self.now();
-        throttle.due = self.schedule_with_key(now + lasts, Due::Throttle(id));
+        throttle.due = self.schedule_with_key(now + duration, Due::Throttle(id));
         let node = self.node_mut(id);
         node.throttle = Some(throttle);
-        if !throttle.is_standing {
+        if !throttle.is_paused {
             self.end_throttled_pause(id);
         } else if node.replica().is_some() && !node.input_queue.is_paused() {
             node.input_queue.pause_by_throttle(now);

@@ -47,7 +47,7 @@ pub struct Timeline<O> {
     /// order of their ids; a new action before them discards them.
     last_opened: u32,
     /// The highest id so far, on all branches.
-    newest: u32,
+    highest_id: u32,
 }
 
 /// The world and its observer at one moment.
@@ -149,7 +149,7 @@ impl<O: Observer> Timeline<O> {
             head: Instant::ZERO,
             ids: (1..=opened).collect(),
             last_opened: opened,
-            newest: opened,
+            highest_id: opened,
         }
     }
 
@@ -284,7 +284,8 @@ impl<O: Observer> Timeline<O> {
             return None;
         }
         if self.nearest(late).world.steps() < early {
-            self.nearby = Some(self.moment_at(middle).0);
+            let (moment, _) = self.moment_at(middle);
+            self.nearby = Some(moment);
         }
         Some(max_steps - replayed)
     }
@@ -297,11 +298,11 @@ impl<O: Observer> Timeline<O> {
         max_steps: u64,
         observe_step: &mut impl FnMut(&World, &Step),
     ) -> bool {
-        let Some(left) = self.replay_to(self.step_at(time), max_steps) else {
+        let Some(steps_left) = self.replay_to(self.step_at(time), max_steps) else {
             return false;
         };
         self.cursor = time.min(self.head);
-        time <= self.head || self.run_until(time, left, observe_step)
+        time <= self.head || self.run_until(time, steps_left, observe_step)
     }
 
     /// Goes to a time. Explored moments are replayed; for a later one the run continues, for at
@@ -343,10 +344,11 @@ impl<O: Observer> Timeline<O> {
 
     /// Returns the latest kept moment that is not after step `number`.
     fn nearest(&self, number: u64) -> &Moment<O> {
+        let (_, checkpoint) = self.checkpoints.before(number);
         let others = [Some(&self.present), self.nearby.as_ref()];
         let others = others.into_iter().flatten();
         others.filter(|moment| moment.world.steps() <= number).fold(
-            self.checkpoints.before(number).1,
+            checkpoint,
             |nearest, moment| {
                 if moment.world.steps() >= nearest.world.steps() {
                     moment
@@ -398,7 +400,8 @@ impl<O: Observer> Timeline<O> {
     /// Returns a replay of another branch, from the last step that both branches share.
     #[must_use]
     pub fn replay_branch(&self, branch: &Branch) -> Replay<O> {
-        let mut replay = self.replay_from(self.shared_with(branch).0);
+        let (last_shared_step, _) = self.shared_with(branch);
+        let mut replay = self.replay_from(last_shared_step);
         let world = &mut replay.moment.world;
         world.set_scenario(Arc::clone(&branch.scenario));
         replay
@@ -448,9 +451,9 @@ impl<O: Observer> Timeline<O> {
         scenario.actions.extend(kept);
         check_totals(&scenario.actions)?;
 
-        self.newest += 1;
+        self.highest_id += 1;
         self.ids.truncate(done);
-        self.ids.push(self.newest);
+        self.ids.push(self.highest_id);
         self.ids.extend(kept_ids);
 
         self.present.world.set_scenario(Arc::new(scenario));
@@ -469,7 +472,7 @@ impl<O: Observer> Timeline<O> {
     /// actions of this branch from 1.
     #[must_use]
     pub fn is_by_hand(&self, number: usize) -> bool {
-        let id = number.checked_sub(1).and_then(|place| self.ids.get(place));
+        let id = number.checked_sub(1).and_then(|index| self.ids.get(index));
         id.is_some_and(|id| *id > self.last_opened)
     }
 
@@ -484,7 +487,7 @@ impl<O: Observer> Timeline<O> {
         let scripted = count.saturating_sub(numbers.len()) as u32;
         let mut ids = vec![None; count];
         for (number, id) in numbers.iter().zip(scripted + 1..) {
-            match number.checked_sub(1).and_then(|place| ids.get_mut(place)) {
+            match number.checked_sub(1).and_then(|index| ids.get_mut(index)) {
                 Some(slot @ None) => *slot = Some(id),
                 _ => {
                     let accepted = format!("a number from 1 to {count} that is not repeated");
@@ -515,13 +518,13 @@ impl<O: Observer> Timeline<O> {
     /// this one lacks count as done by hand.
     pub fn branch_with(&mut self, scenario: Scenario) -> Branch {
         let shown = self.branch();
-        let mut known = Vec::from_iter(shown.actions());
+        let mut unmatched = Vec::from_iter(shown.actions());
         let ids = scenario.actions.iter().map(|timed| {
-            if let Some(place) = known.iter().position(|(_, action)| *action == timed) {
-                return known.remove(place).0;
+            if let Some(index) = unmatched.iter().position(|(_, action)| *action == timed) {
+                return unmatched.remove(index).0;
             }
-            self.newest += 1;
-            self.newest
+            self.highest_id += 1;
+            self.highest_id
         });
         Branch {
             ids: ids.collect(),
@@ -535,7 +538,7 @@ impl<O: Observer> Timeline<O> {
     pub fn number_as(&mut self, branch: &Branch) {
         self.ids.clone_from(&branch.ids);
         self.last_opened = branch.last_opened;
-        self.newest = self.ids.iter().copied().fold(self.last_opened, u32::max);
+        self.highest_id = self.ids.iter().copied().fold(self.last_opened, u32::max);
     }
 
     /// Switches to another branch. The part that both share stays explored. If the cursor lies

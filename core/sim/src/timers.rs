@@ -121,7 +121,7 @@ impl World {
         let first = newest.unwrap_or_default() + min;
         let gap = (max.0 - min.0) / running.len().saturating_sub(1).max(1) as u64;
         let timers = running.iter().zip(0..);
-        let timers = timers.map(|(timer, place)| (timer.node, first + Duration(gap * place)));
+        let timers = timers.map(|(timer, index)| (timer.node, first + Duration(gap * index)));
         self.set_timers(timers.collect());
     }
 

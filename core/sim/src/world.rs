@@ -226,17 +226,17 @@ impl World {
     fn next(&self) -> Option<(Instant, Next)> {
         let soonest = Instant(self.now.0 + 1);
         let first = self.queue.first();
-        let mut rest = first.map(|(key, _)| (key.0.max(soonest), Next::Queue(*key)));
+        let mut next_event = first.map(|(key, _)| (key.0.max(soonest), Next::Queue(*key)));
 
         // On a tie the first candidate wins: the queue, then servers, then clients.
-        let mut earliest = rest.as_ref().map_or(Instant(u64::MAX), |(at, _)| *at);
+        let mut earliest = next_event.as_ref().map_or(Instant(u64::MAX), |(at, _)| *at);
         let mut consider = |at: Option<Instant>, next| {
             if let Some(at) = at
                 && at < earliest
                 && soonest < earliest
             {
                 earliest = at.max(soonest);
-                rest = Some((earliest, next));
+                next_event = Some((earliest, next));
             }
         };
 
@@ -254,16 +254,16 @@ impl World {
         } else if let Some(at) = self.next_record() {
             consider(Some(at), Next::Record);
         } else {
-            rest = None;
+            next_event = None;
         }
 
         let action = self.scenario.actions.get(self.next_action);
-        match (action, rest) {
+        match (action, next_event) {
             (Some(action), Some((at, _))) if action.at < at => {
                 Some((action.at.max(soonest), Next::Action))
             }
             (Some(action), None) => Some((action.at.max(soonest), Next::Action)),
-            (_, rest) => rest,
+            (_, next_event) => next_event,
         }
     }
 
@@ -359,21 +359,14 @@ impl World {
 
     /// Updates the counters that a scenario's expectations refer to.
     pub(super) fn count_event(&mut self, id: NodeId, event: &flotilla_replica::internal::Event) {
+        use flotilla_raft::internal::Event::{BecameLeader, LeaseRead, SnapshotInstalled};
+        use flotilla_replica::internal::Event::{Applied, Raft};
+
         match event {
-            flotilla_replica::internal::Event::Raft(
-                flotilla_raft::internal::Event::BecameLeader { term, .. },
-            ) => {
-                self.leader_terms.insert(self.recreations, term.0);
-            }
-            flotilla_replica::internal::Event::Raft(
-                flotilla_raft::internal::Event::SnapshotInstalled { .. },
-            ) => {
-                self.node_mut(id).snapshots_installed += 1;
-            }
-            flotilla_replica::internal::Event::Raft(
-                flotilla_raft::internal::Event::LeaseRead { .. },
-            ) => self.lease_reads += 1,
-            flotilla_replica::internal::Event::Applied {
+            Raft(BecameLeader { term, .. }) => self.leader_terms.insert(self.recreations, term.0),
+            Raft(SnapshotInstalled { .. }) => self.node_mut(id).snapshots_installed += 1,
+            Raft(LeaseRead { .. }) => self.lease_reads += 1,
+            Applied {
                 index,
                 taken: Execution::Duplicate,
                 ..
@@ -390,16 +383,16 @@ impl World {
             return;
         }
 
-        for place in 0..self.clients.len() {
+        for index in 0..self.clients.len() {
             // Client n begins at server n. Servers boot one after the other, so wait for that one,
             // or all clients would pick server 1.
-            let own = &self.nodes[place % self.nodes.len()];
-            if own.runs() == 0 && !self.has(FormerBehavior::ClientsBeginAtFirstServer) {
+            let home_server = &self.nodes[index % self.nodes.len()];
+            if home_server.runs() == 0 && !self.has(FormerBehavior::ClientsBeginAtFirstServer) {
                 continue;
             }
             let mut out = ClientOutput::default();
-            self.clients[place].follow(self.now, &self.nodes, &mut out);
-            self.carry_out_client(self.clients[place].id(), out);
+            self.clients[index].follow(self.now, &self.nodes, &mut out);
+            self.carry_out_client(self.clients[index].id(), out);
         }
     }
 
@@ -447,12 +440,9 @@ impl World {
         // Servers get their settings when the world is made, so other settings need a new world.
         // That happens only at step 0, because such branches share no step.
         if self.steps() == 0
-            && (&scenario.server, scenario.release, &scenario.logs)
-                != (
-                    &self.scenario.server,
-                    self.scenario.release,
-                    &self.scenario.logs,
-                )
+            && (scenario.server != self.scenario.server
+                || scenario.release != self.scenario.release
+                || scenario.logs != self.scenario.logs)
         {
             *self = World {
                 hides_bugs: self.hides_bugs,

@@ -206,19 +206,24 @@ impl Protocol {
             return;
         };
         let run = |node: &Node| node.replica().map(|_| node.runs());
-        for (node, known) in nodes.iter().zip(&mut proxied.runs) {
-            if std::mem::replace(known, run(node)).is_some_and(|before| Some(before) != *known) {
+        for (node, last_run) in nodes.iter().zip(&mut proxied.runs) {
+            let has_stopped = last_run.is_some() && *last_run != run(node);
+            *last_run = run(node);
+            if has_stopped {
                 proxied.calls.on_disconnected(now, node.id());
             }
         }
-        let of = |server: NodeId| &nodes[server.0 as usize - 1];
+        let node_of = |server: NodeId| &nodes[server.0 as usize - 1];
         if proxied
             .server
-            .is_none_or(|(server, known)| run(of(server)) != Some(known))
+            .is_none_or(|(server, last_run)| run(node_of(server)) != Some(last_run))
         {
             proxied.fail_over(nodes, out);
         }
-        if let Some(replica) = proxied.server.and_then(|(server, _)| of(server).replica()) {
+        if let Some(replica) = proxied
+            .server
+            .and_then(|(server, _)| node_of(server).replica())
+        {
             proxied.calls.follow(now, replica);
         }
         proxied.flush(now, out);

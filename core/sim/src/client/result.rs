@@ -106,7 +106,7 @@ impl Answered {
         }
 
         let values = match Value::decode(&mut &reply[..]) {
-            Some(Value::Array(all)) => all,
+            Some(Value::Array(items)) => items,
             value => Vec::from_iter(value),
         };
         let hits = values

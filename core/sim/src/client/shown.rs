@@ -27,7 +27,7 @@ pub(crate) fn operations(body: &RequestBody) -> Vec<Operation> {
     use flotilla_cache::Operation::{Read, Series};
     match body {
         RequestBody::Command(Command::Apply(apply)) => match &apply.operation {
-            Series(all) => all.iter().map(operation).collect(),
+            Series(series) => series.iter().map(operation).collect(),
             one => vec![operation(one)],
         },
         RequestBody::Command(_) => Vec::new(),
@@ -52,11 +52,11 @@ pub(crate) fn operations(body: &RequestBody) -> Vec<Operation> {
 /// Converts an operation for display. One that is not a Redis command, as at level 1, is described
 /// in words.
 #[must_use]
-pub fn operation(of: &flotilla_cache::Operation) -> Operation {
-    match of {
+pub fn operation(request: &flotilla_cache::Operation) -> Operation {
+    match request {
         flotilla_cache::Operation::Redis(command) => redis(command, ReadPath::Quorum),
-        flotilla_cache::Operation::Batch(all) => Operation::Batch {
-            operations: all.iter().map(operation).collect(),
+        flotilla_cache::Operation::Batch(batch) => Operation::Batch {
+            operations: batch.iter().map(operation).collect(),
         },
         other => Operation::Redis {
             command: other.to_string(),
@@ -86,16 +86,17 @@ pub(crate) fn results(outcome: Outcome) -> Option<Vec<CallResult>> {
     let (index, answers) = match outcome {
         Outcome::Applied {
             index,
-            answer: Answer::Series(all),
-        } => (index, all),
+            answer: Answer::Series(replies),
+        } => (index, replies),
         Outcome::Applied { index, answer } => (index, vec![answer]),
         Outcome::Read {
             index,
-            found: Found::Replies(all),
+            found: Found::Replies(replies),
             ..
         } => (
             index,
-            all.iter()
+            replies
+                .iter()
                 .map(|pieces| Answer::Reply(Bytes::from(pieces.concat())))
                 .collect(),
         ),

@@ -13,7 +13,7 @@ pub(super) struct RunningWorkload {
     popularity: Arc<[u64]>,
     rng: Rng,
     /// The seed from which each key's value size is drawn.
-    sizes: u64,
+    size_seed: u64,
     began: Instant,
     ends_at: Option<Instant>,
     next: Instant,
@@ -26,7 +26,7 @@ impl RunningWorkload {
             workload: Arc::new(workload.clone()),
             popularity: popularity(workload).into(),
             rng: Rng::new(seed),
-            sizes: seed,
+            size_seed: seed,
             began: now,
             ends_at: workload.duration.map(|duration| now + duration),
             next: now,
@@ -55,7 +55,7 @@ impl RunningWorkload {
         let at = self.next;
         self.next = at + self.gap();
         self.drawn += 1;
-        let number = self.place(at) + 1;
+        let number = self.draw_key_index(at) + 1;
         let key = format!("{}{number}", self.workload.prefix);
         if self.rng.below(100) >= self.workload.reads_percent {
             return (self.put(&key), None);
@@ -80,26 +80,27 @@ impl RunningWorkload {
     }
 
     /// Draws the index of the next key, from 0.
-    fn place(&mut self, at: Instant) -> u64 {
+    fn draw_key_index(&mut self, at: Instant) -> u64 {
         let keys = self.workload.keys;
         match self.workload.distribution {
             Distribution::Uniform => self.rng.below(keys),
             Distribution::Scan => (self.drawn - 1) % keys,
-            Distribution::Zipf => self.popular(),
+            Distribution::Zipf => self.draw_popular_index(),
             Distribution::Shifting => {
                 let passed = at.since(self.began).as_micros();
                 let shifts = passed / self.workload.shift_every.as_micros();
                 let by = shifts % keys * (keys / 10).max(1);
-                (self.popular() + by) % keys
+                (self.draw_popular_index() + by) % keys
             }
         }
     }
 
     /// Draws the index of a key, weighted by popularity.
-    fn popular(&mut self) -> u64 {
-        let all = self.popularity.last().copied().unwrap_or(1);
-        let drawn = self.rng.below(all);
-        self.popularity.partition_point(|upto| *upto <= drawn) as u64
+    fn draw_popular_index(&mut self) -> u64 {
+        let total_weight = self.popularity.last().copied().unwrap_or(1);
+        let drawn = self.rng.below(total_weight);
+        self.popularity
+            .partition_point(|cumulative| *cumulative <= drawn) as u64
     }
 
     /// Creates a write. The value begins with the request's number, and its size is fixed for each
@@ -113,7 +114,7 @@ impl RunningWorkload {
             ..
         } = *self.workload;
 
-        let mut rng = Rng::new(StableHash::of(self.sizes).text(key).finish());
+        let mut rng = Rng::new(StableHash::of(self.size_seed).text(key).finish());
         let size = if long_tail {
             // Pick one of 11 equally likely ranges: from half to all of the span, from a quarter to
             // a half, and so on.
@@ -145,11 +146,11 @@ fn popularity(workload: &Workload) -> Vec<u64> {
         return Vec::new();
     }
     let roots = roots();
-    let mut upto = 0;
-    let weights = (1..=workload.keys).map(|place| {
-        let exponent = u128::from(log2(place)) * u128::from(workload.skew) / 100;
-        upto += power(exponent, &roots);
-        upto
+    let mut cumulative = 0;
+    let weights = (1..=workload.keys).map(|rank| {
+        let exponent = u128::from(log2(rank)) * u128::from(workload.skew) / 100;
+        cumulative += power(exponent, &roots);
+        cumulative
     });
     weights.collect()
 }
@@ -171,13 +172,13 @@ fn exponential(rng: &mut Rng, rate: u64) -> u64 {
 fn log2(number: u64) -> u64 {
     let whole = u64::from(number.ilog2());
     // The mantissa, between 1 and 2, in units of 2^-63. Each squaring yields one bit of the result.
-    let mut rest = u128::from(number << (63 - whole));
+    let mut mantissa = u128::from(number << (63 - whole));
     let mut log = whole;
     for _ in 0..32 {
-        rest = (rest * rest) >> 63;
+        mantissa = (mantissa * mantissa) >> 63;
         log <<= 1;
-        if rest >= 1 << 64 {
-            rest >>= 1;
+        if mantissa >= 1 << 64 {
+            mantissa >>= 1;
             log |= 1;
         }
     }
@@ -197,8 +198,8 @@ fn roots() -> [u128; 32] {
 /// unit, so that every key has a chance.
 fn power(exponent: u128, roots: &[u128; 32]) -> u64 {
     let mut power: u128 = 1 << 63;
-    for (place, root) in roots.iter().enumerate() {
-        if (exponent >> (31 - place)) & 1 == 1 {
+    for (bit, root) in roots.iter().enumerate() {
+        if (exponent >> (31 - bit)) & 1 == 1 {
             power = (power * root) >> 63;
         }
     }

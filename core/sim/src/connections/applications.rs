@@ -26,9 +26,9 @@ use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{Duration, Instant, Rng};
 
 /// How often a program tries its last reads.
-const LAST_ATTEMPTS: u32 = 3;
+const FINAL_READ_ATTEMPTS: u32 = 3;
 /// After its connection has ended, a program waits at least this long.
-const RECONNECT: Duration = Duration::millis(20);
+const RECONNECT_DELAY: Duration = Duration::millis(20);
 /// How long a program waits for the reply to a change of subscriptions. At a server that gets no
 /// entries, none comes for as long as a session lasts.
 const SUBSCRIBER_TIMEOUT: Duration = Duration::secs(10);
@@ -45,11 +45,11 @@ pub(super) struct Program {
     memory: Memory,
     /// The replies to the latest pipeline so far.
     replies: Vec<Value>,
-    awaited: usize,
+    pending_replies: usize,
     /// When the program acts next. If it still awaits replies then, it closes the connection.
     wakes_at: Option<Instant>,
     rest: Option<Duration>,
-    last_attempts: u32,
+    final_read_attempts: u32,
     uses_sentinel_port: bool,
     has_long_strings: bool,
 }
@@ -64,7 +64,7 @@ struct Draw {
     /// The program's unique name.
     name: String,
     /// The program's position among the programs of its application and client, from 0.
-    place: u32,
+    index: u32,
     /// How many unique values the program has made.
     values: u64,
     now: Instant,
@@ -158,8 +158,8 @@ impl Draw {
         self.rng.chance(chance * 10_000)
     }
 
-    fn one_of<T: Copy, const N: usize>(&mut self, all: [T; N]) -> T {
-        all[self.rng.below(N as u64) as usize]
+    fn one_of<T: Copy, const N: usize>(&mut self, choices: [T; N]) -> T {
+        choices[self.rng.below(N as u64) as usize]
     }
 
     fn millis(&mut self, least: u64, most: u64) -> Duration {
@@ -174,7 +174,7 @@ impl Program {
         now: Instant,
         action: &Action,
         number: u32,
-        place: u32,
+        index: u32,
         mut rng: Rng,
         release: Release,
         seed: u64,
@@ -198,23 +198,23 @@ impl Program {
             burst,
             memory: Memory::Nothing,
             replies: Vec::new(),
-            awaited: 0,
+            pending_replies: 0,
             wakes_at: Some(now + Duration(rng.below(pause.0))),
             rest: None,
-            last_attempts: 0,
+            final_read_attempts: 0,
             // Every other run has long strings, on one connection. More would fill a small cache.
             has_long_strings: seed % 2 == 1
-                && place == 0
+                && index == 0
                 && !release.has(FormerBehavior::NoLongStrings),
             uses_sentinel_port: application == Application::Discovery
                 && !release.has(FormerBehavior::NoSentinelPort)
-                && discovery::uses_sentinel_port(place, &mut rng),
+                && discovery::uses_sentinel_port(index, &mut rng),
             draw: Draw {
                 rng,
                 release,
                 client,
                 name: format!("{client}.{number}"),
-                place,
+                index,
                 values: 0,
                 now,
             },
@@ -232,8 +232,8 @@ impl Program {
     pub(super) fn on_reply(&mut self, now: Instant, reply: &[u8]) {
         self.replies
             .push(Value::decode(&mut &reply[..]).unwrap_or(Value::Nil));
-        self.awaited = self.awaited.saturating_sub(1);
-        if self.awaited == 0 {
+        self.pending_replies = self.pending_replies.saturating_sub(1);
+        if self.pending_replies == 0 {
             let usual = Duration(self.draw.rng.below(self.pause.0));
             self.wakes_at = Some(now + self.rest.unwrap_or(usual));
         }
@@ -242,9 +242,9 @@ impl Program {
     /// Schedules a reconnect after the connection has closed, or could not be opened.
     pub(super) fn on_closed(&mut self, now: Instant) {
         self.memory = Memory::Nothing;
-        self.awaited = 0;
+        self.pending_replies = 0;
         self.replies.clear();
-        self.wakes_at = Some(now + RECONNECT + Duration(self.draw.rng.below(self.pause.0)));
+        self.wakes_at = Some(now + RECONNECT_DELAY + Duration(self.draw.rng.below(self.pause.0)));
     }
 
     /// Decides what the program does now that its timer has fired.
@@ -253,14 +253,17 @@ impl Program {
         let memory = std::mem::take(&mut self.memory);
         let replies = std::mem::take(&mut self.replies);
 
-        let turn = if self.awaited > 0 {
+        if self.pending_replies > 0 {
             return Move::Close;
-        } else if now >= self.until {
-            let has_read =
-                self.last_attempts > 0 && !replies.is_empty() && !replies.iter().any(is_error);
-            self.last_attempts += 1;
+        }
+
+        let turn = if now >= self.until {
+            let has_read = self.final_read_attempts > 0
+                && !replies.is_empty()
+                && !replies.iter().any(is_error);
+            self.final_read_attempts += 1;
             let lines = self.last_reads();
-            if has_read || lines.is_empty() || self.last_attempts > LAST_ATTEMPTS {
+            if has_read || lines.is_empty() || self.final_read_attempts > FINAL_READ_ATTEMPTS {
                 return Move::End;
             }
             Turn::of(["UNWATCH".into()].into_iter().chain(lines))
@@ -279,13 +282,13 @@ impl Program {
         }
 
         let subscribes = turn.lines.iter().any(|line| line.contains("SUBSCRIBE"));
-        let gives_up = turn
+        let reply_deadline = turn
             .reply_timeout
             .or(subscribes.then_some(SUBSCRIBER_TIMEOUT))
             .map(|reply_timeout| now + reply_timeout);
-        self.wakes_at = gives_up.or(turn.blocks.then_some(self.until));
+        self.wakes_at = reply_deadline.or(turn.blocks.then_some(self.until));
         self.memory = turn.memory;
-        self.awaited = turn.lines.len();
+        self.pending_replies = turn.lines.len();
         self.rest = turn.rest;
         let lines = turn.lines;
         let ends_input = turn.ends_input;
@@ -303,13 +306,12 @@ impl Program {
     /// Tells whether the program keeps sending between bursts. Workers go on waiting for jobs while
     /// all others are silent.
     fn is_busy(&self, memory: &Memory) -> bool {
-        *memory != Memory::Nothing
-            || matches!(self.application, Application::Jobs | Application::Groups)
-                && jobs::is_worker(&self.draw)
-            || matches!(
-                self.application,
-                Application::Workers | Application::Wakeups
-            )
+        let is_worker = match self.application {
+            Application::Jobs | Application::Groups => jobs::is_worker(&self.draw),
+            Application::Workers | Application::Wakeups => true,
+            _ => false,
+        };
+        is_worker || *memory != Memory::Nothing
     }
 
     /// Draws the next pipeline, or `None` if the program is done. An empty one makes it reconnect.
@@ -342,8 +344,10 @@ impl Program {
 
     /// Returns the final reads, which show the checks what the cluster has kept.
     fn last_reads(&self) -> Vec<String> {
+        if self.draw.index > 0 {
+            return Vec::new();
+        }
         match self.application {
-            _ if self.draw.place > 0 => Vec::new(),
             Application::Lists => lists::read_all(self.until),
             Application::Transfers => transfers::audit(),
             Application::Bulk | Application::LargeReplies | Application::CostlyScripts => {

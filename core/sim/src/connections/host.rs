@@ -55,12 +55,12 @@ impl ConnectionHost for Host {
         args: &[Bytes],
         _: &mut Caller,
     ) -> Result<Handled, Error> {
-        let is = |word: &Bytes, verb: &[u8]| word.eq_ignore_ascii_case(verb);
+        let is_verb = |word: &Bytes, verb: &[u8]| word.eq_ignore_ascii_case(verb);
         match (command, args) {
-            (ServerCommand::Config, [verb, patterns @ ..]) if is(verb, b"GET") => {
+            (ServerCommand::Config, [verb, patterns @ ..]) if is_verb(verb, b"GET") => {
                 Ok(Handled::Settings(patterns.to_vec()))
             }
-            (ServerCommand::Config, [verb, name, value]) if is(verb, b"SET") => {
+            (ServerCommand::Config, [verb, name, value]) if is_verb(verb, b"SET") => {
                 let name = quoted(name).to_ascii_lowercase();
                 change(&name, &quoted(value), self.release).map(Handled::Configure)
             }
@@ -72,24 +72,24 @@ impl ConnectionHost for Host {
         self.only_sentinel
     }
 
-    fn settings(&self, patterns: &[Bytes], level: Level, all: &NamedSettings) -> Value {
-        let of_cache = all
+    fn settings(&self, patterns: &[Bytes], level: Level, settings: &NamedSettings) -> Value {
+        let of_cache = settings
             .iter()
             .map(|(name, value)| (format!("{TABLE}{name}"), value.clone()));
-        let is_asked = |name: &str| {
+        let matches_pattern = |name: &str| {
             let mut patterns = patterns.iter();
             patterns.any(|pattern| matches(&pattern.to_ascii_lowercase(), name.as_bytes()))
         };
-        let of_redis = all
+        let of_redis = settings
             .iter()
             .filter(|(name, _)| name == NOTIFY)
             .map(|(_, value)| (NOTIFY_IN_REDIS.into(), value.clone()));
-        let all = of_cache
+        let settings = of_cache
             .chain(of_redis)
             .chain([(LEVEL.into(), level.to_string())]);
-        let asked = all.filter(|(name, _)| is_asked(name));
+        let matching = settings.filter(|(name, _)| matches_pattern(name));
         Value::Map(
-            asked
+            matching
                 .map(|(name, value)| (Value::text(name), Value::text(value)))
                 .collect(),
         )

@@ -37,9 +37,9 @@ pub(crate) struct Served {
     seed: u64,
     /// The server that the client insists on, even while it is down. With `None`, it takes the next
     /// running one.
-    wanted: Option<NodeId>,
+    pinned_server: Option<NodeId>,
     /// The server that the client connected to last.
-    latest: Option<NodeId>,
+    last_server: Option<NodeId>,
     reads: Consistency,
     request_timeout: Duration,
     serving: Option<Serving>,
@@ -65,7 +65,7 @@ struct Serving {
     /// The inputs that are queued for the server, which may be paused.
     inputs: Vec<Input>,
     /// The value of [`Node::changes`] when the connections last looked at the replica.
-    followed: Option<u64>,
+    seen_changes: Option<u64>,
     /// The next timer of `connections`, on the server's clock.
     deadline: Option<Instant>,
     /// The latest pause that `connections` was told of.
@@ -78,10 +78,10 @@ impl Serving {
     /// Returns how long the server was paused, if `connections` has not been told yet.
     fn unreported_pause(&self, node: &Node, release: Release) -> Option<Duration> {
         let queue = node.input_queue();
-        let is_news = queue.past_pause() != self.past_pause
+        let is_unreported = queue.past_pause() != self.past_pause
             && !queue.is_paused()
             && !release.has(FormerBehavior::LateWritesApply);
-        if !is_news {
+        if !is_unreported {
             return None;
         }
         Some(queue.past_pause()?.lasted)
@@ -136,8 +136,8 @@ impl Served {
             release,
             has_reliable_links,
             seed,
-            wanted: None,
-            latest: None,
+            pinned_server: None,
+            last_server: None,
             reads: Consistency::Quorum,
             request_timeout: ConnectionsConfig::REQUEST_TIMEOUT,
             serving: None,
@@ -165,10 +165,10 @@ impl Served {
         if request < FIRST_REQUEST {
             return None;
         }
-        self.latest
+        self.last_server
     }
 
-    pub(super) fn has_asked(&self, request: u64) -> bool {
+    pub(super) fn has_open_request(&self, request: u64) -> bool {
         self.shown.contains_key(&request)
     }
 
@@ -196,7 +196,7 @@ impl Served {
                 ..
             } => {
                 if self.serving.is_none() && !self.runs_application() {
-                    self.wanted = node;
+                    self.pinned_server = node;
                 }
                 self.connect(nodes)?;
                 self.send(connection, lines, events);
@@ -217,18 +217,18 @@ impl Served {
                 ..
             } => {
                 if self.serving.is_none() {
-                    self.wanted = node;
+                    self.pinned_server = node;
                     self.reads = consistency(path);
                     self.request_timeout = timeout;
                 }
-                for place in 0..connections {
+                for index in 0..connections {
                     self.last_program += 1;
                     let rng = Rng::new(self.rng.below(u64::MAX));
                     let program = Program::new(
                         now,
                         action,
                         self.last_program,
-                        place,
+                        index,
                         rng,
                         self.release,
                         self.seed,
@@ -304,13 +304,13 @@ impl Served {
     }
 
     pub(super) fn is_due(&self, now: Instant, nodes: &[Node]) -> bool {
-        let has_news = |serving: &Serving| {
+        let has_work = |serving: &Serving| {
             let node = node_of(nodes, serving.server);
-            serving.followed != Some(node.changes())
-                || !serving.inputs.is_empty() && !node.input_queue().is_paused()
+            serving.seen_changes != Some(node.changes())
+                || (!serving.inputs.is_empty() && !node.input_queue().is_paused())
                 || serving.unreported_pause(node, self.release).is_some()
         };
-        self.serving.as_ref().is_some_and(has_news)
+        self.serving.as_ref().is_some_and(has_work)
             || !nodes.iter().map(run_of).eq(self.runs.iter().copied())
             || self.deadline(nodes).is_some_and(|due| due <= now)
     }
@@ -336,10 +336,10 @@ impl Served {
 
         // A server that has stopped or restarted has lost its connections.
         self.runs.resize(nodes.len(), None);
-        for (node, known) in nodes.iter().zip(&mut self.runs) {
-            let before = std::mem::replace(known, run_of(node));
+        for (node, last_run) in nodes.iter().zip(&mut self.runs) {
+            let before = std::mem::replace(last_run, run_of(node));
             if let Some(serving) = &mut self.serving
-                && before.is_some_and(|run| Some(run) != *known)
+                && before.is_some_and(|run| Some(run) != *last_run)
             {
                 serving.inputs.push(Input::Disconnected(node.id()));
             }
@@ -377,7 +377,9 @@ impl Served {
         for node in nodes {
             let is_cut = network.is_cut(Address::Node(node.id()), Address::Node(serving.server));
             if node.replica().is_some() && !node.input_queue().is_paused() && !is_cut {
-                (serving.connections).announce(node.id(), announcement(node.id()));
+                serving
+                    .connections
+                    .announce(node.id(), announcement(node.id()));
             }
         }
     }
@@ -425,11 +427,18 @@ impl Served {
 
         // Ids count from 1, so a server's id is the index of the next one. Client n begins with
         // server n.
-        let first = self.latest.map_or(self.client.0 - 1, |latest| latest.0) as usize;
+        let first = self
+            .last_server
+            .map_or(self.client.0 - 1, |last_server| last_server.0) as usize;
         let next = nodes.iter().cycle().skip(first).take(nodes.len());
-        let mut allowed = next.filter(|node| self.wanted.is_none_or(|wanted| wanted == node.id()));
+        let mut allowed = next.filter(|node| {
+            self.pinned_server
+                .is_none_or(|pinned_server| pinned_server == node.id())
+        });
         let Some((node, replica)) = allowed.find_map(|node| Some((node, node.replica()?))) else {
-            return Err(self.wanted.unwrap_or(nodes[first % nodes.len()].id()));
+            return Err(self
+                .pinned_server
+                .unwrap_or(nodes[first % nodes.len()].id()));
         };
 
         let limits = replica.config().cache.clone();
@@ -439,7 +448,7 @@ impl Served {
         config.request_timeout = self.request_timeout;
         config.release = self.release;
         config.has_reliable_links = self.has_reliable_links;
-        self.latest = Some(node.id());
+        self.last_server = Some(node.id());
         let mut connections = Connections::new(&config, Rng::new(self.rng.below(u64::MAX)));
         for server in nodes.iter().map(Node::id) {
             connections.announce(server, announcement(server));
@@ -452,7 +461,7 @@ impl Served {
             sockets: SmallMap::new(),
             last_socket: 0,
             inputs: Vec::new(),
-            followed: None,
+            seen_changes: None,
             deadline: None,
             past_pause: node.input_queue().past_pause(),
             next_reports: Instant::ZERO,
@@ -520,8 +529,9 @@ impl Served {
     fn end_input(&mut self, number: u32, events: &mut Vec<ConnectionEvent>) {
         if let Some(serving) = &mut self.serving
             && let Some(socket) = serving.sockets.get_mut(&number)
-            && !std::mem::replace(&mut socket.has_ended, true)
+            && !socket.has_ended
         {
+            socket.has_ended = true;
             serving.inputs.push(Input::Ended(socket.id));
             events.push(self.event(number, Traffic::InputEnded));
         }
@@ -565,9 +575,10 @@ impl Served {
             return;
         };
 
-        let own_time = node.clock().at(now);
-        if serving.followed.replace(node.changes()) != Some(node.changes()) {
-            connections.follow(own_time, replica, notices);
+        let server_time = node.clock().at(now);
+        if serving.seen_changes != Some(node.changes()) {
+            serving.seen_changes = Some(node.changes());
+            connections.follow(server_time, replica, notices);
         }
         if node.input_queue().is_paused() {
             return;
@@ -582,10 +593,10 @@ impl Served {
                 Input::Commands(id, commands) => connections.receive(id, commands),
                 Input::Ended(id) => connections.end_input(id),
                 Input::Closed(id) => connections.remove(id),
-                Input::Disconnected(server) => connections.on_disconnected(own_time, server),
+                Input::Disconnected(server) => connections.on_disconnected(server_time, server),
                 Input::Response(from, response) => {
                     self.responses.push(response.clone());
-                    connections.on_response(own_time, from, response);
+                    connections.on_response(server_time, from, response);
                 }
             }
         }
@@ -598,7 +609,7 @@ impl Served {
         }
         connections.set_neighbors(has_neighbors);
         connections.follow_health(node.alerts.health());
-        connections.advance(own_time, node.setup.calendar(now), replica);
+        connections.advance(server_time, node.setup.calendar(now), replica);
         serving.deadline = connections.deadline();
 
         for output in connections.take_output() {
@@ -638,13 +649,15 @@ impl Served {
         let refused = output
             .late_write
             .map(|stood| Traffic::LateWriteRefused { stood });
-        let named = (output.substitute).map(|member| Traffic::SubstituteNamed { member });
-        let decisions = refused.into_iter().chain(named);
+        let substitute_named = output
+            .substitute
+            .map(|member| Traffic::SubstituteNamed { member });
+        let decisions = refused.into_iter().chain(substitute_named);
         events
             .extend(decisions.map(|decision| ConnectionEvent::new(self.client, number, decision)));
 
         for sent in output.sent {
-            let whole = match &sent {
+            let to_traffic = match &sent {
                 Sent::Reply(_) => Traffic::Reply,
                 Sent::Message(_) => Traffic::Message,
                 _ => {
@@ -653,7 +666,7 @@ impl Served {
                 }
             };
             socket.pieces.extend(sent.into_bytes());
-            let traffic = whole(std::mem::take(&mut socket.pieces).into());
+            let traffic = to_traffic(std::mem::take(&mut socket.pieces).into());
             if let Traffic::Reply(reply) = &traffic {
                 socket.unanswered -= 1;
                 if let Some(program) = self.programs.get_mut(&number) {
@@ -672,7 +685,12 @@ impl Served {
 
     /// Sends the server's requests. The client shows what they ask as its operations, as in a
     /// recording.
-    pub(super) fn show(&mut self, now: Instant, client: &mut Client, out: &mut ClientOutput) {
+    pub(super) fn send_requests(
+        &mut self,
+        now: Instant,
+        client: &mut Client,
+        out: &mut ClientOutput,
+    ) {
         for response in self.responses.drain(..) {
             if let Some(results) = shown::results(response.outcome)
                 && let Some(calls) = self.shown.remove(&response.id)

@@ -14,7 +14,8 @@ use flotilla_types::{Level, NodeId, SmallSet};
 impl World {
     pub(crate) fn submit(&mut self, id: NodeId, write: Write) {
         let lane = write.id.queue;
-        if self.issue(id, write) {
+        let was_idle = self.issue(id, write);
+        if was_idle {
             self.drive(id, lane);
         }
     }
@@ -26,11 +27,14 @@ impl World {
             DiskOp::Append { bytes, .. } => bytes.len() as u64,
             _ => 0,
         });
-        let name = write.id;
+        let write_id = write.id;
         let bytes = appended.sum();
         self.record(
             Place::Node(id),
-            SimEventKind::WriteIssued { write: name, bytes },
+            SimEventKind::WriteIssued {
+                write: write_id,
+                bytes,
+            },
         );
         self.node_mut(id).device.submit(write)
     }
@@ -99,9 +103,10 @@ impl World {
     }
 
     pub(crate) fn hang_disk(&mut self, id: NodeId) {
-        if std::mem::replace(&mut self.node_mut(id).device.hangs, true) {
+        if self.node(id).device.hangs {
             return self.refuse(ActionRefusal::DiskHangs { node: id });
         }
+        self.node_mut(id).device.hangs = true;
         self.record(Place::Node(id), SimEventKind::DiskHangs);
     }
 
@@ -132,7 +137,9 @@ impl World {
         let run = self.node(node).runs;
         let mut syncs = 0;
         for lane in [DiskQueue::Log, DiskQueue::Snapshot] {
-            if std::mem::take(&mut self.node_mut(node).device.lane(lane).is_overdue) {
+            let queue = self.node_mut(node).device.lane(lane);
+            if queue.is_overdue {
+                queue.is_overdue = false;
                 self.schedule(self.now(), Due::Disk { node, run, lane });
                 syncs += 1;
             }

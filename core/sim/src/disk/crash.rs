@@ -106,14 +106,18 @@ impl Survivors {
     /// Keeps only these appends and changes of names, counted from 1, the oldest.
     #[must_use]
     pub fn only(unsynced: &Unsynced, appends: &[u64], names: &[u64]) -> Survivors {
-        let named = |list: &[u64], place: usize| list.contains(&(place as u64 + 1));
-        let survives = |(place, append): (usize, &super::UnsyncedAppend)| {
-            u64::from(named(appends, place)) * append.bytes
+        let is_listed = |list: &[u64], index: usize| list.contains(&(index as u64 + 1));
+        let survives = |(index, append): (usize, &super::UnsyncedAppend)| {
+            if is_listed(appends, index) {
+                append.bytes
+            } else {
+                0
+            }
         };
         Survivors {
             appends: unsynced.appends.iter().enumerate().map(survives).collect(),
             names: (0..unsynced.names.len())
-                .map(|place| named(names, place))
+                .map(|index| is_listed(names, index))
                 .collect(),
         }
     }
@@ -152,9 +156,9 @@ impl SimDisk {
 
     /// Returns a file's present name, or else its last durable one.
     fn name_of(&self, id: u64) -> String {
-        let all = self.names.iter().chain(&self.durable_names);
-        let known = all.into_iter().find(|(_, file)| **file == id);
-        known.map_or_else(String::new, |(name, _)| name.clone())
+        let names = self.names.iter().chain(&self.durable_names);
+        let entry = names.into_iter().find(|(_, file)| **file == id);
+        entry.map_or_else(String::new, |(name, _)| name.clone())
     }
 
     /// Simulates a power failure. Durable data stays, and `survivors` decides about the rest.
@@ -164,8 +168,8 @@ impl SimDisk {
 
         // Rebuild the directory from the durable names and the surviving changes.
         self.names = self.durable_names.clone();
-        for (place, (change, id)) in std::mem::take(&mut self.changes).into_iter().enumerate() {
-            let kept = survivors.names.get(place) == Some(&true);
+        for (index, (change, id)) in std::mem::take(&mut self.changes).into_iter().enumerate() {
+            let kept = survivors.names.get(index) == Some(&true);
             if kept {
                 apply(&mut self.names, &change, id);
             }
@@ -177,10 +181,10 @@ impl SimDisk {
         // Cut each file that still has a name down to its surviving bytes.
         let appends = self.unsynced_appends();
         let kept_of = |number: u64| {
-            let place = appends.binary_search_by_key(&number, |(number, ..)| *number);
-            let kept = place
+            let index = appends.binary_search_by_key(&number, |(number, ..)| *number);
+            let kept = index
                 .ok()
-                .and_then(|place| survivors.appends.get(place).copied());
+                .and_then(|index| survivors.appends.get(index).copied());
             kept.unwrap_or(0)
         };
         let mut files = SmallMap::new();
@@ -188,8 +192,8 @@ impl SimDisk {
             let Some(file) = self.files.get(id) else {
                 continue;
             };
-            let (left, crash) = file.crash(kept_of);
-            files.insert(*id, left);
+            let (surviving, crash) = file.crash(kept_of);
+            files.insert(*id, surviving);
             report.lost.bytes += crash.lost;
             report.kept += crash.kept;
             if crash.lost + crash.kept > 0 {
@@ -213,7 +217,7 @@ impl SimDisk {
 fn apply(names: &mut SmallMap<String, u64>, change: &NameChange, id: u64) {
     match change {
         NameChange::Created { file } | NameChange::Renamed { to: file, .. } => {
-            let present = names.iter().find(|(_, known)| **known == id);
+            let present = names.iter().find(|(_, file_id)| **file_id == id);
             if let Some(name) = present.map(|(name, _)| name.clone()) {
                 names.remove(&name);
             }

@@ -1,5 +1,5 @@
-//! Damage to a disk without its server: flipped bits, files that are cut or gone, restored copies.
-//! All of it is durable at once.
+//! Corruption of a disk without its server: flipped bits, truncated or missing files, restored
+//! copies. All of it is durable at once.
 
 use super::{File, SimDisk};
 use flotilla_storage::DiskError;
@@ -35,7 +35,7 @@ impl SimDisk {
     /// # Errors
     /// If there is no such byte.
     pub fn flip_bit(&mut self, file: &str, offset: u64, bit: u8) -> Result<(), DamageError> {
-        let content = self.damaged(file)?;
+        let content = self.file_to_corrupt(file)?;
         let len = content.len();
         if content.flip_bit(offset, bit) {
             Ok(())
@@ -49,7 +49,7 @@ impl SimDisk {
     /// # Errors
     /// If the file is shorter.
     pub fn tear(&mut self, file: &str, bytes: u64) -> Result<(), DamageError> {
-        let content = self.damaged(file)?;
+        let content = self.file_to_corrupt(file)?;
         let len = content.len();
         if bytes > len {
             return Err(DamageError::BeyondEnd { len });
@@ -64,11 +64,14 @@ impl SimDisk {
     /// If there is no such file.
     pub fn remove_durably(&mut self, file: &str) -> Result<(), DamageError> {
         let id = self.names.remove(file).ok_or(DamageError::NoSuchFile)?;
-        let stale = self.durable_names.iter().find(|(_, known)| **known == id);
+        let stale = self
+            .durable_names
+            .iter()
+            .find(|(_, file_id)| **file_id == id);
         if let Some(name) = stale.map(|(name, _)| name.clone()) {
             self.durable_names.remove(&name);
         }
-        let others = self.changes.iter().filter(|(_, known)| *known != id);
+        let others = self.changes.iter().filter(|(_, file_id)| *file_id != id);
         self.changes = others.cloned().collect();
         self.files.remove(&id);
         Ok(())
@@ -118,7 +121,7 @@ impl SimDisk {
         }
     }
 
-    fn damaged(&mut self, file: &str) -> Result<&mut File, DamageError> {
+    fn file_to_corrupt(&mut self, file: &str) -> Result<&mut File, DamageError> {
         let no_file = |_: DiskError| DamageError::NoSuchFile;
         self.file_mut(file).map_err(no_file)
     }

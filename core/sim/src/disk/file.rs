@@ -86,8 +86,8 @@ impl File {
 
     /// Gives all unsynced pieces the state that a sync leaves: durable, or given up.
     pub(super) fn finish_sync(&mut self, state: PieceState) {
-        for place in self.finished..self.pieces.len() {
-            let piece = &mut self.pieces[place];
+        for index in self.finished..self.pieces.len() {
+            let piece = &mut self.pieces[index];
             if piece.state == PieceState::Unsynced {
                 piece.state = state;
                 if state == PieceState::Durable {
@@ -127,7 +127,7 @@ impl File {
     /// Returns what a crash leaves: the durable pieces, and `survive(number)` bytes of each
     /// unsynced piece. A gap before something that survives reads as zeros.
     pub(super) fn crash(&self, mut survive: impl FnMut(u64) -> u64) -> (File, FileCrash) {
-        let mut left = File::default();
+        let mut surviving = File::default();
         let mut crash = FileCrash::default();
         let mut missing = 0u64;
 
@@ -141,11 +141,11 @@ impl File {
             if kept > 0 {
                 if missing > 0 {
                     let zeros = Bytes::from(vec![0; missing as usize]);
-                    left.push(zeros, PieceState::Durable, piece.number);
+                    surviving.push(zeros, PieceState::Durable, piece.number);
                     crash.zeros += std::mem::take(&mut missing);
                 }
                 let bytes = piece.bytes.slice(..kept as usize);
-                left.push(bytes, PieceState::Durable, piece.number);
+                surviving.push(bytes, PieceState::Durable, piece.number);
             }
 
             if piece.state != PieceState::Durable {
@@ -155,11 +155,13 @@ impl File {
             missing += len - kept;
         }
 
-        left.finished = left.pieces.len();
-        left.flipped.clone_from(&self.flipped);
-        left.flipped.retain(|(offset, _)| *offset < left.len);
-        left.torn = self.torn;
-        (left, crash)
+        surviving.finished = surviving.pieces.len();
+        surviving.flipped.clone_from(&self.flipped);
+        surviving
+            .flipped
+            .retain(|(offset, _)| *offset < surviving.len);
+        surviving.torn = self.torn;
+        (surviving, crash)
     }
 
     /// Returns the same bytes, all of them durable, as on another disk.
@@ -181,20 +183,20 @@ impl File {
     /// Flips one bit. Returns false if there is no such byte.
     pub(super) fn flip_bit(&mut self, offset: u64, bit: u8) -> bool {
         let mut start = 0;
-        for place in 0..self.pieces.len() {
-            let piece = &mut self.pieces[place];
+        for index in 0..self.pieces.len() {
+            let piece = &mut self.pieces[index];
             let end = start + piece.bytes.len() as u64;
             if offset < end {
                 let mut bytes = BytesMut::from(&piece.bytes[..]);
                 bytes[(offset - start) as usize] ^= 1 << bit;
                 piece.bytes = bytes.freeze();
                 // The second flip of a bit repairs it.
-                let known = self
+                let earlier_flip = self
                     .flipped
                     .iter()
                     .position(|flipped| *flipped == (offset, bit));
-                match known {
-                    Some(known) => drop(self.flipped.remove(known)),
+                match earlier_flip {
+                    Some(earlier_flip) => drop(self.flipped.remove(earlier_flip)),
                     None => self.flipped.push((offset, bit)),
                 }
                 return true;

@@ -1,4 +1,4 @@
-//! Says why a text is not a table of logs.
+//! Says why a string is not a table of logs.
 
 use super::LogTable;
 use crate::bounds;

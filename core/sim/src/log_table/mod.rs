@@ -59,7 +59,7 @@ impl LogTable {
     /// Returns the row of a server, which must be in the table.
     #[must_use]
     pub fn row(&self, node: NodeId) -> &TableRow {
-        &self.rows[place(node)]
+        &self.rows[row_index(node)]
     }
 
     /// Lists the servers whose logs let them vote for `candidate`, be they up or down. The
@@ -80,8 +80,8 @@ impl LogTable {
     /// Whether the votes of these servers win an election.
     #[must_use]
     pub fn is_majority(&self, servers: &[NodeId]) -> bool {
-        let all: Vec<NodeId> = nodes().take(self.rows.len()).collect();
-        election(&Membership::of_voters(&all), servers) == Election::Won
+        let members: Vec<NodeId> = nodes().take(self.rows.len()).collect();
+        election(&Membership::of_voters(&members), servers) == Election::Won
     }
 
     /// Whether `candidate` runs, and wins if it is the first to time out.
@@ -101,7 +101,7 @@ fn nodes() -> impl Iterator<Item = NodeId> {
 }
 
 /// Returns the number of a server's row, counted from 0.
-fn place(node: NodeId) -> usize {
+fn row_index(node: NodeId) -> usize {
     node.0 as usize - 1
 }
 
@@ -121,7 +121,7 @@ fn voters(logs: &[&[Term]], candidate: NodeId) -> Vec<NodeId> {
     let ask = Ask {
         candidate,
         term: LogTable::MAX_TERM.next(),
-        last: last(logs[place(candidate)]),
+        last: last(logs[row_index(candidate)]),
         is_pre_vote: false,
         respects_leader: false,
     };
@@ -129,7 +129,7 @@ fn voters(logs: &[&[Term]], candidate: NodeId) -> Vec<NodeId> {
         id,
         term: ask.term,
         voted_for: None,
-        last: last(logs[place(id)]),
+        last: last(logs[row_index(id)]),
         leads: false,
         stickiness: LeaderStickiness {
             until: Instant::ZERO,
@@ -140,6 +140,8 @@ fn voters(logs: &[&[Term]], candidate: NodeId) -> Vec<NodeId> {
         asks_too: false,
     };
 
-    let all = nodes().take(logs.len());
-    all.filter(|&id| vote(&voter(id), &ask).is_ok()).collect()
+    let servers = nodes().take(logs.len());
+    servers
+        .filter(|&id| vote(&voter(id), &ask).is_ok())
+        .collect()
 }

@@ -6,7 +6,7 @@
 //! The tests compare this with all runs of small clusters, but there is no proof that it misses no
 //! history.
 
-use super::{LogTable, TableRow, before, last, nodes, place, voters};
+use super::{LogTable, TableRow, before, last, nodes, row_index, voters};
 use crate::bounds;
 use flotilla_types::{Index, NodeId, Position, Term};
 use std::collections::{BTreeMap, BTreeSet};
@@ -223,7 +223,11 @@ impl<'a> Search<'a> {
             return Ok(Some(Vec::new()));
         };
         let lengths = logs.iter().map(|log| log.len()).collect();
-        if highest > term || !self.visited.insert((term, lengths)) {
+        if highest > term {
+            return Ok(None);
+        }
+        let is_new_state = self.visited.insert((term, lengths));
+        if !is_new_state {
             return Ok(None);
         }
         if self.visited.len() > self.max_states {
@@ -239,7 +243,7 @@ impl<'a> Search<'a> {
         }
 
         for (leader, log) in nodes().zip(logs) {
-            let is_tried = logs[..place(leader)].contains(log);
+            let is_tried = logs[..row_index(leader)].contains(log);
             if !is_tried
                 && let (leadership, earlier) = undo(logs, term, leader)
                 && earlier != logs
@@ -256,24 +260,24 @@ impl<'a> Search<'a> {
 
 /// Undoes all that `leader` can have done in `term`. Returns that, and the logs at its election.
 fn undo<'a>(logs: &[&'a [Term]], term: Term, leader: NodeId) -> (Leadership, Vec<&'a [Term]>) {
-    let own = logs[place(leader)];
-    let at_election = before(own, term);
+    let leader_log = logs[row_index(leader)];
+    let at_election = before(leader_log, term);
 
     let mut earlier = logs.to_vec();
     let mut copies: BTreeMap<Index, Vec<NodeId>> = BTreeMap::new();
     for (node, log) in nodes().zip(&mut earlier) {
         if node == leader {
             *log = at_election;
-        } else if !log.is_empty() && own.starts_with(log) {
+        } else if !log.is_empty() && leader_log.starts_with(log) {
             copies.entry(last(log).index).or_default().push(node);
             *log = &[];
         }
     }
 
-    let added = if own == at_election {
+    let added = if leader_log == at_election {
         None
     } else {
-        Some((last(at_election).index.next(), last(own).index))
+        Some((last(at_election).index.next(), last(leader_log).index))
     };
     let leadership = Leadership {
         term,

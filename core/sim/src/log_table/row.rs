@@ -143,7 +143,7 @@ pub(super) fn term(word: &str) -> Result<Term, Problem> {
         .ok_or_else(|| Problem::HighTerm(word.into()))
 }
 
-/// Splits a text at spaces, separators and brackets.
+/// Splits a string at spaces, separators and brackets.
 pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|letter| letter == ' ' || SEPARATORS.contains(&letter) || BRACKETS.contains(&letter))
         .filter(|word| !word.is_empty())

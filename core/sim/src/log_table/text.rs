@@ -71,7 +71,7 @@ impl FromStr for TypedTable {
         let highest = highest_term(&rows);
         let term = match &term_lines[..] {
             [] => match joined_terms(&rows) {
-                Some(place) => return Err(Problem::JoinedTerms(highest).at(texts[place].line)),
+                Some(index) => return Err(Problem::JoinedTerms(highest).at(texts[index].line)),
                 None => highest,
             },
             [text] => present_term(text, highest).map_err(|problem| problem.at(text.line))?,

@@ -29,12 +29,12 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
         RunMode::Shipped | RunMode::ShippedCalm if nodes != 1 && nodes != 4 => 3,
         _ => nodes,
     };
-    let spare = if changes_members {
+    let non_voters = if changes_members {
         rng.below(3) as u32
     } else {
         0
     };
-    let voters = nodes.saturating_sub(spare).max(1);
+    let voters = nodes.saturating_sub(non_voters).max(1);
 
     let mut scenario = Scenario::new(format!("{} {seed}", mode.name()), seed, nodes);
     scenario.about = format!("{}. Drawn from the seed.", mode.description());
@@ -58,9 +58,9 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
 
     // No server stays down in runs with failed syncs, which may cost another one its vote for a
     // while, or with changing members. The rest might be no majority.
-    let may_lack_one = voters > 2 && !changes_members && !has(FaultKind::FailSyncs);
+    let tolerates_one_down = voters > 2 && !changes_members && !has(FaultKind::FailSyncs);
     let ends_with_one_down =
-        may_lack_one && mode.is_survivable() && !kinds.is_empty() && rng.chance(700_000);
+        tolerates_one_down && mode.is_survivable() && !kinds.is_empty() && rng.chance(700_000);
     scenario.expect = Expect {
         leader: mode.is_survivable(),
         equal: mode.is_survivable() && !ends_with_one_down,
@@ -82,7 +82,8 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
     // Leases are not safe if a clock jumps unnoticed. A server that is paused may miss any jump.
     let misses_jumps = has(FaultKind::Pause) || has(FaultKind::SlowServer);
     let jumps = has(FaultKind::Jump) || has(FaultKind::JumpDuringRead);
-    let lease_reads = !(has(FaultKind::SmallJump) || jumps && misses_jumps);
+    let has_unnoticed_jumps = has(FaultKind::SmallJump) || (jumps && misses_jumps);
+    let lease_reads = !has_unnoticed_jumps;
     if mode != RunMode::Calm && rng.chance(500_000) {
         scenario.actions = set_clocks(nodes, rng).collect();
     }
@@ -175,10 +176,10 @@ fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
 /// Draws the kinds of faults for a run. Includes each kind with a probability of one half, and
 /// excludes combinations that the protocol can't survive.
 fn kinds(mode: RunMode, rng: &mut Rng) -> Vec<FaultKind> {
-    let known = mode.fault_kinds();
-    let mut kinds = super::random_subset(known.iter().copied(), 500_000, rng);
+    let of_mode = mode.fault_kinds();
+    let mut kinds = super::random_subset(of_mode.iter().copied(), 500_000, rng);
     if kinds.is_empty() {
-        kinds.extend(pick(rng, known));
+        kinds.extend(pick(rng, of_mode));
     }
     if kinds.contains(&FaultKind::IsolateDuringChange) {
         kinds.push(FaultKind::Membership);
@@ -395,8 +396,8 @@ fn workloads(scenario: &Scenario, lease_reads: bool, rng: &mut Rng) -> Vec<Timed
 
     let clients = scenario.clients.count;
     let window = u64::from(scenario.clients.window);
-    let each = slowest_ms(scenario) * u64::from(clients);
-    let max = (1_000 * window.min(4) / each).clamp(1, 40);
+    let round_ms = slowest_ms(scenario) * u64::from(clients);
+    let max = (1_000 * window.min(4) / round_ms).clamp(1, 40);
 
     let workloads = (1..=clients).map(|id| {
         let value_least = rng.between(8, 60);

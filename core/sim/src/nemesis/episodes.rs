@@ -110,9 +110,10 @@ impl Episodes {
         rng: &mut Rng,
     ) -> Option<(Episodes, Scenario)> {
         let themes = Theme::all_of(mode);
-        // Modes without themes return here, at the division by zero, before any random number is
-        // used.
-        let theme = *themes.get(seed.checked_rem(themes.len() as u64)? as usize)?;
+        if themes.is_empty() {
+            return None;
+        }
+        let theme = themes[(seed % themes.len() as u64) as usize];
         let slow = links::Link::slow(rng);
         let mut scenario = cluster::draw(theme, seed, level, slow, rng);
         scenario.name = format!("{} {seed}", mode.name());
@@ -178,11 +179,11 @@ impl Episode<'_> {
     }
 
     /// Delays the next action by a random time between `least` and `most` milliseconds.
-    fn wait(&mut self, least: u64, most: u64) {
+    fn wait_millis(&mut self, least: u64, most: u64) {
         self.at = self.at + Duration::micros(self.rng.between(1_000 * least, 1_000 * most));
     }
 
-    fn percent(&mut self, chance: u32) -> bool {
+    fn chance_percent(&mut self, chance: u32) -> bool {
         self.rng.chance(chance * 10_000)
     }
 

@@ -25,7 +25,7 @@ pub(super) fn draw(
     victims: &[NodeId],
     rng: &mut Rng,
 ) -> Option<Fault> {
-    let all: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
+    let servers: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
     let running: Vec<NodeId> = ids(world, |node| node.replica().is_some());
     let stopped: Vec<NodeId> = ids(world, |node| node.replica().is_none());
 
@@ -61,15 +61,15 @@ pub(super) fn draw(
             let node = pick(rng, &running)?;
             with_undo(Action::ShutDown { node }, Action::Restart { node })
         }
-        FaultKind::Partition => partition(all, rng),
-        FaultKind::PartitionChange if opportunity::is_changing(world) => partition(all, rng),
+        FaultKind::Partition => partition(servers, rng),
+        FaultKind::PartitionChange if opportunity::is_changing(world) => partition(servers, rng),
         FaultKind::PartitionChange => None,
         FaultKind::OneWay => {
             // Half of the cuts begin at the leader, because a follower that can't hear it starts an
             // election.
             let leader = sometimes(world.leader(), 500_000, rng);
-            let from = leader.or(pick(rng, &all))?;
-            let to = pick(rng, &all)?;
+            let from = leader.or(pick(rng, &servers))?;
+            let to = pick(rng, &servers)?;
             if from == to {
                 return None;
             }
@@ -80,7 +80,7 @@ pub(super) fn draw(
         | FaultKind::IsolateOldLeader
         | FaultKind::IsolateSlowLeader
         | FaultKind::IsolateDuringChange
-            if all.len() <= 1 =>
+            if servers.len() <= 1 =>
         {
             None
         }
@@ -90,7 +90,7 @@ pub(super) fn draw(
         }
         FaultKind::MuteLeader => {
             let node = world.leader()?;
-            let others: Vec<NodeId> = all.into_iter().filter(|other| *other != node).collect();
+            let others: Vec<NodeId> = servers.into_iter().filter(|other| *other != node).collect();
             let audible = pick(rng, &others)?;
             let cuts = mute(node, audible, others).collect();
             Some(Fault {
@@ -101,7 +101,7 @@ pub(super) fn draw(
         FaultKind::IsolateOldLeader => {
             let node = opportunity::outgoing_leader(world)?;
             // Its messages arrive, but it receives nothing.
-            let others = all.into_iter().filter(|other| *other != node);
+            let others = servers.into_iter().filter(|other| *other != node);
             let cuts = others.map(|from| Action::Cut { from, to: node });
             Some(Fault {
                 actions: cuts.collect(),
@@ -109,10 +109,10 @@ pub(super) fn draw(
             })
         }
         FaultKind::AlternateLeaders => {
-            isolate_instead(opportunity::unreplicated_leader(world), &all)
+            isolate_instead(opportunity::unreplicated_leader(world), &servers)
         }
         FaultKind::IsolateFigure8Leader => {
-            isolate_instead(opportunity::figure_8_leader(world), &all)
+            isolate_instead(opportunity::figure_8_leader(world), &servers)
         }
         FaultKind::RestartVoter => {
             let (leader, node) = opportunity::sticky_voter(world, rng)?;
@@ -147,7 +147,7 @@ pub(super) fn draw(
             };
             let by = Duration::millis(rng.between(10, 300));
             let mut actions = vec![Action::Delay { message, by }];
-            actions.extend(mute(leader, audible, all));
+            actions.extend(mute(leader, audible, servers));
             Some(Fault {
                 actions,
                 undo: vec![Action::Heal {}],
@@ -162,12 +162,12 @@ pub(super) fn draw(
                 .clock_drift_ppm
                 .min(900_000) as i64;
             let drifts = |ppm: i64| {
-                let of = move |node| if node == leader { -ppm } else { ppm };
+                let ppm_of = move |node| if node == leader { -ppm } else { ppm };
                 let drift = move |node| Action::DriftClock {
                     node,
-                    ppm: of(node),
+                    ppm: ppm_of(node),
                 };
-                all.clone().into_iter().map(drift)
+                servers.clone().into_iter().map(drift)
             };
             let mut actions: Vec<Action> = drifts(bound).collect();
             actions.push(Action::Isolate { node: leader });
@@ -194,7 +194,7 @@ pub(super) fn draw(
             without_undo(Action::Duplicate { message })
         }
         FaultKind::SlowDisk => {
-            let node = pick(rng, &all)?;
+            let node = pick(rng, &servers)?;
             let factor = rng.between(2, 40) as u32;
             let slow = |factor| Action::SlowDisk { node, factor };
             with_undo(slow(factor), slow(1))
@@ -211,7 +211,7 @@ pub(super) fn draw(
             let resize = |bytes| Action::ResizeDisk { node, bytes };
             with_undo(resize(bytes), resize(None))
         }
-        FaultKind::DamageDisk => without_undo(damage_disk(world, pick(rng, victims)?, rng)?),
+        FaultKind::DamageDisk => without_undo(corrupt_disk(world, pick(rng, victims)?, rng)?),
         FaultKind::Wipe => {
             let lost: Vec<NodeId> = victims
                 .iter()
@@ -232,7 +232,7 @@ pub(super) fn draw(
         FaultKind::DriftBeyond => drift(world, rng, 40),
         FaultKind::Jump => {
             let leader = sometimes(world.leader(), 500_000, rng);
-            let node = leader.or(pick(rng, &all))?;
+            let node = leader.or(pick(rng, &servers))?;
             without_undo(noticed_jump(world, node, rng))
         }
         FaultKind::JumpDuringRead => {
@@ -240,7 +240,7 @@ pub(super) fn draw(
             without_undo(noticed_jump(world, node, rng))
         }
         FaultKind::SmallJump => {
-            let node = pick(rng, &all)?;
+            let node = pick(rng, &servers)?;
             let by = Duration::millis(rng.between(1, 600));
             without_undo(jump(world, node, by, rng))
         }
@@ -254,9 +254,9 @@ pub(super) fn draw(
             node: opportunity::changing_member(world, rng)?,
         }),
         FaultKind::Transfer => without_undo(Action::TransferLeadership {
-            to: sometimes(pick(rng, &all), 700_000, rng),
+            to: sometimes(pick(rng, &servers), 700_000, rng),
         }),
-        FaultKind::Membership => without_undo(change_members(all, rng)),
+        FaultKind::Membership => without_undo(change_members(servers, rng)),
         FaultKind::IsolateDuringChange => {
             let node = opportunity::changing_leader(world)?;
             with_undo(Action::Isolate { node }, Action::Heal {})
@@ -300,7 +300,7 @@ pub(super) fn draw(
             })
         }
         FaultKind::SlowServer => {
-            let node = pick(rng, &all)?;
+            let node = pick(rng, &servers)?;
             let factor = rng.between(2, 12) as u32;
             let slow = |factor| Action::SlowServer { node, factor };
             with_undo(slow(factor), slow(1))
@@ -344,20 +344,20 @@ pub(super) fn draw(
 }
 
 /// Chooses a server to stay down, and returns the actions that crash it. It is one whose disk may
-/// be damaged, or else one that has all entries. It may be asked to lead just before.
+/// be corrupt, or else one that has all entries. It may be asked to lead just before.
 pub(super) fn last_crash(
     world: &World,
     victims: &[NodeId],
     rng: &mut Rng,
 ) -> (NodeId, Vec<Action>) {
-    let all = ids(world, |_| true);
+    let servers = ids(world, |_| true);
     let running = ids(world, |node| node.replica().is_some());
     let last = |node: &Node| Some(node.replica()?.raft().log().last());
     let newest = world.nodes().iter().filter_map(last).max();
     let complete = ids(world, |node| last(node) == newest);
     let node = pick(rng, victims)
         .or(pick(rng, &complete))
-        .unwrap_or(all[0]);
+        .unwrap_or(servers[0]);
     if !running.contains(&node) {
         return (node, Vec::new());
     }
@@ -395,8 +395,8 @@ fn noticed_jump(world: &World, node: NodeId, rng: &mut Rng) -> Action {
 
 /// Draws the direction of a clock jump. It goes back only if the clock stays above zero.
 fn jump(world: &World, node: NodeId, by: Duration, rng: &mut Rng) -> Action {
-    let shown = world.node(node).clock().at(world.now());
-    let (forward, back) = if rng.chance(500_000) || shown.0 < by.0 {
+    let reading = world.node(node).clock().at(world.now());
+    let (forward, back) = if rng.chance(500_000) || reading.0 < by.0 {
         (Some(by), None)
     } else {
         (None, Some(by))
@@ -408,20 +408,23 @@ fn jump(world: &World, node: NodeId, by: Duration, rng: &mut Rng) -> Action {
     }
 }
 
-fn change_members(all: Vec<NodeId>, rng: &mut Rng) -> Action {
-    let mut voters = random_subset(all.iter().copied(), 650_000, rng);
+fn change_members(servers: Vec<NodeId>, rng: &mut Rng) -> Action {
+    let mut voters = random_subset(servers.iter().copied(), 650_000, rng);
     if voters.is_empty() {
-        voters.extend(pick(rng, &all));
+        voters.extend(pick(rng, &servers));
     }
-    let rest: Vec<NodeId> = all.into_iter().filter(|id| !voters.contains(id)).collect();
+    let rest: Vec<NodeId> = servers
+        .into_iter()
+        .filter(|id| !voters.contains(id))
+        .collect();
     let learner = sometimes(pick(rng, &rest), 500_000, rng);
     let learners = learner.into_iter().collect();
     Action::ChangeMembership { voters, learners }
 }
 
 /// Cuts every link of the leader except the inbound one from `audible`.
-fn mute(leader: NodeId, audible: NodeId, all: Vec<NodeId>) -> impl Iterator<Item = Action> {
-    let others = all.into_iter().filter(move |other| *other != leader);
+fn mute(leader: NodeId, audible: NodeId, servers: Vec<NodeId>) -> impl Iterator<Item = Action> {
+    let others = servers.into_iter().filter(move |other| *other != leader);
     others.flat_map(move |other| {
         let cut = |from, to| Action::Cut { from, to };
         let deaf = (other != audible).then_some(cut(other, leader));
@@ -430,9 +433,9 @@ fn mute(leader: NodeId, audible: NodeId, all: Vec<NodeId>) -> impl Iterator<Item
 }
 
 /// Heals the network and isolates this leader, so the one before it returns.
-fn isolate_instead(leader: Option<NodeId>, all: &[NodeId]) -> Option<Fault> {
+fn isolate_instead(leader: Option<NodeId>, servers: &[NodeId]) -> Option<Fault> {
     let node = leader?;
-    if all.len() <= 1 {
+    if servers.len() <= 1 {
         return None;
     }
     let cut_off = vec![Action::Heal {}, Action::Isolate { node }];
@@ -443,10 +446,10 @@ fn isolate_instead(leader: Option<NodeId>, all: &[NodeId]) -> Option<Fault> {
 }
 
 /// Splits the servers into two random groups. Returns `None` if one is empty.
-fn partition(all: Vec<NodeId>, rng: &mut Rng) -> Option<Fault> {
+fn partition(servers: Vec<NodeId>, rng: &mut Rng) -> Option<Fault> {
     let mut one = Vec::new();
     let mut other = Vec::new();
-    for node in all {
+    for node in servers {
         if rng.chance(500_000) {
             one.push(node)
         } else {
@@ -504,9 +507,9 @@ fn drift(world: &World, rng: &mut Rng, times: u64) -> Option<Fault> {
     with_undo(drift(ppm), drift(0))
 }
 
-/// Flips a bit in the older half of a file. It spares the end, because damage in the last write of
-/// a log looks like a write that a crash cut short, and no server can tell them apart.
-fn damage_disk(world: &World, node: NodeId, rng: &mut Rng) -> Option<Action> {
+/// Flips a bit in the older half of a file. It spares the end, because corruption in the last write
+/// of a log looks like a write that a crash cut short, and no server can tell them apart.
+fn corrupt_disk(world: &World, node: NodeId, rng: &mut Rng) -> Option<Action> {
     let disk = world.node(node).device().disk();
     let files: Vec<(String, u64)> = disk
         .files()
@@ -523,8 +526,8 @@ fn damage_disk(world: &World, node: NodeId, rng: &mut Rng) -> Option<Action> {
         .filter(|(_, until)| *until > 0)
         .collect();
 
-    let place = rng.below(files.len() as u64) as usize;
-    let (file, until) = files.into_iter().nth(place)?;
+    let index = rng.below(files.len() as u64) as usize;
+    let (file, until) = files.into_iter().nth(index)?;
     Some(Action::Corrupt {
         node,
         file,
@@ -553,11 +556,13 @@ fn is_mistyped(world: &World, node: NodeId) -> bool {
 fn is_needed(undo: &Action, world: &World) -> bool {
     let mut cuts = world.network().cuts();
     let is_down = |node: &NodeId| world.node(*node).replica().is_none();
-    let is_done = matches!(undo, Action::Restart { node } | Action::WipeDisk { node } if !is_down(node))
-        || matches!(undo, Action::Resume { node } if !world.node(*node).input_queue().is_paused())
-        || matches!(undo, Action::Heal {} if cuts.next().is_none())
-        || matches!(undo, Action::Mend { from, to } if !cuts.any(|cut| cut == (*from, *to)));
-    !is_done
+    match undo {
+        Action::Restart { node } | Action::WipeDisk { node } => is_down(node),
+        Action::Resume { node } => world.node(*node).input_queue().is_paused(),
+        Action::Heal {} => cuts.next().is_some(),
+        Action::Mend { from, to } => cuts.any(|cut| cut == (*from, *to)),
+        _ => true,
+    }
 }
 
 /// Returns the actions that undo every fault and start every server.

@@ -79,7 +79,7 @@ pub struct Nemesis {
     lease_reads: bool,
     /// Whether to send reads to servers that may not know the latest writes, and the reads in
     /// progress.
-    probes: bool,
+    sends_probes: bool,
     probe: Option<Probe>,
     ends: Instant,
     /// Whether one server is down at the end, and the others must do without it.
@@ -148,8 +148,11 @@ impl FaultyRun {
             victims: drawn.victims,
             // The gap varies widely, so that some runs have many faults at once. Runs with
             // applications get longer gaps, to get something done.
-            gap: (if mode.is_shipped() { 60_000 } else { 15_000 })
-                << rng.below(if mode.is_shipped() { 5 } else { 7 }),
+            gap: if mode.is_shipped() {
+                60_000 << rng.below(5)
+            } else {
+                15_000 << rng.below(7)
+            },
             request_gap: if sends_commands {
                 commands::GAP
             } else {
@@ -164,7 +167,7 @@ impl FaultyRun {
                 FAULTS_BEGIN
             },
             lease_reads: drawn.lease_reads,
-            probes: !mode.is_shipped(),
+            sends_probes: !mode.is_shipped(),
             kinds: drawn.kinds,
             ends_with_one_down: drawn.ends_with_one_down,
             ..Nemesis::idle_until(ends, rng)
@@ -253,7 +256,7 @@ impl FaultyRun {
 
         // Faults get their full time again, unless applications run, which end at a fixed time.
         // Such runs have no probes.
-        if nemesis.probes {
+        if nemesis.sends_probes {
             if nemesis.cleanups > 0 {
                 nemesis.undo = SmallMap::new();
                 nemesis.probe = None;
@@ -301,7 +304,7 @@ impl Nemesis {
             undo: SmallMap::new(),
             undo_sequence: 0,
             lease_reads: false,
-            probes: false,
+            sends_probes: false,
             probe: None,
             ends,
             ends_with_one_down: false,
@@ -317,13 +320,12 @@ impl Nemesis {
             0 => {
                 let undo = self.undo.keys().next().map(|(at, _)| *at);
                 let episode = self.episodes.as_ref().and_then(Episodes::next_at);
-                let next = self.next_fault.min(self.next_request);
-                let next = episode.map_or(next, |episode| next.min(episode));
-                let next = self
-                    .probe
-                    .as_ref()
-                    .map_or(next, |probe| next.min(probe.next));
-                Some(undo.map_or(next, |undo| undo.min(next)).min(self.ends))
+                let probe = self.probe.as_ref().map(|probe| probe.next);
+                let regular = self.next_fault.min(self.next_request).min(self.ends);
+                [Some(regular), undo, episode, probe]
+                    .into_iter()
+                    .flatten()
+                    .min()
             }
             1 => Some(self.ends + RESTART_AGAIN_AFTER),
             _ => None,
@@ -470,7 +472,7 @@ impl Nemesis {
             _ => None,
         };
         if let Some(node) = outdated
-            && self.probes
+            && self.sends_probes
             && self.probe.is_none()
         {
             self.probe(now, node);
@@ -498,7 +500,7 @@ impl Nemesis {
 #[must_use]
 pub fn all_faults_undone(world: &World) -> bool {
     let actions = world.current_scenario().actions.iter();
-    let mut touched: SmallSet<NodeId> = actions
+    let mut impaired: SmallSet<NodeId> = actions
         .filter_map(|timed| match timed.action {
             Action::Corrupt { node, .. }
             | Action::Tear { node, .. }
@@ -514,14 +516,14 @@ pub fn all_faults_undone(world: &World) -> bool {
     let mut left = faults::undo_everything(world);
     left.retain(|action| match action {
         Action::Restart { node } if may_stay_down => {
-            touched.insert(*node);
+            impaired.insert(*node);
             false
         }
         _ => true,
     });
 
-    let spared = world.nodes().len() - touched.len();
-    left.is_empty() && 2 * spared > world.nodes().len()
+    let healthy = world.nodes().len() - impaired.len();
+    left.is_empty() && 2 * healthy > world.nodes().len()
 }
 
 fn is_connected(world: &World, action: &Action) -> bool {
@@ -557,8 +559,8 @@ fn random_subset<T>(items: impl Iterator<Item = T>, ppm: u32, rng: &mut Rng) -> 
 
 /// Draws two messages and prefers the rarer kind.
 fn in_flight<'w>(rng: &mut Rng, world: &'w World) -> Option<&'w InFlight> {
-    let many = world.network().in_flight().count() as u64;
-    let mut drawn = || world.network().in_flight().nth(rng.below(many) as usize);
+    let count = world.network().in_flight().count() as u64;
+    let mut drawn = || world.network().in_flight().nth(rng.below(count) as usize);
     let one = drawn()?;
     let other = drawn()?;
     Some(if is_frequent(one) { other } else { one })

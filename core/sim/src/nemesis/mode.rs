@@ -550,8 +550,8 @@ impl RunMode {
 
 pub(crate) fn named<M: Copy + Into<RunMode>>(all: &[M], name: &str) -> Result<M, String> {
     let name_of = |mode: &M| (*mode).into().name();
-    let known = all.iter().find(|mode| name_of(mode) == name);
-    known.copied().ok_or_else(|| {
+    let found = all.iter().find(|mode| name_of(mode) == name);
+    found.copied().ok_or_else(|| {
         let all = Vec::from_iter(all.iter().map(name_of)).join(", ");
         format!("there is no mode {name:?}, choose one of {all}")
     })

@@ -45,13 +45,13 @@ fn toggle_model_scores(world: &World) -> Option<(String, String)> {
 /// refused.
 fn volatile_lru(world: &World) -> Option<(String, String)> {
     let wanted = EvictionPolicy::VolatileLru;
-    let began = world.current_scenario().server.cache.policy;
-    let used = world
+    let initial_policy = world.current_scenario().server.cache.policy;
+    let current_policy = world
         .node(world.leader()?)
         .replica()?
         .cache()
         .eviction_policy();
-    if began != wanted.nearest() || used == wanted {
+    if initial_policy != wanted.nearest() || current_policy == wanted {
         return None;
     }
     Some(("policy".into(), wanted.name().into()))
@@ -59,14 +59,14 @@ fn volatile_lru(world: &World) -> Option<(String, String)> {
 
 /// Draws a fault of this kind, or returns `None` if the world's state doesn't allow one now.
 pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Fault> {
-    let all: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
+    let servers: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
     // At level 1, nothing protects a cluster from some of these mistakes.
     let is_level_two = world.current_scenario().server.level >= Level::TWO;
 
     match kind {
         FaultKind::WrongCalendar => {
             // It is always the same server, so that wrong calendars stay a minority.
-            let node = all[world.current_scenario().seed as usize % all.len()];
+            let node = servers[world.current_scenario().seed as usize % servers.len()];
             let by = Some(Duration::millis(50 << rng.below(12)));
             let (ahead, behind) = if rng.chance(600_000) {
                 (by, None)
@@ -85,14 +85,14 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
         FaultKind::AllCalendarsAhead if rng.chance(200_000) => {
             let ahead = Some(Duration::secs(rng.between(2, 20)));
             let behind = None;
-            let set = all.iter().map(|node| Action::SetCalendar {
+            let set = servers.iter().map(|node| Action::SetCalendar {
                 node: *node,
                 ahead,
                 behind,
             });
             Some(Fault {
                 actions: set.collect(),
-                undo: all.into_iter().map(right_calendar).collect(),
+                undo: servers.into_iter().map(right_calendar).collect(),
             })
         }
         FaultKind::SetSetting => {
@@ -105,9 +105,9 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
         FaultKind::EditSetting if is_level_two => {
             let (name, value) = setting(rng);
             let edited = if rng.chance(300_000) {
-                all
+                servers
             } else {
-                vec![pick(rng, &all)?]
+                vec![pick(rng, &servers)?]
             };
             let edit = |node| Action::EditSetting {
                 node,
@@ -123,22 +123,28 @@ pub(super) fn draw(kind: FaultKind, world: &World, rng: &mut Rng) -> Option<Faul
         }
         FaultKind::MistypeCluster if rng.chance(400_000) => mistype(world, rng),
         FaultKind::InitAgain if is_level_two && rng.chance(100_000) => {
-            let kept = pick(rng, &all)?;
-            if all.len() <= 2 {
+            let kept = pick(rng, &servers)?;
+            if servers.len() <= 2 {
                 return None;
             }
             // The server that keeps its data must know its cluster's founding, to tell it from the
             // new one.
             world.node(kept).replica()?.founding()?;
-            let others: Vec<NodeId> = all.iter().copied().filter(|node| *node != kept).collect();
+            let others: Vec<NodeId> = servers
+                .iter()
+                .copied()
+                .filter(|node| *node != kept)
+                .collect();
             let inits = others.iter().map(|node| Action::Init { node: *node });
-            let actions = crashes(world, &all).chain(inits).chain(restarts(&others));
+            let actions = crashes(world, &servers)
+                .chain(inits)
+                .chain(restarts(&others));
             Some(Fault {
                 actions: actions.collect(),
                 undo: restarts(&[kept]).collect(),
             })
         }
-        FaultKind::OldCopy if is_level_two && all.len() == 3 => old_copy(world, &all),
+        FaultKind::OldCopy if is_level_two && servers.len() == 3 => old_copy(world, &servers),
         _ => None,
     }
 }
@@ -211,11 +217,11 @@ fn mistype(world: &World, rng: &mut Rng) -> Option<Fault> {
 
 /// Restores an outdated disk, in two calls. The first copies one follower's disk and isolates the
 /// other follower. A later one crashes the leader and restores the copy.
-fn old_copy(world: &World, all: &[NodeId]) -> Option<Fault> {
+fn old_copy(world: &World, servers: &[NodeId]) -> Option<Fault> {
     let leader = world.leader()?;
     let image = String::from(OLD_COPY);
     let Some(copy) = world.saved_disks().get(&image) else {
-        let mut followers = all.iter().copied().filter(|node| *node != leader);
+        let mut followers = servers.iter().copied().filter(|node| *node != leader);
         let node = followers.next()?;
         let lagging = followers.next()?;
         let actions = vec![

@@ -47,7 +47,7 @@ pub(super) fn new_leader(world: &World) -> Option<NodeId> {
 
 /// Finds a leader whose newest entry no other server has acknowledged.
 pub(super) fn unreplicated_leader(world: &World) -> Option<NodeId> {
-    find_leader(world, last_is_own)
+    find_leader(world, is_last_unreplicated)
 }
 
 /// Finds the leader of figure 8 of the Raft paper: a majority has stored entries of an earlier
@@ -55,12 +55,12 @@ pub(super) fn unreplicated_leader(world: &World) -> Option<NodeId> {
 pub(super) fn figure_8_leader(world: &World) -> Option<NodeId> {
     let inherits = |leader: &Leader| leader.withheld > Index::ZERO;
     find_leader(world, |raft, leader| {
-        inherits(leader) && last_is_own(raft, leader)
+        inherits(leader) && is_last_unreplicated(raft, leader)
     })
 }
 
 /// Tells whether the leader's last entry is uncommitted, and no follower has acknowledged it.
-fn last_is_own(raft: &Raft, leader: &Leader) -> bool {
+fn is_last_unreplicated(raft: &Raft, leader: &Leader) -> bool {
     let last = raft.log().last().index;
     last > raft.commit()
         && leader
@@ -73,7 +73,7 @@ fn last_is_own(raft: &Raft, leader: &Leader) -> bool {
 pub(super) fn outgoing_leader(world: &World) -> Option<NodeId> {
     let leader = world.leader()?;
     let raft = world.node(leader).replica()?.raft();
-    let hands_over = match raft.role() {
+    let transfers_leadership = match raft.role() {
         Role::Leader(leader) => leader
             .hand_over
             .as_ref()
@@ -81,7 +81,7 @@ pub(super) fn outgoing_leader(world: &World) -> Option<NodeId> {
         Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => false,
     };
     let mut others = running(world);
-    let deposed = hands_over || others.any(|(_, raft)| campaigns(raft));
+    let deposed = transfers_leadership || others.any(|(_, raft)| campaigns(raft));
     deposed.then_some(leader)
 }
 

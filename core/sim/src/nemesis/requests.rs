@@ -9,7 +9,7 @@ use crate::world::World;
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, NodeId, Rng};
 
-/// The number of counter keys. They are separate, because the cache refuses to add to a text.
+/// The number of counter keys. They are separate, because the cache refuses to add to a string.
 const NUMBERS: u64 = 3;
 const KEYS: u64 = 6;
 /// The number of keys that are written together and expire together.
@@ -99,8 +99,8 @@ fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
             pick(rng, &leaders.collect::<Vec<_>>())
         }
         5 | 6 => {
-            let all: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
-            pick(rng, &all)
+            let servers: Vec<NodeId> = world.nodes().iter().map(Node::id).collect();
+            pick(rng, &servers)
         }
         _ => None,
     };
@@ -186,8 +186,8 @@ pub(super) fn write_to_expired(world: &World, rng: &mut Rng) -> Option<Action> {
         return None;
     }
 
-    let all = cache.iter();
-    let expired = all.filter(|(_, cached)| cached.is_expired(cache.time()));
+    let entries = cache.iter();
+    let expired = entries.filter(|(_, cached)| cached.is_expired(cache.time()));
     let (_, cached) = expired.max_by_key(|(entry, cached)| (cached.expires, *entry))?;
     let key = String::from_utf8(cached.key().to_vec()).ok()?;
 
@@ -254,7 +254,7 @@ fn any_key(rng: &mut Rng) -> String {
     }
 }
 
-/// Draws a write. Some fail: an outdated version, a text instead of a number, or a number that
+/// Draws a write. Some fail: an outdated version, a string instead of a number, or a number that
 /// becomes too large.
 fn write(world: &World, rng: &mut Rng) -> Operation {
     let key = text_key(rng);

@@ -155,9 +155,9 @@ impl RuleRun {
         if self.rng.chance(150_000) {
             // Its first appends arrive when the next leader has been elected.
             let by = Duration::millis(self.rng.between(400, 800));
-            let flying = self.world.network().in_flight();
-            let own = flying.filter(|message| message.from == Address::Node(leader));
-            let delays = own.map(|message| Action::Delay {
+            let messages = self.world.network().in_flight();
+            let from_leader = messages.filter(|message| message.from == Address::Node(leader));
+            let delays = from_leader.map(|message| Action::Delay {
                 message: message.id,
                 by,
             });
@@ -173,8 +173,8 @@ impl RuleRun {
     /// Delivers the delayed appends of earlier leaders now. The followers have acknowledged entries
     /// of older terms, so their logs don't show that `leader` is newer.
     fn stale_appends(&self, leader: NodeId) -> Vec<Action> {
-        let flying = self.world.network().in_flight();
-        let stale = flying.filter(|message| {
+        let messages = self.world.network().in_flight();
+        let stale = messages.filter(|message| {
             message.from != Address::Node(leader) && message.payload.kind() == MessageKind::Append
         });
         stale
@@ -220,7 +220,8 @@ impl RuleRun {
         let down: Vec<Action> = restarts(&self.world).collect();
 
         let mut case = self.rng.below(9);
-        if std::mem::take(&mut self.targets_leader) {
+        if self.targets_leader {
+            self.targets_leader = false;
             // This case isolates the leader.
             case = 4;
         }

@@ -57,9 +57,9 @@ pub(super) fn settings(
         server.snapshot.entries = 40 << rng.below(5);
         // With so few trailing entries, even a healthy follower may need a snapshot, which closes
         // its subscribers. A calm run doesn't allow that.
-        let few = rng.below(10);
+        let trailing_entries = rng.below(10);
         if mode != RunMode::ShippedCalm {
-            server.raft.trailing_entries = few;
+            server.raft.trailing_entries = trailing_entries;
         }
         server.snapshot.piece_bytes = 4_096 << rng.below(6);
     }
@@ -117,8 +117,8 @@ pub(super) fn applications(
     let path = pick(rng, &paths).unwrap_or_default();
 
     let suits = |application: &Application| suits_run(*application, mode, kinds, scenario, path);
-    let all = Vec::from_iter(Application::ALL.iter().copied().filter(suits));
-    let mut drawn = Vec::from_iter((0..4).filter_map(|_| pick(rng, &all)));
+    let suitable = Vec::from_iter(Application::ALL.iter().copied().filter(suits));
+    let mut drawn = Vec::from_iter((0..4).filter_map(|_| pick(rng, &suitable)));
     if scenario.server.cache.maxmemory > 0 {
         drawn.push(Application::Load);
     }
@@ -128,7 +128,7 @@ pub(super) fn applications(
     }
     let learns = scenario.server.cache.policy == PolicyKind::Learned;
     let notifies = scenario.server.level >= Level::SEVEN && scenario.seed % 4 >= 2;
-    let drawn = all
+    let drawn = suitable
         .into_iter()
         .filter(|application| drawn.contains(application))
         .chain(learns.then_some(Application::CacheAside))
@@ -232,7 +232,7 @@ fn absence(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
     let node = NodeId(rng.between(1, scenario.nodes.into()) as u32);
     let from = Instant(rng.between(1_000_000, 6_000_000));
     let until = from + Duration::millis(rng.between(1_500, 4_000));
-    let both = if rng.chance(700_000) {
+    let fault_and_undo = if rng.chance(700_000) {
         [
             (from, Action::Pause { node }),
             (until, Action::Resume { node }),
@@ -249,7 +249,7 @@ fn absence(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
         others.map(|node| (until - Duration::millis(200), Action::TakeSnapshot { node }));
     Vec::from_iter(
         snapshots
-            .chain(both)
+            .chain(fault_and_undo)
             .map(|(at, action)| TimedAction { at, action }),
     )
 }

@@ -122,10 +122,10 @@ impl World {
             return self.refuse(ActionRefusal::NoSuchSite { site: site.clone() });
         }
 
-        self.change_limits(|all| {
-            all.set(route.clone(), limits.clone());
+        self.change_limits(|routes| {
+            routes.set(route.clone(), limits.clone());
             if !is_one_way {
-                all.set(route.reversed(), limits.clone());
+                routes.set(route.reversed(), limits.clone());
             }
         });
 
@@ -278,10 +278,10 @@ impl World {
 
     pub(crate) fn unschedule(&mut self, id: MessageId, at: Instant) {
         let at_that_time = self.queue.range((at, 0)..=(at, u64::MAX));
-        let place = at_that_time
+        let scheduled = at_that_time
             .into_iter()
             .find(|(_, due)| **due == Due::Arrival(id));
-        if let Some(key) = place.map(|(key, _)| *key) {
+        if let Some(key) = scheduled.map(|(key, _)| *key) {
             self.queue.remove(&key);
         }
     }

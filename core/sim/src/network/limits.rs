@@ -60,14 +60,14 @@ impl Limits {
 
     /// Sets the servers of a site. Sites that become empty are removed, with their connections.
     pub(crate) fn set_site(&mut self, name: &str, nodes: &[NodeId]) {
-        for placed in self.sites.values_mut() {
-            placed.retain(|node| !nodes.contains(node));
+        for members in self.sites.values_mut() {
+            members.retain(|node| !nodes.contains(node));
         }
         let mut nodes = nodes.to_vec();
         nodes.sort_unstable();
         nodes.dedup();
         self.sites.insert(name.into(), nodes);
-        self.sites.retain(|_, placed| !placed.is_empty());
+        self.sites.retain(|_, members| !members.is_empty());
         self.routes.retain(|route, _| match route {
             Route::Link(..) => true,
             Route::Connection(from, to) => {
@@ -93,15 +93,15 @@ impl Limits {
         let link = Route::Link(from, to);
         let connection = self.connection(from, to);
         let given = |route| self.routes.get(route).cloned().unwrap_or_default();
-        let own = given(&link);
-        let shared = connection.as_ref().map(given).unwrap_or_default();
+        let of_link = given(&link);
+        let of_sites = connection.as_ref().map(given).unwrap_or_default();
         let limits = LinkLimits {
-            latency: own.latency.or(shared.latency),
-            bandwidth: own.bandwidth.or(shared.bandwidth),
-            loss_ppm: own.loss_ppm.or(shared.loss_ppm),
+            latency: of_link.latency.or(of_sites.latency),
+            bandwidth: of_link.bandwidth.or(of_sites.bandwidth),
+            loss_ppm: of_link.loss_ppm.or(of_sites.loss_ppm),
         };
         let route = match connection {
-            Some(connection) if own.bandwidth.is_none() => connection,
+            Some(connection) if of_link.bandwidth.is_none() => connection,
             _ => link,
         };
         (limits, route)

@@ -2,7 +2,7 @@
 //! other.
 //!
 //! A message has the size of its real encoding, without the headers of TCP and TLS. As in a real
-//! server, a sender drops messages while 32 MiB wait for one link. Requests that a server passes on
+//! server, a sender drops messages while 32 MiB wait for one link. Requests that a server forwards
 //! have a queue of their own with the whole bandwidth, because real servers have a second
 //! connection for them.
 
@@ -46,9 +46,11 @@ pub(super) struct Queues(SmallMap<(Route, Traffic), Queue>);
 
 impl Queue {
     fn advance(&mut self, now: Instant) {
-        let gone = self.waiting.partition_point(|(_, left)| *left <= now);
-        for (left, _) in self.waiting.drain(..gone) {
-            *self.bytes.get_or_insert_with(left.link, || 0) -= left.bytes;
+        let sent_count = self
+            .waiting
+            .partition_point(|(_, leaves_at)| *leaves_at <= now);
+        for (message, _) in self.waiting.drain(..sent_count) {
+            *self.bytes.get_or_insert_with(message.link, || 0) -= message.bytes;
         }
     }
 }
@@ -85,12 +87,16 @@ impl Queues {
                 meter: Meter::default(),
             });
         queue.advance(now);
-        let begins = queue.waiting.back().map_or(now, |(_, left)| *left);
-        let left = begins + bandwidth.time_for(message.bytes);
-        queue.waiting.push_back((message, left));
+        let begins = queue
+            .waiting
+            .back()
+            .map_or(now, |(_, leaves_at)| *leaves_at);
+        let leaves_at = begins + bandwidth.time_for(message.bytes);
+        queue.waiting.push_back((message, leaves_at));
         *queue.bytes.get_or_insert_with(message.link, || 0) += message.bytes;
-        queue.meter.add(message.link.1, now, begins..left);
-        (begins, left)
+        let (_, receiver) = message.link;
+        queue.meter.add(receiver, now, begins..leaves_at);
+        (begins, leaves_at)
     }
 
     /// Tells whether one of the link's messages is still unsent at `until`.
@@ -100,7 +106,7 @@ impl Queues {
                 .waiting
                 .iter()
                 .rev()
-                .take_while(|(_, left)| *left > until);
+                .take_while(|(_, leaves_at)| *leaves_at > until);
             later.into_iter().any(|(message, _)| message.link == link)
         })
     }
@@ -110,22 +116,29 @@ impl Queues {
             .0
             .iter()
             .filter(|((queue_route, _), _)| queue_route == route);
-        let all =
+        let usages =
             queues.map(|((_, traffic), queue)| queue.meter.read(queue.bandwidth, *traffic, now));
-        all.max_by_key(|usage| (usage.busy_percent, usage.bytes))
+        usages.max_by_key(|usage| (usage.busy_percent, usage.bytes))
     }
 
     /// Removes all messages, oldest first, each with the bytes that have not left.
     pub(super) fn take(&mut self, now: Instant) -> Vec<Unsent> {
-        let mut all = Vec::new();
+        let mut unsent = Vec::new();
         for queue in std::mem::take(&mut self.0).values() {
-            let waiting = queue.waiting.iter().filter(|(_, left)| *left > now);
-            all.extend(waiting.map(|(message, left)| Unsent {
-                bytes: message.bytes.min(queue.bandwidth.bytes_in(left.since(now))),
-                ..*message
+            let waiting = queue
+                .waiting
+                .iter()
+                .filter(|(_, leaves_at)| *leaves_at > now);
+            unsent.extend(waiting.map(|(message, leaves_at)| {
+                Unsent {
+                    bytes: message
+                        .bytes
+                        .min(queue.bandwidth.bytes_in(leaves_at.since(now))),
+                    ..*message
+                }
             }));
         }
-        all.sort_by_key(|message| message.id);
-        all
+        unsent.sort_by_key(|message| message.id);
+        unsent
     }
 }

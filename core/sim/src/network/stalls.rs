@@ -67,12 +67,12 @@ impl Network {
     #[doc(hidden)]
     #[must_use]
     pub fn message_limit_at(&self, node: NodeId) -> Option<u64> {
-        let own = self
+        let limits = self
             .stalls
             .limits
             .iter()
             .filter(|(scope, _)| scope.involves(node));
-        own.map(|(_, bytes)| *bytes).min()
+        limits.map(|(_, bytes)| *bytes).min()
     }
 
     /// Tells whether the messages of consensus are stuck in this direction.
@@ -126,8 +126,9 @@ impl World {
         if self.network.stalls.limits.is_empty() {
             return false;
         }
-        let ends = (self.machine(from, payload), self.machine(to, payload));
-        let Some((sender, receiver)) = servers(ends.0, ends.1) else {
+        let from_machine = self.machine(from, payload);
+        let to_machine = self.machine(to, payload);
+        let Some((sender, receiver)) = servers(from_machine, to_machine) else {
             return false;
         };
 
@@ -136,8 +137,8 @@ impl World {
         let event = if self.network.stalls.stalled.contains_key(&connection) {
             SimEventKind::MessageStuck { kind, to: receiver }
         } else {
-            let is_connected =
-                self.node(receiver).replica().is_some() && !self.network.is_cut(ends.0, ends.1);
+            let is_connected = self.node(receiver).replica().is_some()
+                && !self.network.is_cut(from_machine, to_machine);
             let limit = self.network.message_limit(sender, receiver);
             let Some(limit) = limit.filter(|limit| is_connected && payload.size() > *limit) else {
                 return false;
@@ -152,7 +153,7 @@ impl World {
         self.record(Place::Node(sender), event);
 
         let until = self.now() + STALL_LASTS;
-        let waiting = self.relies_on(from, to, payload);
+        let waiting = self.connection_ends(from, to, payload);
         let stall = self
             .network
             .stalls

@@ -52,11 +52,10 @@ impl Transmission {
 
 impl Meter {
     pub(super) fn add(&mut self, receiver: NodeId, now: Instant, leaves: Range<Instant>) {
-        self.0.drain(
-            ..self
-                .0
-                .partition_point(|transmission| transmission.is_past(now)),
-        );
+        let expired = self
+            .0
+            .partition_point(|transmission| transmission.is_past(now));
+        self.0.drain(..expired);
         let waited = leaves.start.since(now);
         self.0.push_back(Transmission {
             receiver,
@@ -72,19 +71,20 @@ impl Meter {
                 .filter(|transmission| !transmission.is_past(now))
         };
         let mut shares: SmallMap<NodeId, u64> = SmallMap::new();
-        for passage in recent() {
-            *shares.get_or_default(passage.receiver) += passage.time_within(BUSY_WINDOW, now);
+        for transmission in recent() {
+            *shares.get_or_default(transmission.receiver) +=
+                transmission.time_within(BUSY_WINDOW, now);
         }
         let busy: u64 = shares.values().sum();
         shares.retain(|_, share| *share * 5 >= busy.max(1));
-        let second = recent()
+        let busy_micros = recent()
             .map(|transmission| transmission.time_within(SECOND, now))
             .sum();
         LinkUsage {
             busy_percent: busy * 100 / BUSY_WINDOW.0,
             receivers: shares.keys().copied().collect(),
             is_of_requests: traffic == Traffic::Requests,
-            bytes: bandwidth.bytes_in(Duration::micros(second)),
+            bytes: bandwidth.bytes_in(Duration::micros(busy_micros)),
             longest_wait: recent()
                 .map(|transmission| transmission.waited)
                 .max()

@@ -31,9 +31,9 @@ impl World {
         self.end_requests(&|_, since| now.since(since) > REQUEST_TIMEOUT);
         if !self.playback().requests.contains_key(&key) {
             let mut calls = Vec::new();
-            for (place, operation) in operations(&request.body).into_iter().enumerate() {
+            for (index, operation) in operations(&request.body).into_iter().enumerate() {
                 let mut call = None;
-                if !self.is_for_blocking(request, place) {
+                if !self.is_for_blocking(request, index) {
                     self.with_client(request.client, |client, now, out| {
                         call = Some(client.show_invoked(now, operation, out))
                     });
@@ -48,7 +48,7 @@ impl World {
 
     /// Tells whether a read is the EXISTS with which a server polls for a blocking command. The
     /// latest recorded command with these keys distinguishes that from a client's own EXISTS.
-    fn is_for_blocking(&mut self, request: &Request, place: usize) -> bool {
+    fn is_for_blocking(&mut self, request: &Request, index: usize) -> bool {
         let RequestBody::Read {
             query: Query::Redis(commands),
             ..
@@ -56,7 +56,7 @@ impl World {
         else {
             return false;
         };
-        let read = &commands[place].words[..];
+        let read = &commands[index].words[..];
         if read.first().is_none_or(|name| name != "EXISTS") {
             return false;
         }
@@ -125,7 +125,8 @@ impl World {
             .filter_map(|(result, call)| call.and(Some(result)))
             .collect();
         let calls = calls.into_iter().flatten().collect();
-        self.with_client(key.0, |client, now, out| {
+        let (client_id, _) = key;
+        self.with_client(client_id, |client, now, out| {
             client.show_answered(now, calls, results, may_have_been_applied, out);
         });
     }

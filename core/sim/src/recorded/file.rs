@@ -77,7 +77,7 @@ impl Recording {
     /// Opens a complete recording.
     ///
     /// # Errors
-    /// The file is damaged, incomplete, or too large.
+    /// The file is corrupt, incomplete, or too large.
     pub fn open(file: &Bytes) -> Result<Recording, OpenError> {
         let recording = Recording::open_live(file)?;
         if recording.is_complete {
@@ -93,7 +93,7 @@ impl Recording {
     /// Opens a recording that is still growing. `file` must end with a whole frame.
     ///
     /// # Errors
-    /// The file is damaged, or too large.
+    /// The file is corrupt, or too large.
     pub fn open_live(file: &Bytes) -> Result<Recording, OpenError> {
         let (header, offset) = header(file)?;
         if !(1..=MAX_PAGE_SERVERS).contains(&header.servers) {
@@ -125,27 +125,27 @@ impl Recording {
     /// Adds whole frames.
     ///
     /// # Errors
-    /// The frames are damaged, or too large.
+    /// The frames are corrupt, or too large.
     pub fn extend(&mut self, frames: &Bytes) -> Result<(), OpenError> {
         let mut offset = 0;
         let before = self.bytes;
         self.bytes += frames.len() as u64;
-        self.count(frames.len() as u64)?;
+        self.add_unpacked_bytes(frames.len() as u64)?;
 
         while offset < frames.len() {
-            let damaged = RecordingError::Damaged {
+            let corrupt = RecordingError::Damaged {
                 offset: before + offset as u64,
             };
             let (frame, next) = frame_at(frames, offset).map_err(|error| match error {
                 RecordingError::CutShort { .. } => RecordingError::CutShort { offset: self.bytes },
-                _ => damaged.clone(),
+                _ => corrupt.clone(),
             })?;
             let is_possible = |timed: &Timed| {
                 (1..=self.header.servers).contains(&timed.node.0)
                     && timed.time >= self.end
                     && !self.is_complete
             };
-            let timed = decode(frame).filter(is_possible).ok_or(damaged)?;
+            let timed = decode(frame).filter(is_possible).ok_or(corrupt)?;
 
             if let Record::Notes { encoded, .. } = &timed.record {
                 let place = self.records.len();
@@ -166,7 +166,7 @@ impl Recording {
     }
 
     /// Adds to the unpacked size, and fails if that exceeds the playground's limit.
-    fn count(&mut self, bytes: u64) -> Result<(), OpenError> {
+    fn add_unpacked_bytes(&mut self, bytes: u64) -> Result<(), OpenError> {
         self.unpacked_bytes = self.unpacked_bytes.saturating_add(bytes);
         if self.unpacked_bytes > MAX_PAGE_BYTES {
             Err(OpenError::TooLarge)
@@ -187,7 +187,7 @@ impl Recording {
             return Ok(());
         };
         for file in &begin.files {
-            self.count(file.len.saturating_sub(file.bytes.len() as u64))?;
+            self.add_unpacked_bytes(file.len.saturating_sub(file.bytes.len() as u64))?;
         }
 
         if self.scenario.is_none() {
@@ -235,9 +235,9 @@ impl Recording {
         self.is_complete
     }
 
-    pub(super) fn get(&self, place: usize) -> Option<Arc<Timed>> {
+    pub(super) fn get(&self, index: usize) -> Option<Arc<Timed>> {
         self.records
-            .get(place)
+            .get(index)
             .and_then(|record| decode(record))
             .map(Arc::new)
     }
@@ -247,7 +247,7 @@ impl Recording {
     }
 }
 
-/// Sets the latencies of machines in one data center. Each server passes on the commands of its
+/// Sets the latencies of machines in one data center. Each server forwards the commands of its
 /// connections, as one client.
 fn like_real_machines(scenario: &mut Scenario) {
     let between = |low, high| Latency::Uniform(Duration::micros(low), Duration::micros(high));

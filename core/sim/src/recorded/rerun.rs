@@ -170,17 +170,17 @@ impl Rerun {
 
         // The elected leader and the recorded one swap places.
         let elected = world.leader()?;
-        let placed = |node| match node {
+        let map_node = |node| match node {
             _ if node == leader => elected,
             _ if node == elected => leader,
             _ => node,
         };
 
         self.fill_cache(world, (ClientId(leader.0), 1), elected)?;
-        let zero = world.now() + WARM_UP;
+        let start = world.now() + WARM_UP;
         let elections = world.elections();
-        let zero = zero.since(Instant::ZERO);
-        self.add_faults(world, zero, &placed);
+        let time_offset = start.since(Instant::ZERO);
+        self.add_faults(world, time_offset, &map_node);
 
         let mut connections = SmallMap::<Socket, Connection<'_>>::new();
         let mut waits = Vec::new();
@@ -188,12 +188,14 @@ impl Rerun {
         let is_awaited = |connection: &Connection<'_>| connection.open.iter().any(Option::is_some);
         while !rest.is_empty() || connections.values().any(is_awaited) {
             if let [next, later @ ..] = rest
-                && world.next_time().is_none_or(|step| step > next.at + zero)
+                && world
+                    .next_time()
+                    .is_none_or(|step| step > next.at + time_offset)
             {
                 if let Some(socket) = sockets.get(&next.connection) {
                     let connection = connections.get_or_default(*socket);
                     connection.due.push_back(next);
-                    connection.send(world, *socket, next.at + zero, &placed);
+                    connection.send(world, *socket, next.at + time_offset, &map_node);
                 }
                 rest = later;
                 continue;
@@ -204,7 +206,7 @@ impl Rerun {
                 let connection = connections.get_or_default(socket);
                 let ended = connection.open.drain(..replies.min(connection.open.len()));
                 waits.extend(ended.flatten().map(|sent| step.time.since(sent)));
-                connection.send(world, socket, step.time, &placed);
+                connection.send(world, socket, step.time, &map_node);
             }
         }
 
@@ -214,13 +216,18 @@ impl Rerun {
         })
     }
 
-    fn add_faults(&self, world: &mut World, zero: Duration, placed: &dyn Fn(NodeId) -> NodeId) {
+    fn add_faults(
+        &self,
+        world: &mut World,
+        time_offset: Duration,
+        map_node: &dyn Fn(NodeId) -> NodeId,
+    ) {
         let nodes = world.nodes().len() as u32;
         for (at, mut action) in self.faults.iter().cloned() {
             for node in action.servers_mut() {
-                *node = placed(*node);
+                *node = map_node(*node);
             }
-            let at = at + zero;
+            let at = at + time_offset;
             if action.validate(nodes, 0).is_ok() {
                 world.add_action(TimedAction { at, action });
             }
@@ -319,13 +326,13 @@ impl Connection<'_> {
         world: &mut World,
         socket: Socket,
         at: Instant,
-        placed: &dyn Fn(NodeId) -> NodeId,
+        map_node: &dyn Fn(NodeId) -> NodeId,
     ) {
         while let Some(&next) = self.due.front()
             && (self.open.is_empty() || !next.follows_reply)
         {
             self.due.pop_front();
-            let server = placed(next.server);
+            let server = map_node(next.server);
             let at = at.max(world.now());
             if world.node(server).replica().is_none() {
                 continue;

@@ -49,7 +49,8 @@ impl Scenario {
     fn of_all(open: &open::Scenario) -> Result<Scenario, ConfigError> {
         let mut actions = open.actions.iter().map(|timed| &timed.action);
         let later = actions.find(|action| Convert::<Action>::convert((*action).clone()).is_none());
-        let lacking = (later.map(open::Action::verb))
+        let lacking = later
+            .map(open::Action::verb)
             .or((!open.sites.is_empty()).then_some("[sites]"))
             .or(open
                 .overrides

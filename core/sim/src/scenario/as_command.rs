@@ -142,11 +142,11 @@ fn in_unit(micros: u64, [seconds, millis]: [&'static str; 2]) -> (&'static str, 
 }
 
 fn several(f: &mut Formatter<'_>, all: &[Operation]) -> Result {
-    for (place, one) in all.iter().take(MAX_REQUESTS).enumerate() {
+    for (index, one) in all.iter().take(MAX_REQUESTS).enumerate() {
         write!(
             f,
             "{}{}",
-            if place == 0 { "" } else { "; " },
+            if index == 0 { "" } else { "; " },
             AsCommand(one)
         )?;
     }

@@ -27,15 +27,16 @@ pub(crate) fn set_cache_setting(
     } else if AddedConfig::has(name) {
         units::set(&mut added, name, text)?;
         added.check_ranges()?;
-        let mut all = added.settings().into_iter();
-        all.find(|setting| setting.given != setting.default)
+        let mut settings = added.settings().into_iter();
+        settings
+            .find(|setting| setting.given != setting.default)
             .map(|setting| setting.given)
     } else {
         return units::set(config, name, text);
     };
 
     let list = &mut overrides.from_level_three;
-    list.retain(|(known, _)| known != name);
+    list.retain(|(existing, _)| existing != name);
     list.extend(later.map(|value| (name.into(), value)));
     let order = added.settings();
     list.sort_by_key(|(name, _)| {
@@ -51,9 +52,9 @@ impl Scenario {
     /// Lists all settings of the cache, including the later ones that [`Scenario::tables`] lacks.
     #[must_use]
     pub fn cache_settings(&self) -> Vec<Setting> {
-        let mut all = self.server.cache.settings();
-        all.extend(AddedConfig::default().settings());
-        for setting in &mut all {
+        let mut settings = self.server.cache.settings();
+        settings.extend(AddedConfig::default().settings());
+        for setting in &mut settings {
             let mut later = self.overrides.from_level_three.iter();
             if let Some((_, value)) = later.find(|(name, _)| name == setting.name) {
                 setting.given.clone_from(value);
@@ -63,6 +64,6 @@ impl Scenario {
                 setting.choices = policies.map(EvictionPolicy::name).collect();
             }
         }
-        all
+        settings
     }
 }

@@ -304,10 +304,16 @@ impl<'a> Row<'a> {
         };
         let plain = value.as_str().and_then(|text| plain_value(name, text));
         T::read(plain.as_ref().unwrap_or(value))
-            .map_err(|why| self.unread(name, value, why, T::KIND))
+            .map_err(|why| self.invalid_value(name, value, why, T::KIND))
     }
 
-    fn unread(self, name: &str, value: &Value, why: ReadError, kind: FieldKind) -> FieldError {
+    fn invalid_value(
+        self,
+        name: &str,
+        value: &Value,
+        why: ReadError,
+        kind: FieldKind,
+    ) -> FieldError {
         let message = match why {
             ReadError::Inside(message) => message,
             ReadError::OtherKind => {
@@ -397,11 +403,11 @@ pub(super) fn write<T: FieldValue + PartialEq>(
 
 /// Serializes the fields as if they were the fields of a struct.
 pub(super) fn serialize<S: Serializer>(fields: &Written, serializer: S) -> Result<S::Ok, S::Error> {
-    let mut all = serializer.serialize_struct("", fields.len())?;
+    let mut output = serializer.serialize_struct("", fields.len())?;
     for (name, value) in fields {
-        all.serialize_field(name, value)?;
+        output.serialize_field(name, value)?;
     }
-    all.end()
+    output.end()
 }
 
 pub(crate) fn table(fields: Written) -> Table {
@@ -473,8 +479,8 @@ macro_rules! described {
                     row.check_names(Self::DECLARED[given].1.iter().map(|(name, ..)| *name))?;
                 }
                 // A macro can't number its repetitions, so count the variants at run time.
-                let mut places = 0..;
-                $(if places.next() == given {
+                let mut indexes = 0..;
+                $(if indexes.next() == given {
                     return described_as!(@read row $name::$verb
                         $({ $($field $($named)?: $type $(= $default)?,)* })? $(($inner))?);
                 })*
@@ -511,14 +517,14 @@ macro_rules! described {
             fn serialize<S: ::serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
                 use ::serde::ser::SerializeStruct;
                 use $crate::scenario::described::described_as;
-                let mut all = serializer.serialize_struct(stringify!($name), Self::FIELDS.len())?;
+                let mut out = serializer.serialize_struct(stringify!($name), Self::FIELDS.len())?;
                 $({
                     let default: Option<$type> = described_as!(@default $($default)?);
                     if default.as_ref() != Some(&self.$field) {
-                        all.serialize_field(described_as!(@name $field $($named)?), &self.$field)?;
+                        out.serialize_field(described_as!(@name $field $($named)?), &self.$field)?;
                     }
                 })*
-                all.end()
+                out.end()
             }
         }
 
@@ -605,7 +611,7 @@ pub(super) fn verbs(names: &[&'static str], declared: &[(&str, &[Declared])]) ->
     verbs.collect()
 }
 
-/// Shortens a text of any length for an error.
+/// Shortens a string of any length for an error.
 pub(super) fn shorten(text: &str) -> String {
     text.chars().take(40).collect()
 }

@@ -157,9 +157,9 @@ impl Exercise {
         let questions = &self.questions;
         let answer = &self.answer;
         check_range("the number of questions", questions.len(), 0, MAX_QUESTIONS)?;
-        for (place, question) in questions.iter().enumerate() {
+        for (index, question) in questions.iter().enumerate() {
             question.validate().map_err(|mut error| {
-                error.field = format!("`{}` of question {}", error.field, place + 1);
+                error.field = format!("`{}` of question {}", error.field, index + 1);
                 error
             })?;
         }
@@ -279,8 +279,8 @@ impl Task {
         (is_only_bug && is_offered).then_some(bug)
     }
 
-    /// Tells whether a student may add the action. The page's prompt makes the actions `send` and
-    /// `close`, which an exercise of release 0.2.0 allows by other names.
+    /// Tells whether a student may add the action. The playground's prompt makes the actions `send`
+    /// and `close`, which an exercise of release 0.2.0 allows by other names.
     fn allows(&self, action: &Action) -> bool {
         let has = |verb: &str| self.allow.iter().any(|allowed| allowed == verb);
         has(action.verb())
@@ -323,13 +323,13 @@ impl Task {
         teachers: &Scenario,
         handed_in: &[TimedAction],
     ) -> Result<Scenario, ConfigError> {
-        let own = own_actions(&teachers.actions, handed_in);
+        let student_actions = own_actions(&teachers.actions, handed_in);
         let mut given = teachers.actions.iter().peekable();
         let mut actions = Vec::new();
         let servers = handed_in.iter().fold(teachers.nodes, servers_after);
 
         for (timed, number) in handed_in.iter().zip(1..) {
-            if own.binary_search(&number).is_ok() {
+            if student_actions.binary_search(&number).is_ok() {
                 self.check_allowed(timed.at, &timed.action)?;
                 timed.validate(servers, teachers.clients.count)?;
                 while let Some(earlier) = given.next_if(|planned| planned.at < timed.at) {
@@ -359,16 +359,16 @@ impl Task {
 /// order of time.
 #[must_use]
 pub fn own_actions(mut given: &[TimedAction], all: &[TimedAction]) -> Vec<u64> {
-    let mut own = Vec::new();
+    let mut student_actions = Vec::new();
     for (timed, number) in all.iter().zip(1..) {
         given = &given[given.partition_point(|planned| planned.at < timed.at)..];
         let mut same_time = given.iter().take_while(|planned| planned.at == timed.at);
         match same_time.position(|planned| planned == timed) {
-            Some(place) => given = &given[place + 1..],
-            None => own.push(number),
+            Some(index) => given = &given[index + 1..],
+            None => student_actions.push(number),
         }
     }
-    own
+    student_actions
 }
 
 impl Question {

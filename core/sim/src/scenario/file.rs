@@ -229,17 +229,17 @@ impl ScenarioFile {
             .actions
             .partition_point(|timed| timed.at <= self.end());
         let about =
-            |place| self.about_action(world, place, "never happens, because the run ends first");
+            |index| self.about_action(world, index, "never happens, because the run ends first");
         (world.actions_done()..due).filter_map(about).collect()
     }
 
-    /// Returns a warning for the run's action at `place`. The run has its actions sorted by time,
+    /// Returns a warning for the run's action at `index`. The run has its actions sorted by time,
     /// so the file's row is found by content: the nth of equal actions is the nth such row.
-    fn about_action(&self, world: &World, place: usize, what: &str) -> Option<Warning> {
+    fn about_action(&self, world: &World, index: usize, what: &str) -> Option<Warning> {
         let (timed, before) = world
             .current_scenario()
             .actions
-            .get(..=place)?
+            .get(..=index)?
             .split_last()?;
         let copies = before.iter().filter(|earlier| *earlier == timed).count();
         let (row, _) = self

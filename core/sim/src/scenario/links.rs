@@ -155,7 +155,7 @@ impl LinkChange {
     }
 }
 
-fn unread(field: &str, value: &Value, accepted: &str) -> ReadError {
+fn invalid_value(field: &str, value: &Value, accepted: &str) -> ReadError {
     ReadError::Inside(format!(
         "`{field}` is {}, but must be {accepted}",
         shorten(&value.to_string())
@@ -167,7 +167,7 @@ impl FieldValue for Latency {
 
     fn read(value: &Value) -> Result<Latency, ReadError> {
         let read = <Latency as SettingValue>::read(value.as_str().unwrap_or_default());
-        read.map_err(|accepted| unread("latency", value, &accepted))
+        read.map_err(|accepted| invalid_value("latency", value, &accepted))
     }
 
     fn write(&self) -> Option<Value> {
@@ -181,7 +181,7 @@ impl FieldValue for Bandwidth {
     fn read(value: &Value) -> Result<Bandwidth, ReadError> {
         let accepted = "a number with kbit/s, Mbit/s or Gbit/s, such as \"8 Mbit/s\"";
         let read = value.as_str().and_then(units::rate).map(Bandwidth);
-        read.ok_or_else(|| unread("bandwidth", value, accepted))
+        read.ok_or_else(|| invalid_value("bandwidth", value, accepted))
     }
 
     fn write(&self) -> Option<Value> {

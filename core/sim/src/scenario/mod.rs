@@ -36,7 +36,7 @@ pub(crate) mod value;
 mod workload;
 mod write;
 
-/// [`flotilla_types::Duration`] under a name that TypeScript knows as a text, "50ms".
+/// [`flotilla_types::Duration`] under a name that TypeScript knows as a string, "50ms".
 pub(crate) type TimeSpan = flotilla_types::Duration;
 type Delays = crate::latency::Latency;
 

@@ -262,8 +262,8 @@ impl Operation {
     /// # Errors
     /// The first field that is wrong.
     pub fn validate(&self, nodes: u32) -> Result<(), ConfigError> {
-        let asked = self.read().and_then(|(node, _)| node);
-        if let Some(node) = asked.filter(|node| !(1..=nodes).contains(&node.0)) {
+        let target = self.read().and_then(|(node, _)| node);
+        if let Some(node) = target.filter(|node| !(1..=nodes).contains(&node.0)) {
             let accepted = format!("a server, 1 to {nodes}");
             return Err(ConfigError::new("node", node.0, accepted));
         }
@@ -409,7 +409,7 @@ fn check_batch(operations: &[Operation], nodes: u32) -> Result<(), ConfigError> 
     check_range(count, operations.len(), 1, bounds::AT_ONCE)?;
     for operation in operations {
         operation.validate(nodes)?;
-        let wrong = match (operation, operation.read()) {
+        let accepted = match (operation, operation.read()) {
             (Operation::Batch { .. }, _) => "requests other than a batch",
             (Operation::Watch { .. }, _) => {
                 "requests other than `watch`, which comes before the batch"
@@ -420,7 +420,7 @@ fn check_batch(operations: &[Operation], nodes: u32) -> Result<(), ConfigError> 
             }
             _ => continue,
         };
-        return Err(ConfigError::new("operations", operation, wrong));
+        return Err(ConfigError::new("operations", operation, accepted));
     }
     Ok(())
 }

@@ -72,7 +72,7 @@ impl Scenario {
             return Err(ScenarioError::TooLarge { given: text.len() });
         }
 
-        let wrong_in =
+        let error_in =
             |table| move |error| ScenarioError::Syntax(SyntaxError::in_table(text, table, &error));
         let file = value::parse(text);
         let mut file = file.map_err(|e| ScenarioError::Syntax(SyntaxError::new(text, &e)))?;
@@ -81,18 +81,18 @@ impl Scenario {
         // `field` is the default, so `Some(None)` makes a field optional.
         let version = Row::table(&file).field("flotilla", Some(None));
         let given: i64 = version
-            .map_err(wrong_in(""))?
+            .map_err(error_in(""))?
             .ok_or(ScenarioError::NoVersion)?;
         let level = u8::try_from(given).ok().and_then(Level::new);
         let level = level.ok_or(ScenarioError::Version { given })?;
-        let release = read_release(Row::table(&file), level).map_err(wrong_in(""))?;
+        let release = read_release(Row::table(&file), level).map_err(error_in(""))?;
 
         let notices = replace_removed_policies(&mut file);
         // A field in the wrong table causes an error about a missing or unknown field. Replace that
         // error with one that says where the field belongs.
         let cause = |error| misplaced_field(text, &file).map_or(error, ScenarioError::Syntax);
         let scenario = Scenario::read_top_level(Row::table(&file));
-        let mut scenario = scenario.map_err(wrong_in("")).map_err(cause)?;
+        let mut scenario = scenario.map_err(error_in("")).map_err(cause)?;
         scenario.server.level = level;
         scenario.release = release;
         for (name, value) in &file {
@@ -108,7 +108,7 @@ impl Scenario {
             } else {
                 scenario.read_table(name, table)
             };
-            read.map_err(wrong_in(name)).map_err(cause)?;
+            read.map_err(error_in(name)).map_err(cause)?;
         }
 
         scenario
@@ -179,17 +179,19 @@ impl Scenario {
         };
         let known = known_settings(name, settings);
         for (given, value) in table {
-            let wrong = |error: ConfigError| FieldError::new(given, error.to_string());
+            let field_error = |error: ConfigError| FieldError::new(given, error.to_string());
             // `1.0` may be meant as 100%, but would be a millionth.
             if matches!(value, Value::Other(_)) && given.ends_with("_ppm") {
                 let error = ConfigError::unread(given, &value.text(), units::SHARE);
-                return Err(wrong(error));
+                return Err(field_error(error));
             }
-            for (field, text) in plain_settings(&known, given, &text_of(value)).map_err(wrong)? {
+            for (field, text) in
+                plain_settings(&known, given, &text_of(value)).map_err(field_error)?
+            {
                 if field != given && table.get(field).is_some() {
                     return Err(given_twice(given, field));
                 }
-                self.set_plain(name, field, &text).map_err(wrong)?;
+                self.set_plain(name, field, &text).map_err(field_error)?;
             }
         }
         Ok(())
@@ -260,9 +262,11 @@ impl Scenario {
 
 /// Reads a table of logs, and refuses one that Raft can't produce.
 fn read_logs(text: &str) -> Result<LogTable, FieldError> {
-    let wrong = |why: &dyn Display| FieldError::new("logs", format!("in `logs`: {why}"));
-    let table: LogTable = text.parse().map_err(|error| wrong(&error))?;
-    table.check_playable().map_err(|error| wrong(&error))?;
+    let field_error = |why: &dyn Display| FieldError::new("logs", format!("in `logs`: {why}"));
+    let table: LogTable = text.parse().map_err(|error| field_error(&error))?;
+    table
+        .check_playable()
+        .map_err(|error| field_error(&error))?;
     Ok(table)
 }
 

@@ -11,8 +11,8 @@ impl Scenario {
         for kind in RuleKind::ALL {
             let name = kind.name();
             let text: String = table.field(name, Some(String::new()))?;
-            let wrong = |error| FieldError::new(name, format!("in the {name} rule, {error}"));
-            rules = rules.with(*kind, &text).map_err(wrong)?;
+            let field_error = |error| FieldError::new(name, format!("in the {name} rule, {error}"));
+            rules = rules.with(*kind, &text).map_err(field_error)?;
         }
         let mutants = self.mutants.with_rules(rules);
         self.mutants = mutants.map_err(|error| FieldError::new("rules", error.to_string()))?;

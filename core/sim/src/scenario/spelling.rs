@@ -131,11 +131,11 @@ pub(super) fn plain_settings(
 /// Translates the value of a cache setting, such as `64mb`. It stays as typed if a cluster accepts
 /// it so, or if it can't be translated.
 fn plain_cache_value(name: &str, value: &str) -> String {
-    let usual = ClusterSettings::default();
-    let refusal = usual
+    let defaults = ClusterSettings::default();
+    let refusal = defaults
         .with(Level::NEWEST, &[(name.into(), value.into())])
         .err();
-    let known = known_settings("cache", &usual.config);
+    let known = known_settings("cache", &defaults.config);
     let plain = refusal.and_then(|_| plain_settings(&known, name, value).ok()?.pop());
     plain.map_or(value.into(), |(_, plain)| plain)
 }
@@ -178,7 +178,7 @@ pub(super) fn plain_fields(row: Row<'_>, known: &[&str]) -> Result<Table, FieldE
     Ok(fields)
 }
 
-/// Returns what a text stands for in a field whose name says that it is a size, a share or a
+/// Returns what a string stands for in a field whose name says that it is a size, a share or a
 /// policy.
 pub(super) fn plain_value(field: &str, text: &str) -> Option<Value> {
     let (sign, amount) = text.strip_prefix('-').map_or((1, text), |rest| (-1, rest));

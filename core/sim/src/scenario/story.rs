@@ -148,33 +148,33 @@ impl Story {
     }
 
     fn read(text: &str, file: &Table, scenario: &Scenario) -> Result<Story, SyntaxError> {
-        let wrong_in = |name| move |error| SyntaxError::in_table(text, name, &error);
+        let error_in = |name| move |error| SyntaxError::in_table(text, name, &error);
         let stage = file.get("story").map(StoryStage::read).transpose();
-        let stage = stage.map_err(wrong_in("story"))?.unwrap_or_default();
-        let told = stage.told(scenario).map_err(wrong_in("story"))?;
+        let stage = stage.map_err(error_in("story"))?.unwrap_or_default();
+        let told = stage.told(scenario).map_err(error_in("story"))?;
         let scenario = &told;
-        stage.check_lag(scenario).map_err(wrong_in("story"))?;
+        stage.check_lag(scenario).map_err(error_in("story"))?;
 
         let rows = file.get("steps").and_then(Value::as_array);
         let Some(rows) = rows.filter(|rows| (1..=MAX_STEPS).contains(&rows.len())) else {
             let message =
                 format!("a story needs 1 to {MAX_STEPS} tables that begin with `[[steps]]`");
-            return Err(wrong_in("")(FieldError::new("steps", message)));
+            return Err(error_in("")(FieldError::new("steps", message)));
         };
 
         let mut steps = Vec::new();
-        for (place, row) in rows.iter().enumerate() {
+        for (index, row) in rows.iter().enumerate() {
             let step = fields(row, "[steps]").and_then(|row| StoryStep::read(row, scenario));
             steps.push(step.map_err(|mut error| {
-                error.message = format!("step {}: {}", place + 1, error.message);
-                SyntaxError::in_list(text, "steps", place, &error)
+                error.message = format!("step {}: {}", index + 1, error.message);
+                SyntaxError::in_list(text, "steps", index, &error)
             })?);
         }
 
         let what_if = file
             .get("what_if")
             .map(|table| WhatIf::read(table, scenario));
-        let what_if = what_if.transpose().map_err(wrong_in("what_if"))?;
+        let what_if = what_if.transpose().map_err(error_in("what_if"))?;
         Ok(Story {
             told,
             stage,
@@ -333,7 +333,7 @@ impl WhatIf {
         row.check_names(
             StoryStep::FIELDS
                 .iter()
-                .map(|field| field.0)
+                .map(|(name, ..)| *name)
                 .chain(Self::CHANGES),
         )?;
 

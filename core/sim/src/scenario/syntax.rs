@@ -21,11 +21,11 @@ pub struct SyntaxError {
 }
 
 /// How many characters of the line are shown before the column.
-const BEFORE: usize = 50;
+const CHARS_BEFORE: usize = 50;
 /// How many characters of the line are shown from the column on.
-const AFTER: usize = 30;
+const CHARS_AFTER: usize = 30;
 /// The maximum length of a message in characters, because it may quote the text.
-const MESSAGE: usize = 400;
+const MAX_MESSAGE_CHARS: usize = 400;
 
 impl SyntaxError {
     pub(super) fn new(text: &str, error: &toml::de::Error) -> SyntaxError {
@@ -49,8 +49,8 @@ impl SyntaxError {
     }
 
     /// Locates an error in one of the tables `[[list]]`, which are counted from 0.
-    pub(super) fn in_list(text: &str, list: &str, place: usize, error: &FieldError) -> SyntaxError {
-        let offset = offset_in_list(text, list, place, error.word.as_deref());
+    pub(super) fn in_list(text: &str, list: &str, index: usize, error: &FieldError) -> SyntaxError {
+        let offset = offset_in_list(text, list, index, error.word.as_deref());
         SyntaxError::at(text, offset.unwrap_or(0), &error.message)
     }
 
@@ -67,15 +67,15 @@ impl SyntaxError {
         let line_start = text[..start].rfind('\n').map_or(0, |at| at + 1);
         let before: Vec<char> = text[line_start..start].chars().collect();
         let after = text[start..].chars().take_while(|c| *c != '\n');
-        let shown = &before[before.len().saturating_sub(BEFORE)..];
+        let shown = &before[before.len().saturating_sub(CHARS_BEFORE)..];
         SyntaxError {
             line: 1 + text[..start].matches('\n').count() as u64,
             column: 1 + before.len() as u64,
-            message: message.chars().take(MESSAGE).collect(),
+            message: message.chars().take(MAX_MESSAGE_CHARS).collect(),
             excerpt: shown
                 .iter()
                 .copied()
-                .chain(after.take(AFTER))
+                .chain(after.take(CHARS_AFTER))
                 .map(printable)
                 .collect(),
             caret: shown.len(),
@@ -97,9 +97,9 @@ fn offset_in_action(text: &str, number: usize, word: Option<&str>) -> Option<usi
 }
 
 /// Returns the offset of the value of `word` in one row of a list, or else of the row.
-fn offset_in_list(text: &str, list: &str, place: usize, word: Option<&str>) -> Option<usize> {
+fn offset_in_list(text: &str, list: &str, index: usize, word: Option<&str>) -> Option<usize> {
     let file = DeTable::parse(text).ok()?;
-    let row = file.get_ref().get(list)?.get_ref().get(place)?;
+    let row = file.get_ref().get(list)?.get_ref().get(index)?;
     let field = word.and_then(|word| row.get_ref().get(word));
     Some(field.unwrap_or(row).span().start)
 }

@@ -61,7 +61,7 @@ impl<'a> Part<'a> {
     fn rows(&self) -> Vec<Part<'a>> {
         let rows = self.value.into_iter().flat_map(Value::rows);
         rows.enumerate()
-            .map(|(place, row)| self.child(&place.to_string(), Some(row)))
+            .map(|(index, row)| self.child(&index.to_string(), Some(row)))
             .collect()
     }
 }
@@ -428,13 +428,13 @@ impl Findings {
             }
         }
 
-        for (place, given) in answer.get("predictions").rows().iter().enumerate() {
-            match exercise.questions.get(place) {
+        for (index, given) in answer.get("predictions").rows().iter().enumerate() {
+            match exercise.questions.get(index) {
                 Some(question) if question.choices.is_empty() => {}
                 Some(question) => self.choice(given, &question.choices),
                 None => self.add(
                     given,
-                    format!("prediction {} has no question", place + 1),
+                    format!("prediction {} has no question", index + 1),
                     true,
                 ),
             }

@@ -362,8 +362,10 @@ impl Scenario {
         let timed = TimedAction { at, action };
         self.check_action(&timed)?;
         let mut scenario = self.clone();
-        let place = scenario.actions.partition_point(|known| known.at <= at);
-        scenario.actions.insert(place, timed);
+        let index = scenario
+            .actions
+            .partition_point(|existing| existing.at <= at);
+        scenario.actions.insert(index, timed);
         check_totals(&scenario.actions)?;
         Ok(scenario)
     }

@@ -123,8 +123,8 @@ impl fmt::Display for Value {
             }
             Value::Table(table) if table.is_empty() => f.write_str("{}"),
             Value::Table(table) => {
-                for (place, (name, value)) in table.iter().enumerate() {
-                    f.write_str(if place == 0 { "{ " } else { ", " })?;
+                for (index, (name, value)) in table.iter().enumerate() {
+                    f.write_str(if index == 0 { "{ " } else { ", " })?;
                     f.key(name)?;
                     write!(f, " = {value}")?;
                 }

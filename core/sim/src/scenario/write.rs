@@ -16,12 +16,24 @@ impl Scenario {
     #[must_use]
     pub fn to_toml(&self) -> String {
         let mut text = String::new();
+        self.write_top_level(&mut text);
+        self.write_settings(&mut text);
+        add_table(&mut text, "sites", self.written_sites());
+        add_table(&mut text, "rules", self.written_rules());
+        self.write_expect(&mut text);
+        text
+    }
+
+    /// Writes all that precedes the first table, including the actions.
+    fn write_top_level(&self, text: &mut String) {
         let end = Duration::micros(self.end.0);
         let name = quoted(&self.name);
         let level = self.server.level;
         let _ = writeln!(text, "flotilla = {level}");
         // Up to 0.3.0, the release is left out if the level implies it.
-        if self.release > Release::V0_3 || self.release != Release::first_with(self.server.level) {
+        let is_release_implied =
+            self.release <= Release::V0_3 && self.release == Release::first_with(level);
+        if !is_release_implied {
             let _ = writeln!(text, "release = \"{}\"", self.release);
         }
         let _ = writeln!(text, "name = {name}");
@@ -52,39 +64,43 @@ impl Scenario {
             }
             text.push_str("]\n");
         }
+    }
 
-        for (name, settings) in self.tables() {
-            let changed = settings.settings().into_iter();
-            // `logs` changes the defaults of these settings, so they are always written then.
-            let is_set_by_logs = |name| self.logs.is_some() && BEYOND_PAPER.contains(&name);
-            let changed = changed
-                .filter(|setting| setting.given != setting.default || is_set_by_logs(setting.name));
-            // A policy among the overrides is written with those, and must not appear twice.
-            let has_later_policy = later_policy(&self.overrides.from_level_three).is_some();
-            let changed = changed.filter(|setting| !(has_later_policy && setting.name == "policy"));
-            let line = |setting: Setting| format!("{} = {}", setting.name, written(&setting.given));
-            let added = if name == "cache" {
-                &self.overrides.from_level_three[..]
-            } else {
-                &[]
-            };
-            let added = added
-                .iter()
-                .map(|(name, value)| format!("{name} = {}", written(value)));
-            add_table(&mut text, name, changed.map(line).chain(added));
+    fn write_settings(&self, text: &mut String) {
+        for (table_name, settings) in self.tables() {
+            let mut lines = Vec::new();
+            for setting in settings.settings() {
+                if self.must_write(&setting) {
+                    lines.push(format!("{} = {}", setting.name, toml_value(&setting.given)));
+                }
+            }
+            if table_name == "cache" {
+                for (name, value) in &self.overrides.from_level_three {
+                    lines.push(format!("{name} = {}", toml_value(value)));
+                }
+            }
+            add_table(text, table_name, lines.into_iter());
+        }
+    }
+
+    fn must_write(&self, setting: &Setting) -> bool {
+        // A policy among the overrides is written with those, and must not appear twice.
+        if setting.name == "policy" && later_policy(&self.overrides.from_level_three).is_some() {
+            return false;
         }
 
-        add_table(&mut text, "sites", self.written_sites());
-        add_table(&mut text, "rules", self.written_rules());
-        let mut expect = Vec::new();
-        self.expect.write_fields(&mut expect);
-        let expect = table(expect).into_iter();
-        add_table(
-            &mut text,
-            "expect",
-            expect.map(|(name, value)| format!("{name} = {value}")),
-        );
-        text
+        // `logs` changes the defaults of these settings, so they are always written then.
+        let is_set_by_logs = self.logs.is_some() && BEYOND_PAPER.contains(&setting.name);
+        is_set_by_logs || setting.given != setting.default
+    }
+
+    fn write_expect(&self, text: &mut String) {
+        let mut fields = Vec::new();
+        self.expect.write_fields(&mut fields);
+        let lines = table(fields)
+            .into_iter()
+            .map(|(name, value)| format!("{name} = {value}"));
+        add_table(text, "expect", lines);
     }
 }
 
@@ -100,7 +116,7 @@ pub(super) fn add_table(text: &mut String, name: &str, lines: impl Iterator<Item
 }
 
 /// Formats a setting's value as TOML: in quotes, unless it is a number or a Boolean.
-pub(super) fn written(given: &str) -> String {
+pub(super) fn toml_value(given: &str) -> String {
     let is_number = given.bytes().all(|byte| byte.is_ascii_digit());
     if is_number || matches!(given, "true" | "false") {
         return given.into();

@@ -12,7 +12,7 @@ pub struct Checkpoints<T> {
     kept: SmallMap<u64, Checkpoint<T>>,
     /// The greatest distance between checkpoints. It grows by a quarter whenever memory must be
     /// saved.
-    farthest: u64,
+    max_distance: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -31,17 +31,17 @@ const NEAR: u64 = 4;
 const SLOW_REPLAY: u64 = 32_000;
 
 impl<T> Checkpoints<T> {
-    /// Starts with one checkpoint. `farthest` is the greatest distance between two, in ordinary
+    /// Starts with one checkpoint. `max_distance` is the greatest distance between two, in ordinary
     /// steps.
     #[must_use]
-    pub fn new(beginning: T, farthest: u64) -> Checkpoints<T> {
+    pub fn new(beginning: T, max_distance: u64) -> Checkpoints<T> {
         let first = Checkpoint {
             cost: 0,
             moment: beginning,
         };
         Checkpoints {
             kept: SmallMap::from_iter([(0, first)]),
-            farthest,
+            max_distance,
         }
     }
 
@@ -69,18 +69,18 @@ impl<T> Checkpoints<T> {
     fn thin_out(&mut self, shown: u64) {
         let costs: Vec<u64> = self.kept.values().map(|kept| kept.cost).collect();
         let head = costs.last().copied().unwrap_or(0);
-        let mut next = costs.into_iter().skip(1);
-        let mut kept = None;
+        let mut next_costs = costs.into_iter().skip(1);
+        let mut last_kept = None;
         self.kept.retain(|_, checkpoint| {
             let here = checkpoint.cost;
             let away = shown.abs_diff(here).min(head - here);
-            let distance = (away / NEAR).min(self.farthest);
-            let needed = match (kept, next.next()) {
+            let distance = (away / NEAR).min(self.max_distance);
+            let needed = match (last_kept, next_costs.next()) {
                 (Some(kept), Some(next)) => next - kept > distance.max(SPACING),
                 _ => true,
             };
             if needed {
-                kept = Some(here);
+                last_kept = Some(here);
             }
             needed
         });
@@ -89,9 +89,9 @@ impl<T> Checkpoints<T> {
     /// Makes the distances greater. Returns false if they were the greatest already.
     pub fn spread(&mut self, shown: u64) -> bool {
         let (_, head) = self.kept.last().expect("the beginning is a checkpoint");
-        let grows = self.farthest < head.cost / NEAR;
+        let grows = self.max_distance < head.cost / NEAR;
         if grows {
-            self.farthest += self.farthest / 4;
+            self.max_distance += self.max_distance / 4;
             self.thin_out(shown);
         }
         grows
@@ -101,10 +101,10 @@ impl<T> Checkpoints<T> {
     pub fn thinned_before(&self) -> Option<u64> {
         let mut newer: Option<(u64, u64)> = None;
         for (step, Checkpoint { cost, .. }) in self.kept.iter().rev() {
-            if let Some((step, newer)) = newer
-                && newer - *cost > SLOW_REPLAY
+            if let Some((newer_step, newer_cost)) = newer
+                && newer_cost - *cost > SLOW_REPLAY
             {
-                return Some(step);
+                return Some(newer_step);
             }
             newer = Some((*step, *cost));
         }

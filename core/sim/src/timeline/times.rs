@@ -35,9 +35,9 @@ impl Block {
 /// Decodes the next gap, a varint.
 fn next_gap(gaps: &mut core::slice::Iter<'_, u8>) -> Option<u64> {
     let mut gap = 0;
-    for place in 0.. {
+    for index in 0.. {
         let byte = *gaps.next()?;
-        gap |= u64::from(byte & 0x7f) << (7 * place);
+        gap |= u64::from(byte & 0x7f) << (7 * index);
         if byte < 0x80 {
             break;
         }
@@ -77,9 +77,9 @@ impl StepTimes {
 
     /// Returns the time of a step, from 1. `None` if it is not explored.
     pub fn get(&self, step: u64) -> Option<Instant> {
-        let place = step.checked_sub(1).filter(|place| *place < self.len)?;
-        let block = self.blocks.get((place / BLOCK) as usize)?;
-        block.times().nth((place % BLOCK) as usize)
+        let index = step.checked_sub(1).filter(|index| *index < self.len)?;
+        let block = self.blocks.get((index / BLOCK) as usize)?;
+        block.times().nth((index % BLOCK) as usize)
     }
 
     /// Returns how many steps happened until `time`.

@@ -8,7 +8,7 @@ use crate::scenario::Application;
 /// append in a slow write.
 pub(super) fn turn(draw: &mut Draw, slow: fn(String) -> Vec<String>) -> Turn {
     let push = format!("RPUSH list:bulk {}", draw.value());
-    match draw.place {
+    match draw.index {
         0 => Turn::of([push]),
         _ => Turn::of(slow(push)),
     }

@@ -24,12 +24,12 @@ pub(super) fn turn(draw: &mut Draw, memory: Memory, next: fn(&mut Draw) -> Strin
 
 /// Draws a line of `dialogues.txt`.
 pub(super) fn fixed(draw: &mut Draw) -> String {
-    let all = Vec::from_iter(
+    let dialogues = Vec::from_iter(
         DIALOGUES
             .lines()
             .filter(|line| !line.is_empty() && !line.starts_with('#')),
     );
-    all[draw.rng.below(all.len() as u64) as usize].into()
+    dialogues[draw.rng.below(dialogues.len() as u64) as usize].into()
 }
 
 pub(super) fn fixed_or_long(draw: &mut Draw) -> String {
@@ -43,8 +43,8 @@ pub(super) fn fixed_or_long(draw: &mut Draw) -> String {
 /// Turns `command > reply | …` into the commands to send. `@` becomes a unique key prefix.
 fn commands(drawn: &str, draw: &mut Draw) -> Vec<String> {
     let prefix = format!("{}:", draw.value());
-    let whole = format!("{drawn} | RESET > RESET").replace('@', &prefix);
-    let (commands, replies): (Vec<_>, Vec<_>) = whole
+    let dialogue = format!("{drawn} | RESET > RESET").replace('@', &prefix);
+    let (commands, replies): (Vec<_>, Vec<_>) = dialogue
         .split(" | ")
         .filter_map(|exchange| exchange.rsplit_once(" > "))
         .unzip();

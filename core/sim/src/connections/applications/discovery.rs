@@ -1,5 +1,5 @@
-//! A simulated client of Redis Sentinel. Its connection at place 0 listens for a new master, and
-//! the others ask for the master. Those from place 2 on also write.
+//! A simulated client of Redis Sentinel. Its connection at index 0 listens for a new master, and
+//! the others ask for the master. Those from index 2 on also write.
 
 use super::{Draw, Memory, Turn};
 use flotilla_types::Rng;
@@ -8,12 +8,12 @@ const ASK: &str = "SENTINEL GET-MASTER-ADDR-BY-NAME flotilla";
 
 /// Draws whether a connection uses the Sentinel port. The first two connections don't write, so
 /// half of them go to the port that is only a Sentinel.
-pub(super) fn uses_sentinel_port(place: u32, rng: &mut Rng) -> bool {
-    place < 2 && rng.below(2) == 0
+pub(super) fn uses_sentinel_port(index: u32, rng: &mut Rng) -> bool {
+    index < 2 && rng.below(2) == 0
 }
 
 pub(super) fn turn(draw: &mut Draw, memory: &Memory, uses_sentinel_port: bool) -> Turn {
-    let lines = match (draw.place, uses_sentinel_port, memory) {
+    let lines = match (draw.index, uses_sentinel_port, memory) {
         // The Java client Lettuce subscribes like this.
         (0, true, Memory::Nothing) => vec!["PSUBSCRIBE *"],
         (0, false, Memory::Nothing) => vec!["SUBSCRIBE +switch-master", "SUBSCRIBE +sdown"],

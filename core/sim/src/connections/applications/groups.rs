@@ -17,18 +17,21 @@ pub(super) fn audit() -> Vec<String> {
 
 pub(super) fn turn(draw: &mut Draw, replies: &[Value]) -> Turn {
     let ids = replies.last().map(entry_ids).unwrap_or_default();
-    match super::jobs::is_worker(draw) {
-        false => Turn::of(add(draw)),
-        // After a lost connection or an error, the worker may have jobs that it does not know of.
-        // The ID 0 reads those again.
-        true if replies.last().is_none_or(is_error) => Turn::of([
+    if !super::jobs::is_worker(draw) {
+        return Turn::of(add(draw));
+    }
+
+    // After a lost connection or an error, the worker may have jobs that it does not know of.
+    // The ID 0 reads those again.
+    if replies.last().is_none_or(is_error) {
+        Turn::of([
             format!("XGROUP CREATE {KEY} workers 0 MKSTREAM"),
             read(draw, "", "0"),
-        ]),
-        true if !ids.is_empty() && draw.percent(85) => {
-            Turn::of(ids.iter().flat_map(|id| acknowledge(draw, id)))
-        }
-        true => take(draw),
+        ])
+    } else if !ids.is_empty() && draw.percent(85) {
+        Turn::of(ids.iter().flat_map(|id| acknowledge(draw, id)))
+    } else {
+        take(draw)
     }
 }
 
@@ -57,7 +60,7 @@ fn take(draw: &mut Draw) -> Turn {
             draw.name
         )]),
         2 => Turn::of([script(&[read(draw, count, ">")])]),
-        // The second command fails, and undoes the delivery.
+        // The second command fails, and rolls back the delivery.
         3 => Turn::of(transaction([
             format!("XREADGROUP GROUP workers undone STREAMS {KEY} >"),
             format!("INCR {KEY}"),
@@ -84,11 +87,11 @@ fn acknowledge(draw: &mut Draw, id: &str) -> Vec<String> {
 
 /// Collects the ids of the stream entries in a reply, however they are nested.
 fn entry_ids(reply: &Value) -> Vec<String> {
-    let Value::Array(all) = reply else {
+    let Value::Array(items) = reply else {
         return Vec::new();
     };
-    match &all[..] {
+    match &items[..] {
         [Value::Bulk(id), Value::Array(_)] if id != KEY => vec![String::from_utf8_lossy(id).into()],
-        _ => all.iter().flat_map(entry_ids).collect(),
+        _ => items.iter().flat_map(entry_ids).collect(),
     }
 }

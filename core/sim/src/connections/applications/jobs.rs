@@ -5,7 +5,7 @@ use super::{Draw, Turn, script, transaction};
 
 /// Tells whether this connection takes jobs. The first connection of a client pushes them instead.
 pub(super) fn is_worker(draw: &Draw) -> bool {
-    draw.place > 0
+    draw.index > 0
 }
 
 /// Returns a transaction that reads all queues, for the checks.
@@ -53,7 +53,7 @@ fn push(draw: &mut Draw) -> Vec<String> {
 
 fn take(draw: &mut Draw) -> Turn {
     let timeout = draw.one_of(["0", "0", "0", "0.05", "0.5"]);
-    let pop = match (draw.place % 3, draw.rng.below(4)) {
+    let pop = match (draw.index % 3, draw.rng.below(4)) {
         (1, 0) => format!("BRPOP queue:none queue:list {timeout}"),
         (1, 1) => format!("BLMPOP {timeout} 1 queue:list LEFT COUNT 2"),
         (1, _) => format!("BLPOP queue:list {timeout}"),
@@ -72,7 +72,7 @@ fn take(draw: &mut Draw) -> Turn {
 /// Draws a pipeline that pops or pushes at the key `shared`. Pushes are so rare that all workers
 /// are idle at the next one.
 pub(super) fn one_after_the_other(draw: &mut Draw) -> Turn {
-    match draw.place {
+    match draw.index {
         0 => Turn {
             blocks: true,
             rest: Some(draw.millis(0, 1)),

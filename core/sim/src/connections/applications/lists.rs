@@ -26,10 +26,12 @@ pub(super) fn turn(draw: &mut Draw) -> Turn {
     let mut turn = Turn::of(Vec::from_iter((0..length).flat_map(|_| step(draw))));
     if draw.percent(40) {
         // Add a blocking pop that needn't wait, because the push before it supplies its element.
-        let own = format!("own:{}", draw.value());
+        let private_key = format!("own:{}", draw.value());
         let value = draw.value();
-        turn.lines
-            .extend([format!("RPUSH {own} {value}"), format!("BLPOP {own} 0")]);
+        turn.lines.extend([
+            format!("RPUSH {private_key} {value}"),
+            format!("BLPOP {private_key} 0"),
+        ]);
         turn.lines.extend(step(draw));
         // The client closes its sending side, as `redis-cli --pipe` does, or leaves at any moment.
         turn.ends_input = draw.percent(10);
@@ -55,14 +57,14 @@ fn step(draw: &mut Draw) -> Vec<String> {
         8 => vec![format!("LLEN {list}")],
         9 => transaction(lists.iter().map(|list| read(list))),
         10..12 => transaction([one, read(list), other]),
-        // INCR fails on a list, so the transaction is undone.
+        // INCR fails on a list, so the transaction is rolled back.
         12 => transaction([one, other, format!("INCR {list}")]),
         13 => transaction([one, "NO-SUCH-COMMAND".into(), other]),
         14 => vec!["MULTI".into(), one, "DISCARD".into(), other],
         15 => vec![script(&[one, other])],
         // This loop costs enough to end a series, the writes that share a log entry.
         16 => vec![script(&[one, "LOOP 400000".into(), read(list)])],
-        // This loop exceeds the work limit, so the script is undone.
+        // This loop exceeds the work limit, so the script is rolled back.
         17 => vec![script(&[one, other, format!("LOOP {MAX_WORK}")])],
         18 => transaction([script(&[one]), other]),
         _ => vec![

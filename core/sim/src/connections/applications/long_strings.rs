@@ -11,12 +11,12 @@ const STEPS: usize = 6;
 /// Draws a dialogue in the form of `dialogues.txt`: `command > reply | …`, with `@` as key prefix.
 pub(super) fn dialogue(draw: &mut Draw) -> String {
     let mut value = "b".repeat(draw.one_of(FIRST_BYTES));
-    let mut all = vec![format!("SET @a {value} > OK")];
+    let mut exchanges = vec![format!("SET @a {value} > OK")];
 
     for _ in 0..STEPS {
         let before = value.clone();
         let [(one, first), (other, second)] = [(); 2].map(|()| write(draw, &mut value));
-        let (step, is_undone) = match draw.rng.below(6) {
+        let (step, is_rolled_back) = match draw.rng.below(6) {
             0 => (format!("{one} > {first} | {other} > {second}"), false),
             1 => (
                 format!(
@@ -48,14 +48,14 @@ pub(super) fn dialogue(draw: &mut Draw) -> String {
                 true,
             ),
         };
-        all.push(step);
-        if is_undone {
+        exchanges.push(step);
+        if is_rolled_back {
             value = before;
         }
     }
 
-    all.push(format!("GET @a > {value}"));
-    all.join(" | ")
+    exchanges.push(format!("GET @a > {value}"));
+    exchanges.join(" | ")
 }
 
 fn transaction(commands: &[&str], reply: &str) -> String {

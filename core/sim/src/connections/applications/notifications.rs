@@ -5,7 +5,7 @@ use super::{Draw, Memory, Turn, script, transaction};
 use flotilla_redis::Value;
 
 pub(super) fn turn(draw: &mut Draw, memory: &Memory, replies: &[Value]) -> Turn {
-    if draw.place.is_multiple_of(2) {
+    if draw.index.is_multiple_of(2) {
         write(draw)
     } else {
         listen(draw, memory, replies)

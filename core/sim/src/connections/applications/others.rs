@@ -7,13 +7,13 @@ use flotilla_types::Duration;
 /// Publishes or subscribes. Every other connection subscribes to the channel `news`, by its name or
 /// by a pattern.
 pub(super) fn messages(draw: &mut Draw, memory: &Memory) -> Turn {
-    if draw.place.is_multiple_of(2) {
+    if draw.index.is_multiple_of(2) {
         let mut publish = || format!("PUBLISH news {}", draw.value());
         let [one, other] = [publish(), publish()];
         return Turn::of(match draw.rng.below(6) {
             0 => transaction([one, other]),
             1 => vec![script(&[one]), other],
-            // The transaction is undone, so no subscriber may get its message.
+            // The transaction is rolled back, so no subscriber may get its message.
             2 => [transaction([one, "LSET absent 0 x".into()]), vec![other]].concat(),
             _ => vec![one, other],
         });
@@ -122,7 +122,7 @@ fn scan(draw: &mut Draw, words: &'static str, cursor: &str) -> Turn {
 /// Generates write load. The first connection fills the cache now and then. The others write as
 /// `redis-benchmark -P` does.
 pub(super) fn load(draw: &mut Draw) -> Turn {
-    if draw.place == 0 && draw.percent(30) {
+    if draw.index == 0 && draw.percent(30) {
         // Whatever the policy, a script keeps its keys, even if they are more than the cache holds.
         // The ECHO tells the checks which reply to expect.
         let large = (0..4).map(|key| format!("SETRANGE large:{key} 39999 x"));
@@ -131,7 +131,7 @@ pub(super) fn load(draw: &mut Draw) -> Turn {
         let expected = "ECHO 'expect:[OK 40000 40000 40000 40000 5]'";
         return Turn::of([expected.into(), super::script(&calls)]);
     }
-    if draw.place == 0 {
+    if draw.index == 0 {
         let fill = |_| {
             format!(
                 "SET fill:{} {} PX 400",
@@ -158,7 +158,10 @@ pub(super) fn cache_aside(draw: &mut Draw, memory: Memory, replies: &[Value]) ->
     if let Memory::Read(keys) = memory
         && replies.contains(&Value::Nil)
     {
-        let missed = (keys.into_iter().zip(replies)).filter(|(_, reply)| **reply == Value::Nil);
+        let missed = keys
+            .into_iter()
+            .zip(replies)
+            .filter(|(_, reply)| **reply == Value::Nil);
         // Odd keys get about 4 kB, and even ones a single byte.
         let write = |(key, _)| format!("SETRANGE cached:{key} {} x", key % 2 * 4_000);
         return Turn::of(missed.map(write));

@@ -47,7 +47,7 @@ impl Account {
 /// Returns the balance in a reply, which is its last string.
 fn amount(reply: &Value) -> i64 {
     match reply {
-        Value::Array(all) => all.last().map_or(0, amount),
+        Value::Array(items) => items.last().map_or(0, amount),
         Value::Bulk(digits) => number(digits).unwrap_or(0),
         _ => 0,
     }
@@ -67,9 +67,13 @@ pub(super) fn turn(draw: &mut Draw, memory: Memory, replies: &[Value]) -> Turn {
             let from = &ACCOUNTS[from];
             let to = &ACCOUNTS[to];
             let moved = draw.one_of([1, 1, 2]);
-            let had = amount(of_from);
-            let has = amount(of_to);
-            let writes = [from.write(had, had - moved), to.write(has, has + moved)].concat();
+            let from_balance = amount(of_from);
+            let to_balance = amount(of_to);
+            let writes = [
+                from.write(from_balance, from_balance - moved),
+                to.write(to_balance, to_balance + moved),
+            ]
+            .concat();
             Turn::of(transaction(
                 [from.read(), to.read()].into_iter().chain(writes),
             ))
@@ -87,7 +91,7 @@ fn begin(draw: &mut Draw) -> Turn {
             let count = ACCOUNTS.len() as u64;
             let from = draw.rng.below(count) as usize;
             let to = (from + draw.rng.between(1, count - 1) as usize) % ACCOUNTS.len();
-            let [one, other] = [from, to].map(|place| &ACCOUNTS[place]);
+            let [one, other] = [from, to].map(|index| &ACCOUNTS[index]);
             let watch = format!("WATCH {} {}", one.key, other.key);
             Turn::of([watch, one.read(), other.read()]).remembering(Memory::Accounts(from, to))
         }

@@ -10,28 +10,28 @@ pub(crate) const WAITERS: u32 = 6;
 
 /// Draws the next pipeline, or `None` when the connection is done.
 pub(super) fn turn(draw: &mut Draw, replies: &[Value]) -> Option<Turn> {
-    match draw.place {
+    match draw.index {
         0 => write(draw),
         // The command after SELECT has returned the element.
         _ if matches!(replies, [_, Value::Array(_)]) => None,
-        place => {
-            let key = format!("once:{}:{place}", draw.client.0);
-            let wait = match place % 3 {
+        index => {
+            let key = format!("once:{}:{index}", draw.client.0);
+            let wait = match index % 3 {
                 0 => format!("BLPOP absent {key} 0"),
                 1 => format!("BZPOPMIN {key} absent 0"),
                 _ => format!("XREAD BLOCK 0 STREAMS {key} 0"),
             };
             Some(Turn {
                 blocks: true,
-                ..Turn::of([select(place), wait])
+                ..Turn::of([select(index), wait])
             })
         }
     }
 }
 
 /// Selects database 0 or 3, depending on the waiter.
-fn select(place: u32) -> String {
-    format!("SELECT {}", place % 2 * 3)
+fn select(index: u32) -> String {
+    format!("SELECT {}", index % 2 * 3)
 }
 
 /// Gives the next waiter its element, or returns `None` when all have one. Client 1 writes for
@@ -39,9 +39,9 @@ fn select(place: u32) -> String {
 fn write(draw: &mut Draw) -> Option<Turn> {
     let other = format!("renamed:{}", draw.value());
     // Each call draws one value, so their count numbers the waiters.
-    let place = Some(draw.values as u32).filter(|place| *place <= WAITERS)?;
-    let key = format!("once:{}:{place}", draw.client.0 % 3 + 1);
-    let add = |key: &str| match place % 3 {
+    let index = Some(draw.values as u32).filter(|index| *index <= WAITERS)?;
+    let key = format!("once:{}:{index}", draw.client.0 % 3 + 1);
+    let add = |key: &str| match index % 3 {
         0 => format!("RPUSH {key} x"),
         1 => format!("ZADD {key} 1 x"),
         _ => format!("XADD {key} * f x"),
@@ -54,6 +54,6 @@ fn write(draw: &mut Draw) -> Option<Turn> {
     };
     Some(Turn {
         rest: Some(draw.millis(500, 3_000)),
-        ..Turn::of([select(place)].into_iter().chain(lines))
+        ..Turn::of([select(index)].into_iter().chain(lines))
     })
 }

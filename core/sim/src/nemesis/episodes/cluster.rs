@@ -13,7 +13,7 @@ use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
 pub(super) const LARGE_WRITERS: u32 = 12;
 const CLIENTS_BEGIN: Instant = Instant(300_000);
 /// The size of the values that fill the cache, in bytes.
-const FILLING: u64 = 16 << 10;
+const FILL_VALUE_BYTES: u64 = 16 << 10;
 
 pub(super) fn draw(theme: Theme, seed: u64, level: Level, slow: Link, rng: &mut Rng) -> Scenario {
     let nodes = match theme {
@@ -32,7 +32,7 @@ pub(super) fn draw(theme: Theme, seed: u64, level: Level, slow: Link, rng: &mut 
     sizes(theme, &mut scenario, rng);
     delays(theme, &mut scenario, rng);
     let links = match theme {
-        Theme::HalfBroken => half_broken::distance(&mut scenario, rng),
+        Theme::HalfBroken => half_broken::draw_latency(&mut scenario, rng),
         _ => bandwidths(theme, &mut scenario, rng),
     };
 
@@ -43,7 +43,7 @@ pub(super) fn draw(theme: Theme, seed: u64, level: Level, slow: Link, rng: &mut 
         Theme::CatchUp | Theme::Interruption | Theme::Wipes => {
             // Writes use less than half of the slow link, and the cache holds what it carries in up
             // to 3 s.
-            let rate = slow.carries(&scenario);
+            let rate = slow.bytes_per_second(&scenario);
             workloads.push(writing(
                 nodes + 1,
                 (rate * rng.between(15, 42) / 100).min(60_000),
@@ -74,10 +74,10 @@ pub(super) fn draw(theme: Theme, seed: u64, level: Level, slow: Link, rng: &mut 
 /// Draws the size limits of messages, logs and snapshots.
 fn sizes(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) {
     let server = &mut scenario.server;
-    let smaller = 2 * rng.below(if theme == Theme::LargeWrites { 2 } else { 3 });
-    server.raft.append_bytes >>= smaller;
-    server.raft.inflight_bytes >>= smaller;
-    server.raft.snapshot_chunk_bytes >>= smaller;
+    let halvings = 2 * rng.below(if theme == Theme::LargeWrites { 2 } else { 3 });
+    server.raft.append_bytes >>= halvings;
+    server.raft.inflight_bytes >>= halvings;
+    server.raft.snapshot_chunk_bytes >>= halvings;
     server.raft.memory_bytes = 16 << 10 << rng.below(6);
     server.storage.segment_bytes = 32 << 10;
     server.snapshot.piece_bytes = 16 << 10 << rng.below(3);
@@ -152,10 +152,10 @@ fn bandwidths(theme: Theme, scenario: &mut Scenario, rng: &mut Rng) -> Vec<Actio
         .collect()
 }
 
-pub(super) fn pairs<T: Clone + Ord>(all: &[T], route: fn(T, T) -> Route) -> Vec<Route> {
-    let both = all
+pub(super) fn pairs<T: Clone + Ord>(ends: &[T], route: fn(T, T) -> Route) -> Vec<Route> {
+    let both = ends
         .iter()
-        .flat_map(|one| all.iter().map(move |other| (one, other)));
+        .flat_map(|one| ends.iter().map(move |other| (one, other)));
     let once = both.filter(|(one, other)| one < other);
     once.map(|(one, other)| route(one.clone(), other.clone()))
         .collect()
@@ -210,11 +210,16 @@ fn writing(client: u32, rate: u64, rng: &mut Rng) -> Workload {
 
 /// Returns a workload that writes `bytes` before the first episode.
 fn filling(client: u32, bytes: u64) -> Workload {
-    let keys = bytes.div_ceil(FILLING);
+    let keys = bytes.div_ceil(FILL_VALUE_BYTES);
     Workload {
         duration: Some(Duration(FIRST_EPISODE.0 / 4)),
         gaps: Gaps::Constant,
-        ..writes_of(client, "fill", FILLING, Workload::new(2 * keys, keys))
+        ..writes_of(
+            client,
+            "fill",
+            FILL_VALUE_BYTES,
+            Workload::new(2 * keys, keys),
+        )
     }
 }
 

@@ -16,12 +16,14 @@ use flotilla_types::{Duration, Instant, NodeId, Rng};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
+    /// The server's links pass only small messages, as with a wrong MTU.
     SmallMessages,
     /// The server is throttled, as under a CPU limit of 0.3.
     Throttle,
     Hangs(DiskPart),
     /// The disks of so many followers hang that the other servers are no majority.
     FollowersHang,
+    /// The link between two followers is cut both ways.
     FollowersCut,
     /// One direction of one link is cut.
     OneWayCut,
@@ -50,6 +52,9 @@ const FAULTS: [Fault; 13] = [
     Fault::Minority,
 ];
 
+/// How many faults at the start of `FAULTS` affect only one server.
+const SINGLE_SERVER_FAULTS: usize = 5;
+
 /// When the clients stop writing. The last reads come after all faults are undone.
 const WRITES_END: Instant = Instant(FAULTS_END.0 + 1_200_000);
 
@@ -61,14 +66,14 @@ fn servers_of(scenario: &Scenario) -> Vec<NodeId> {
     Vec::from_iter((1..=scenario.nodes).map(NodeId))
 }
 
-fn all_links(scenario: &Scenario, limits: &LinkLimits) -> Vec<Action> {
+fn limit_all_links(scenario: &Scenario, limits: &LinkLimits) -> Vec<Action> {
     let routes = pairs(&servers_of(scenario), Route::Link).into_iter();
     routes
         .map(|route| Action::limit(route, limits.clone()))
         .collect()
 }
 
-fn delayed(millis: u64) -> LinkLimits {
+fn with_latency(millis: u64) -> LinkLimits {
     LinkLimits {
         latency: Some(Latency::Constant(Duration::millis(millis))),
         ..LinkLimits::default()
@@ -77,27 +82,29 @@ fn delayed(millis: u64) -> LinkLimits {
 
 /// Draws a delay between the servers, sets timeouts that suit it, and returns the actions that give
 /// it to the links.
-pub(super) fn distance(scenario: &mut Scenario, rng: &mut Rng) -> Vec<Action> {
-    let delay = match fault_of(scenario) {
+pub(super) fn draw_latency(scenario: &mut Scenario, rng: &mut Rng) -> Vec<Action> {
+    let delay_ms = match fault_of(scenario) {
         Fault::Distance => 1,
         _ => pick(rng, &[1, 1, 20, 20, 50, 100, 150]).unwrap_or(1),
     };
     let raft = &mut scenario.server.raft;
-    raft.election_timeout_min = raft.election_timeout_min.max(Duration::millis(4 * delay));
+    raft.election_timeout_min = raft
+        .election_timeout_min
+        .max(Duration::millis(4 * delay_ms));
     raft.election_timeout_max = raft.election_timeout_min + raft.election_timeout_min;
     raft.transfer_timeout = raft.transfer_timeout.max(raft.election_timeout_max);
     // Clients are close to their own server. Requests to other servers take the links' delay.
     scenario.network.client_latency = Latency::Constant(Duration::micros(100));
-    all_links(scenario, &delayed(delay))
+    limit_all_links(scenario, &with_latency(delay_ms))
 }
 
 /// Starts the writers of a server. One connection writes small values, and one large ones.
 pub(super) fn writers(node: NodeId, at: Instant) -> TimedAction {
-    let action = bulk(node, 2, WRITES_END.since(at), Duration::secs(1));
+    let action = run_bulk_writers(node, 2, WRITES_END.since(at), Duration::secs(1));
     TimedAction { at, action }
 }
 
-fn bulk(node: NodeId, connections: u32, duration: Duration, pause: Duration) -> Action {
+fn run_bulk_writers(node: NodeId, connections: u32, duration: Duration, pause: Duration) -> Action {
     Action::RunApplication {
         client: ClientId(node.0),
         application: Application::Bulk,
@@ -114,21 +121,22 @@ fn bulk(node: NodeId, connections: u32, duration: Duration, pause: Duration) -> 
 /// Causes the seed's fault, and in a cluster of five sometimes a second one.
 pub(super) fn inject_faults(episode: &mut Episode) {
     let fault = fault_of(episode.world.current_scenario());
-    if fault != Fault::Distance && episode.percent(20) {
+    if fault != Fault::Distance && episode.chance_percent(20) {
         add_load(episode);
     }
-    let node = if episode.percent(65) {
+    let node = if episode.chance_percent(65) {
         episode.leader
     } else {
         episode.follower()
     };
-    episode.wait(0, 300);
+    episode.wait_millis(0, 300);
     inject(episode, fault, node);
     let others = episode.others(node);
-    if others.len() >= 4 && fault != Fault::Distance && episode.percent(50) {
-        // The first five faults affect only one server.
-        let second = pick(episode.rng, &FAULTS[..5]).zip(pick(episode.rng, &others));
-        if let Some((fault, node)) = second {
+    let tolerates_two = others.len() >= 4;
+    if tolerates_two && fault != Fault::Distance && episode.chance_percent(50) {
+        let second_fault = pick(episode.rng, &FAULTS[..SINGLE_SERVER_FAULTS]);
+        let second_node = pick(episode.rng, &others);
+        if let (Some(fault), Some(node)) = (second_fault, second_node) {
             inject(episode, fault, node);
         }
     }
@@ -138,21 +146,21 @@ pub(super) fn inject_faults(episode: &mut Episode) {
 /// 160 ms.
 fn add_load(episode: &mut Episode) {
     let bandwidth = Bandwidth(episode.rng.between(10, 20) * 100_000);
-    if episode.percent(50) {
+    if episode.chance_percent(50) {
         overload::limit_disks(episode, bandwidth);
     } else {
         let limits = LinkLimits {
             bandwidth: Some(bandwidth),
             ..episode.world.network().limits(NodeId(1), NodeId(2))
         };
-        for action in all_links(episode.world.current_scenario(), &limits) {
+        for action in limit_all_links(episode.world.current_scenario(), &limits) {
             episode.act(action);
         }
     }
     let servers = episode.servers();
     let node = pick(episode.rng, &servers).unwrap_or(episode.leader);
-    let lasts = FAULTS_END.since(episode.at);
-    episode.act(bulk(node, 12, lasts, Duration::millis(200)));
+    let duration = FAULTS_END.since(episode.at);
+    episode.act(run_bulk_writers(node, 12, duration, Duration::millis(200)));
 }
 
 fn inject(episode: &mut Episode, fault: Fault, node: NodeId) {
@@ -181,10 +189,10 @@ fn inject(episode: &mut Episode, fault: Fault, node: NodeId) {
             if part == DiskPart::Reads {
                 // A follower falls behind, and then needs entries that the leader must read from
                 // disk.
-                let node = if node == leader { other } else { node };
-                episode.act(Action::Kill { node });
-                episode.wait(700, 1_200);
-                episode.act(Action::Restart { node });
+                let follower = if node == leader { other } else { node };
+                episode.act(Action::Kill { node: follower });
+                episode.wait_millis(700, 1_200);
+                episode.act(Action::Restart { node: follower });
             }
         }
         Fault::FollowersHang => {
@@ -209,11 +217,15 @@ fn inject(episode: &mut Episode, fault: Fault, node: NodeId) {
 /// Gives all links a long delay. The servers come close again at the end, or the cluster might
 /// never become idle.
 fn move_apart(episode: &mut Episode) {
-    let far = episode.rng.between(80, 150);
-    for (at, delay) in [(episode.at, far), (FAULTS_END - Duration::millis(1), 1)] {
-        episode.at = at;
-        for action in all_links(episode.world.current_scenario(), &delayed(delay)) {
-            episode.act(action);
-        }
+    let delay_ms = episode.rng.between(80, 150);
+    delay_all_links(episode, delay_ms);
+
+    episode.at = FAULTS_END - Duration::millis(1);
+    delay_all_links(episode, 1);
+}
+
+fn delay_all_links(episode: &mut Episode, millis: u64) {
+    for action in limit_all_links(episode.world.current_scenario(), &with_latency(millis)) {
+        episode.act(action);
     }
 }

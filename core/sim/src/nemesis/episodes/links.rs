@@ -27,7 +27,7 @@ impl Link {
     }
 
     /// Returns the bytes per second that each server gets, if the largest site shares the link.
-    pub(super) fn carries(self, scenario: &Scenario) -> u64 {
+    pub(super) fn bytes_per_second(self, scenario: &Scenario) -> u64 {
         let sharing = scenario.sites.values().map(Vec::len).max().unwrap_or(1) as u64;
         self.bandwidth.0 / 8 / sharing
     }
@@ -41,9 +41,9 @@ impl Link {
             loss_ppm: self.loss_ppm,
         };
         let routes = match sites.iter().find(|(_, nodes)| nodes.contains(&node)) {
-            Some((own, _)) => {
-                let others = sites.keys().filter(|site| *site != own);
-                Vec::from_iter(others.map(|site| Route::Connection(own.clone(), site.clone())))
+            Some((own_site, _)) => {
+                let others = sites.keys().filter(|site| *site != own_site);
+                Vec::from_iter(others.map(|site| Route::Connection(own_site.clone(), site.clone())))
             }
             None => Vec::from_iter(
                 episode
@@ -62,11 +62,11 @@ impl Link {
 pub(super) fn catch_up(episode: &mut Episode, slow: Link) {
     let node = episode.follower();
     slow.apply_to(episode, node);
-    if episode.percent(75) {
+    if episode.chance_percent(75) {
         return episode.wipe(node);
     }
     episode.act(Action::Isolate { node });
-    episode.wait(1_000, 4_000);
+    episode.wait_millis(1_000, 4_000);
     episode.act(Action::Heal {});
 }
 
@@ -80,12 +80,12 @@ pub(super) fn interrupt(episode: &mut Episode, slow: Link) {
     // drop any.
     for _ in 0..2 {
         episode.act(Action::TakeSnapshot { node: leader });
-        episode.wait(400, 500);
+        episode.wait_millis(400, 500);
     }
 
     slow.apply_to(episode, node);
     episode.wipe(node);
-    episode.wait(400, 1_500);
+    episode.wait_millis(400, 1_500);
 
     let successor = episode
         .others(leader)
@@ -112,21 +112,22 @@ pub(super) fn wipe_next(episode: &mut Episode, slow: Link, wiped: &mut Option<No
             .map(|replica| replica.raft());
         if raft.is_some_and(|raft| raft.commit().0 > 0 && !raft.is_vote_on_hold()) {
             episode.act(Action::TransferLeadership { to: Some(node) });
-            episode.wait(300, 600);
+            episode.wait_millis(300, 600);
         }
         return;
     }
     let node = episode.follower();
     // Behind a slow link, the wiped server knows only the founding members for longer. It could not
     // take over in time, so this is the last wipe.
-    if wiped.is_some() && episode.percent(50) {
+    if wiped.is_some() && episode.chance_percent(50) {
         slow.apply_to(episode, node);
         episode.wipe(node);
-        return episode.at = super::FAULTS_END;
+        episode.at = super::FAULTS_END;
+        return;
     }
     episode.wipe(node);
     *wiped = Some(node);
-    episode.wait(500, 1_500);
+    episode.wait_millis(500, 1_500);
 }
 
 /// Starts many writers of large values. A link needs up to 40 ms for one value, and longer than an
@@ -141,12 +142,12 @@ pub(super) fn write_large_values(episode: &mut Episode) {
     let time = Duration::millis(episode.rng.between(25, 40));
     let bytes = usual.map_or(0, |bandwidth| bandwidth.bytes_in(time));
 
-    if episode.percent(30) {
+    if episode.chance_percent(30) {
         let node = episode.follower();
         Link::slow(episode.rng).apply_to(episode, node);
     }
 
-    episode.wait(1_500, 2_000);
+    episode.wait_millis(1_500, 2_000);
     for writer in 1..=LARGE_WRITERS {
         let workload = Workload {
             duration: Some(Duration::secs(2)),

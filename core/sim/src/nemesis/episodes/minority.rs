@@ -9,7 +9,7 @@ use flotilla_types::NodeId;
 
 /// Makes one server faulty, or two of five. More often than not, the leader is among them.
 pub(super) fn weaken(episode: &mut Episode) {
-    let first = if episode.percent(60) {
+    let first = if episode.chance_percent(60) {
         episode.leader
     } else {
         episode.follower()
@@ -24,10 +24,10 @@ pub(super) fn weaken(episode: &mut Episode) {
     let second = if tolerates_two { drawn } else { None };
 
     // Some faults find the cluster at rest after its first election, and others don't.
-    episode.wait(0, 1_500);
+    episode.wait_millis(0, 1_500);
     for node in [first].into_iter().chain(second) {
         fail(episode, node);
-        episode.wait(0, 500);
+        episode.wait_millis(0, 500);
     }
 }
 
@@ -40,7 +40,7 @@ pub(super) fn fail(episode: &mut Episode, node: NodeId) {
         5 => episode.act(Action::Isolate { node }),
         6 => episode.act(Action::crash(node)),
         7 => {
-            let is_mute = episode.percent(50);
+            let is_mute = episode.chance_percent(50);
             for other in episode.others(node) {
                 let (from, to) = if is_mute {
                     (node, other)

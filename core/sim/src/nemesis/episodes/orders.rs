@@ -19,14 +19,14 @@ pub(super) fn order(episode: &mut Episode) {
         Some(new) => act_during_order(episode, members, *new, spare),
         None => begin(episode, members, spare),
     }
-    if episode.percent(15) {
+    if episode.chance_percent(15) {
         let node = episode.leader;
-        episode.wait(0, 30);
+        episode.wait_millis(0, 30);
         episode.act(Action::crash(node));
-        episode.wait(100, 600);
+        episode.wait_millis(100, 600);
         episode.act(Action::Restart { node });
     }
-    episode.wait(300, 1_500);
+    episode.wait_millis(300, 1_500);
 }
 
 fn order_members(episode: &mut Episode, add: Option<NodeId>, remove: Option<NodeId>) {
@@ -38,18 +38,18 @@ fn order_members(episode: &mut Episode, add: Option<NodeId>, remove: Option<Node
 fn begin(episode: &mut Episode, members: &Membership, spare: Option<NodeId>) {
     let voter = pick(episode.rng, &members.voters);
     let node = match spare {
-        Some(node) if members.voters.len() <= 3 || episode.percent(50) => node,
+        Some(node) if members.voters.len() <= 3 || episode.chance_percent(50) => node,
         _ if members.voters.len() > 3 => return order_members(episode, None, voter),
         _ => return,
     };
 
-    let replaced = if voter.is_some() && episode.percent(70) {
+    let replaced = if voter.is_some() && episode.chance_percent(70) {
         voter
     } else {
         None
     };
     order_members(episode, spare, replaced);
-    if episode.percent(70) {
+    if episode.chance_percent(70) {
         // The new server dies before it catches up, so the order stays unfinished.
         episode.act(Action::Kill { node });
     }

@@ -50,14 +50,14 @@ pub(super) fn overload(episode: &mut Episode) {
         HIGH_LOAD,
     );
 
-    episode.wait(1_000, 4_000);
+    episode.wait_millis(1_000, 4_000);
     let node = episode.leader;
     match episode.rng.below(9) {
         0 => episode.act(Action::crash(node)),
         1 => episode.act(Action::TransferLeadership { to: None }),
         2 => {
             slow_down(episode, Bandwidth(bandwidth.0 / 5));
-            episode.wait(4_000, 5_000);
+            episode.wait_millis(4_000, 5_000);
             slow_down(episode, bandwidth);
         }
         _ => {}

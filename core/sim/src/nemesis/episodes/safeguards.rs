@@ -17,9 +17,9 @@ pub(super) fn exercise_all(episode: &mut Episode) {
     for _ in 0..10 {
         read_expired_keys(episode);
     }
-    episode.wait(1_000, 1_500);
+    episode.wait_millis(1_000, 1_500);
     give_up_at_paused_server(episode);
-    episode.wait(1_000, 1_500);
+    episode.wait_millis(1_000, 1_500);
     // Servers with an injected bug ignore being told that their cache differs, so alter none of
     // theirs.
     if !episode.world.current_scenario().mutants.any() {
@@ -28,8 +28,8 @@ pub(super) fn exercise_all(episode: &mut Episode) {
 }
 
 /// Returns one of the last three clients, which have no workload.
-fn idle_client(episode: &Episode, place: u32) -> ClientId {
-    ClientId(episode.world.current_scenario().clients.count - place)
+fn idle_client(episode: &Episode, index: u32) -> ClientId {
+    ClientId(episode.world.current_scenario().clients.count - index)
 }
 
 /// Reads keys that have expired but are not removed yet. Slow disks delay the entry that advances
@@ -41,9 +41,9 @@ fn read_expired_keys(episode: &mut Episode) {
     let operations = (1..=EXPIRING).flat_map(expiring_writes).collect();
     episode.act(Operation::Batch { operations }.asked_by(other));
 
-    episode.wait(TTL_MS - 10, TTL_MS - 10);
+    episode.wait_millis(TTL_MS - 10, TTL_MS - 10);
     set_disks(episode, 100);
-    episode.wait(40, 60);
+    episode.wait_millis(40, 60);
     for _ in 0..3 {
         // This key is removed last.
         let key = format!("gone{EXPIRING}");
@@ -56,9 +56,9 @@ fn read_expired_keys(episode: &mut Episode) {
         }
     }
 
-    episode.wait(200, 250);
+    episode.wait_millis(200, 250);
     set_disks(episode, 1);
-    episode.wait(200, 250);
+    episode.wait_millis(200, 250);
 }
 
 /// Writes a key that expires soon, in each of the two databases.
@@ -93,7 +93,7 @@ fn redis(command: String, node: Option<NodeId>, path: ReadPath) -> Operation {
 
 fn server_and_path(episode: &mut Episode) -> (Option<NodeId>, ReadPath) {
     let follower = episode.follower();
-    let server = episode.percent(30).then_some(follower);
+    let server = episode.chance_percent(30).then_some(follower);
     let paths = [ReadPath::Quorum, ReadPath::Lease, ReadPath::Stale];
     (server, pick(episode.rng, &paths).unwrap_or_default())
 }
@@ -135,7 +135,7 @@ fn redis_read(episode: &mut Episode, key: String) -> Operation {
         "RANDOMKEY",
     ];
     match pick(episode.rng, &commands) {
-        Some(command) if episode.percent(85) => {
+        Some(command) if episode.chance_percent(85) => {
             let (node, path) = server_and_path(episode);
             redis(command.replace("{}", &key), node, path)
         }
@@ -149,7 +149,7 @@ fn redis_read(episode: &mut Episode, key: String) -> Operation {
 /// Sends writes to a paused server, and closes the connections before it resumes. The client can't
 /// know whether its write has happened, and may repeat it elsewhere.
 fn give_up_at_paused_server(episode: &mut Episode) {
-    let node = if episode.percent(60) {
+    let node = if episode.chance_percent(60) {
         episode.leader
     } else {
         episode.follower()
@@ -163,14 +163,14 @@ fn give_up_at_paused_server(episode: &mut Episode) {
     };
 
     episode.act(send(1, "SET order new"));
-    episode.wait(300, 500);
+    episode.wait_millis(300, 500);
 
     episode.act(Action::Pause { node });
     // Connection 1 was open before the pause, and connection 2 opens during it.
     for connection in [1, 2] {
-        episode.wait(100, 500);
+        episode.wait_millis(100, 500);
         episode.act(send(connection, "SET order paid"));
-        episode.wait(500, 1_000);
+        episode.wait_millis(500, 1_000);
         episode.act(Action::Close {
             client,
             connection,
@@ -193,13 +193,13 @@ fn alter(episode: &mut Episode) {
         ttl: None,
     };
     episode.act(write.asked_by(client));
-    episode.wait(500, 600);
+    episode.wait_millis(500, 600);
 
     episode.act(Action::AlterState {
         node,
         key: key.clone(),
     });
-    episode.wait(0, 500);
+    episode.wait_millis(0, 500);
 
     let read = Operation::Get {
         key,

@@ -18,12 +18,12 @@ pub(super) fn throttle(episode: &mut Episode, node: NodeId) {
 pub(super) fn crash_leader(episode: &mut Episode) {
     let runs = Duration::millis(episode.rng.between(70, 95));
     let stands = Duration::millis(episode.rng.between(100, 300));
-    let apart = if episode.percent(50) { 0 } else { 100 };
+    let apart = if episode.chance_percent(50) { 0 } else { 100 };
     for node in episode.servers() {
         episode.act(Action::Throttle { node, runs, stands });
-        episode.wait(0, apart);
+        episode.wait_millis(0, apart);
     }
-    episode.wait(0, 500);
+    episode.wait_millis(0, 500);
     episode.act(Action::crash(episode.leader));
 }
 
@@ -32,16 +32,16 @@ pub(super) fn crash_leader(episode: &mut Episode) {
 pub(super) fn threaten_lease(episode: &mut Episode) {
     let leader = episode.leader;
     let mut throttled = episode.servers();
-    throttled.retain(|node| episode.percent(if *node == leader { 30 } else { 70 }));
+    throttled.retain(|node| episode.chance_percent(if *node == leader { 30 } else { 70 }));
     for node in &throttled {
         throttle(episode, *node);
     }
-    episode.wait(100, 600);
+    episode.wait_millis(100, 600);
 
     episode.act(Action::Isolate { node: leader });
-    episode.wait(0, 30);
+    episode.wait_millis(0, 30);
     for node in episode.servers() {
-        if episode.percent(if node == leader { 30 } else { 80 }) {
+        if episode.chance_percent(if node == leader { 30 } else { 80 }) {
             jump(episode, node);
         }
     }
@@ -54,21 +54,21 @@ pub(super) fn threaten_lease(episode: &mut Episode) {
             path: ReadPath::Lease,
         };
         episode.act(read.asked_by(reader));
-        episode.wait(5, 40);
+        episode.wait_millis(5, 40);
     }
 
-    episode.wait(300, 1_000);
+    episode.wait_millis(300, 1_000);
     episode.act(Action::Heal {});
     for node in throttled {
         episode.act(Action::StopThrottling { node });
     }
-    episode.wait(300, 600);
+    episode.wait_millis(300, 600);
 }
 
 fn jump(episode: &mut Episode, node: NodeId) {
     let by = Duration::millis(episode.rng.between(LEAST_JUMP_MS, 2_000));
-    let shown = episode.world.node(node).clock().at(episode.world.now());
-    let (forward, back) = if episode.percent(70) || shown.0 < by.0 {
+    let reading = episode.world.node(node).clock().at(episode.world.now());
+    let (forward, back) = if episode.chance_percent(70) || reading.0 < by.0 {
         (Some(by), None)
     } else {
         (None, Some(by))

@@ -60,7 +60,7 @@ impl Comments {
             if let Some(item) = next.checked_sub(1).map(|last| kept[last])
                 && is_behind(source, &item.span, span.start)
             {
-                let line = &lines[&item.path].1;
+                let (_, line) = &lines[&item.path];
                 // The list of actions spans many lines, so its comment goes behind the first one.
                 // Any other goes behind the item's end.
                 let from = if item.path == "actions" {
@@ -84,12 +84,12 @@ impl Comments {
             }
         }));
 
-        added.sort_by_key(|(place, _)| *place);
+        added.sort_by_key(|(offset, _)| *offset);
         let mut text = String::new();
         let mut copied = 0;
-        for (place, comment) in added {
-            text.extend([&written[copied..place], &comment]);
-            copied = place;
+        for (offset, comment) in added {
+            text.extend([&written[copied..offset], &comment]);
+            copied = offset;
         }
         text + &written[copied..]
     }
@@ -100,8 +100,8 @@ impl Comments {
 fn named_items(text: &str) -> Vec<Item> {
     let mut items = items(text);
     if let Ok(scenario) = Scenario::parse(text) {
-        for (place, timed) in Vec::from_iter(timed_actions(text, &items, &scenario)) {
-            items[place].path = action_row(&timed);
+        for (index, timed) in Vec::from_iter(timed_actions(text, &items, &scenario)) {
+            items[index].path = action_row(&timed);
         }
     }
     items

@@ -3,7 +3,7 @@
 use super::cursor::{Cursor, Expected, Scope, cursor};
 use crate::scenario::described::Declared;
 use crate::scenario::parse::{TABLES, TOP_LEVEL};
-use crate::scenario::write::written;
+use crate::scenario::write::toml_value;
 use crate::scenario::{
     Action, Expect, FieldKind, Operation, Scenario, StoryStage, StoryStep, Verb, bounds, story,
 };
@@ -29,7 +29,7 @@ pub fn complete(text: &str, at: usize) -> (Range<usize>, Vec<Completion>) {
     let has_value = text[cursor.word.end..]
         .trim_start_matches(' ')
         .starts_with('=');
-    let all = match cursor.expected {
+    let completions = match cursor.expected {
         Expected::Nothing | Expected::Equals(..) => Vec::new(),
         Expected::Header { is_list } => tables(is_list),
         Expected::Name(scope) => {
@@ -76,7 +76,7 @@ pub fn complete(text: &str, at: usize) -> (Range<usize>, Vec<Completion>) {
             )
         }
     };
-    (cursor.word, all)
+    (cursor.word, completions)
 }
 
 fn completion(name: &str, text: String, about: String) -> Completion {
@@ -134,8 +134,8 @@ impl FieldInfo {
         FieldInfo {
             name: setting.name,
             about: setting.about,
-            example: written(&setting.default),
-            values: values.into_iter().map(written).collect(),
+            example: toml_value(&setting.default),
+            values: values.into_iter().map(toml_value).collect(),
         }
     }
 }
@@ -186,8 +186,9 @@ impl Cursor<'_> {
         let verb = verbs(row.name)
             .into_iter()
             .find(|verb| row.get("do") == Some(verb.name));
-        let own = verb.into_iter().flat_map(|verb| verb.fields);
-        fields.extend(own.map(|field| self.field_info(field.name, &field.about, field.kind)));
+        let verb_fields = verb.into_iter().flat_map(|verb| verb.fields);
+        fields
+            .extend(verb_fields.map(|field| self.field_info(field.name, &field.about, field.kind)));
         fields
     }
 
@@ -200,8 +201,8 @@ impl Cursor<'_> {
             .filter(|field| !field.optional && row.get(field.name).is_none());
         let lacking =
             lacking.map(|field| self.field_info(field.name, "", field.kind).with_example());
-        let all = Vec::from_iter([written(verb.name)].into_iter().chain(lacking));
-        all.join(if row.is_row || row.name.is_empty() {
+        let parts = Vec::from_iter([toml_value(verb.name)].into_iter().chain(lacking));
+        parts.join(if row.is_row || row.name.is_empty() {
             ", "
         } else {
             "\n"
@@ -226,9 +227,9 @@ impl Cursor<'_> {
                 self.numbered_names('c', "clients", "count"),
             ]
             .concat(),
-            ("event", _) => story::EVENTS.map(written).into(),
-            (_, FieldKind::Switch) => ["true", "false"].map(written).into(),
-            (_, FieldKind::Choice(words)) => words.iter().copied().map(written).collect(),
+            ("event", _) => story::EVENTS.map(toml_value).into(),
+            (_, FieldKind::Switch) => ["true", "false"].map(toml_value).into(),
+            (_, FieldKind::Choice(words)) => words.iter().copied().map(toml_value).collect(),
             _ => Vec::new(),
         };
 

@@ -31,7 +31,7 @@ fn add_parts(items: &mut Vec<Item>, prefix: &str, of: &DeValue<'_>, depth: usize
     let fields = of.as_table().into_iter().flatten();
     let fields = fields.map(|(name, value)| (shorten(name.get_ref()), name.span(), value));
     let rows = of.as_array().into_iter().flatten().enumerate();
-    let rows = rows.map(|(place, row)| (place.to_string(), row.span(), row));
+    let rows = rows.map(|(index, row)| (index.to_string(), row.span(), row));
     for (name, head, value) in fields.chain(rows) {
         let path = format!("{prefix}{name}");
         if depth < MAX_DEPTH {
@@ -52,9 +52,9 @@ pub(super) fn timed_actions<'a>(
         Ok(Some(Value::Array(rows))) => rows,
         _ => Vec::new(),
     };
-    items.iter().enumerate().filter_map(move |(place, item)| {
+    items.iter().enumerate().filter_map(move |(index, item)| {
         let number: usize = item.path.strip_prefix("actions.")?.parse().ok()?;
-        Some((place, scenario.read_action(rows.get(number)?.clone()).ok()?))
+        Some((index, scenario.read_action(rows.get(number)?.clone()).ok()?))
     })
 }
 

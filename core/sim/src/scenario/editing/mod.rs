@@ -66,7 +66,9 @@ fn named_by(text: &str, error: &ConfigError) -> Range<usize> {
         let name = item.path.split_once('.');
         name.is_some_and(|(_, name)| name.contains('_') && error.accepted.contains(name))
     };
-    let found = (items.iter().find(|item| item.path == error.field))
+    let found = items
+        .iter()
+        .find(|item| item.path == error.field)
         .or_else(|| items.iter().find(is_named))
         .or_else(|| items.iter().find(|item| error.field.contains(&item.path)));
     found.map_or(0..0, |item| item.span.clone())
@@ -125,7 +127,7 @@ pub fn with_step(
         let mut table = String::new();
         add_table(&mut table, "[steps]", fields);
         match next.map(|next| start_of_comments(&text, next)) {
-            Some(place) => text.insert_str(place, &format!("{}\n", table.trim_start())),
+            Some(offset) => text.insert_str(offset, &format!("{}\n", table.trim_start())),
             None => text = format!("{}\n{table}", text.trim_end()),
         }
     }
@@ -138,11 +140,11 @@ pub fn with_step(
 
 /// Returns where the line of `at` begins, together with the comments directly above it.
 fn start_of_comments(text: &str, at: usize) -> usize {
-    let mut place = line_start(text, at);
-    while let Some(above) = place.checked_sub(1).map(|end| line_start(text, end))
-        && text[above..place].trim_start().starts_with('#')
+    let mut offset = line_start(text, at);
+    while let Some(above) = offset.checked_sub(1).map(|end| line_start(text, end))
+        && text[above..offset].trim_start().starts_with('#')
     {
-        place = above;
+        offset = above;
     }
-    place
+    offset
 }
