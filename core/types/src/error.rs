@@ -21,7 +21,7 @@ impl ConfigError {
         }
     }
 
-    /// Creates the error for a text that can't be parsed. It quotes at most 40 characters.
+    /// Creates the error for a string that can't be parsed. It quotes at most 40 characters.
     pub fn unread(field: &str, text: &str, accepted: impl Into<String>) -> ConfigError {
         let quoted: String = text.chars().take(40).collect();
         ConfigError::new(field, format_args!("{quoted:?}"), accepted)

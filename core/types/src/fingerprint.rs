@@ -8,11 +8,11 @@ use core::hash::{Hash, Hasher};
 pub struct Fingerprint(u64);
 
 /// The golden ratio times 2^64: an odd number with well-spread bits.
-const SPREAD: u64 = 0x9e37_79b9_7f4a_7c15;
+const GOLDEN_RATIO: u64 = 0x9e37_79b9_7f4a_7c15;
 
 impl Default for Fingerprint {
     fn default() -> Fingerprint {
-        Fingerprint(SPREAD)
+        Fingerprint(GOLDEN_RATIO)
     }
 }
 
@@ -26,14 +26,14 @@ impl Fingerprint {
 
     /// Mixes 64 bits into the digest.
     fn word(&mut self, word: u64) {
-        let mixed = (self.0 ^ word).wrapping_mul(SPREAD);
+        let mixed = (self.0 ^ word).wrapping_mul(GOLDEN_RATIO);
         self.0 = mixed ^ (mixed >> 29);
     }
 }
 
 impl Hasher for Fingerprint {
     fn finish(&self) -> u64 {
-        let mixed = self.0.wrapping_mul(SPREAD);
+        let mixed = self.0.wrapping_mul(GOLDEN_RATIO);
         mixed ^ (mixed >> 32)
     }
 

@@ -1,7 +1,7 @@
 //! Injected bugs of replicated servers, as switches.
 //!
-//! Tests and the page switch them on (feature `mutants`) to show why a rule exists, and that the
-//! checks notice when it is broken. In other builds [`Mutants::is_on`] is always false, and the
+//! Tests and the playground switch them on (feature `mutants`) to show why a rule exists, and that
+//! the checks notice when it is broken. In other builds [`Mutants::is_on`] is always false, and the
 //! compiler removes the code for them.
 
 use super::error::ConfigError;

@@ -54,11 +54,11 @@ impl Rope {
 
     /// Drops the bytes, and returns them. The length and the checksum stay.
     pub fn forget(&mut self) -> Rope {
-        let only_known = Rope {
+        let without_pieces = Rope {
             pieces: NumberMap::new(),
             ..*self
         };
-        core::mem::replace(self, only_known)
+        core::mem::replace(self, without_pieces)
     }
 
     /// Drops the pieces that end at or before `offset`.

@@ -19,15 +19,15 @@ pub fn one_line(text: &str) -> String {
 /// Escapes control characters but keeps newlines, which must all be the program's own.
 #[must_use]
 pub fn lines(text: &str) -> String {
-    let mut shown = String::with_capacity(text.len());
+    let mut escaped = String::with_capacity(text.len());
     for letter in text.chars() {
         if letter != '\n' && is_command(letter) {
-            shown += &format!("\\u{:04x}", u32::from(letter));
+            escaped += &format!("\\u{:04x}", u32::from(letter));
         } else {
-            shown.push(letter)
+            escaped.push(letter)
         }
     }
-    shown
+    escaped
 }
 
 /// Escapes an error message, which may quote a file anywhere. Lines after the first are indented,

@@ -1,6 +1,6 @@
-//! Sizes, times, rates and shares as people type them, in files, flags and the page's fields.
+//! Sizes, times, rates and shares as people type them, in files, flags and the playground's fields.
 //!
-//! Log entries hold the cache's settings as texts, and servers of every release must accept the
+//! Log entries hold the cache's settings as strings, and servers of every release must accept the
 //! same ones. So [`Settings::set`] reads only plain spellings, and [`plain`] translates what was
 //! typed.
 
@@ -38,7 +38,7 @@ impl Amount {
         u64::try_from(self.digits.checked_mul(factor.into())? / self.scale).ok()
     }
 
-    /// Multiplies by `factor`. Returns `None` unless the product is a whole number that fits.
+    /// Multiplies by `factor`. Returns `None` unless the product is an integer that fits.
     fn exactly(&self, factor: u64) -> Option<u64> {
         let product = self.digits.checked_mul(factor.into())?;
         if !product.is_multiple_of(self.scale) {

@@ -1,4 +1,4 @@
-//! Numbers, entries and errors as parts of sentences, for the page, the server and `inspect`.
+//! Numbers, entries and errors as parts of sentences, for the playground, the server and `inspect`.
 
 use crate::{Index, Position};
 use core::fmt::Display;

@@ -10,9 +10,9 @@ fn sequence<S: Serializer>(
     len: usize,
     mut items: impl Iterator<Item: Serialize>,
 ) -> Result<S::Ok, S::Error> {
-    let mut all = to.serialize_seq(Some(len))?;
-    items.try_for_each(|item| all.serialize_element(&item))?;
-    all.end()
+    let mut output = to.serialize_seq(Some(len))?;
+    items.try_for_each(|item| output.serialize_element(&item))?;
+    output.end()
 }
 
 macro_rules! encoded {

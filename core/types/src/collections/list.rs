@@ -63,11 +63,11 @@ impl<T: Item> List<T> {
 
     /// Iterates over the items at these indexes.
     #[must_use]
-    pub fn range(&self, places: Range<usize>) -> Items<'_, T> {
+    pub fn range(&self, indexes: Range<usize>) -> Items<'_, T> {
         let number = |at: usize| self.start + at as u64;
         Items(
             self.items
-                .range(number(places.start)..=number(places.end) - 1),
+                .range(number(indexes.start)..=number(indexes.end) - 1),
         )
     }
 

@@ -29,7 +29,7 @@ enum Node<K, V> {
 type Items<K, T> = EcoVec<(K, T)>;
 
 /// The new right sibling of a node that was split, with its first key.
-type Rest<K, V> = Option<(K, Node<K, V>)>;
+type Sibling<K, V> = Option<(K, Node<K, V>)>;
 
 /// Returns the capacity of a node, chosen so that a full one with its 16-byte header fits into
 /// 1 kB. Allocators have a size class for that, and a write copies a shared node whole. The result
@@ -43,19 +43,19 @@ const fn max<K, T>() -> usize {
 }
 
 /// Returns the index of a key, or as an error the index at which to insert it.
-fn place<K: Borrow<Q>, T, Q: Ord + ?Sized>(items: &[(K, T)], key: &Q) -> Result<usize, usize> {
-    items.binary_search_by(|(known, _)| known.borrow().cmp(key))
+fn search<K: Borrow<Q>, T, Q: Ord + ?Sized>(items: &[(K, T)], key: &Q) -> Result<usize, usize> {
+    items.binary_search_by(|(stored, _)| stored.borrow().cmp(key))
 }
 
 /// Returns the index of the only child that can have the key.
 fn child<K: Borrow<Q>, T, Q: Ord + ?Sized>(children: &[(K, T)], key: &Q) -> usize {
-    place(children, key).unwrap_or_else(|after| after.saturating_sub(1))
+    search(children, key).unwrap_or_else(|after| after.saturating_sub(1))
 }
 
-fn copy_with_capacity<K: Clone, T: Clone>(items: &[(K, T)], room: usize) -> Items<K, T> {
-    let mut all = EcoVec::with_capacity(room);
-    all.extend_from_slice(items);
-    all
+fn copy_with_capacity<K: Clone, T: Clone>(items: &[(K, T)], capacity: usize) -> Items<K, T> {
+    let mut copy = EcoVec::with_capacity(capacity);
+    copy.extend_from_slice(items);
+    copy
 }
 
 /// Inserts an item, and returns the second part of the items if they had to be split.
@@ -71,18 +71,18 @@ fn insert_at<K: Clone, T: Clone>(
     }
 
     // Keys are often added in ascending order. Splitting at the end then leaves full nodes.
-    let half = if at == max { max } else { max / 2 };
-    let mut rest = copy_with_capacity(&items[half..], max);
-    if half < max {
-        *items = copy_with_capacity(&items[..half], max);
+    let split_at = if at == max { max } else { max / 2 };
+    let mut right = copy_with_capacity(&items[split_at..], max);
+    if split_at < max {
+        *items = copy_with_capacity(&items[..split_at], max);
     }
 
-    if at < half {
+    if at < split_at {
         items.insert(at, item);
     } else {
-        rest.insert(at - half, item);
+        right.insert(at - split_at, item);
     }
-    Some(rest)
+    Some(right)
 }
 
 impl<K, V> Node<K, V> {
@@ -122,9 +122,9 @@ impl<K, V> Node<K, V> {
             Node::Leaf(items) => {
                 let start = match from {
                     Bound::Unbounded => 0,
-                    Bound::Included(key) => place(items, key).unwrap_or_else(|after| after),
+                    Bound::Included(key) => search(items, key).unwrap_or_else(|after| after),
                     Bound::Excluded(key) => {
-                        place(items, key).map_or_else(|after| after, |at| at + 1)
+                        search(items, key).map_or_else(|after| after, |at| at + 1)
                     }
                 };
                 Some(&items[start..]).filter(|items| !items.is_empty())
@@ -143,18 +143,18 @@ impl<K, V> Node<K, V> {
 
 impl<K: Ord + Clone, V: Clone> Node<K, V> {
     /// Inserts an item. Returns the former value, and the new sibling if this node was split.
-    fn insert(&mut self, key: K, value: V) -> (Option<V>, Rest<K, V>) {
+    fn insert(&mut self, key: K, value: V) -> (Option<V>, Sibling<K, V>) {
         match self {
             Node::Leaf(items) => {
-                let at = match place(items, &key) {
+                let at = match search(items, &key) {
                     Ok(at) => {
                         return (Some(mem::replace(&mut items.make_mut()[at].1, value)), None);
                     }
                     Err(at) => at,
                 };
-                let rest = insert_at(items, at, (key, value));
-                let rest = rest.map(|rest| (rest[0].0.clone(), Node::Leaf(rest)));
-                (None, rest)
+                let sibling = insert_at(items, at, (key, value));
+                let sibling = sibling.map(|sibling| (sibling[0].0.clone(), Node::Leaf(sibling)));
+                (None, sibling)
             }
             Node::Inner(children) => {
                 let at = child(children, &key);
@@ -163,9 +163,9 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
                     *first = key.clone();
                 }
                 let (former, new) = child.insert(key, value);
-                let rest = new.and_then(|new| insert_at(children, at + 1, new));
-                let rest = rest.map(|rest| (rest[0].0.clone(), Node::Inner(rest)));
-                (former, rest)
+                let sibling = new.and_then(|new| insert_at(children, at + 1, new));
+                let sibling = sibling.map(|sibling| (sibling[0].0.clone(), Node::Inner(sibling)));
+                (former, sibling)
             }
         }
     }
@@ -176,7 +176,7 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
     {
         match self {
             Node::Leaf(items) => {
-                let at = place(items, key).ok()?;
+                let at = search(items, key).ok()?;
                 // Tiny leaves don't shrink, or adding and removing one item would allocate each
                 // time.
                 Some(match items.capacity() {
@@ -187,14 +187,15 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
             Node::Inner(children) => {
                 let at = child(children, key);
                 let removed = children.make_mut()[at].1.remove(key)?;
+                let (_, shrunk) = &children[at];
                 // Two siblings are merged if together they have fewer items than this.
-                let few = children[at].1.max() / 2;
-                if children[at].1.len() == 0 {
+                let merge_threshold = shrunk.max() / 2;
+                if shrunk.len() == 0 {
                     children.remove(at);
-                } else if children[at].1.len() < few / 2 {
+                } else if shrunk.len() < merge_threshold / 2 {
                     let left = at.min(children.len().saturating_sub(2));
                     if let [(_, one), (_, next), ..] = &mut children.make_mut()[left..]
-                        && one.len() + next.len() < few
+                        && one.len() + next.len() < merge_threshold
                     {
                         one.append(next);
                         children.remove(left + 1);
@@ -259,7 +260,7 @@ impl<K: Ord, V> Map<K, V> {
         loop {
             match node {
                 Node::Leaf(items) => {
-                    let (key, value) = &items[place(items, key).ok()?];
+                    let (key, value) = &items[search(items, key).ok()?];
                     return Some((key, value));
                 }
                 Node::Inner(children) => node = &children[child(children, key)].1,
@@ -316,19 +317,19 @@ impl<K: Ord, V> Map<K, V> {
 impl<K: Ord + Clone, V: Clone> Map<K, V> {
     /// Returns the former value.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
-        let (former, rest) = self.root.insert(key, value);
-        self.add_level(rest);
+        let (former, sibling) = self.root.insert(key, value);
+        self.add_level(sibling);
         self.len += usize::from(former.is_none());
         former
     }
 
     /// Adds a new root above the two halves, if the root was split.
-    fn add_level(&mut self, rest: Rest<K, V>) {
-        if let Some(rest) = rest {
+    fn add_level(&mut self, sibling: Sibling<K, V>) {
+        if let Some(sibling) = sibling {
             let first = self.first().expect("a node that was split has items").0;
             let mut children = EcoVec::new();
             children.push((first.clone(), self.root.clone()));
-            children.push(rest);
+            children.push(sibling);
             self.root = Node::Inner(children);
         }
     }
@@ -368,7 +369,7 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
         loop {
             match node {
                 Node::Leaf(items) => {
-                    let at = place(items, key).ok()?;
+                    let at = search(items, key).ok()?;
                     return Some(&mut items.make_mut()[at].1);
                 }
                 Node::Inner(children) => {
@@ -382,13 +383,13 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     /// Returns the items of both maps. Where both have a key, the value of `other` wins.
     #[must_use]
     pub fn union(&self, other: &Map<K, V>) -> Map<K, V> {
-        let mut all = self.clone();
-        all.extend(
+        let mut merged = self.clone();
+        merged.extend(
             other
                 .iter()
                 .map(|(key, value)| (key.clone(), value.clone())),
         );
-        all
+        merged
     }
 
     /// Returns the value of the key, which is inserted if it is absent.

@@ -21,11 +21,11 @@ pub use small::{SmallMap, SmallSet};
 /// Removes an item from a tree node, and shrinks the node if it is less than half full. Some spare
 /// capacity stays, so that alternating inserts and removals don't copy it each time.
 pub fn remove_and_shrink<T: Clone>(node: &mut ecow::EcoVec<T>, at: usize) -> T {
-    let gone = node.remove(at);
+    let removed = node.remove(at);
     if node.len() < node.capacity() / 2 {
         let mut smaller = ecow::EcoVec::with_capacity(node.len() + node.len() / 2);
         smaller.extend(core::mem::take(node));
         *node = smaller;
     }
-    gone
+    removed
 }

@@ -25,7 +25,7 @@ pub struct NumberMap<V> {
 }
 
 /// The minimum capacity of a leaf in a small map.
-const FEW: usize = 4;
+const MIN_LEAF_CAPACITY: usize = 4;
 
 const ONE_TYPE: &str = "all leaves have the type of their map";
 
@@ -38,8 +38,8 @@ fn write<V: Item>(values: &mut Values) -> &mut Vec<V> {
     if Arc::strong_count(values) > 1 {
         *values = Arc::new(read::<V>(values).clone());
     }
-    let own = Arc::get_mut(values).and_then(|values| values.downcast_mut());
-    own.expect(ONE_TYPE)
+    let unshared = Arc::get_mut(values).and_then(|values| values.downcast_mut());
+    unshared.expect(ONE_TYPE)
 }
 
 fn item<V: Item>(found: Found<'_>) -> (u64, &V) {
@@ -115,7 +115,7 @@ impl<V: Item> NumberMap<V> {
 
     #[must_use]
     pub fn range(&self, numbers: RangeInclusive<u64>) -> Iter<'_, V> {
-        let rest = Rest {
+        let rest = Cursor {
             root: self.root.as_ref(),
             next: None,
             from: *numbers.start(),
@@ -161,26 +161,30 @@ impl<V: Item> NumberMap<V> {
         let is_dense = number.is_multiple_of(WIDTH as u64)
             && self.len > WIDTH
             && self.get(number.wrapping_sub(1)).is_some();
-        let least = if is_dense { WIDTH } else { self.min_capacity() };
+        let min_capacity = if is_dense { WIDTH } else { self.min_capacity() };
         let root = self.root.get_or_insert_with(|| Node::empty(empty()));
         let (values, at, is_new) = root.add(number, empty);
         let values = write(values);
         if is_new {
             self.len += 1;
             if values.len() == values.capacity() {
-                values.reserve_exact((2 * values.len()).clamp(least, WIDTH) - values.len());
+                values.reserve_exact((2 * values.len()).clamp(min_capacity, WIDTH) - values.len());
             }
         }
         (values, at, is_new)
     }
 
     fn min_capacity(&self) -> usize {
-        if self.len > WIDTH { 1 } else { FEW }
+        if self.len > WIDTH {
+            1
+        } else {
+            MIN_LEAF_CAPACITY
+        }
     }
 
     pub fn remove(&mut self, number: u64) -> Option<V> {
         let mut removed = None;
-        let least = self.min_capacity();
+        let min_capacity = self.min_capacity();
         let root = self.root.as_mut()?;
         root.remove(number, true, &mut |values, at, is_first| {
             let values = write(values);
@@ -188,7 +192,7 @@ impl<V: Item> NumberMap<V> {
             // Shrink sparse leaves, because a few old keys may long outlive their neighbors. Skip
             // that at the front of the map, where a queue soon empties the leaf anyway.
             if !is_first && (1..=values.capacity() / 2).contains(&values.len()) {
-                values.shrink_to(least);
+                values.shrink_to(min_capacity);
             }
             self.len -= 1;
         });
@@ -212,11 +216,11 @@ impl<V: Item> NumberMap<V> {
 
 /// Numbers with their values, in order.
 #[derive(Clone)]
-pub struct Iter<'a, V>(Rest<'a>, PhantomData<V>);
+pub struct Iter<'a, V>(Cursor<'a>, PhantomData<V>);
 
 /// What an iterator has not returned yet.
 #[derive(Clone)]
-struct Rest<'a> {
+struct Cursor<'a> {
     /// The root of the tree, or `None` once the iterator is exhausted.
     root: Option<&'a Node>,
     /// The first value from `from` on, if its leaf is known.
@@ -225,7 +229,7 @@ struct Rest<'a> {
     to: u64,
 }
 
-impl<'a> Rest<'a> {
+impl<'a> Cursor<'a> {
     fn take_first(&mut self) -> Option<Found<'a>> {
         let root = self.root?;
         let found = self.next.or_else(|| root.first_from(self.from))?;

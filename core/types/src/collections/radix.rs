@@ -84,7 +84,7 @@ impl Node {
     }
 
     /// Returns the index of a digit's child or value.
-    fn place(&self, bit: u32) -> usize {
+    fn index_of(&self, bit: u32) -> usize {
         let before = self.digits & (bit - 1);
         // If no lower digit is missing, as is usual, the index is the digit itself. That avoids
         // `count_ones`, which is slow on some processors.
@@ -98,7 +98,7 @@ impl Node {
     #[inline]
     fn slot_of(&self, number: u64) -> Option<usize> {
         let bit = self.bit(number) & self.digits;
-        (bit != 0).then(|| self.place(bit))
+        (bit != 0).then(|| self.index_of(bit))
     }
 
     pub(super) fn get(&self, number: u64) -> Option<(&Values, usize)> {
@@ -155,7 +155,7 @@ impl Node {
             self.add_parent(number);
         }
         let bit = self.bit(number);
-        let at = self.place(bit);
+        let at = self.index_of(bit);
         let is_new = self.digits & bit == 0;
         self.digits |= bit;
         match &mut self.below {
@@ -224,7 +224,7 @@ impl Node {
         let mut digits = self.digits & !self.bit(from.max(self.base)).wrapping_sub(1);
         while digits != 0 {
             let digit = digits.trailing_zeros();
-            if let Some(found) = self.look_at(digit, |child| child.first_from(from)) {
+            if let Some(found) = self.find_at_digit(digit, |child| child.first_from(from)) {
                 return Some(found);
             }
             digits ^= 1 << digit;
@@ -239,7 +239,7 @@ impl Node {
         let mut digits = self.digits & (self.bit(to) << 1).wrapping_sub(1);
         while digits != 0 && to >= self.base {
             let digit = digits.ilog2();
-            if let Some(found) = self.look_at(digit, |child| child.last_to(to)) {
+            if let Some(found) = self.find_at_digit(digit, |child| child.last_to(to)) {
                 return Some(found);
             }
             digits ^= 1 << digit;
@@ -248,12 +248,12 @@ impl Node {
     }
 
     /// Returns the value of `digit` in a leaf, or else applies `search` to that digit's child.
-    fn look_at<'a>(
+    fn find_at_digit<'a>(
         &'a self,
         digit: u32,
         search: impl FnOnce(&'a Node) -> Option<Found<'a>>,
     ) -> Option<Found<'a>> {
-        let at = self.place(1 << digit);
+        let at = self.index_of(1 << digit);
         match &self.below {
             Below::Children(children) => search(&children[at]),
             Below::Values(values) => Some(Found {

@@ -82,12 +82,12 @@ impl<K, V> SmallMap<K, V> {
 }
 
 impl<K: Ord, V> SmallMap<K, V> {
-    fn place<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
+    fn search<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
     where
         K: Borrow<Q>,
     {
         self.0
-            .binary_search_by(|(known, _)| known.borrow().cmp(key))
+            .binary_search_by(|(stored, _)| stored.borrow().cmp(key))
     }
 
     #[must_use]
@@ -95,14 +95,14 @@ impl<K: Ord, V> SmallMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.place(key).ok().map(|at| &self.0[at].1)
+        self.search(key).ok().map(|at| &self.0[at].1)
     }
 
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
     {
-        self.place(key).ok().map(|at| &mut self.0[at].1)
+        self.search(key).ok().map(|at| &mut self.0[at].1)
     }
 
     #[must_use]
@@ -110,12 +110,12 @@ impl<K: Ord, V> SmallMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.place(key).is_ok()
+        self.search(key).is_ok()
     }
 
     /// Returns the former value.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
-        match self.place(&key) {
+        match self.search(&key) {
             Ok(at) => Some(core::mem::replace(&mut self.0[at].1, value)),
             Err(at) => {
                 self.0.insert(at, (key, value));
@@ -128,12 +128,12 @@ impl<K: Ord, V> SmallMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.place(key).ok().map(|at| self.0.remove(at).1)
+        self.search(key).ok().map(|at| self.0.remove(at).1)
     }
 
     /// Returns the value of the key, which is inserted if it is absent.
     pub fn get_or_insert_with(&mut self, key: K, value: impl FnOnce() -> V) -> &mut V {
-        let at = self.place(&key).unwrap_or_else(|at| {
+        let at = self.search(&key).unwrap_or_else(|at| {
             self.0.insert(at, (key, value()));
             at
         });
@@ -153,7 +153,7 @@ impl<K: Ord, V> SmallMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let items = self.0[self.places(range)].iter();
+        let items = self.0[self.index_range(range)].iter();
         items.map(|(key, value)| (key, value))
     }
 
@@ -161,30 +161,30 @@ impl<K: Ord, V> SmallMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let places = self.places(range);
-        &mut self.0[places]
+        let index_range = self.index_range(range);
+        &mut self.0[index_range]
     }
 
-    fn places<Q: Ord + ?Sized>(&self, range: impl RangeBounds<Q>) -> Range<usize>
+    fn index_range<Q: Ord + ?Sized>(&self, range: impl RangeBounds<Q>) -> Range<usize>
     where
         K: Borrow<Q>,
     {
         let start = match range.start_bound() {
             Bound::Unbounded => 0,
-            Bound::Included(key) => self.place(key).unwrap_or_else(|at| at),
-            Bound::Excluded(key) => self.place(key).map_or_else(|at| at, |at| at + 1),
+            Bound::Included(key) => self.search(key).unwrap_or_else(|at| at),
+            Bound::Excluded(key) => self.search(key).map_or_else(|at| at, |at| at + 1),
         };
         let end = match range.end_bound() {
             Bound::Unbounded => self.len(),
-            Bound::Included(key) => self.place(key).map_or_else(|at| at, |at| at + 1),
-            Bound::Excluded(key) => self.place(key).unwrap_or_else(|at| at),
+            Bound::Included(key) => self.search(key).map_or_else(|at| at, |at| at + 1),
+            Bound::Excluded(key) => self.search(key).unwrap_or_else(|at| at),
         };
         start.min(end)..end
     }
 
     /// Removes the items from this key on, and returns them.
     pub fn split_off(&mut self, key: &K) -> SmallMap<K, V> {
-        let at = self.place(key).unwrap_or_else(|at| at);
+        let at = self.search(key).unwrap_or_else(|at| at);
         SmallMap(self.0.split_off(at))
     }
 }
@@ -287,14 +287,20 @@ impl<K> SmallSet<K> {
 impl<K: Ord> SmallSet<K> {
     /// Returns false if the set had the key before.
     pub fn insert(&mut self, key: K) -> bool {
-        let place = self.0.binary_search(&key);
-        place.map_err(|at| self.0.insert(at, key)).is_err()
+        let Err(at) = self.0.binary_search(&key) else {
+            return false;
+        };
+        self.0.insert(at, key);
+        true
     }
 
     /// Returns false if the set did not have the key.
     pub fn remove(&mut self, key: &K) -> bool {
-        let place = self.0.binary_search(key);
-        place.map(|at| self.0.remove(at)).is_ok()
+        let Ok(at) = self.0.binary_search(key) else {
+            return false;
+        };
+        self.0.remove(at);
+        true
     }
 
     #[must_use]
@@ -302,8 +308,9 @@ impl<K: Ord> SmallSet<K> {
     where
         K: Borrow<Q>,
     {
-        let place = self.0.binary_search_by(|known| known.borrow().cmp(key));
-        place.is_ok()
+        self.0
+            .binary_search_by(|stored| stored.borrow().cmp(key))
+            .is_ok()
     }
 
     pub fn pop_first(&mut self) -> Option<K> {

@@ -18,7 +18,7 @@ const SYMBOLS: [&str; 21] = [
 /// The code of a rule's first value.
 const FIRST_VALUE: u8 = 64;
 /// The code of the number 0.
-const ZERO: u8 = 128;
+const FIRST_LITERAL: u8 = 128;
 const MAX_LITERAL: u8 = 100;
 
 /// The precedences of operators. `not` lies between `and` and the comparisons, as in Python.
@@ -36,7 +36,7 @@ pub struct Expression {
     words: [u8; Expression::WORDS],
 }
 
-/// Why a text is no expression.
+/// Why a string is no expression.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("column {column}: {message}")]
 #[non_exhaustive]
@@ -136,7 +136,9 @@ fn first_token(kind: RuleKind, text: &str) -> Result<(u8, usize), String> {
     }
 
     match (text.as_bytes()[0], name.parse::<u64>()) {
-        (_, Ok(number)) if number <= MAX_LITERAL.into() => Ok((ZERO + number as u8, name.len())),
+        (_, Ok(number)) if number <= MAX_LITERAL.into() => {
+            Ok((FIRST_LITERAL + number as u8, name.len()))
+        }
         (b'0'..=b'9', _) => Err(format!("a number is a whole one from 0 to {MAX_LITERAL}")),
         (b'=', _) => Err("compare with `==`, `!=`, `<=` or `>=`".into()),
         _ if name.is_empty() => Err("a rule can't have this character. It has and, or, not, \
@@ -170,7 +172,7 @@ impl fmt::Display for Expression {
             }
             before = symbol(code);
             match code {
-                ZERO.. => write!(f, "{}", u64::from(code - ZERO))?,
+                FIRST_LITERAL.. => write!(f, "{}", u64::from(code - FIRST_LITERAL))?,
                 FIRST_VALUE.. => {
                     f.write_str(self.kind.values()[usize::from(code - FIRST_VALUE)].0)?
                 }
@@ -225,9 +227,9 @@ impl Parser<'_> {
                 return Ok(left);
             }
             self.position += 1;
-            // Only the literals from 1 on have codes above `ZERO`, so this rules out division by
-            // zero.
-            if symbol == "/" && self.code() <= ZERO {
+            // Only the literals from 1 on have codes above `FIRST_LITERAL`, so this rules out
+            // division by zero.
+            if symbol == "/" && self.code() <= FIRST_LITERAL {
                 return Err((self.position, "divide by a number from 1 on, such as 2"));
             }
             let right = self.expression(precedence + 1)?;
@@ -241,7 +243,7 @@ impl Parser<'_> {
         let code = self.code();
         self.position += 1;
         match (code, symbol(code)) {
-            (ZERO.., _) => Ok(Value::Number((code - ZERO).into())),
+            (FIRST_LITERAL.., _) => Ok(Value::Number((code - FIRST_LITERAL).into())),
             (FIRST_VALUE.., _) => {
                 let value = self.values.get(usize::from(code - FIRST_VALUE));
                 let value = value.copied().unwrap_or(0);
