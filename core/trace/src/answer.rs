@@ -2,7 +2,7 @@
 //! trace has most of the same fields, so `read.rs` uses these parsers too.
 
 use crate::check::Fields;
-use crate::json::{self, Json, Object, WHOLE, Whole};
+use crate::json::{self, INTEGER, Integer, Json, Object};
 use crate::line::{Applied, Change, Command, Entry, KINDS, Role, Sent};
 use crate::warning::Warnings;
 use flotilla_types::{Index, Instant, Position, Term};
@@ -95,8 +95,8 @@ impl Answer {
     }
 
     fn of(object: &Object, nodes: &[String]) -> Result<Answer, String> {
-        object.only(&[&SHARED_FIELDS, &RUNNER_FIELDS])?;
-        let mut warnings = object.doubled.clone();
+        object.reject_unknown(&[&SHARED_FIELDS, &RUNNER_FIELDS])?;
+        let mut warnings = object.duplicates.clone();
         let send = sends(object, nodes, &mut warnings)?;
         if send.iter().any(|(sent, _)| sent.id.is_some()) {
             warnings.warn("`id` in `send` has no effect, because test-raft numbers the messages");
@@ -127,8 +127,8 @@ fn advice(object: &Object, warnings: &mut Warnings) -> Result<Option<Advice>, St
     let Some(advice) = object.get::<Object>("advice", "an object with sentences")? else {
         return Ok(None);
     };
-    advice.only(&[&["failure", "snapshots", "difference"]])?;
-    warnings.add_all(&advice.doubled);
+    advice.reject_unknown(&[&["failure", "snapshots", "difference"]])?;
+    warnings.add_all(&advice.duplicates);
     Ok(Some(Advice {
         failure: advice.get("failure", "a sentence")?,
         snapshots: advice.get("snapshots", "a sentence")?,
@@ -167,8 +167,10 @@ pub fn sends(
     nodes: &[String],
     warnings: &mut Warnings,
 ) -> Result<Vec<(Sent, Option<Json>)>, String> {
-    let all: Option<Vec<Object>> = object.get("send", r#"a list like [{"to":"n2","body":…}]"#)?;
-    all.iter()
+    let messages: Option<Vec<Object>> =
+        object.get("send", r#"a list like [{"to":"n2","body":…}]"#)?;
+    messages
+        .iter()
         .flatten()
         .map(|sent| read_message(sent, nodes, warnings))
         .collect()
@@ -180,12 +182,12 @@ fn read_message(
     nodes: &[String],
     warnings: &mut Warnings,
 ) -> Result<(Sent, Option<Json>), String> {
-    sent.only(&[&["to", "body", "kind", "id", "show"]])?;
-    warnings.add_all(&sent.doubled);
+    sent.reject_unknown(&[&["to", "body", "kind", "id", "show"]])?;
+    warnings.add_all(&sent.duplicates);
     let body: Option<Json> = sent.get("body", "any JSON")?;
     let kind = sent.choice("kind", &KINDS, |(name, _)| name)?;
     let shown = Sent {
-        id: sent.get("id", WHOLE)?.map(|Whole(id)| id),
+        id: sent.get("id", INTEGER)?.map(|Integer(id)| id),
         to: server_in(sent, "to", nodes)?.ok_or("a message in `send` lacks `to`")?,
         kind: kind.map(|(name, _)| name),
         body: sent.get("show", "any JSON")?.or_else(|| body.clone()),
@@ -196,16 +198,16 @@ fn read_message(
 pub fn applied(object: &Object) -> Result<Vec<Applied>, String> {
     const EXPECTED: &str = "a list of [index, command], or [index] for a snapshot";
     let read_applied = |raw: &RawValue| {
-        if let Ok((Whole(index),)) = serde_json::from_str(raw.get()) {
+        if let Ok((Integer(index),)) = serde_json::from_str(raw.get()) {
             return Ok(Applied::Snapshot(Index(index)));
         }
         match json::parse("apply", raw, EXPECTED)? {
-            (Whole(0), _) => Err("`apply` has an entry 0, but the first index is 1".into()),
-            (Whole(index), value) => Ok(Applied::Entry(Index(index), command(value))),
+            (Integer(0), _) => Err("`apply` has an entry 0, but the first index is 1".into()),
+            (Integer(index), value) => Ok(Applied::Entry(Index(index), command(value))),
         }
     };
-    let all: Option<Vec<&RawValue>> = object.get("apply", EXPECTED)?;
-    all.into_iter().flatten().map(read_applied).collect()
+    let items: Option<Vec<&RawValue>> = object.get("apply", EXPECTED)?;
+    items.into_iter().flatten().map(read_applied).collect()
 }
 
 pub fn change(
@@ -216,13 +218,13 @@ pub fn change(
     let vote = object.has("vote").then(|| server_in(object, "vote", nodes));
     let base = object.get("base", "[index, term]")?;
     Ok(Change {
-        term: object.get("term", WHOLE)?.map(|Whole(term)| Term(term)),
+        term: object.get("term", INTEGER)?.map(|Integer(term)| Term(term)),
         role: object.choice("role", &Role::ALL, Role::name)?,
         vote: vote.transpose()?,
         commit: object
-            .get("commit", WHOLE)?
-            .map(|Whole(index)| Index(index)),
-        base: base.map(|(Whole(index), Whole(term))| Position {
+            .get("commit", INTEGER)?
+            .map(|Integer(index)| Index(index)),
+        base: base.map(|(Integer(index), Integer(term))| Position {
             index: Index(index),
             term: Term(term),
         }),
@@ -233,12 +235,12 @@ pub fn change(
 
 /// Parses the field `log`. Null is an empty log, because Go writes an empty slice like that.
 fn log(object: &Object) -> Result<Arc<[Entry]>, String> {
-    let all: Option<Vec<(Whole, Value)>> = object.get("log", "a list of [term, command]")?;
-    let entry = |(Whole(term), value)| Entry {
+    let entries: Option<Vec<(Integer, Value)>> = object.get("log", "a list of [term, command]")?;
+    let entry = |(Integer(term), value)| Entry {
         term: Term(term),
         command: command(value),
     };
-    Ok(all.into_iter().flatten().map(entry).collect())
+    Ok(entries.into_iter().flatten().map(entry).collect())
 }
 
 fn matched(
@@ -246,13 +248,18 @@ fn matched(
     nodes: &[String],
     warnings: &mut Warnings,
 ) -> Result<Option<Vec<(usize, Index)>>, String> {
-    let all: Option<Object> = object.get("match", r#"an object like {"n2":3,"n3":0}"#)?;
+    let field: Option<Object> = object.get("match", r#"an object like {"n2":3,"n3":0}"#)?;
     let read_match = |(name, raw)| {
-        let Whole(index) = json::parse("match", raw, WHOLE)?;
+        let Integer(index) = json::parse("match", raw, INTEGER)?;
         Ok((server(name, "match", nodes)?, Index(index)))
     };
-    all.as_ref()
-        .inspect(|all| warnings.add_all(&all.doubled))
-        .map(|all| all.iter().map(read_match).collect())
-        .transpose()
+    let Some(indexes) = &field else {
+        return Ok(None);
+    };
+    warnings.add_all(&indexes.duplicates);
+    indexes
+        .iter()
+        .map(read_match)
+        .collect::<Result<_, String>>()
+        .map(Some)
 }

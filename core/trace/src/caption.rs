@@ -51,10 +51,10 @@ impl Trace {
                 return format!("The run fails: {}", shorten(&verdict.failed, 80));
             }
         };
-        let all = self.parts(line, step);
-        let mut parts = Vec::from_iter(all.iter().filter(|(topic, _)| matters(*topic)));
+        let all_parts = self.parts(line, step);
+        let mut parts = Vec::from_iter(all_parts.iter().filter(|(topic, _)| matters(*topic)));
         if parts.is_empty() {
-            parts.extend(&all);
+            parts.extend(&all_parts);
         }
         let parts = Vec::from_iter(parts.into_iter().map(|(_, part)| part.as_str()));
         let name = &self.header().nodes[step.node];
@@ -71,14 +71,14 @@ impl Trace {
     pub fn label(&self, message: &Message) -> String {
         let sent = self.content(message);
         let kind = KINDS.iter().find(|(name, _)| Some(*name) == sent.kind);
-        let named = || {
+        let type_in_body = || {
             let body = sent.body.as_ref()?.text();
-            Object::parse((body.len() <= MAX_NAMED_BODY).then_some(body)?)
-                .ok()?
-                .get::<String>("type", "")
-                .ok()?
+            if body.len() > MAX_NAMED_BODY {
+                return None;
+            }
+            Object::parse(body).ok()?.get::<String>("type", "").ok()?
         };
-        let name = kind.map(|(_, words)| (*words).into()).or_else(named);
+        let name = kind.map(|(_, words)| (*words).into()).or_else(type_in_body);
         let name = shorten(name.as_deref().unwrap_or("message"), 30);
         sent.id
             .map_or_else(|| name.clone(), |id| format!("{name} #{id}"))
@@ -281,16 +281,16 @@ fn log(before: &Server, after: &Server) -> Vec<String> {
     parts
 }
 
-fn applied(all: &[Applied]) -> Option<String> {
-    Some(match all {
+fn applied(items: &[Applied]) -> Option<String> {
+    Some(match items {
         [] => return None,
         [Applied::Entry(index, one)] => format!("applies {} as entry {index}", command(one)),
         [Applied::Snapshot(index)] => format!("applies a snapshot up to entry {index}"),
-        [_, .., last] if all.len() > 3 => format!(
+        [_, .., last] if items.len() > 3 => format!(
             "applies {} entries, up to entry {}",
-            all.len(),
+            items.len(),
             last.index()
         ),
-        _ => format!("applies entries {}", list(all.iter().map(Applied::index))),
+        _ => format!("applies entries {}", list(items.iter().map(Applied::index))),
     })
 }

@@ -51,7 +51,7 @@ pub struct Fields(u8);
 impl Fields {
     pub(crate) fn of(object: &Object) -> Fields {
         let given = Field::OF_ANSWERS.into_iter().filter(|field| match field {
-            Field::Term | Field::Role | Field::Commit => object.gives(field.name()),
+            Field::Term | Field::Role | Field::Commit => object.has_non_null(field.name()),
             // For these fields null is a value: no vote, or an empty list.
             _ => object.has(field.name()),
         });

@@ -48,13 +48,13 @@ impl Coverage {
         } else {
             "takes or installs a snapshot"
         };
-        let all = [
+        let situations = [
             (self.elects, "reports that it leads"),
             (self.commits, "reports a committed entry"),
             (self.restarts, "restarts"),
             (self.installs_snapshot, snapshots),
         ];
-        let gaps = all.into_iter().filter(|(happens, _)| !happens);
+        let gaps = situations.into_iter().filter(|(happens, _)| !happens);
         gaps.map(|(_, what)| format!("No server {what}.")).collect()
     }
 }
@@ -88,9 +88,9 @@ impl Trace {
         if let Some(first) = self.source.first_skipped {
             gaps.push(match self.source.skipped {
                 1 => format!("Line {first} is skipped as other output."),
-                all => format!(
+                skipped => format!(
                     "Line {first} and {} are skipped as other output.",
-                    count(all - 1, "later line", "later lines")
+                    count(skipped - 1, "later line", "later lines")
                 ),
             });
         }

@@ -19,7 +19,7 @@ const NO_JSON: &str = "it must be valid JSON in one line, with straight double q
 
 pub enum Found<'a> {
     /// A line of the trace: the logger's prefix, and the object.
-    Own(&'a str, Object<'a>),
+    TraceLine(&'a str, Object<'a>),
     /// A line that only resembles one, with what is wrong.
     Similar(String),
     Other,
@@ -39,22 +39,21 @@ pub fn find(line: &str) -> Result<Found<'_>, String> {
             // Broken JSON with the fields of a trace is an error. Any other brace is part of a
             // prefix, like `node{id=1}: `.
             if json[1..].trim_start().starts_with('"')
-                && is_own(|field| json.contains(&format!("\"{field}\"")))
+                && is_trace_line(|field| json.contains(&format!("\"{field}\"")))
             {
                 Object::parse(json)?;
             }
             continue;
         };
         let end = start + objects.byte_offset();
-        if is_own(|field| object.gives(field)) {
-            return match (
-                line[end..].trim(),
-                resembles_text(&line[rest..start]),
-                found,
-            ) {
-                ("", false, Found::Other) => Ok(Found::Own(prefix, object)),
-                _ => Err("it must have one JSON object, and nothing after it".into()),
-            };
+        if is_trace_line(|field| object.has_non_null(field)) {
+            let is_alone = line[end..].trim().is_empty()
+                && !resembles_text(&line[rest..start])
+                && matches!(found, Found::Other);
+            if !is_alone {
+                return Err("it must have one JSON object, and nothing after it".into());
+            }
+            return Ok(Found::TraceLine(prefix, object));
         }
         if resembles_text(&line[rest..start]) {
             break;
@@ -106,7 +105,7 @@ impl Indented {
     }
 }
 
-fn is_own(has: impl Fn(&str) -> bool) -> bool {
+fn is_trace_line(has: impl Fn(&str) -> bool) -> bool {
     has("raft_trace") || (has("at") && SUBJECTS.into_iter().any(has))
 }
 
@@ -148,14 +147,14 @@ fn resembles(object: &Object) -> bool {
         }
     }
 
-    let known = || {
+    let count_known = || {
         object
             .iter()
             .filter_map(|(field, _)| similar(field, known_fields()))
             .count()
     };
-    let all = object.iter().count();
-    (says_what && 2 * known() >= all) || (hints && 2 * known() > all)
+    let field_count = object.iter().count();
+    (says_what && 2 * count_known() >= field_count) || (hints && 2 * count_known() > field_count)
 }
 
 /// Tells whether text that is not JSON looks like a trace line: one that is cut off or indented, or
@@ -186,7 +185,7 @@ fn resembles_text(text: &str) -> bool {
 }
 
 fn what_it_lacks(object: &Object) -> String {
-    let lacks = match (object.gives("at"), object.has("do")) {
+    let lacks = match (object.has_non_null("at"), object.has("do")) {
         (false, _) => "`at`",
         (true, true) => "`node`",
         (true, false) => "`node`, `fault` or `failed`",

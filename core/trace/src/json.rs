@@ -28,33 +28,34 @@ impl Json {
 impl PartialEq for Json {
     fn eq(&self, other: &Json) -> bool {
         let value = |json: &Json| serde_json::from_str::<serde_json::Value>(json.text()).ok();
-        self.text() == other.text() || value(self).is_some_and(|own| Some(own) == value(other))
+        self.text() == other.text()
+            || value(self).is_some_and(|parsed| Some(parsed) == value(other))
     }
 }
 
 /// A term, an index or an id.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(try_from = "u64")]
-pub struct Whole(pub u64);
+pub struct Integer(pub u64);
 
-impl TryFrom<u64> for Whole {
+impl TryFrom<u64> for Integer {
     type Error = &'static str;
 
-    fn try_from(number: u64) -> Result<Whole, Self::Error> {
+    fn try_from(number: u64) -> Result<Integer, Self::Error> {
         if number > MAX_NUMBER {
             return Err("too large");
         }
-        Ok(Whole(number))
+        Ok(Integer(number))
     }
 }
 
-pub const WHOLE: &str = "a whole number from 0 to 2^53";
+pub const INTEGER: &str = "a whole number from 0 to 2^53";
 
 #[derive(Default)]
 pub struct Object<'a> {
     fields: BTreeMap<String, &'a RawValue>,
     /// Warnings about duplicate fields. The later value counts.
-    pub doubled: Warnings,
+    pub duplicates: Warnings,
 }
 
 impl<'a> Deserialize<'a> for Object<'a> {
@@ -75,9 +76,9 @@ impl<'a> Visitor<'a> for Object<'a> {
             if let Some(first) = self.raw(&field) {
                 let twice = format!("`{}` is given twice", shorten(&field, 40));
                 if first.get() == raw.get() {
-                    self.doubled.warn(twice)
+                    self.duplicates.warn(twice)
                 } else {
-                    self.doubled
+                    self.duplicates
                         .doubt(twice + ", with different values. Keep one")
                 }
             }
@@ -102,7 +103,7 @@ impl<'a> Object<'a> {
     }
 
     /// Whether it has the field with another value than null.
-    pub fn gives(&self, field: &str) -> bool {
+    pub fn has_non_null(&self, field: &str) -> bool {
         self.raw(field).is_some_and(|raw| raw.get() != "null")
     }
 
@@ -118,23 +119,27 @@ impl<'a> Object<'a> {
     }
 
     /// Fails if the object has a field that is not in `known`.
-    pub fn only(&self, known: &[&[&str]]) -> Result<(), String> {
+    pub fn reject_unknown(&self, known: &[&[&str]]) -> Result<(), String> {
         match self.first_unknown(known) {
             Some(field) => Err(unknown_among("field", field, &known.concat())),
             None => Ok(()),
         }
     }
 
-    /// Parses a field, or returns `None` if it is missing or null. `right` describes a valid value,
-    /// for the error.
-    pub fn get<T: Deserialize<'a>>(&self, field: &str, right: &str) -> Result<Option<T>, String> {
+    /// Parses a field, or returns `None` if it is missing or null. `expected` describes a valid
+    /// value, for the error.
+    pub fn get<T: Deserialize<'a>>(
+        &self,
+        field: &str,
+        expected: &str,
+    ) -> Result<Option<T>, String> {
         self.raw(field)
-            .map_or(Ok(None), |raw| parse(field, raw, right))
+            .map_or(Ok(None), |raw| parse(field, raw, expected))
     }
 
-    pub fn need<T: Deserialize<'a>>(&self, field: &str, right: &str) -> Result<T, String> {
-        self.get(field, right)?
-            .ok_or_else(|| format!("`{field}` is missing: it must be {right}"))
+    pub fn require<T: Deserialize<'a>>(&self, field: &str, expected: &str) -> Result<T, String> {
+        self.get(field, expected)?
+            .ok_or_else(|| format!("`{field}` is missing: it must be {expected}"))
     }
 
     /// Reads a field of milliseconds, and returns microseconds.
@@ -148,19 +153,22 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// Returns the one of `all` whose name is the field's value.
+    /// Returns the one of `choices` whose name is the field's value.
     pub fn choice<T: Copy>(
         &self,
         field: &str,
-        all: &[T],
+        choices: &[T],
         name: impl Fn(T) -> &'static str,
     ) -> Result<Option<T>, String> {
         let Some(raw) = self.raw(field).filter(|raw| raw.get() != "null") else {
             return Ok(None);
         };
         let given = text(raw);
-        let found = all.iter().copied().find(|choice| name(*choice) == given);
-        let names = || Vec::from_iter(all.iter().map(|choice| name(*choice)));
+        let found = choices
+            .iter()
+            .copied()
+            .find(|choice| name(*choice) == given);
+        let names = || Vec::from_iter(choices.iter().map(|choice| name(*choice)));
         found
             .map(Some)
             .ok_or_else(|| unknown_among(&format!("`{field}`"), &given, &names()))
@@ -170,11 +178,11 @@ impl<'a> Object<'a> {
 pub fn parse<'a, T: Deserialize<'a>>(
     field: &str,
     raw: &'a RawValue,
-    right: &str,
+    expected: &str,
 ) -> Result<T, String> {
     serde_json::from_str(raw.get()).map_err(|_| {
         let given = shorten(raw.get(), 60);
-        format!("`{field}` is {given}, but must be {right}")
+        format!("`{field}` is {given}, but must be {expected}")
     })
 }
 

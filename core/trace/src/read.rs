@@ -4,7 +4,7 @@
 use crate::answer::{self, RUNNER_FIELDS, SHARED_FIELDS};
 use crate::check::{Check, Field, Fields};
 use crate::find::{Found, Indented, find};
-use crate::json::{self, Object, WHOLE, Whole};
+use crate::json::{self, INTEGER, Integer, Object};
 use crate::line::{Event, Fault, FaultKind, Header, Input, Line, Role, Step, Verdict};
 use crate::trace::Trace;
 use crate::warning::Warnings;
@@ -147,11 +147,11 @@ impl Reader {
             Ok(true)
         };
         let (prefix, object) = match find(line)? {
-            Found::Own(prefix, object) => (prefix, object),
+            Found::TraceLine(prefix, object) => (prefix, object),
             Found::Similar(what) => return doubt(what),
             Found::Other => return self.indented.take(line).or_else(doubt),
         };
-        warnings.add_all(&object.doubled);
+        warnings.add_all(&object.duplicates);
 
         let is_comment = ["#", "//"].contains(&prefix.trim());
         match (&mut self.trace, object.has("raft_trace")) {
@@ -179,17 +179,20 @@ impl Reader {
 #[derive(Default)]
 struct Terms {
     given: [bool; MAX_SERVERS],
-    leader_without: Option<usize>,
+    leader_without_term: Option<usize>,
 }
 
 impl Terms {
     fn note(&mut self, step: &Step, trace: &Trace, warnings: &mut Warnings) {
         self.given[step.node] |= step.change.term.is_some();
         if step.change.role == Some(Role::Leader) && !self.given[step.node] {
-            self.leader_without = Some(step.node);
+            self.leader_without_term = Some(step.node);
         }
         // A trace without any terms is valid, so wait until some server has given one.
-        if let Some(node) = self.leader_without.take_if(|_| self.given.contains(&true)) {
+        if self.given.contains(&true)
+            && let Some(node) = self.leader_without_term
+        {
+            self.leader_without_term = None;
             let name = &trace.header().nodes[node];
             warnings.doubt(format!("{name} leads, but has given no `term`"));
         }
@@ -222,14 +225,13 @@ fn push(
         if trace.header().plan.is_none() {
             terms.note(step, trace, warnings);
         }
-        if !after.leads()
-            && step
-                .change
-                .matched
-                .iter()
-                .flatten()
-                .any(|(_, index)| index.0 > 0)
-        {
+        let reports_match = step
+            .change
+            .matched
+            .iter()
+            .flatten()
+            .any(|(_, index)| index.0 > 0);
+        if reports_match && !after.leads() {
             warnings.warn("`match` has no effect, because the server does not lead");
         }
     }
@@ -238,7 +240,7 @@ fn push(
 
 /// Warns if the object has any of `fields`. `line` describes the line, like `a step "wake"`.
 fn warn_of_unused(object: &Object, fields: &[&str], line: Arguments, warnings: &mut Warnings) {
-    let given = fields.iter().filter(|field| object.gives(field));
+    let given = fields.iter().filter(|field| object.has_non_null(field));
     let given = Vec::from_iter(given.map(|field| format!("`{field}`")));
     if !given.is_empty() {
         warnings.warn(format!("{line} has no use for {}", list(given)));
@@ -246,15 +248,15 @@ fn warn_of_unused(object: &Object, fields: &[&str], line: Arguments, warnings: &
 }
 
 fn header(object: &Object) -> Result<Header, String> {
-    let version: u64 = object.need("raft_trace", "1")?;
+    let version: u64 = object.require("raft_trace", "1")?;
     if version != 1 {
         return Err(format!(
             "this Flotilla reads traces of version 1, not {version}"
         ));
     }
-    object.only(&[&["raft_trace", "nodes", "name", "without", "plan", "repeat"]])?;
+    object.reject_unknown(&[&["raft_trace", "nodes", "name", "without", "plan", "repeat"]])?;
 
-    let nodes: Vec<&RawValue> = object.need("nodes", "a list of names")?;
+    let nodes: Vec<&RawValue> = object.require("nodes", "a list of names")?;
     if !(1..=MAX_SERVERS).contains(&nodes.len()) {
         let count = nodes.len();
         return Err(format!(
@@ -262,13 +264,13 @@ fn header(object: &Object) -> Result<Header, String> {
         ));
     }
     let nodes = Vec::from_iter(nodes.into_iter().map(json::text));
-    for (place, name) in nodes.iter().enumerate() {
+    for (index, name) in nodes.iter().enumerate() {
         if !(1..=MAX_NAME_CHARS).contains(&name.chars().count()) {
             return Err(format!(
                 "a name in `nodes` must have 1 to {MAX_NAME_CHARS} characters"
             ));
         }
-        if nodes[..place].contains(name) {
+        if nodes[..index].contains(name) {
             return Err(format!("`nodes` has \"{name}\" twice"));
         }
     }
@@ -296,12 +298,12 @@ fn event(object: &Object, nodes: &[String], warnings: &mut Warnings) -> Result<E
     }
     let node = answer::server_in(object, "node", nodes)?;
     if let Some(failed) = object.get("failed", "a string")? {
-        object.only(&[&VERDICT_FIELDS])?;
+        object.reject_unknown(&[&VERDICT_FIELDS])?;
         let says = object.get("says", "a string")?;
         return Ok(Event::Failed(Verdict { failed, node, says }));
     }
 
-    object.only(&[&SHARED_FIELDS, &STEP_FIELDS, &RUNNER_FIELDS])?;
+    object.reject_unknown(&[&SHARED_FIELDS, &STEP_FIELDS, &RUNNER_FIELDS])?;
     let input = input(object)?;
     let unused: &[&str] = match input {
         Input::Start | Input::Wake => &["id", "command"],
@@ -332,9 +334,9 @@ fn event(object: &Object, nodes: &[String], warnings: &mut Warnings) -> Result<E
 fn input(object: &Object) -> Result<Input, String> {
     Ok(match object.choice("do", &INPUTS, |name| name)? {
         Some("start") => Input::Start,
-        Some("receive") => Input::Receive(object.get("id", WHOLE)?.map(|Whole(id)| id)),
+        Some("receive") => Input::Receive(object.get("id", INTEGER)?.map(|Integer(id)| id)),
         Some("propose") => {
-            let command = answer::command(object.need("command", "any JSON")?);
+            let command = answer::command(object.require("command", "any JSON")?);
             Input::Propose(command.unwrap_or_default())
         }
         Some(_) => Input::Wake,
@@ -353,7 +355,7 @@ fn fault(
     nodes: &[String],
     warnings: &mut Warnings,
 ) -> Result<Fault, String> {
-    object.only(&[&FAULT_FIELDS])?;
+    object.reject_unknown(&[&FAULT_FIELDS])?;
     let on: Vec<&RawValue> = object.get("on", "a list of servers")?.unwrap_or_default();
     let least = match kind {
         FaultKind::Cut => 2,
@@ -397,6 +399,6 @@ fn fault(
         kind,
         on,
         span: object.millis("for")?.map(Duration),
-        id: object.get("id", WHOLE)?.map(|Whole(id)| id),
+        id: object.get("id", INTEGER)?.map(|Integer(id)| id),
     })
 }

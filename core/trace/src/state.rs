@@ -14,8 +14,8 @@ pub struct Log {
 impl Log {
     #[must_use]
     pub fn get(&self, index: Index) -> Option<&Entry> {
-        let place = index.0.checked_sub(self.base.index.0 + 1)?;
-        self.entries.get(usize::try_from(place).ok()?)
+        let offset = index.0.checked_sub(self.base.index.0 + 1)?;
+        self.entries.get(usize::try_from(offset).ok()?)
     }
 
     #[must_use]
@@ -148,8 +148,11 @@ impl Server {
             vote: change.vote.filter(|new| *new != vote),
             commit: change.commit.filter(|commit| *commit != self.commit),
             base,
-            log: (change.log).filter(|log| base.is_some() || *log != self.log.entries),
-            matched: (change.matched)
+            log: change
+                .log
+                .filter(|log| base.is_some() || *log != self.log.entries),
+            matched: change
+                .matched
                 .filter(|new| leads && (term.is_some() || *new != self.matched)),
         }
     }

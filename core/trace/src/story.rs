@@ -16,9 +16,9 @@ pub const HANGS: &str = "hangs";
 pub const NEVER_STOPS: &str = "never-stops";
 
 /// The most faults, elections and log changes that a story lists. It keeps the latest ones.
-const FAULTS: usize = 6;
-const ELECTIONS: usize = 3;
-const CHANGES: usize = 6;
+const MAX_FAULTS: usize = 6;
+const MAX_ELECTIONS: usize = 3;
+const MAX_CHANGES: usize = 6;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
@@ -85,7 +85,7 @@ impl Trace {
         let mut lines = Vec::from_iter(violation.earlier);
         match entry {
             Some(index) => {
-                lines.extend(self.latest(line, CHANGES, |line| self.changes_entry(line, index)))
+                lines.extend(self.latest(line, MAX_CHANGES, |line| self.changes_entry(line, index)))
             }
             None => lines.extend(self.votes_before(line)),
         }
@@ -145,13 +145,13 @@ impl Trace {
         let title = shorten(title, 80);
         let name = check.map_or(title.as_str(), |check| check.name());
 
-        let is_own = |line: usize| {
+        let is_step_of_node = |line: usize| {
             let step = self.lines()[line].step();
             step.is_some_and(|step| {
                 Some(step.node) == verdict.node && !(check.is_some() && step.is_idle())
             })
         };
-        let step = self.latest(line, 1, is_own).next();
+        let step = self.latest(line, 1, is_step_of_node).next();
         let sentence = |name: &str| match &verdict.says {
             Some(says) => format!("{name}: {}", shorten(says, 400)),
             None => format!("{name}."),
@@ -219,7 +219,7 @@ impl Trace {
         let term = self.lines()[end]
             .step()
             .map(|step| self.after(step.node, end).term);
-        self.latest(end, CHANGES, move |line| {
+        self.latest(end, MAX_CHANGES, move |line| {
             self.lines()[line].step().is_some_and(|step| {
                 let old = self.before(step.node, line);
                 let new = self.after(step.node, line);
@@ -242,11 +242,11 @@ impl Trace {
             let asks = server.role == Some(Role::Candidate) || server.vote == Some(node);
             server.term == term || (asks && !server.leads())
         };
-        let own = (0..=end).rev().filter(|line| node_of(*line) == Some(node));
+        let candidate_steps = (0..=end).rev().filter(|line| node_of(*line) == Some(node));
 
         let mut story = Vec::new();
         let mut voters = BTreeSet::new();
-        for line in own.take_while(is_candidate) {
+        for line in candidate_steps.take_while(is_candidate) {
             let Some(message) = self.received_in(line) else {
                 continue;
             };
@@ -255,7 +255,12 @@ impl Trace {
                 (Some("voteResponse") | None, Some(vote)) => vote == node,
                 (kind, _) => kind == Some("voteResponse"),
             };
-            if is_vote && voters.insert(message.from) && voter.term < term {
+            if !is_vote {
+                continue;
+            }
+
+            let is_latest_of_voter = voters.insert(message.from);
+            if is_latest_of_voter && voter.term < term {
                 let matters = |topic| matches!(topic, Topic::Input | Topic::Leader);
                 let gets = self.caption_about(line, matters);
                 let label = self.label(message);
@@ -277,15 +282,15 @@ impl Trace {
 
     /// Whether `line` receives a copy, or a message that a fault delayed or a later one overtook.
     fn receives_late(&self, line: usize) -> bool {
-        self.received_in(line).is_some_and(|own| {
+        self.received_in(line).is_some_and(|message| {
             let later = &self.messages()[self
                 .messages()
-                .partition_point(|other| other.sent <= own.sent)..];
+                .partition_point(|other| other.sent <= message.sent)..];
             let mut on_link = later
                 .iter()
-                .filter(|other| (other.from, other.to) == (own.from, own.to));
-            own.fault.is_some()
-                || own.received.first() != Some(&line)
+                .filter(|other| (other.from, other.to) == (message.from, message.to));
+            message.fault.is_some()
+                || message.received.first() != Some(&line)
                 || on_link.any(|other| other.received.first().is_some_and(|first| *first < line))
         })
     }
@@ -307,11 +312,12 @@ impl Trace {
                     .is_elected_since(self.before(step.node, line))
             })
         };
-        let faults =
-            Vec::from_iter(self.latest(end, FAULTS, |line| self.lines()[line].fault().is_some()));
+        let faults = Vec::from_iter(
+            self.latest(end, MAX_FAULTS, |line| self.lines()[line].fault().is_some()),
+        );
         let first_fault = faults.last().copied().unwrap_or(0);
-        lines.extend(self.latest(end, FAULTS, |line| line > first_fault && restarts(line)));
-        lines.extend(self.latest(end, ELECTIONS, elects));
+        lines.extend(self.latest(end, MAX_FAULTS, |line| line > first_fault && restarts(line)));
+        lines.extend(self.latest(end, MAX_ELECTIONS, elects));
         lines.extend(faults.into_iter().chain(last));
 
         let mut story = BTreeMap::new();

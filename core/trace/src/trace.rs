@@ -19,7 +19,7 @@ pub struct Message {
     /// The line of the fault that delays or copies it.
     pub fault: Option<usize>,
     /// Its place in the step's `send`.
-    place: usize,
+    send_index: usize,
 }
 
 /// A recorded run of a Raft cluster. Lines are counted from 0, without the header.
@@ -99,7 +99,7 @@ impl Trace {
             }
         }
 
-        for (place, sent) in step.send.iter().enumerate() {
+        for (send_index, sent) in step.send.iter().enumerate() {
             if let Some(id) = sent.id
                 && self.by_id.insert(id, self.messages.len()).is_some()
             {
@@ -111,7 +111,7 @@ impl Trace {
                 sent: number,
                 received: Vec::new(),
                 fault: None,
-                place,
+                send_index,
             });
         }
 
@@ -124,7 +124,7 @@ impl Trace {
 
     fn sent_earlier(&mut self, id: u64) -> Result<&mut Message, String> {
         match self.by_id.get(&id) {
-            Some(place) => Ok(&mut self.messages[*place]),
+            Some(index) => Ok(&mut self.messages[*index]),
             None => Err(format!("no earlier step sends a message with the id {id}")),
         }
     }
@@ -163,7 +163,7 @@ impl Trace {
     #[must_use]
     pub fn before(&self, node: usize, line: usize) -> &Server {
         let states = &self.states[node];
-        let earlier = &states[..states.partition_point(|(own, _)| *own < line)];
+        let earlier = &states[..states.partition_point(|(state_line, _)| *state_line < line)];
         earlier.last().map_or(&self.initial, |(_, server)| server)
     }
 
@@ -180,7 +180,7 @@ impl Trace {
 
     #[must_use]
     pub fn message(&self, id: u64) -> Option<&Message> {
-        self.by_id.get(&id).map(|place| &self.messages[*place])
+        self.by_id.get(&id).map(|index| &self.messages[*index])
     }
 
     /// The message that `line` receives.
@@ -196,7 +196,7 @@ impl Trace {
     #[must_use]
     pub fn content(&self, message: &Message) -> &Sent {
         let step = self.lines[message.sent].step();
-        &step.expect("only steps send messages").send[message.place]
+        &step.expect("only steps send messages").send[message.send_index]
     }
 
     /// Returns the optional fields that occurred in the trace's text.

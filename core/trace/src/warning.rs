@@ -48,7 +48,7 @@ impl Warnings {
 
     fn add(&mut self, place: String, what: String, is_doubt: bool) {
         let has_room = self.0.len() < MAX_WARNINGS || (is_doubt && self.first_doubt().is_none());
-        if has_room && self.0.iter().all(|known| known.what != what) {
+        if has_room && self.0.iter().all(|existing| existing.what != what) {
             self.0.push(Warning {
                 place,
                 what,

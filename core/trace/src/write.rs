@@ -10,7 +10,9 @@ impl Display for Trace {
     fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
         let header = self.header();
         writeln!(f, "{}", header.to_json())?;
-        (self.lines().iter()).try_for_each(|line| writeln!(f, "{}", line.to_json(&header.nodes)))
+        self.lines()
+            .iter()
+            .try_for_each(|line| writeln!(f, "{}", line.to_json(&header.nodes)))
     }
 }
 
@@ -23,14 +25,14 @@ impl Writer {
         self.0.push(format!("{}:{json}", quoted(field)));
     }
 
-    fn maybe(&mut self, field: &str, json: Option<impl Display>) {
+    fn put_optional(&mut self, field: &str, json: Option<impl Display>) {
         if let Some(json) = json {
             self.put(field, json);
         }
     }
 
-    fn unless_empty<T>(&mut self, field: &str, items: &[T], json: impl Fn(&T) -> String) {
-        self.maybe(field, (!items.is_empty()).then(|| list(items, json)));
+    fn put_unless_empty<T>(&mut self, field: &str, items: &[T], json: impl Fn(&T) -> String) {
+        self.put_optional(field, (!items.is_empty()).then(|| list(items, json)));
     }
 
     fn finish(self) -> String {
@@ -59,12 +61,12 @@ impl Header {
         let mut out = Writer::default();
         out.put("raft_trace", 1);
         out.put("nodes", list(&self.nodes, |name| quoted(name)));
-        out.maybe("name", self.name.as_deref().map(quoted));
-        out.unless_empty("without", &Vec::from_iter(&self.without), |check| {
+        out.put_optional("name", self.name.as_deref().map(quoted));
+        out.put_unless_empty("without", &Vec::from_iter(&self.without), |check| {
             quoted(check.id())
         });
-        out.maybe("plan", self.plan.as_ref().map(Json::text));
-        out.maybe("repeat", self.repeat.as_deref().map(quoted));
+        out.put_optional("plan", self.plan.as_ref().map(Json::text));
+        out.put_optional("repeat", self.repeat.as_deref().map(quoted));
         out.finish()
     }
 }
@@ -78,14 +80,14 @@ impl Line {
             Event::Step(own) => step(&mut out, own, nodes),
             Event::Fault(fault) => {
                 out.put("fault", quoted(fault.kind.name()));
-                out.unless_empty("on", &fault.on, |node| quoted(&nodes[*node]));
-                out.maybe("for", fault.span.map(|span| millis(span.0)));
-                out.maybe("id", fault.id);
+                out.put_unless_empty("on", &fault.on, |node| quoted(&nodes[*node]));
+                out.put_optional("for", fault.span.map(|span| millis(span.0)));
+                out.put_optional("id", fault.id);
             }
             Event::Failed(verdict) => {
                 out.put("failed", quoted(&verdict.failed));
-                out.maybe("node", verdict.node.map(|node| quoted(&nodes[node])));
-                out.maybe("says", verdict.says.as_deref().map(quoted));
+                out.put_optional("node", verdict.node.map(|node| quoted(&nodes[node])));
+                out.put_optional("says", verdict.says.as_deref().map(quoted));
             }
         }
         out.finish()
@@ -97,36 +99,36 @@ fn step(out: &mut Writer, step: &Step, nodes: &[String]) {
     out.put("do", quoted(step.input.name()));
     match &step.input {
         Input::Start | Input::Wake => {}
-        Input::Receive(id) => out.maybe("id", *id),
+        Input::Receive(id) => out.put_optional("id", *id),
         Input::Propose(command) => out.put("command", quoted(command)),
     }
     change(out, &step.change, nodes);
-    out.unless_empty("apply", &step.apply, |applied| match applied {
+    out.put_unless_empty("apply", &step.apply, |applied| match applied {
         Applied::Entry(index, command) => {
             format!("[{index},{}]", quoted_or_null(command.as_deref()))
         }
         Applied::Snapshot(index) => format!("[{index}]"),
     });
-    out.unless_empty("send", &step.send, |message| sent(message, nodes));
-    out.unless_empty("notes", &step.notes, |note| quoted(note));
+    out.put_unless_empty("send", &step.send, |message| sent(message, nodes));
+    out.put_unless_empty("notes", &step.notes, |note| quoted(note));
 }
 
 fn sent(sent: &Sent, nodes: &[String]) -> String {
     let mut out = Writer::default();
-    out.maybe("id", sent.id);
+    out.put_optional("id", sent.id);
     out.put("to", quoted(&nodes[sent.to]));
-    out.maybe("kind", sent.kind.map(quoted));
-    out.maybe("body", sent.body.as_ref().map(Json::text));
+    out.put_optional("kind", sent.kind.map(quoted));
+    out.put_optional("body", sent.body.as_ref().map(Json::text));
     out.finish()
 }
 
 fn change(out: &mut Writer, change: &Change, nodes: &[String]) {
-    out.maybe("term", change.term.map(|term| term.0));
-    out.maybe("role", change.role.map(|role| quoted(role.name())));
+    out.put_optional("term", change.term.map(|term| term.0));
+    out.put_optional("role", change.role.map(|role| quoted(role.name())));
     if let Some(vote) = change.vote {
         out.put("vote", quoted_or_null(vote.map(|node| &*nodes[node])));
     }
-    out.maybe("commit", change.commit);
+    out.put_optional("commit", change.commit);
 
     if let Some(base) = change.base {
         out.put("base", format_args!("[{},{}]", base.index, base.term.0));
@@ -143,10 +145,10 @@ fn change(out: &mut Writer, change: &Change, nodes: &[String]) {
     }
 
     if let Some(matched) = &change.matched {
-        let mut all = Writer::default();
+        let mut indexes = Writer::default();
         for (node, index) in matched {
-            all.put(&nodes[*node], index);
+            indexes.put(&nodes[*node], index);
         }
-        out.put("match", all.finish());
+        out.put("match", indexes.finish());
     }
 }

@@ -54,7 +54,7 @@ impl StateMachines {
         }
 
         for applied in &now.step.apply {
-            self.order(now, last, applied)?;
+            self.check_order(now, last, applied)?;
             if let Applied::Entry(index, command) = applied {
                 // Find the indexes that this entry skips. After a start, a state machine on disk
                 // may continue from the highest index of earlier runs.
@@ -68,7 +68,7 @@ impl StateMachines {
                 } else {
                     *index
                 };
-                self.gap(now, after.next().min(*index), end)?;
+                self.record_gap(now, after.next().min(*index), end)?;
                 if let Some(command) = command {
                     self.command(now, *index, command)?;
                 }
@@ -80,7 +80,7 @@ impl StateMachines {
         Ok(())
     }
 
-    fn order(&self, now: &Moment, last: Index, applied: &Applied) -> Result<(), Violation> {
+    fn check_order(&self, now: &Moment, last: Index, applied: &Applied) -> Result<(), Violation> {
         let (what, rule) = match applied {
             Applied::Entry(index, _) if *index <= last => {
                 (format!("entry {index}"), rules::APPLY_IN_ORDER)
@@ -109,7 +109,7 @@ impl StateMachines {
 
     /// Records that the step's server applied no command from `first` to `last`. Fails if any
     /// server has.
-    fn gap(&mut self, now: &Moment, first: Index, last: Index) -> Result<(), Violation> {
+    fn record_gap(&mut self, now: &Moment, first: Index, last: Index) -> Result<(), Violation> {
         if first > last || !now.checks(Check::AppliedInOrder) {
             return Ok(());
         }
@@ -121,7 +121,7 @@ impl StateMachines {
     }
 
     fn command(&mut self, now: &Moment, index: Index, given: &Command) -> Result<(), Violation> {
-        let own = || command(&Some(given.clone()));
+        let describe_given = || command(&Some(given.clone()));
         if now.checks(Check::AppliedWasProposed) && !self.proposed.contains(given) {
             return Err(Violation {
                 check: Check::AppliedWasProposed,
@@ -129,7 +129,7 @@ impl StateMachines {
                 sentence: format!(
                     "{} applies {} as entry {index}, which was never proposed.",
                     now.name(),
-                    own()
+                    describe_given()
                 ),
                 rule: rules::APPLY_COMMANDS,
                 entry: Some(index),
@@ -151,7 +151,7 @@ impl StateMachines {
                     now.names[first.node],
                     command(&Some(first.command.clone())),
                     now.name(),
-                    own()
+                    describe_given()
                 ),
                 rule: rules::APPLY_COMMITTED,
                 entry: Some(index),

@@ -41,8 +41,8 @@ impl Elections {
 
     fn check_term(&mut self, now: &Moment) -> Result<(), Violation> {
         let term = now.after.term;
-        let (bound, line) = self.terms[now.step.node];
-        if term < bound && now.checks(Check::TermOnlyGrows) {
+        let (binding_term, line) = self.terms[now.step.node];
+        if term < binding_term && now.checks(Check::TermOnlyGrows) {
             return Err(Violation {
                 check: Check::TermOnlyGrows,
                 title: "A term goes back",
@@ -50,7 +50,7 @@ impl Elections {
                     "{} is back in term {} after term {}, so it could vote twice or follow an old leader.",
                     now.name(),
                     term.0,
-                    bound.0
+                    binding_term.0
                 ),
                 rule: if now.is_start() {
                     rules::STORE
@@ -62,7 +62,7 @@ impl Elections {
             });
         }
 
-        if term > bound && !now.step.send.is_empty() {
+        if term > binding_term && !now.step.send.is_empty() {
             self.terms[now.step.node] = (term, now.line);
         }
         Ok(())

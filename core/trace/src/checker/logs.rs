@@ -145,26 +145,26 @@ impl Logs {
             } else {
                 None
             };
-            let known = self.entries.entry((index, entry.term));
-            let (seen, theirs) = known.or_insert_with(|| (seen(now, entry), previous));
+            let slot = self.entries.entry((index, entry.term));
+            let (seen, theirs) = slot.or_insert_with(|| (seen(now, entry), previous));
             let name = now.name();
             let other = &now.names[seen.node];
             let term = entry.term.0;
             let (sentence, about) = match (previous, *theirs) {
                 _ if seen.entry != *entry => {
-                    let own = command(&entry.command);
+                    let ours = command(&entry.command);
                     let theirs = command(&seen.entry.command);
                     (
                         format!(
-                            "entry {index} of term {term} is {theirs} on {other}, but {own} on {name}."
+                            "entry {index} of term {term} is {theirs} on {other}, but {ours} on {name}."
                         ),
                         index,
                     )
                 }
-                (Some(own), Some(theirs)) if own != theirs => (
+                (Some(ours), Some(theirs)) if ours != theirs => (
                     format!(
                         "entry {index} of term {term} follows an entry of term {} on {other}, but one of term {} on {name}.",
-                        theirs.0, own.0
+                        theirs.0, ours.0
                     ),
                     Index(index.0 - 1),
                 ),
@@ -194,8 +194,8 @@ impl Logs {
         }
 
         let command = None;
-        let own = || seen(now, &Entry { term, command });
-        let first_snapshot = &*self.snapshots.entry(index).or_insert_with(own);
+        let seen_now = || seen(now, &Entry { term, command });
+        let first_snapshot = &*self.snapshots.entry(index).or_insert_with(seen_now);
         let first = self.committed.get(&index).unwrap_or(first_snapshot);
         if first.entry.term == term {
             return Ok(());
@@ -221,10 +221,10 @@ impl Logs {
         let log = &now.after.log;
         let compared = &mut self.compared[now.step.node];
         let last = now.after.commit.min(log.last().index);
-        let first = compared.next();
+        let first_new = compared.next();
         *compared = last.max(*compared);
 
-        for (index, entry) in entries(log, first, last) {
+        for (index, entry) in entries(log, first_new, last) {
             let first = self.committed.entry(index).or_insert_with(|| {
                 self.committed_in.insert(now.after.term, index);
                 seen(now, entry)
@@ -264,11 +264,11 @@ impl Logs {
         if !is_bad(position(last, self.committed.get(&last)?)) {
             return None;
         }
-        let mut all = self
+        let mut committed = self
             .committed
             .iter()
             .map(|(index, seen)| (position(*index, seen), seen));
-        all.find(|(position, _)| is_bad(*position))
+        committed.find(|(position, _)| is_bad(*position))
     }
 
     fn last_committed(&self) -> Index {
@@ -311,8 +311,9 @@ impl Logs {
             return Ok(());
         }
         let lacking = |position| now.names_where(|server| !server.log.has(position));
-        let is_rare = |position| now.servers.len() - lacking(position).len() < now.majority();
-        let Some((position, seen)) = self.first_bad(self.last_committed(), is_rare) else {
+        let lacks_majority =
+            |position| now.servers.len() - lacking(position).len() < now.majority();
+        let Some((position, seen)) = self.first_bad(self.last_committed(), lacks_majority) else {
             return Ok(());
         };
 
@@ -399,13 +400,13 @@ impl Logs {
                     .log
                     .term_at(index)
                     .map(|term| Position { index, term });
-                let has = match position {
+                let is_stored = match position {
                     Some(position) => follower.log.has(position),
                     None => index <= leader.log.base.index.min(follower.log.last().index),
                 };
                 // Two cases are no failure: the leader of a later term may have replaced the entry,
                 // and some leaders keep a match index for themselves.
-                if has || follower.term > leader.term || now.names[node] == *name {
+                if is_stored || follower.term > leader.term || now.names[node] == *name {
                     continue;
                 }
                 return Err(Violation {
