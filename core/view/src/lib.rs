@@ -1,11 +1,11 @@
-//! What a page shows of a simulated cluster: plain data, and the texts for events.
+//! What the playground shows of a simulated cluster: plain data, and the texts for events.
 //!
 //! This crate knows nothing of browsers; `web/` only passes its data on. Start with [`Session`], a
 //! run that can be played, stepped and changed. A run is a simulation, or the replay of a real
 //! cluster's recording. The "moment shown" is the reader's position in it, and the "stage" is the
-//! page's drawing of the cluster.
+//! playground's drawing of the cluster.
 //!
-//! - `model/` has the data that crosses to the page. `screen.rs`, `messages.rs`, `disk.rs`,
+//! - `model/` has the data that crosses to the playground. `screen.rs`, `messages.rs`, `disk.rs`,
 //!   `cache.rs`, `metrics.rs` and `series/` make it from the simulation.
 //! - `logs/` draws what each server has, `recovery/` what it does with its disk when it starts.
 //! - `stage/` has the keys and commands that the drawing shows, and `key.rs` finds the keys of a
@@ -18,8 +18,8 @@
 //! - `compare/` runs a scenario or an incident with two settings, and says whether they differ.
 //! - `diagram/` draws the run as a sequence diagram.
 //! - `trace/` shows a run of a user's own Raft, in the place of a [`Session`].
-//! - `failure_search.rs` searches random runs for failed checks, `rules.rs` tests a reader's own
-//!   rule.
+//! - `failure_search.rs` searches random runs for violated invariants, `rules.rs` tests a reader's
+//!   own rule.
 //! - `log_answers.rs` answers questions about logs that a person typed.
 //! - `editor.rs` checks and completes the text of a scenario.
 //! - `saved.rs` makes a test of a run, `export.rs` and `record.rs` write its events.

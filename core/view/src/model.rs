@@ -1,7 +1,7 @@
-//! What the page gets: plain data, without references into the simulated world.
+//! What the playground gets: plain data, without references into the simulated world.
 //!
-//! Times are microseconds of simulated time. Addresses are texts: `n1` is a server, `c1` a client.
-//! With the feature `typescript`, each type also generates its TypeScript declaration.
+//! Times are microseconds of simulated time. Addresses are strings: `n1` is a server, `c1` a
+//! client. With the feature `typescript`, each type also generates its TypeScript declaration.
 //! Start with [`Frame`]: everything on the screen is in it, or is asked for by a method of
 //! `Session`.
 
@@ -108,7 +108,8 @@ pub use transcript::{
     Awaited, ConnectionsView, ForwardedMessage, OpenCommand, PromptState, TranscriptLine,
 };
 
-/// Declares types for the page: camel case in JSON, and a TypeScript declaration if asked for.
+/// Declares types for the playground: camel case in JSON, and a TypeScript declaration if asked
+/// for.
 macro_rules! border {
     ($($(#[$meta:meta])* pub $kind:tt $name:ident $body:tt)*) => {$(
         $(#[$meta])*
@@ -156,16 +157,16 @@ border! {
         pub messages_gone: Vec<u64>,
         /// All cut links, each direction by itself.
         pub cuts: Vec<CutView>,
-        /// Whether `events` replaces the list of the page. Otherwise it continues it.
+        /// Whether `events` replaces the list of the playground. Otherwise it continues it.
         pub events_replaced: bool,
         /// A limited number of events, oldest first.
         pub events: Vec<EventView>,
-        /// Whether `markers` replaces the marks of the page. Otherwise it continues them.
+        /// Whether `markers` replaces the marks of the playground. Otherwise it continues them.
         pub markers_replaced: bool,
         pub markers: Vec<Marker>,
-        /// Checks that have failed until now.
+        /// Invariants that have failed until now.
         pub violations: Vec<ViolationView>,
-        /// The state of each check, in the order of `checks()`.
+        /// The state of each invariant, in the order of `checks()`.
         pub checks: Vec<CheckState>,
         /// The results of the scenario's `[expect]` table. Empty until the scenario ends.
         pub expectations: Vec<Expectation>,

@@ -1,4 +1,4 @@
-//! One run that a page plays, steps through and changes.
+//! One run that the playground plays, steps through and changes.
 //!
 //! [`Session`] owns the timeline. The "moment shown" is its cursor, which may lie before the latest
 //! simulated step. Each subject has a file of its own:
@@ -12,7 +12,7 @@
 //! - `stage.rs` has the keys in the drawing, and `key_history.rs` what happened to one of them.
 //! - `story.rs` has the steps of a scenario's story, and `steps.rs` those of any run.
 //! - `summary.rs` has the run's incidents, and `exercise.rs` a student's task.
-//! - `checks.rs` has checks, clients' requests and injected bugs.
+//! - `checks.rs` has invariants, clients' requests and injected bugs.
 
 use super::causes::{self, RunObserver};
 use super::diagram::{Diagram, WindowQuery};
@@ -262,8 +262,9 @@ impl Session {
     /// Thins out old checkpoints. Seeking far back then takes longer, but gives the same results.
     /// Returns false if nothing is left to save.
     pub fn save_memory(&mut self) -> bool {
-        // `|` doesn't short-circuit, so both are thinned.
-        self.timeline.save_memory() | self.log.checks.save_memory()
+        let thinned_timeline = self.timeline.save_memory();
+        let thinned_checkers = self.log.checks.save_memory();
+        thinned_timeline || thinned_checkers
     }
 
     /// Goes to just after a step that was simulated before, or to the start if it is 0. Several
@@ -281,10 +282,10 @@ impl Session {
     #[doc(hidden)]
     pub fn carry_out(&mut self, action: Action) -> Result<Option<String>, ConfigError> {
         self.check_allowed(self.timeline.cursor(), &action)?;
-        let shown = self.timeline.world().steps();
+        let shown_step = self.timeline.world().steps();
         let former = self.timeline.has_future().then(|| self.current_branch());
         let step = self.timeline.act(action)?;
-        self.forget_after(shown);
+        self.forget_after(shown_step);
         self.record(&step);
         Ok(former.map(|former| {
             let name = former.label.name.clone();
@@ -330,8 +331,8 @@ impl Session {
     /// most `max`, oldest first.
     #[must_use]
     pub fn faults(&self, max: usize) -> Vec<EventView> {
-        let all = &self.log.faults;
-        all[all.len().saturating_sub(max)..]
+        let recorded = &self.log.faults;
+        recorded[recorded.len().saturating_sub(max)..]
             .iter()
             .map(Recorded::view)
             .collect()
@@ -346,7 +347,7 @@ impl Session {
     }
 
     /// Returns the first keys of a server's cache, or none while it is down. They are not part of
-    /// an update, whose size they would double: the page asks only while it shows them.
+    /// an update, whose size they would double: the playground asks only while it shows them.
     #[must_use]
     pub fn cache_rows(&self, server: u32) -> Vec<CacheRowView> {
         self.cache_of(server).map_or(Vec::new(), cache::rows)
@@ -379,18 +380,22 @@ impl Session {
     /// such event exists.
     #[must_use]
     pub fn why(&self, event: u64, max_causes: usize) -> Option<WhyView> {
-        causes::why(&self.timeline, event_log::event_place(event)?, max_causes)
+        causes::why(
+            &self.timeline,
+            event_log::split_event_id(event)?,
+            max_causes,
+        )
     }
 
     /// Returns the question that [`Session::why`] answers: `Why did n2 commit entry 13?` Not every
     /// event has one.
     #[must_use]
     pub fn question(&self, event: u64) -> Option<String> {
-        let (number, place) = event_log::event_place(event)?;
+        let (number, event_index) = event_log::split_event_id(event)?;
         let mut found = None;
         self.timeline
             .replay(number.checked_sub(1)?, number, &mut |_, step| {
-                found = step.events.get(place).and_then(question)
+                found = step.events.get(event_index).and_then(question)
             });
         found
     }
@@ -436,7 +441,7 @@ impl Session {
     #[must_use]
     pub fn toml(&self) -> String {
         let exercise = self.exercise_file().map(|file| file.to_toml());
-        self.written_with(&exercise.unwrap_or_else(|| self.story_toml()))
+        self.toml_with(&exercise.unwrap_or_else(|| self.story_toml()))
     }
 
     /// Returns the run as a scenario file for the editor. Unlike `toml`, it writes the story as
@@ -444,10 +449,10 @@ impl Session {
     #[doc(hidden)]
     #[must_use]
     pub fn text(&self) -> String {
-        self.written_with(&self.own_story_toml())
+        self.toml_with(&self.own_story_toml())
     }
 
-    fn written_with(&self, tables: &str) -> String {
+    fn toml_with(&self, tables: &str) -> String {
         let written = self.timeline.world().current_scenario().to_toml() + tables;
         self.comments.added_to(&written)
     }

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 /// How many disk writes, and how many replies, are remembered. Older ones keep their plain
 /// captions.
-const KEPT: usize = 64;
+const MAX_REMEMBERED: usize = 64;
 /// The number of a prompt's connection among those of its client. A prompt is where a visitor types
 /// Redis commands.
 pub(crate) const PROMPT: u32 = 1;
@@ -41,13 +41,13 @@ struct Reply {
 
 impl Context {
     pub(super) fn observe(&mut self, world: &World, step: &Step) {
-        for (place, event) in step.events.iter().enumerate() {
+        for (event_index, event) in step.events.iter().enumerate() {
             if let (Place::Node(id), SimEventKind::WriteDurable { write }) =
                 (event.place, &event.kind)
                 && write.queue == DiskQueue::Log
                 && let Some(stored) = self.newly_stored(world, id)
             {
-                remember(&mut self.writes, event_id(step.number, place), stored);
+                remember(&mut self.writes, event_id(step.number, event_index), stored);
             }
         }
         for replica in world.nodes().iter().filter_map(|node| node.replica()) {
@@ -77,7 +77,7 @@ impl Context {
     }
 
     fn on_reply(&mut self, step: &Step, client: ClientId, sent_at: Instant) {
-        for (place, event) in step.events.iter().enumerate() {
+        for (event_index, event) in step.events.iter().enumerate() {
             if let SimEventKind::Client(ClientEvent::Answered(answered)) = &event.kind
                 && event.place == Place::Client(client)
                 && sent_at < answered.invoked_at
@@ -87,7 +87,7 @@ impl Context {
                     sent_at,
                     answered: Arc::clone(answered),
                 };
-                remember(&mut self.replies, event_id(step.number, place), reply);
+                remember(&mut self.replies, event_id(step.number, event_index), reply);
             }
         }
     }
@@ -106,13 +106,13 @@ impl Context {
         }
 
         if let Some(reply) = self.replies.get(&event.id) {
-            let whole = Answered {
+            let including_wait = Answered {
                 invoked_at: reply.sent_at,
                 ..(*reply.answered).clone()
             };
             let answer = SimEvent {
                 place: Place::Client(reply.client),
-                kind: SimEventKind::Client(ClientEvent::Answered(whole.into())),
+                kind: SimEventKind::Client(ClientEvent::Answered(including_wait.into())),
             };
             event.caption = explain(&answer).caption;
         }
@@ -122,7 +122,7 @@ impl Context {
 
 fn remember<T>(recent: &mut SmallMap<u64, T>, event: u64, value: T) {
     recent.insert(event, value);
-    if recent.len() > KEPT {
+    if recent.len() > MAX_REMEMBERED {
         recent.pop_first();
     }
 }

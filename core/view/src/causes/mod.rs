@@ -78,7 +78,7 @@ impl Write {
 
     /// Tells whether a cause is another client's request, or a server's work before it had this
     /// entry.
-    fn leaves_out(self, cause: &ReplayedStep, reason: &Reason) -> bool {
+    fn is_unrelated_to(self, cause: &ReplayedStep, reason: &Reason) -> bool {
         let lacks_entry = cause.log_end.is_some_and(|end| end < self.index);
         match reason {
             Reason::Sent(message) => match (message.from, message.to) {
@@ -150,11 +150,11 @@ pub(super) fn links(
     links
 }
 
-/// Explains why event `place` of step `number` happened, with at most `max` causes. Returns `None`
-/// if there is no such event.
+/// Explains why event `event_index` of step `number` happened, with at most `max` causes. Returns
+/// `None` if there is no such event.
 pub(super) fn why(
     timeline: &Timeline<RunObserver>,
-    (number, place): (u64, usize),
+    (number, event_index): (u64, usize),
     max: usize,
 ) -> Option<WhyView> {
     let mut reader = Reader {
@@ -164,14 +164,19 @@ pub(super) fn why(
     };
 
     let replayed = reader.read(number)?;
-    let event = replayed.context.complete(views(&replayed.step).nth(place)?);
-    let write = replayed.step.events.get(place).and_then(Write::answered_by);
+    let event = replayed
+        .context
+        .complete(views(&replayed.step).nth(event_index)?);
+    let write = replayed
+        .step
+        .events
+        .get(event_index)
+        .and_then(Write::answered_by);
 
     // Leave out the links of the step's later events, which can't have led to this event.
-    let own = replayed.links.iter();
-    let own = own.filter(|link| link.event.is_none_or(|event| event <= place));
-    let mut own: Vec<Link> = own.cloned().collect();
-    own.extend(command_link(timeline, replayed, place));
+    let mut direct_links = replayed.links.clone();
+    direct_links.retain(|link| link.event.is_none_or(|event| event <= event_index));
+    direct_links.extend(command_link(timeline, replayed, event_index));
 
     let origin = origin(replayed);
     let commit = if event.kind == "committed" {
@@ -182,27 +187,27 @@ pub(super) fn why(
 
     let mut reasons = Vec::new();
     // The steps still to visit, each with the ways in which it led to later steps.
-    let mut wanted = SmallMap::<u64, Vec<(Reason, ReasonView)>>::new();
-    for link in &own {
+    let mut to_visit = SmallMap::<u64, Vec<(Reason, ReasonView)>>::new();
+    for link in &direct_links {
         let view = reason(timeline, link, &replayed.step);
         reasons.push(view.clone());
         let reason = link.reason.clone();
-        wanted.get_or_default(link.step).push((reason, view));
+        to_visit.get_or_default(link.step).push((reason, view));
     }
 
     let mut causes = Vec::new();
     let max = max.min(MAX_CAUSES);
     while causes.len() < max
-        && let Some((number, leads_to)) = wanted.pop_last()
+        && let Some((number, leads_to)) = to_visit.pop_last()
     {
         let Some(replayed) = reader.read(number) else {
-            wanted.insert(number, leads_to);
+            to_visit.insert(number, leads_to);
             break;
         };
         if let Some(write) = write
             && leads_to
                 .iter()
-                .all(|(reason, _)| write.leaves_out(replayed, reason))
+                .all(|(reason, _)| write.is_unrelated_to(replayed, reason))
         {
             continue;
         }
@@ -211,7 +216,7 @@ pub(super) fn why(
             for link in &replayed.links {
                 let view = reason(timeline, link, &replayed.step);
                 let reason = link.reason.clone();
-                wanted.get_or_default(link.step).push((reason, view));
+                to_visit.get_or_default(link.step).push((reason, view));
             }
         }
 
@@ -226,7 +231,7 @@ pub(super) fn why(
         });
     }
 
-    let more = !wanted.is_empty();
+    let more = !to_visit.is_empty();
     Some(WhyView {
         event,
         commit,
@@ -241,18 +246,18 @@ pub(super) fn why(
 fn command_link(
     timeline: &Timeline<RunObserver>,
     replayed: &ReplayedStep,
-    place: usize,
+    event_index: usize,
 ) -> Option<Link> {
     let at = replayed
         .context
-        .sent_at(event_id(replayed.step.number, place))?;
-    let Place::Client(client) = replayed.step.events[place].place else {
+        .sent_at(event_id(replayed.step.number, event_index))?;
+    let Place::Client(client) = replayed.step.events[event_index].place else {
         return None;
     };
     let client = Address::Client(client);
     Some(Link {
         step: timeline.step_at(at),
-        event: Some(place),
+        event: Some(event_index),
         reason: Reason::Invoked { client, at },
     })
 }
@@ -364,11 +369,12 @@ fn reason(timeline: &Timeline<RunObserver>, link: &Link, effect: &Step) -> Reaso
 
 /// Returns the step's first few events, without those of weight `Trace` unless there are no others.
 fn important_events(replayed: &ReplayedStep) -> Vec<EventView> {
-    let all = Vec::from_iter(views(&replayed.step).map(|event| replayed.context.complete(event)));
+    let all_events =
+        Vec::from_iter(views(&replayed.step).map(|event| replayed.context.complete(event)));
     let matters = |event: &&EventView| !matches!(event.weight, Weight::Trace);
-    let mut events: Vec<EventView> = all.iter().filter(matters).cloned().collect();
+    let mut events: Vec<EventView> = all_events.iter().filter(matters).cloned().collect();
     if events.is_empty() {
-        events = all;
+        events = all_events;
     }
     events.truncate(MAX_EVENTS);
     events

@@ -22,7 +22,7 @@ use flotilla_sim::{
 };
 use flotilla_types::{Index, Instant, NodeId, NumberMap, SmallMap};
 
-/// The state that the page derives from each step, and keeps beside the simulation.
+/// The state that the playground derives from each step, and keeps beside the simulation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RunObserver {
     pub open_causes: OpenCauses,
@@ -54,7 +54,7 @@ pub(crate) struct OpenCauses {
     cuts: SmallMap<(NodeId, NodeId), u64>,
     /// The step in which the model service got each question that it has not answered. The key is
     /// the asking server's run and the question's number.
-    asked: SmallMap<(u64, u64), u64>,
+    open_questions: SmallMap<(u64, u64), u64>,
     /// What led to the latest step.
     links: Vec<Link>,
     /// Messages that arrived or were lost in the latest step.
@@ -70,7 +70,7 @@ pub(crate) struct EndedMessage {
 
 /// The maximum number of unanswered questions kept. A silent model service would otherwise fill the
 /// memory.
-const MAX_ASKED: usize = 64;
+const MAX_OPEN_QUESTIONS: usize = 64;
 
 /// A value, and the step since which it has been so.
 #[derive(Clone, Copy, Debug)]
@@ -81,7 +81,7 @@ struct Since<T> {
 
 /// Stores `value` with the step in which it changed. An unchanged value keeps its old step.
 fn update<T: PartialEq>(slot: &mut Option<Since<T>>, value: Option<T>, step: u64) {
-    if slot.as_ref().map(|known| &known.value) != value.as_ref() {
+    if slot.as_ref().map(|current| &current.value) != value.as_ref() {
         *slot = value.map(|value| Since { value, step });
     }
 }
@@ -152,8 +152,8 @@ impl OpenCauses {
 
     /// Finds a message that is in flight, or was until the latest step.
     pub fn message(&self, id: MessageId) -> Option<&SentMessage> {
-        let ended = self.ended.iter().map(|ended| &ended.message);
-        let ended = ended.into_iter().find(|message| message.id == id);
+        let mut ended_messages = self.ended.iter().map(|ended| &ended.message);
+        let ended = ended_messages.find(|message| message.id == id);
         ended.or_else(|| self.in_flight.get(id.0))
     }
 
@@ -165,8 +165,8 @@ impl OpenCauses {
     /// Returns the kind of a message. Unlike its payload, this tells the response to a heartbeat
     /// from that to an append.
     pub fn kind(&self, message: &InFlight) -> MessageKind {
-        let known = self.in_flight.get(message.id.0);
-        known.map_or_else(|| message.payload.kind(), |known| known.kind)
+        let tracked = self.in_flight.get(message.id.0);
+        tracked.map_or_else(|| message.payload.kind(), |tracked| tracked.kind)
     }
 
     /// Tells whether `message` accepts a heartbeat. A follower accepts a heartbeat in the step in
@@ -194,12 +194,12 @@ impl OpenCauses {
         self.links.clear();
         self.ended.clear();
         self.link_trigger(world, step);
-        for (place, event) in step.events.iter().enumerate() {
-            self.explain(world, step.number, place, event);
+        for (event_index, event) in step.events.iter().enumerate() {
+            self.explain(world, step.number, event_index, event);
             self.record(world, step.number, event);
         }
         for node in world.nodes() {
-            self.servers[node.id().0 as usize - 1].compare(node, step.number);
+            self.servers[node.id().0 as usize - 1].record_changes(node, step.number);
         }
         for client in world.clients() {
             let causes = &mut self.clients[client.id().0 as usize - 1];
@@ -285,9 +285,9 @@ impl OpenCauses {
         }
     }
 
-    fn link_write(&mut self, node: NodeId, lane: DiskQueue) {
+    fn link_write(&mut self, node: NodeId, queue: DiskQueue) {
         let mut writes = self.server(node).writes.iter();
-        if let Some((write, step)) = writes.find(|(write, _)| write.queue == lane).copied() {
+        if let Some((write, step)) = writes.find(|(write, _)| write.queue == queue).copied() {
             self.link(step, None, Reason::Written { node, write });
         }
     }
@@ -301,20 +301,19 @@ impl OpenCauses {
             if let Address::Node(node) = to
                 && let Some(sent) = world.network().get(message)
                 && let Payload::Advice(advice) = &sent.payload
-                && let Some(step) = self.asked.remove(&(advice.run, advice.id))
+                && let Some(step) = self.open_questions.remove(&(advice.run, advice.id))
             {
                 self.link(step, None, Reason::Asked { node });
             }
         }
     }
 
-    /// Links an event to its causes other than the step's trigger. `place` is the event's index
-    /// in its step.
-    fn explain(&mut self, world: &World, step: u64, place: usize, event: &SimEvent) {
-        let explains = Some(place);
+    /// Links an event to its causes other than the step's trigger.
+    fn explain(&mut self, world: &World, step: u64, event_index: usize, event: &SimEvent) {
+        let explains = Some(event_index);
         match (&event.kind, event.place) {
             (SimEventKind::Replica(ReplicaEvent::Raft(event)), Place::Node(node)) => {
-                self.explain_raft(world, node, step, place, event);
+                self.explain_raft(world, node, step, event_index, event);
             }
             (SimEventKind::Replica(ReplicaEvent::MakesWay { .. }), Place::Node(node)) => {
                 self.link_hindrances(node, explains);
@@ -361,10 +360,10 @@ impl OpenCauses {
         world: &World,
         node: NodeId,
         step: u64,
-        place: usize,
+        event_index: usize,
         event: &RaftEvent,
     ) {
-        let explains = Some(place);
+        let explains = Some(event_index);
         match event {
             RaftEvent::BecamePreCandidate { why, .. } | RaftEvent::BecameCandidate { why, .. } => {
                 match why {
@@ -420,11 +419,12 @@ impl OpenCauses {
     fn link_missing_votes(&mut self, world: &World, node: NodeId, explains: Option<usize>) {
         let mut missing = voters(world, node);
         let votes = &self.server(node).votes;
-        missing.retain(|voter| votes.iter().all(|(known, _)| known != voter));
-        let asking = Address::Node(node);
+        missing.retain(|voter| votes.iter().all(|(granted_by, _)| granted_by != voter));
+        let candidate = Address::Node(node);
         for voter in missing {
-            if !self.link_fault(voter, asking, explains) {
-                self.link_cut(asking, Address::Node(voter), explains);
+            let has_fault = self.link_fault(voter, candidate, explains);
+            if !has_fault {
+                self.link_cut(candidate, Address::Node(voter), explains);
             }
         }
     }
@@ -447,12 +447,15 @@ impl OpenCauses {
             .map(|proposal| proposal.step);
 
         let holders = matched.iter().filter(|(_, upto)| *upto >= to);
-        let known = holders.filter_map(|(holder, _)| {
+        let acknowledgements = holders.filter_map(|(holder, _)| {
             let (_, stored) = causes.stored.iter().find(|(node, _)| node == holder)?;
             (stored.value >= to).then_some((*holder, *stored))
         });
-        let known: Vec<(NodeId, Since<Index>)> = known.collect();
-        for (holder, since) in known.into_iter().filter(|(_, since)| since.step < step) {
+        let acknowledgements: Vec<(NodeId, Since<Index>)> = acknowledgements.collect();
+        for (holder, since) in acknowledgements
+            .into_iter()
+            .filter(|(_, since)| since.step < step)
+        {
             let reason = Reason::Stored {
                 leader,
                 holder,
@@ -468,18 +471,19 @@ impl OpenCauses {
 
     /// Links to the reason why nothing was heard from a server since step `since`.
     fn link_silence(&mut self, from: NodeId, to: Address, since: u64, explains: Option<usize>) {
-        let link = (Address::Node(from), to);
-        if self.link_fault(from, to, explains) {
+        let route = (Address::Node(from), to);
+        let has_fault = self.link_fault(from, to, explains);
+        if has_fault {
             return;
         }
 
-        if let Some(step) = self.lost.get(&link).filter(|step| **step > since) {
-            let (from, to) = link;
+        if let Some(step) = self.lost.get(&route).filter(|step| **step > since) {
+            let (from, to) = route;
             return self.link(*step, explains, Reason::Lost { from, to });
         }
-        let back = (link.1, link.0);
-        if let Some(step) = self.lost.get(&back).filter(|step| **step > since) {
-            let (from, to) = back;
+        let reverse_route = (to, Address::Node(from));
+        if let Some(step) = self.lost.get(&reverse_route).filter(|step| **step > since) {
+            let (from, to) = reverse_route;
             return self.link(*step, explains, Reason::Lost { from, to });
         }
 
@@ -489,7 +493,7 @@ impl OpenCauses {
         let late = self
             .in_flight
             .values()
-            .find(|message| (message.from, message.to) == link);
+            .find(|message| (message.from, message.to) == route);
         if let Some(late) = late.cloned() {
             self.link(late.sent_step, explains, Reason::InFlight(late));
         }
@@ -605,10 +609,10 @@ impl OpenCauses {
         if lost.is_none()
             && let Some(question) = message.question
         {
-            self.asked.insert(question, step);
+            self.open_questions.insert(question, step);
             // Forget the excess, because a silent service never removes a question by answering.
-            while self.asked.len() > MAX_ASKED {
-                self.asked.pop_first();
+            while self.open_questions.len() > MAX_OPEN_QUESTIONS {
+                self.open_questions.pop_first();
             }
         }
         self.ended.push(EndedMessage { message, lost });
@@ -626,7 +630,9 @@ impl ServerCauses {
     fn record(&mut self, step: u64, event: &SimEventKind) {
         match event {
             SimEventKind::WriteIssued { write, .. } => self.writes.push((*write, step)),
-            SimEventKind::WriteDurable { write } => self.writes.retain(|(known, _)| known != write),
+            SimEventKind::WriteDurable { write } => {
+                self.writes.retain(|(pending, _)| pending != write)
+            }
             SimEventKind::Crashed { .. }
             | SimEventKind::Killed { .. }
             | SimEventKind::Stopped { .. }
@@ -698,7 +704,7 @@ impl ServerCauses {
     }
 
     /// Records which parts of the server's state are new after a step.
-    fn compare(&mut self, node: &Node, step: u64) {
+    fn record_changes(&mut self, node: &Node, step: u64) {
         let Some(replica) = node.replica() else {
             return;
         };
@@ -724,7 +730,8 @@ impl ServerCauses {
         let end = raft.log().last().index;
         self.log_end = end;
         let Role::Leader(leader) = raft.role() else {
-            if self.leads.take().is_some() {
+            if self.leads.is_some() {
+                self.leads = None;
                 self.stopped_leading = Some(step);
                 self.stored.clear();
             }
@@ -749,7 +756,7 @@ impl ServerCauses {
     fn record_stored(&mut self, holder: NodeId, upto: Index, step: u64) {
         let since = Since { value: upto, step };
         match self.stored.iter_mut().find(|(node, _)| *node == holder) {
-            Some((_, known)) if known.value != upto => *known = since,
+            Some((_, recorded)) if recorded.value != upto => *recorded = since,
             Some(_) => {}
             None => self.stored.push((holder, since)),
         }

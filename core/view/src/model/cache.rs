@@ -1,5 +1,5 @@
-//! The page's data about a server's cache, and about the model service, which a leader can ask
-//! which keys to evict.
+//! The playground's data about a server's cache, and about the model service, which a leader can
+//! ask which keys to evict.
 
 use super::{KeyName, border};
 use flotilla_cache::PolicyKind;

@@ -1,5 +1,5 @@
-//! The page's data about why an event happened: earlier steps of the simulation, and the links
-//! between them.
+//! The playground's data about why an event happened: earlier steps of the simulation, and the
+//! links between them.
 
 use super::{EventView, border};
 use serde::Serialize;

@@ -1,4 +1,4 @@
-//! Checks, and the clients' requests that the linearizability check judges.
+//! Invariants, and the clients' requests that the linearizability check judges.
 
 use super::border;
 use serde::{Deserialize, Serialize};
@@ -15,7 +15,7 @@ border! {
         pub counted: String,
     }
 
-    /// The state of one check. A frame lists them in the order of `checks()`.
+    /// The state of one invariant. A frame lists them in the order of `checks()`.
     pub struct CheckState {
         pub standing: CheckStanding,
         /// How often the check had something to compare.

@@ -1,5 +1,5 @@
-//! The page's data for comparing two variants of a scenario, A and B: what can be changed, how each
-//! run went, and the result.
+//! The playground's data for comparing two variants of a scenario, A and B: what can be changed,
+//! how each run went, and the result.
 
 use super::{SettingChange, border};
 use serde::{Deserialize, Serialize};

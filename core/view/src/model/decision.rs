@@ -9,8 +9,8 @@ border! {
         /// A function in the `rules.rs` of `raft` or `storage`, or `recovery` for
         /// `core/storage/src/cases.rs`.
         pub rule: String,
-        /// The identifier by which the page finds the deciding lines in the rule's source, such as
-        /// `OtherCluster`. It is empty if none of its lines decided.
+        /// The identifier by which the playground finds the deciding lines in the rule's source,
+        /// such as `OtherCluster`. It is empty if none of its lines decided.
         pub reason: String,
         /// The deciding numbers, in a few words.
         pub numbers: String,

@@ -1,5 +1,5 @@
-//! The page's data about a server's simulated disk: its files, the data that is not synced yet, and
-//! what the last crash lost.
+//! The playground's data about a server's simulated disk: its files, the data that is not synced
+//! yet, and what the last crash lost.
 
 use super::border;
 use serde::Serialize;
@@ -51,8 +51,8 @@ border! {
         pub entries: Option<[u64; 2]>,
         /// Whether the running server needs it.
         pub in_use: bool,
-        /// Whether a fault has damaged it. The server finds out when it reads the file, at its next
-        /// start.
+        /// Whether a fault has corrupted it. The server finds out when it reads the file, at its
+        /// next start.
         pub damaged: bool,
         /// What it holds: `entries 1 to 40`.
         pub content: String,
@@ -79,7 +79,7 @@ border! {
         Snapshot,
         /// A file that is not completely written yet.
         Temporary,
-        /// Set aside by recovery.
+        /// Quarantined by recovery.
         Quarantine,
         Other,
     }

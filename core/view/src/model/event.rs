@@ -1,4 +1,4 @@
-//! Events, marks on the timeline and failed checks.
+//! Events, marks on the timeline and violated invariants.
 
 use super::border;
 use serde::Serialize;
@@ -64,11 +64,11 @@ border! {
         Request,
         Violation,
         Alert,
-        /// Data was damaged, lost or replaced.
+        /// Data was corrupted, lost or replaced.
         Disk,
     }
 
-    /// A failed check.
+    /// A violated invariant.
     pub struct ViolationView {
         /// The first step after which the check fails.
         pub step: u64,
@@ -81,7 +81,7 @@ border! {
     }
 }
 
-/// The details of an event by which the page's lessons check that a task is done.
+/// The details of an event by which the playground's lessons check that a task is done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(tag = "is", rename_all = "camelCase")]

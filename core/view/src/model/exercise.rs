@@ -1,5 +1,5 @@
-//! The page's data for exercises: the one that a student solves, and the choices and files of a
-//! teacher who makes one.
+//! The playground's data for exercises: the one that a student solves, and the choices and files of
+//! a teacher who makes one.
 
 use super::border;
 use flotilla_sim::Exercise;

@@ -41,13 +41,13 @@ border! {
         pub found: Option<FailureView>,
     }
 
-    /// A failed run. The page sends it back to have it shrunk.
+    /// A failed run. The playground sends it back to have it shrunk.
     #[derive(Deserialize)]
     pub struct FailureView {
         pub mode: String,
         pub seed: u64,
-        /// The failed check; `Progress` or `Rest` if the cluster did not recover after the faults
-        /// ended.
+        /// The violated invariant; `Progress` or `Rest` if the cluster did not recover after the
+        /// faults ended.
         pub check: String,
         pub description: String,
         /// The step in which the check failed; none if the whole run is the failure.
@@ -87,13 +87,13 @@ border! {
 
     /// The run that shows an injected bug.
     pub struct HarmView {
-        /// The run up to the harm that clients see, or else up to its first failed check. A
+        /// The run up to the harm that clients see, or else up to its first violated invariant. A
         /// prepared run has no mode.
         pub found: FailureView,
         /// How a random run was shrunk.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub shrunk: Option<ShrunkView>,
-        /// How the harm came about, or what the failed check protects. It may be empty.
+        /// How the harm came about, or what the violated invariant protects. It may be empty.
         pub note: String,
     }
 
@@ -101,7 +101,7 @@ border! {
     pub struct ScenarioRunReport {
         pub time: u64,
         pub end: u64,
-        /// Whether it has ended, or a check has failed.
+        /// Whether it has ended, or an invariant is violated.
         pub over: bool,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub broken: Option<ViolationView>,

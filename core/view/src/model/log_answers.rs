@@ -1,5 +1,5 @@
-//! The page's data about a table of Raft logs that a person typed: whether Raft can produce them,
-//! who can win an election, and which entries are safe.
+//! The playground's data about a table of Raft logs that a person typed: whether Raft can produce
+//! them, who can win an election, and which entries are safe.
 
 use super::border;
 use serde::Serialize;

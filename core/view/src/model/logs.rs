@@ -9,8 +9,8 @@ border! {
         /// The short name of the cluster: `7c02`.
         pub cluster: String,
         pub servers: Vec<ServerLog>,
-        /// The recoveries so far that set data aside, put a vote on hold or refused to start. Each
-        /// has a mark on the timeline.
+        /// The recoveries so far that quarantined data, put a vote on hold or refused to start.
+        /// Each has a mark on the timeline.
         pub key_recoveries: Vec<KeyRecovery>,
     }
 
@@ -60,7 +60,7 @@ border! {
         Cache,
     }
 
-    /// How the page colors a text: as normal, as a warning or as an error.
+    /// How the playground colors a text: as normal, as a warning or as an error.
     #[derive(Copy, Default)]
     #[non_exhaustive]
     pub enum Tone {
@@ -94,7 +94,7 @@ border! {
         Intact,
         /// It belongs to another cluster or another server.
         Foreign,
-        /// Damaged, unfinished or missing.
+        /// Corrupted, unfinished or missing.
         Unusable,
         /// It covers no entries.
         File,
@@ -122,7 +122,7 @@ border! {
         /// Committed, but never applied, because an injected bug has filled the cache from another
         /// cluster's snapshot.
         Skipped,
-        /// They should be on the disk, but are damaged or gone.
+        /// They should be on the disk, but are corrupted or gone.
         Missing,
         /// Bytes after the last entry that can't be read. Nothing tells whether they were an entry.
         Unreadable,

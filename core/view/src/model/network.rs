@@ -1,5 +1,5 @@
-//! The page's data about sites, links with limits of their own, and each server's machine. They
-//! appear on the stage, which is the drawing of the cluster.
+//! The playground's data about sites, links with limits of their own, and each server's machine.
+//! They appear on the stage, which is the drawing of the cluster.
 
 use super::border;
 use serde::Serialize;

@@ -24,7 +24,7 @@ border! {
         pub event: u64,
         /// The time from the first attempt to the reply.
         pub took: u64,
-        /// For WATCH, the checks that the watched keys are unchanged. The next transaction must
+        /// For WATCH, the conditions that the watched keys are unchanged. The next transaction must
         /// begin with them.
         pub conditions: Vec<Operation>,
     }

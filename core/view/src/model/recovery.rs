@@ -10,7 +10,7 @@ border! {
         /// The step of the run in which the server started.
         pub step: u64,
         pub time: u64,
-        /// Whether it set something aside, put the vote on hold or refused to start.
+        /// Whether it quarantined something, put the vote on hold or refused to start.
         pub is_key_event: bool,
         /// Read, compare, decide and, unless the start was refused, catch up.
         pub phases: Vec<RecoveryPhase>,
@@ -33,7 +33,7 @@ border! {
         /// The explanation, in paragraphs.
         pub text: Vec<String>,
         /// The server's rows in the drawing of logs. Empty in the catch-up phase, for which the
-        /// page draws the current rows.
+        /// playground draws the current rows.
         pub rows: Vec<LogRow>,
     }
 

@@ -16,7 +16,7 @@ border! {
         pub words: u32,
     }
 
-    /// Why a text is not a valid rule.
+    /// Why a string is not a valid rule.
     pub struct RuleError {
         /// The position of the error, from 1, in characters.
         pub column: u32,
@@ -34,7 +34,7 @@ border! {
 
     /// The shortest run in which the rule fails.
     pub struct RuleFailureView {
-        /// No check failed, but the cluster stopped committing.
+        /// No invariant was violated, but the cluster stopped committing.
         pub blocks_progress: bool,
         /// What went wrong, in sentences.
         pub text: String,

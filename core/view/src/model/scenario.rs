@@ -73,7 +73,8 @@ border! {
         pub toml: String,
         pub end: u64,
         pub steps: u64,
-        /// Checks that fail although no injected bug is on: the test fails until the bug is fixed.
+        /// Invariants that fail although no injected bug is on: the test fails until the bug is
+        /// fixed.
         pub fails: Vec<String>,
         pub expectations: Vec<Expectation>,
     }

@@ -34,7 +34,7 @@ border! {
 
     pub struct ComparisonRow {
         pub name: String,
-        /// Empty for texts and plain numbers.
+        /// Empty for strings and plain numbers.
         pub unit: String,
         /// An explanation beyond the row's name.
         pub hint: String,

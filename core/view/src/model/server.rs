@@ -1,4 +1,4 @@
-//! A server as the page draws it, and the details that an open panel shows.
+//! A server as the playground draws it, and the details that an open panel shows.
 
 use super::{CacheView, DiskView, Rule, SavedDiskView, border};
 use flotilla_raft::Standing;
@@ -93,8 +93,8 @@ border! {
         pub votes_on_hold: Vec<u32>,
     }
 
-    /// A server's own clock. Servers know no other time, so the page gets their timers converted to
-    /// simulated time.
+    /// A server's own clock. Servers know no other time, so the playground gets their timers
+    /// converted to simulated time.
     pub struct ClockView {
         /// How much faster than simulated time it runs, in parts per million.
         pub drift_ppm: i64,
@@ -223,7 +223,7 @@ border! {
     pub struct MetricRow {
         pub name: String,
         pub value: String,
-        /// What the value counts; empty for texts and plain numbers.
+        /// What the value counts; empty for strings and plain numbers.
         pub unit: String,
         /// An explanation beyond the metric's name.
         pub hint: String,

@@ -1,5 +1,5 @@
-//! The data of the stage, which is the page's drawing of the cluster: the keys and commands in
-//! caches, log entries and clients, and the history of one key.
+//! The data of the stage, which is the playground's drawing of the cluster: the keys and commands
+//! in caches, log entries and clients, and the history of one key.
 
 use super::{CacheRowView, ShadowView, StageNetwork, StageServer, Tone, border};
 use serde::{Deserialize, Serialize};
@@ -43,8 +43,8 @@ border! {
     #[non_exhaustive]
     pub struct StageTable {
         pub text: String,
-        /// Whether no action has happened yet, so that the page's analysis of these logs still
-        /// holds.
+        /// Whether no action has happened yet, so that the playground's analysis of these logs
+        /// still holds.
         pub is_at_rest: bool,
         /// The terms of the entries that the table proves safe. An exercise hides them.
         pub safe: Option<Vec<u64>>,
@@ -112,7 +112,7 @@ border! {
         New,
         /// Another server has applied a later change.
         Behind,
-        /// A check has failed, and no entry that is still to come explains the difference.
+        /// An invariant is violated, and no entry that is still to come explains the difference.
         Wrong,
         /// With an injected bug, the server has applied it before its entry is committed.
         Uncommitted,

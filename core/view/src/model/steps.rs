@@ -1,4 +1,5 @@
-//! The page's data for a walkthrough: the steps that explain what followed from a reader's action.
+//! The playground's data for a walkthrough: the steps that explain what followed from a reader's
+//! action.
 
 use super::{EntriesView, KeyName, MessageView, StoryStepView, border};
 use serde::Serialize;

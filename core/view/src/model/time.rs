@@ -1,5 +1,5 @@
-//! The page's data for searches along the timeline, and for branches: versions of a run that differ
-//! in their actions.
+//! The playground's data for searches along the timeline, and for branches: versions of a run that
+//! differ in their actions.
 
 use super::{EventView, NodeStatus, ViolationView, border};
 use flotilla_replica::RoleKind;
@@ -52,7 +52,7 @@ border! {
         pub actions: Vec<OwnAction>,
         /// The first events that happened only here.
         pub events: Vec<EventView>,
-        /// Checks that failed here after the branch point.
+        /// Invariants that failed here after the branch point.
         pub violations: Vec<ViolationView>,
     }
 

@@ -1,7 +1,7 @@
 //! A trace of a user's own Raft.
 //!
 //! Most types here have the JSON of a simulation's type, without the disks, caches and clients that
-//! a trace lacks. The page reads both alike.
+//! a trace lacks. The playground reads both alike.
 
 use super::{
     CheckState, ClientView, CutView, EntryView, EventView, Field, Marker, NodeView, StoryRun,
@@ -23,7 +23,7 @@ border! {
         pub in_doubt: bool,
         /// Warnings, each of which names a line of the trace.
         pub warnings: Vec<String>,
-        /// What a good verdict does not cover, apart from the checks that are off.
+        /// What a good verdict does not cover, apart from the invariants that are off.
         pub not_covered: Vec<String>,
     }
 
@@ -42,7 +42,7 @@ border! {
         pub sentence: String,
         pub rule: Option<&'static str>,
         pub source: Option<&'static str>,
-        /// The address at which the manual teaches the rule, relative to the page.
+        /// The address at which the manual teaches the rule, relative to the playground.
         pub passage: Option<String>,
         /// The command that repeats the run.
         pub repeat: Option<String>,

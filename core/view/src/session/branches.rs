@@ -17,7 +17,7 @@ use std::sync::{Arc, OnceLock};
 /// How many branches are kept besides the current one. The oldest is deleted first.
 const MAX_KEPT: usize = 32;
 /// The maximum length of a branch's name, in characters.
-const MAX_NAME: usize = 40;
+const MAX_NAME_CHARS: usize = 40;
 const ORIGINAL: &str = "Original";
 
 /// A branch that is not shown.
@@ -27,17 +27,23 @@ pub(super) struct KeptBranch {
     pub(super) branch: Branch,
     origin: Arc<Origin>,
     comments: Arc<Comments>,
-    /// The moment shown when it was left, and its step.
-    left: (Instant, u64),
-    /// The latest moment simulated on it, and its step.
-    head: (Instant, u64),
+    /// The moment that was shown when the reader left it.
+    left_at: RunPosition,
+    /// The latest moment simulated on it.
+    head: RunPosition,
     /// The digest of all events up to `head`.
     fingerprint: u64,
 }
 
+#[derive(Debug)]
+struct RunPosition {
+    time: Instant,
+    step: u64,
+}
+
 impl KeptBranch {
     pub(super) fn head(&self) -> Instant {
-        self.head.0
+        self.head.time
     }
 }
 
@@ -53,16 +59,22 @@ struct Origin {
 pub(super) struct Label {
     id: u32,
     pub(super) name: String,
-    /// When it began, and the name of the branch that it left; none for the original run.
-    started: Option<(Instant, String)>,
+    /// `None` for the original run.
+    fork: Option<Fork>,
+}
+
+/// Where a branch leaves its parent.
+#[derive(Clone, Debug)]
+struct Fork {
+    time: Instant,
+    parent_name: String,
 }
 
 #[derive(Debug)]
 pub(super) struct Branches {
     shown: Label,
     kept: Vec<KeptBranch>,
-    /// The highest id so far.
-    newest: u32,
+    highest_id: u32,
     /// The origin of the current branch. Empty until it is first kept.
     origin: OnceLock<Arc<Origin>>,
     /// The recording, kept here while a branch without it is shown.
@@ -73,11 +85,11 @@ impl Default for Branches {
     fn default() -> Branches {
         let id = 1;
         let name = ORIGINAL.into();
-        let started = None;
+        let fork = None;
         Branches {
-            shown: Label { id, name, started },
+            shown: Label { id, name, fork },
             kept: Vec::new(),
-            newest: id,
+            highest_id: id,
             origin: OnceLock::new(),
             recording: None,
         }
@@ -87,12 +99,15 @@ impl Default for Branches {
 impl Branches {
     /// Keeps the former branch and starts a new one, which differs from `at` on.
     pub(super) fn start(&mut self, former: KeptBranch, at: Instant, name: &str) {
-        let started = Some((at, former.label.name.clone()));
+        let fork = Some(Fork {
+            time: at,
+            parent_name: former.label.name.clone(),
+        });
         self.keep(former);
-        self.newest += 1;
-        let name = self.unused(name);
-        let id = self.newest;
-        self.shown = Label { id, name, started };
+        self.highest_id += 1;
+        let name = self.unique_name(name);
+        let id = self.highest_id;
+        self.shown = Label { id, name, fork };
     }
 
     fn keep(&mut self, branch: KeptBranch) {
@@ -109,35 +124,35 @@ impl Branches {
     /// # Errors
     /// No branch with this id is kept.
     pub(super) fn get(&self, id: u32) -> Result<&KeptBranch, ConfigError> {
-        self.place(id).map(|place| &self.kept[place])
+        self.index_of(id).map(|index| &self.kept[index])
     }
 
-    fn place(&self, id: u32) -> Result<usize, ConfigError> {
+    fn index_of(&self, id: u32) -> Result<usize, ConfigError> {
         let mut kept = self.kept.iter();
         kept.position(|branch| branch.label.id == id)
             .ok_or_else(|| ConfigError::new("branch", id, "another branch than the current one"))
     }
 
     /// Returns the id of the kept branch that is the same run.
-    fn same_run(&self, branch: &Branch) -> Option<u32> {
+    fn find_same_run(&self, branch: &Branch) -> Option<u32> {
         let mut kept = self.kept.iter().filter(|kept| self.shares_origin(kept));
         let same = kept.find(|kept| kept.branch.scenario() == branch.scenario());
         same.map(|kept| kept.label.id)
     }
 
     pub(super) fn shares_origin(&self, kept: &KeptBranch) -> bool {
-        let own = self.origin.get();
-        own.is_some_and(|own| Arc::ptr_eq(own, &kept.origin))
+        let current = self.origin.get();
+        current.is_some_and(|current| Arc::ptr_eq(current, &kept.origin))
     }
 
     fn names(&self) -> impl Iterator<Item = (u32, &str)> {
         let kept = self.kept.iter().map(|branch| &branch.label);
-        let all = kept.chain([&self.shown]);
-        all.map(|label| (label.id, label.name.as_str()))
+        let labels = kept.chain([&self.shown]);
+        labels.map(|label| (label.id, label.name.as_str()))
     }
 
     /// Returns the name, followed by a number if it is taken.
-    fn unused(&self, name: &str) -> String {
+    fn unique_name(&self, name: &str) -> String {
         let is_used = |name: &str| self.names().any(|(_, used)| used == name);
         let numbered = (2..).map(|number| format!("{name} ({number})"));
         let mut names = std::iter::once(name.to_string()).chain(numbered);
@@ -165,10 +180,10 @@ impl Session {
     #[must_use]
     pub fn branches(&self) -> Vec<BranchView> {
         let kept = self.branches.kept.iter();
-        let mut all: Vec<BranchView> = kept.map(|branch| view(branch, false)).collect();
-        all.push(view(&self.current_branch(), true));
-        all.sort_by_key(|branch| branch.id);
-        all
+        let mut views: Vec<BranchView> = kept.map(|branch| view(branch, false)).collect();
+        views.push(view(&self.current_branch(), true));
+        views.sort_by_key(|branch| branch.id);
+        views
     }
 
     /// Returns the current branch as it would be kept.
@@ -181,8 +196,14 @@ impl Session {
             branch: timeline.branch(),
             origin: Arc::clone(origin),
             comments: Arc::clone(&self.comments),
-            left: (timeline.cursor(), timeline.world().steps()),
-            head: (timeline.head(), timeline.head_step()),
+            left_at: RunPosition {
+                time: timeline.cursor(),
+                step: timeline.world().steps(),
+            },
+            head: RunPosition {
+                time: timeline.head(),
+                step: timeline.head_step(),
+            },
             fingerprint: head.world().fingerprint(),
         }
     }
@@ -193,22 +214,22 @@ impl Session {
     /// # Errors
     /// The branch does not exist, or is the current one.
     pub fn switch_branch(&mut self, id: u32) -> Result<BranchView, ConfigError> {
-        let place = self.branches.place(id)?;
+        let index = self.branches.index_of(id)?;
         let former = self.current_branch();
-        let wanted = self.branches.kept.remove(place);
-        if self.branches.shares_origin(&wanted) {
-            self.show(&wanted.branch);
+        let target = self.branches.kept.remove(index);
+        if self.branches.shares_origin(&target) {
+            self.switch_timeline_to(&target.branch);
         } else {
-            self.begin_again_on(&wanted);
+            self.restart_on(&target);
         }
-        self.comments = Arc::clone(&wanted.comments);
-        self.branches.shown = wanted.label.clone();
+        self.comments = Arc::clone(&target.comments);
+        self.branches.shown = target.label.clone();
         self.branches.keep(former);
-        Ok(view(&wanted, true))
+        Ok(view(&target, true))
     }
 
     /// Tells whether switching to this branch restarts the session, as [`Session::configure`] does.
-    /// The page's next update then has the whole state, not only changes.
+    /// The playground's next update then has the whole state, not only changes.
     #[must_use]
     pub fn begins_again_for(&self, id: u32) -> bool {
         let kept = self.branches.get(id);
@@ -266,31 +287,31 @@ impl Session {
         let is_same =
             |kept: &KeptBranch| **kept.branch.scenario() == scenario && *kept.origin == origin;
         if is_same(&former) {
-            self.begin_again_on(&former);
-        } else if let Some(place) = self.branches.kept.iter().position(is_same) {
-            let same = self.branches.kept.remove(place);
-            self.begin_again_on(&same);
+            self.restart_on(&former);
+        } else if let Some(index) = self.branches.kept.iter().position(is_same) {
+            let same = self.branches.kept.remove(index);
+            self.restart_on(&same);
             self.branches.shown = same.label;
             self.branches.keep(former);
         } else {
-            self.begin_again(Arc::new(scenario), Arc::new(origin));
+            self.restart_from(Arc::new(scenario), Arc::new(origin));
             let letters = name.trim().chars().filter(|letter| !letter.is_control());
-            let name = String::from_iter(letters.take(MAX_NAME));
+            let name = String::from_iter(letters.take(MAX_NAME_CHARS));
             self.branches.start(former, Instant::ZERO, &name);
         }
         former_name
     }
 
-    fn begin_again_on(&mut self, kept: &KeptBranch) {
-        self.begin_again(Arc::clone(kept.branch.scenario()), Arc::clone(&kept.origin));
+    fn restart_on(&mut self, kept: &KeptBranch) {
+        self.restart_from(Arc::clone(kept.branch.scenario()), Arc::clone(&kept.origin));
         self.timeline.number_as(&kept.branch);
     }
 
-    fn begin_again(&mut self, scenario: Arc<Scenario>, origin: Arc<Origin>) {
+    fn restart_from(&mut self, scenario: Arc<Scenario>, origin: Arc<Origin>) {
         let story = origin.story.clone();
         let story = story.map(|file| OpenStory::new(file, &scenario));
         let recording = self.latest_recording();
-        let world = self.first_world(scenario, &origin);
+        let world = self.initial_world(scenario, &origin);
         *self = Session {
             branches: Branches {
                 recording: if origin.is_recorded { None } else { recording },
@@ -310,7 +331,7 @@ impl Session {
         shown.or(self.branches.recording.as_ref()).cloned()
     }
 
-    fn first_world(&self, scenario: Arc<Scenario>, origin: &Origin) -> World {
+    fn initial_world(&self, scenario: Arc<Scenario>, origin: &Origin) -> World {
         match self.latest_recording() {
             Some(recording) if origin.is_recorded => World::of_recording(scenario, recording),
             _ => World::of(scenario),
@@ -319,7 +340,7 @@ impl Session {
 
     /// Returns a kept branch's world before its first step.
     pub(super) fn world_of(&self, kept: &KeptBranch) -> World {
-        self.first_world(Arc::clone(kept.branch.scenario()), &kept.origin)
+        self.initial_world(Arc::clone(kept.branch.scenario()), &kept.origin)
     }
 
     /// Continues with a branch whose actions differ from `at` on, and keeps the current one, whose
@@ -328,10 +349,10 @@ impl Session {
     pub(super) fn change_to(&mut self, branch: &Branch, at: Instant, name: &str) -> String {
         let former = self.current_branch();
         let former_name = former.label.name.clone();
-        if let Some(id) = self.branches.same_run(branch) {
+        if let Some(id) = self.branches.find_same_run(branch) {
             self.switch_branch(id).expect("it is kept");
         } else {
-            self.show(branch);
+            self.switch_timeline_to(branch);
             self.branches.start(former, at, name);
         }
         former_name
@@ -339,7 +360,7 @@ impl Session {
 
     /// Switches the timeline to `branch`. Only the shared history remains, and running on simulates
     /// the rest.
-    fn show(&mut self, branch: &Branch) {
+    fn switch_timeline_to(&mut self, branch: &Branch) {
         self.timeline.switch_to(branch);
         self.forget_after(self.timeline.head_step());
         self.page.replace_events();
@@ -350,26 +371,28 @@ impl Session {
     pub fn rename_branch(&mut self, id: u32, name: &str) -> Result<(), ConfigError> {
         let name = name.trim();
         let length = name.chars().count();
-        if !(1..=MAX_NAME).contains(&length) || name.chars().any(char::is_control) {
-            let accepted = format!("1 to {MAX_NAME} characters without line breaks");
+        if !(1..=MAX_NAME_CHARS).contains(&length) || name.chars().any(char::is_control) {
+            let accepted = format!("1 to {MAX_NAME_CHARS} characters without line breaks");
             return Err(ConfigError::unread("name", name, accepted));
         }
 
-        let mut names = self.branches.names();
-        if names.any(|(other, used)| used == name && other != id) {
+        let is_taken = self
+            .branches
+            .names()
+            .any(|(other, used)| used == name && other != id);
+        if is_taken {
             return Err(ConfigError::unread(
                 "name",
                 name,
                 "different from all other names",
             ));
         }
-        drop(names);
 
         let label = if id == self.branches.shown.id {
             &mut self.branches.shown
         } else {
-            let place = self.branches.place(id)?;
-            &mut self.branches.kept[place].label
+            let index = self.branches.index_of(id)?;
+            &mut self.branches.kept[index].label
         };
         label.name = name.into();
         Ok(())
@@ -378,24 +401,24 @@ impl Session {
     /// # Errors
     /// The branch does not exist, or is the current one.
     pub fn delete_branch(&mut self, id: u32) -> Result<(), ConfigError> {
-        let place = self.branches.place(id)?;
-        self.branches.kept.remove(place);
+        let index = self.branches.index_of(id)?;
+        self.branches.kept.remove(index);
         Ok(())
     }
 }
 
 fn view(branch: &KeptBranch, shown: bool) -> BranchView {
-    let Label { id, name, started } = &branch.label;
+    let Label { id, name, fork } = &branch.label;
     BranchView {
         id: *id,
         name: name.clone(),
         shown,
-        branched_at: started.as_ref().map(|(time, _)| time.0),
-        from: started.as_ref().map(|(_, from)| from.clone()),
-        left: branch.left.0.0,
-        left_step: branch.left.1,
-        head: branch.head.0.0,
-        head_step: branch.head.1,
+        branched_at: fork.as_ref().map(|fork| fork.time.0),
+        from: fork.as_ref().map(|fork| fork.parent_name.clone()),
+        left: branch.left_at.time.0,
+        left_step: branch.left_at.step,
+        head: branch.head.time.0,
+        head_step: branch.head.step,
         fingerprint: format!("{:016x}", branch.fingerprint),
     }
 }

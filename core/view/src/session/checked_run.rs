@@ -1,4 +1,4 @@
-//! The checks of a run: what they found at each step, and what the checker knew then.
+//! Checks the invariants of a run, and keeps what the checker found and knew at each step.
 //!
 //! Only new steps are checked, so seeking runs no checks and takes half the time. If the whole
 //! checker of a past moment is needed, a replay rebuilds it from a checkpoint.
@@ -13,12 +13,12 @@ use flotilla_sim::{Checkpoints, StepTimes, World};
 pub(super) struct CheckedRun {
     latest: Checker,
     /// The latest step that was checked.
-    checked: u64,
+    latest_step: u64,
     checkpoints: Checkpoints<Checker>,
     /// The past step that was last asked for, and its checker. The next request is often for a
     /// slightly later step, and can replay from here.
     last_used: PastChecker,
-    /// For each check, the times at which it compared something.
+    /// For each invariant, the times at which its check compared something.
     comparisons: Vec<StepTimes>,
 }
 
@@ -37,7 +37,7 @@ impl Default for CheckedRun {
     fn default() -> CheckedRun {
         CheckedRun {
             latest: Checker::default(),
-            checked: 0,
+            latest_step: 0,
             checkpoints: Checkpoints::new(Checker::default(), MAX_CHECKPOINT_GAP),
             last_used: PastChecker::default(),
             comparisons: Check::ALL.map(|_| StepTimes::default()).into(),
@@ -48,7 +48,7 @@ impl Default for CheckedRun {
 impl CheckedRun {
     /// Checks a new step; `world` is the state after it.
     pub fn observe(&mut self, world: &World, step: &Step) {
-        self.checked = step.number;
+        self.latest_step = step.number;
         let latest = &mut self.latest;
         latest.observe(world, step);
         for (check, times) in Check::ALL.into_iter().zip(&mut self.comparisons) {
@@ -66,17 +66,17 @@ impl CheckedRun {
     }
 
     pub fn failed_in(&self, step: u64) -> impl DoubleEndedIterator<Item = &Violation> {
-        let all = self.latest.failed().iter();
-        all.filter(move |violation| violation.step == step)
+        let failures = self.latest.failed().iter();
+        failures.filter(move |violation| violation.step == step)
     }
 
-    /// Returns the checks that had failed after this step, in order of time.
+    /// Returns the invariants that had failed after this step, in order of time.
     pub fn violations(&self, step: u64) -> impl Iterator<Item = &Violation> {
-        let all = self.latest.failed().iter();
-        all.take_while(move |violation| violation.step <= step)
+        let failures = self.latest.failed().iter();
+        failures.take_while(move |violation| violation.step <= step)
     }
 
-    /// Returns how often each check had compared something after the last step of `world`.
+    /// Returns how often each invariant had compared something after the last step of `world`.
     pub fn compared(&self, world: &World) -> impl Iterator<Item = (Check, u64)> {
         let now = world.now();
         let counts = self
@@ -88,7 +88,7 @@ impl CheckedRun {
 
     /// Returns the checker as it was after `step`, which must have been checked.
     pub fn checker_at(&mut self, timeline: &Timeline<RunObserver>, step: u64) -> Checker {
-        if step == self.checked {
+        if step == self.latest_step {
             return self.latest.clone();
         }
 
@@ -112,9 +112,9 @@ impl CheckedRun {
     }
 
     pub fn forget_after(&mut self, timeline: &Timeline<RunObserver>, step: u64) {
-        if step < self.checked {
+        if step < self.latest_step {
             self.latest = self.checker_at(timeline, step);
-            self.checked = step;
+            self.latest_step = step;
             self.checkpoints.forget_after(step);
             for (check, times) in Check::ALL.into_iter().zip(&mut self.comparisons) {
                 times.truncate(self.latest.comparisons(check));
@@ -124,6 +124,6 @@ impl CheckedRun {
 
     /// Thins out the checkpoints. Returns false if nothing is left to save.
     pub fn save_memory(&mut self) -> bool {
-        self.checkpoints.spread(self.checked)
+        self.checkpoints.spread(self.latest_step)
     }
 }

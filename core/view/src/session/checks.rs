@@ -1,5 +1,5 @@
-//! The session's methods for the checks at the moment shown, for the history of clients' requests,
-//! and for switching on injected bugs and readers' rules.
+//! The session's methods for the invariants at the moment shown, for the history of clients'
+//! requests, and for switching on injected bugs and readers' rules.
 
 use super::commands::redis_keys;
 use super::{CheckedRun, Session};
@@ -34,15 +34,16 @@ pub fn checks() -> Vec<CheckInfo> {
 
 pub(super) fn states(checks: &CheckedRun, world: &World) -> Vec<CheckState> {
     let step = world.steps();
-    let mut broken: SmallMap<Check, bool> = SmallMap::new();
+    let mut last_violated: SmallMap<Check, u64> = SmallMap::new();
     for violation in checks.violations(step) {
-        *broken.get_or_default(violation.check) |= violation.step == step;
+        let latest = last_violated.get_or_default(violation.check);
+        *latest = violation.step.max(*latest);
     }
 
     let state = |(check, compared)| {
-        let standing = match broken.get(&check) {
-            Some(true) => CheckStanding::BrokenHere,
-            Some(false) => CheckStanding::BrokenEarlier,
+        let standing = match last_violated.get(&check) {
+            Some(at) if *at == step => CheckStanding::BrokenHere,
+            Some(_) => CheckStanding::BrokenEarlier,
             None if compared == 0 => CheckStanding::Nothing,
             None => CheckStanding::Holds,
         };
@@ -74,7 +75,7 @@ impl Session {
         Ok(())
     }
 
-    /// Starts the scenario again with an expression for one rule; an empty text restores Raft's.
+    /// Starts the scenario again with an expression for one rule; an empty string restores Raft's.
     ///
     /// # Errors
     /// The name is unknown, or the text is no expression. The run then stays as it is.
@@ -111,18 +112,18 @@ impl Session {
     pub fn labeled_history(&mut self, query: &HistoryQuery) -> LabeledHistory {
         let shown = self.timeline.world().steps();
         let checker = &self.log.checks.checker_at(&self.timeline, shown);
-        let found = contradictions(checker);
+        let all_contradictions = contradictions(checker);
         let contradiction = query
             .contradiction
-            .and_then(|place| found.get(place as usize));
-        let wanted = |recorded: &&Recorded| {
+            .and_then(|index| all_contradictions.get(index as usize));
+        let matches_query = |recorded: &&Recorded| {
             let is_member = contradiction
                 .is_none_or(|(_, contradiction)| is_part_of(contradiction, &recorded.call));
             let key = query.key.as_deref();
             is_member && key.is_none_or(|key| concerns_key(&recorded.call, key))
         };
 
-        let matching: Vec<&Recorded> = checker.record().iter().filter(wanted).collect();
+        let matching: Vec<&Recorded> = checker.record().iter().filter(matches_query).collect();
         let until = matching.partition_point(|recorded| {
             let began = recorded.call.began.time.0;
             query.until.is_none_or(|until| began <= until)
@@ -152,7 +153,7 @@ impl Session {
             later: (matching.len() - until) as u64,
             dropped: checker.record().dropped(),
             keys: keys(checker),
-            contradictions: found
+            contradictions: all_contradictions
                 .iter()
                 .map(|(step, contradiction)| self.contradiction(*step, contradiction))
                 .collect(),
@@ -242,23 +243,23 @@ fn contradictions(checker: &Checker) -> Vec<(u64, &Contradiction)> {
         .wrong_replies()
         .iter()
         .map(|(step, wrong)| (*step, wrong));
-    let mut all = Vec::from_iter(typed.chain(replies));
-    all.sort_by_key(|(step, _)| *step);
-    all
+    let mut merged = Vec::from_iter(typed.chain(replies));
+    merged.sort_by_key(|(step, _)| *step);
+    merged
 }
 
 /// Numbers the requests in the order that the linearizability check has found.
 fn number_in_order(views: &mut [OperationView], operations: &[&Recorded]) {
     let mut order: Vec<usize> = (0..operations.len()).collect();
-    order.retain(|at| operations[*at].point.is_some());
-    order.sort_by_key(|at| (operations[*at].point, operations[*at].call.began));
-    for (at, place) in order.into_iter().zip(1..) {
-        views[at].place = Some(place);
+    order.retain(|index| operations[*index].point.is_some());
+    order.sort_by_key(|index| (operations[*index].point, operations[*index].call.began));
+    for (index, rank) in order.into_iter().zip(1..) {
+        views[index].place = Some(rank);
     }
 }
 
 fn keys(checker: &Checker) -> Vec<KeyView> {
-    let named = Vec::from_iter(
+    let command_keys = Vec::from_iter(
         checker
             .record()
             .iter()
@@ -269,7 +270,7 @@ fn keys(checker: &Checker) -> Vec<KeyView> {
         .record()
         .iter()
         .flat_map(|recorded| recorded.call.keys())
-        .chain(named.iter().map(String::as_str))
+        .chain(command_keys.iter().map(String::as_str))
     {
         *counts.get_or_default(key) += 1;
     }
@@ -277,7 +278,7 @@ fn keys(checker: &Checker) -> Vec<KeyView> {
     let mut busiest: Vec<(&str, u64)> = counts.into_iter().collect();
     busiest.sort_by_key(|(key, operations)| (core::cmp::Reverse(*operations), *key));
     // Also offer the keys of contradictions, even if they are not among the busiest.
-    let needed: SmallSet<&str> = checker
+    let contradicted: SmallSet<&str> = checker
         .contradictions()
         .iter()
         .flat_map(|contradiction| contradiction.calls.iter().flat_map(|call| call.keys()))
@@ -286,7 +287,7 @@ fn keys(checker: &Checker) -> Vec<KeyView> {
     let kept = busiest
         .into_iter()
         .enumerate()
-        .filter(|(place, (key, _))| *place < MAX_KEYS || needed.contains(key));
+        .filter(|(rank, (key, _))| *rank < MAX_KEYS || contradicted.contains(key));
     kept.map(|(_, (key, operations))| KeyView {
         key: key.into(),
         operations,

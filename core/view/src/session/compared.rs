@@ -27,9 +27,9 @@ impl Session {
     /// # Errors
     /// The branch does not exist, or is the current one.
     pub fn settings_of_branch(&self, id: u32) -> Result<Vec<SettingChange>, ConfigError> {
-        let own = self.timeline.world().current_scenario();
+        let current = self.timeline.world().current_scenario();
         let other = self.branches.get(id)?.branch.scenario();
-        Ok(compare::differences(own, other))
+        Ok(compare::differences(current, other))
     }
 
     /// Returns the changes that make variant B of an [`Experiment`](crate::Experiment) equal to a
@@ -39,11 +39,11 @@ impl Session {
     /// The branch does not exist, or is the current one.
     pub fn changes_to_branch(&self, id: u32) -> Result<Vec<SettingChange>, ConfigError> {
         self.check_not_fixed("the branch")?;
-        let own = self.timeline.world().current_scenario();
+        let current = self.timeline.world().current_scenario();
         let other = self.branches.get(id)?.branch.scenario();
         let named = self.branches().into_iter().find(|branch| branch.id == id);
         Ok(compare::changes_to(
-            own,
+            current,
             other,
             &named.map_or(other.name.clone(), |branch| branch.name),
         ))
@@ -53,7 +53,7 @@ impl Session {
     /// [`Experiment::encoded_run`](crate::Experiment::encoded_run) returns.
     ///
     /// # Errors
-    /// It is damaged, or the current run is an exercise.
+    /// It is corrupted, or the current run is an exercise.
     pub fn open_compared_run(&mut self, encoded: &str, name: &str) -> Result<String, ConfigError> {
         self.check_not_fixed("the scenario")?;
         Ok(self.branch_with_scenario(compare::decoded_run(encoded)?, name))

@@ -14,7 +14,7 @@ use flotilla_sim::internal::{Branch, Observer, Replay, Step, Timeline, branch_po
 use flotilla_types::{ConfigError, Instant, SmallMap};
 use std::sync::Arc;
 
-/// How many events of each branch the page gets.
+/// How many events of each branch the playground gets.
 const MAX_EVENTS: usize = 24;
 /// How many events of each branch are compared, from the branch point on.
 const MAX_COMPARED: usize = 2_000;
@@ -40,7 +40,7 @@ struct Side {
     actions: Vec<OwnAction>,
     /// Its events, without messages, disk writes and the like.
     events: Vec<EventView>,
-    /// The number of checks that had failed before the branch point.
+    /// The number of invariants that had failed before the branch point.
     violations: usize,
     /// Whether a client has sent a Redis command since the branch point.
     has_commands: bool,
@@ -103,14 +103,18 @@ impl Side {
     /// Returns the first events that the other branch does not have at any time.
     fn only_here(&self, other: &Side) -> Vec<EventView> {
         let until = self.complete_until().min(other.complete_until());
-        let mut same = SmallMap::<_, usize>::new();
+        let mut unmatched = SmallMap::<_, usize>::new();
         for event in &other.events {
-            *same.get_or_default((&event.caption, &event.reason)) += 1;
+            *unmatched.get_or_default((&event.caption, &event.reason)) += 1;
         }
         let only_here = self.events.iter().filter(|event| {
-            let left = same.get_mut(&(&event.caption, &event.reason));
-            let shared = left.filter(|left| **left > 0).map(|left| *left -= 1);
-            shared.is_none() && event.time <= until
+            match unmatched.get_mut(&(&event.caption, &event.reason)) {
+                Some(count) if *count > 0 => {
+                    *count -= 1;
+                    false
+                }
+                _ => event.time <= until,
+            }
         });
         only_here.take(MAX_EVENTS).cloned().collect()
     }
@@ -165,24 +169,24 @@ impl Session {
     pub fn compare(&mut self, id: u32, max_steps: u64) -> Result<bool, ConfigError> {
         let branch = self.branches.get(id)?;
         let ours = self.timeline.branch();
-        let known = self.comparison.take().filter(|known| {
-            let same = |place: usize, branch: &Branch| {
-                Arc::ptr_eq(known.branches[place].scenario(), branch.scenario())
+        let in_progress = self.comparison.take().filter(|in_progress| {
+            let is_same = |side: usize, branch: &Branch| {
+                Arc::ptr_eq(in_progress.branches[side].scenario(), branch.scenario())
             };
-            !known.done && same(0, &ours) && same(1, &branch.branch)
+            !in_progress.done && is_same(0, &ours) && is_same(1, &branch.branch)
         });
-        let mut comparison = match known {
-            Some(known) => known,
+        let mut comparison = match in_progress {
+            Some(in_progress) => in_progress,
             None => {
                 let simulated = self.timeline.head().max(branch.head());
                 let label = branch.label.clone();
                 let theirs = branch.branch.clone();
-                let apart = if self.branches.shares_origin(branch) {
+                let other_start = if self.branches.shares_origin(branch) {
                     None
                 } else {
                     Some(self.world_of(branch))
                 };
-                self.begin_comparison(label, [ours, theirs], apart, simulated)
+                self.begin_comparison(label, [ours, theirs], other_start, simulated)
             }
         };
 
@@ -196,27 +200,27 @@ impl Session {
         Ok(done)
     }
 
-    /// Sets up a replay of each branch from their last common step. `apart` is the first world of
-    /// the other branch, if this timeline can't switch to it.
+    /// Sets up a replay of each branch from their last common step. `other_start` is the first
+    /// world of the other branch, if this timeline can't switch to it.
     fn begin_comparison(
         &mut self,
         other: Label,
         branches: [Branch; 2],
-        apart: Option<World>,
+        other_start: Option<World>,
         simulated: Instant,
     ) -> Comparison {
         let timeline = &self.timeline;
         let [ours, theirs] = &branches;
 
         // The time is zero if the branches differ from the start, and `u64::MAX` if they never do.
-        let diverges_at = if apart.is_some() {
+        let diverges_at = if other_start.is_some() {
             Instant::ZERO
         } else {
             branch_point(ours.scenario(), theirs.scenario()).unwrap_or(Instant::ZERO)
         };
         let branch_point = (diverges_at < Instant(u64::MAX)).then_some(diverges_at);
 
-        let other_replay = match apart {
+        let other_replay = match other_start {
             Some(world) => Timeline::of(world, RunObserver::default()).replay_from(0),
             None => timeline.replay_branch(theirs),
         };
@@ -247,18 +251,21 @@ impl Session {
     /// Returns the result of `compare`, or `None` while it is in progress.
     #[must_use]
     pub fn branch_comparison(&self) -> Option<BranchComparison> {
-        let known = self.comparison.as_ref().filter(|known| known.done)?;
-        let [ours, theirs] = &known.sides;
+        let comparison = self
+            .comparison
+            .as_ref()
+            .filter(|comparison| comparison.done)?;
+        let [ours, theirs] = &comparison.sides;
         let pairs = ours.servers().zip(theirs.servers());
         let servers = pairs.map(|((id, ours), (_, theirs))| ServerDifference { id, ours, theirs });
         let fingerprint = |side: &Side| side.replay.world().fingerprint();
         Some(BranchComparison {
-            at: known.at.0,
-            branched_at: known.branch_point.map(|time| time.0),
+            at: comparison.at.0,
+            branched_at: comparison.branch_point.map(|time| time.0),
             same: fingerprint(ours) == fingerprint(theirs),
             servers: servers.collect(),
             ours: ours.view(&self.branches.shown().name, theirs),
-            theirs: theirs.view(&known.other.name, ours),
+            theirs: theirs.view(&comparison.other.name, ours),
         })
     }
 }

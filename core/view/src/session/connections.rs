@@ -1,4 +1,4 @@
-//! What the page draws of the clients' connections.
+//! What the playground draws of the clients' connections.
 
 use super::Session;
 use crate::model::{ConnectionsView, ForwardedMessage};

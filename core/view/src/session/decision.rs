@@ -8,8 +8,8 @@ use flotilla_replica::internal::{BugEffect, Event};
 use flotilla_sim::internal::SimEventKind;
 use flotilla_types::{ConfigError, Instant, Mutants};
 
-/// How many steps the search for an injected bug's effect goes back. It is limited because the page
-/// waits for it.
+/// How many steps the search for an injected bug's effect goes back. It is limited because the
+/// playground waits for it.
 const MAX_STEPS_BACK: u64 = 20_000;
 
 impl Session {
@@ -20,11 +20,11 @@ impl Session {
         if self.hides_rules() {
             return None;
         }
-        let (number, at) = event_log::event_place(event)?;
+        let (number, event_index) = event_log::split_event_id(event)?;
         let mut found = None;
         self.timeline
             .replay(number.checked_sub(1)?, number, &mut |world, step| {
-                found = decision::of(world, step, at);
+                found = decision::of(world, step, event_index);
             });
         found
     }
@@ -37,13 +37,13 @@ impl Session {
             return None;
         }
 
-        let (number, at) = event_log::event_place(event)?;
+        let (number, event_index) = event_log::split_event_id(event)?;
         let mut replay = self.timeline.replay_from(number.checked_sub(1)?);
         let before = replay.world().clone();
         let step = replay
             .next(&self.timeline, number)
             .filter(|step| step.number == number)?;
-        decision::evidence::of(&before, replay.world(), &step, at)
+        decision::evidence::of(&before, replay.world(), &step, event_index)
     }
 
     pub(super) fn hides_rules(&self) -> bool {
@@ -58,8 +58,8 @@ impl Session {
     /// # Errors
     /// The name is unknown, or an exercise is open.
     pub fn branch_with_bug(&mut self, bug: &str) -> Result<String, ConfigError> {
-        let on = self.timeline.world().current_scenario().mutants.bugs();
-        let names = on.map(|enabled| enabled.name()).chain([bug]);
+        let enabled_bugs = self.timeline.world().current_scenario().mutants.bugs();
+        let names = enabled_bugs.map(|enabled| enabled.name()).chain([bug]);
         self.branch_with_bugs(names, &format!("Bug: {}", bug.replace('-', " ")))
     }
 
@@ -87,11 +87,11 @@ impl Session {
                 let is_ignored = |decision: DecisionView| {
                     decision.is_ignored && decision.bug.as_deref() == Some(bug)
                 };
-                let mut places = 0..step.events.len();
-                if let Some(at) =
-                    places.find(|at| decision::of_event(world, step, *at).is_some_and(is_ignored))
-                {
-                    found = views(step).nth(at);
+                let mut indexes = 0..step.events.len();
+                if let Some(event_index) = indexes.find(|event_index| {
+                    decision::of_event(world, step, *event_index).is_some_and(is_ignored)
+                }) {
+                    found = views(step).nth(event_index);
                 }
             },
         );
@@ -109,12 +109,12 @@ impl Session {
         let mut found = Vec::new();
         self.timeline
             .replay_observed(after, shown, &mut |_, observer, step| {
-                for (at, event) in step.events.iter().enumerate() {
+                for (event_index, event) in step.events.iter().enumerate() {
                     if let SimEventKind::Replica(Event::KnownBug { effect, .. }) = &event.kind
                         && let BugEffect::AppliedUncommitted { index: applied } = effect
                         && observer.recent.label_at(*applied).as_deref() == Some(command)
                     {
-                        found.push((applied.0.abs_diff(index), views(step).nth(at)));
+                        found.push((applied.0.abs_diff(index), views(step).nth(event_index)));
                     }
                 }
             });

@@ -1,5 +1,6 @@
-//! The important events of a run and the marks on its timeline, kept so that the page has them at
-//! once after a jump in time. Captions are built only for the events that are sent to the page.
+//! The important events of a run and the marks on its timeline, kept so that the playground has
+//! them at once after a jump in time. Captions are built only for the events that are sent to the
+//! playground.
 
 use super::CheckedRun;
 use super::commands::sends_command;
@@ -39,7 +40,7 @@ pub(super) struct EventLog {
     /// The faults, without those of single messages.
     pub(super) faults: Vec<Recorded>,
     /// The newest step whose events are here.
-    recorded: u64,
+    latest_step: u64,
 }
 
 /// An event in its typed form, before it is put into words.
@@ -48,7 +49,7 @@ pub(super) struct Recorded {
     pub step: u64,
     pub time: Instant,
     /// Its index in the step.
-    place: usize,
+    event_index: usize,
     event: RecordedKind,
 }
 
@@ -70,16 +71,16 @@ fn stand_in_event(step: &Step) -> Option<Recorded> {
     };
     let client = action.connected_client()?;
     // A `Send` needs no stand-in if its step has events other than traffic, such as a request.
-    let is_told =
+    let has_own_events =
         matches!(**action, Action::Send { .. }) && step.events.len() > step.traffic().count();
-    if is_told {
+    if has_own_events {
         return None;
     }
 
     Some(Recorded {
         step: step.number,
         time: step.time,
-        place: step.events.len(),
+        event_index: step.events.len(),
         event: RecordedKind::Action(client, action.clone()),
     })
 }
@@ -95,10 +96,10 @@ impl Recorded {
     ) -> impl Iterator<Item = Recorded> + 'a {
         let events = step.events.iter().enumerate();
         let events = events.filter(move |(_, event)| wanted(event));
-        let events = events.map(|(place, event)| Recorded {
+        let events = events.map(|(event_index, event)| Recorded {
             step: step.number,
             time: step.time,
-            place,
+            event_index,
             event: if step.is_of_throttle(event) {
                 RecordedKind::OfThrottle(event.clone())
             } else {
@@ -130,7 +131,7 @@ impl Recorded {
 
     fn view_with(&self, actor: Place, explanation: Explanation) -> EventView {
         EventView {
-            id: event_id(self.step, self.place),
+            id: event_id(self.step, self.event_index),
             step: self.step,
             time: self.time.0,
             place: actor.to_string(),
@@ -160,13 +161,13 @@ impl Recorded {
 }
 
 impl EventLog {
-    /// Records a step; `world` is the state after it. A step that the page plays a second time is
-    /// ignored.
+    /// Records a step; `world` is the state after it. A step that the playground plays a second
+    /// time is ignored.
     pub(super) fn record(&mut self, world: &World, step: &Step) {
-        if step.number <= self.recorded {
+        if step.number <= self.latest_step {
             return;
         }
-        self.recorded = step.number;
+        self.latest_step = step.number;
         let important = |event: &SimEvent| {
             !matches!(weight(event), Weight::Trace) && !step.is_of_throttle(event)
         };
@@ -214,15 +215,15 @@ impl EventLog {
         self.exchanges.observe(step);
         self.transcripts.observe(world, step);
 
-        let is_marked = |event: &SimEvent| {
+        let is_listed_fault = |event: &SimEvent| {
             event.kind.is_fault() && !is_about_message(&event.kind) && !step.is_of_throttle(event)
         };
-        if let Some(place) = step.events.iter().position(is_marked) {
+        if let Some(event_index) = step.events.iter().position(is_listed_fault) {
             self.faults.push(Recorded {
                 step: step.number,
                 time: step.time,
-                place,
-                event: RecordedKind::Event(step.events[place].clone()),
+                event_index,
+                event: RecordedKind::Event(step.events[event_index].clone()),
             });
         }
         self.checks.observe(world, step);
@@ -243,7 +244,7 @@ impl EventLog {
             .iter()
             .rev()
             .find(|event| event.commits_by_quorum(entry))?;
-        Some(event_id(found.step, found.place))
+        Some(event_id(found.step, found.event_index))
     }
 
     pub(super) fn forget_after(&mut self, timeline: &Timeline<RunObserver>, step: u64) {
@@ -261,7 +262,7 @@ impl EventLog {
         self.exchanges.forget_after(step);
         self.transcripts.forget_after(step);
         self.faults.retain(|fault| fault.step <= step);
-        self.recorded = self.recorded.min(step);
+        self.latest_step = self.latest_step.min(step);
         self.checks.forget_after(timeline, step);
     }
 }
@@ -275,8 +276,8 @@ fn is_about_message(kind: &SimEventKind) -> bool {
     )
 }
 
-pub(crate) fn event_id(step: u64, place: usize) -> u64 {
-    step * EVENTS_PER_STEP + (place as u64).min(EVENTS_PER_STEP - 1)
+pub(crate) fn event_id(step: u64, event_index: usize) -> u64 {
+    step * EVENTS_PER_STEP + (event_index as u64).min(EVENTS_PER_STEP - 1)
 }
 
 pub(crate) fn event_step(id: u64) -> u64 {
@@ -284,9 +285,9 @@ pub(crate) fn event_step(id: u64) -> u64 {
 }
 
 /// Splits an event's id into its step and its index in that step.
-pub(super) fn event_place(id: u64) -> Option<(u64, usize)> {
-    let place = usize::try_from(id % EVENTS_PER_STEP).ok()?;
-    Some((event_step(id), place))
+pub(super) fn split_event_id(id: u64) -> Option<(u64, usize)> {
+    let event_index = usize::try_from(id % EVENTS_PER_STEP).ok()?;
+    Some((event_step(id), event_index))
 }
 
 pub(crate) fn views(step: &Step) -> impl Iterator<Item = EventView> + '_ {

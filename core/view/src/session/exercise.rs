@@ -45,25 +45,27 @@ impl OpenExercise {
     }
 }
 
-/// Evaluates the goals of an exercise at this moment of its run, to which a student has added `own`
-/// actions. The checker may have seen later steps.
+/// Evaluates the goals of an exercise at this moment of its run, to which a student has contributed
+/// `added` actions. The checker may have seen later steps.
 #[must_use]
-pub fn goals(task: &Task, own: usize, world: &World, checker: &Checker) -> Vec<Expectation> {
+pub fn goals(task: &Task, added: usize, world: &World, checker: &Checker) -> Vec<Expectation> {
     let mut goals = flotilla_check::expectations(world, checker);
     if !task.bugs.is_empty() {
         let first = checker.failed().iter().next();
-        let failed = first.filter(|seen| seen.step <= world.steps());
+        let failed = first.filter(|violation| violation.step <= world.steps());
         goals.push(Expectation {
             what: "a check fails".into(),
             met: failed.is_some(),
-            found: failed.map_or("all pass", |seen| seen.check.name()).into(),
+            found: failed
+                .map_or("all pass", |violation| violation.check.name())
+                .into(),
         });
     }
     if let Some(max) = task.actions_at_most {
         goals.push(Expectation {
             what: format!("at most {} added", count_in_digits(max, "action")),
-            met: own as u64 <= max,
-            found: own.to_string(),
+            met: added as u64 <= max,
+            found: added.to_string(),
         });
     }
     goals
@@ -107,9 +109,9 @@ impl Session {
     #[must_use]
     pub fn goals(&self) -> Vec<Expectation> {
         self.exercise_file().map_or(Vec::new(), |file| {
-            let own = file.answer.own_actions.len();
+            let added = file.answer.own_actions.len();
             let checker = self.log.checks.latest();
-            goals(&file.exercise, own, self.timeline.world(), checker)
+            goals(&file.exercise, added, self.timeline.world(), checker)
         })
     }
 
@@ -117,7 +119,7 @@ impl Session {
     /// be changed once all are made.
     ///
     /// # Errors
-    /// A text is too long.
+    /// A string is too long.
     pub fn answer_exercise(&mut self, answered: Exercise) -> Result<(), ConfigError> {
         let Some(open) = &mut self.exercise else {
             return Ok(());
@@ -172,13 +174,13 @@ impl Session {
         let Some(file) = self.exercise_file() else {
             return Ok(());
         };
-        let place = self
+        let index = self
             .timeline
             .branch()
             .actions()
             .position(|(action_id, _)| action_id == id);
-        match place {
-            Some(place) if !file.answer.own_actions.contains(&(place as u64 + 1)) => Err(
+        match index {
+            Some(index) if !file.answer.own_actions.contains(&(index as u64 + 1)) => Err(
                 ConfigError::new("the action", "part of this exercise", "one that you added"),
             ),
             _ => Ok(()),
@@ -192,9 +194,9 @@ impl Session {
     /// The end is too far away, or an id is unknown.
     pub fn exercise_choices(&self, solution: &[u32]) -> Result<ExerciseChoices, ConfigError> {
         let observed = self.achieved()?;
-        let mut without = self.without(solution)?;
-        without.expect = observed.only(&["broken".into()]);
-        let (unsolved, checker) = saved::run(&without)?;
+        let mut unsolved_scenario = self.scenario_without(solution)?;
+        unsolved_scenario.expect = observed.only(&["broken".into()]);
+        let (unsolved, checker) = saved::run(&unsolved_scenario)?;
 
         let mut goals = Vec::new();
         for name in observed.names() {
@@ -234,7 +236,7 @@ impl Session {
         solution: &[u32],
         goals: &[String],
     ) -> Result<ExerciseFiles, ConfigError> {
-        let mut scenario = self.without(solution)?;
+        let mut scenario = self.scenario_without(solution)?;
         scenario.name = name.into();
         // Drop the description, which would give away how the run ends.
         scenario.about.clear();
@@ -254,19 +256,19 @@ impl Session {
     /// it includes counts of zero.
     fn achieved(&self) -> Result<Expect, ConfigError> {
         let (world, checker) = saved::run(self.timeline.world().current_scenario())?;
-        let mut all = observed_expectations(&world);
-        all.broken = saved::failed_checks(&checker);
+        let mut observed = observed_expectations(&world);
+        observed.broken = saved::failed_checks(&checker);
 
         let sum = |count: fn(&Client) -> u64| world.clients().iter().map(count).sum::<u64>();
         let hits = sum(Client::hits);
         let misses = sum(Client::misses);
-        all.hit_percent_at_least = (hits * 100)
+        observed.hit_percent_at_least = (hits * 100)
             .checked_div(hits + misses)
             .filter(|percent| *percent > 0);
 
         let leader = world.leader().and_then(|id| world.node(id).replica());
         // Try each of these expectations, and keep those that the run meets.
-        let further: [&dyn Fn(&mut Expect); 6] = [
+        let candidates: [&dyn Fn(&mut Expect); 6] = [
             &|goal| goal.keys = Some(0),
             &|goal| goal.reads_found = Some(0),
             &|goal| goal.reads_absent = Some(0),
@@ -278,17 +280,17 @@ impl Session {
                 })
             },
         ];
-        for add in further {
-            let mut tried = all.clone();
+        for add in candidates {
+            let mut tried = observed.clone();
             add(&mut tried);
             if check_expect(&tried, &world).iter().all(|result| result.met) {
-                all = tried;
+                observed = tried;
             }
         }
-        Ok(all)
+        Ok(observed)
     }
 
-    fn without(&self, ids: &[u32]) -> Result<Scenario, ConfigError> {
+    fn scenario_without(&self, ids: &[u32]) -> Result<Scenario, ConfigError> {
         let mut branch = self.timeline.branch();
         for id in ids {
             branch.remove(*id)?;

@@ -28,38 +28,38 @@ pub(crate) enum Busy {
 /// Lists the work that is still in progress. The list is empty when the cluster is idle.
 pub(super) fn reasons(world: &World) -> Vec<Busy> {
     let running = || world.nodes().iter().filter_map(|node| node.replica());
-    let mut all = behind(running().collect());
+    let mut busy = lagging_members(running().collect());
 
     // Don't count heartbeats, status requests and their answers: they never stop, and change
     // nothing once all logs agree.
     let messages = world.network().in_flight().filter(|message| {
-        let idle = [
+        let routine_kinds = [
             MessageKind::Heartbeat,
             MessageKind::AppendResponse,
             MessageKind::Status,
             MessageKind::StatusResponse,
         ];
-        !idle.contains(&message.payload.kind())
+        !routine_kinds.contains(&message.payload.kind())
     });
     match messages.count() as u64 {
         0 => {}
-        messages => all.push(Busy::Messages(messages)),
+        messages => busy.push(Busy::Messages(messages)),
     }
 
     let writing = running().filter(|replica| replica.writes_pending() > 0);
-    all.extend(writing.map(|replica| Busy::Writing(replica.id())));
+    busy.extend(writing.map(|replica| Busy::Writing(replica.id())));
 
     let waiting = world.clients().iter().filter(|client| {
         let draws_requests = client.has_workload() && !client.is_resting();
         draws_requests || client.in_flight() > 0 || client.queued() > 0
     });
-    all.extend(waiting.map(|client| Busy::Waiting(client.id())));
-    all
+    busy.extend(waiting.map(|client| Busy::Waiting(client.id())));
+    busy
 }
 
 /// Lists the members that have not caught up with the leader, or reports that there is no single
 /// leader.
-fn behind(running: Vec<&Replica>) -> Vec<Busy> {
+fn lagging_members(running: Vec<&Replica>) -> Vec<Busy> {
     let leads = |replica: &&&Replica| matches!(replica.raft().role(), Role::Leader(_));
     let leaders: Vec<&Replica> = running.iter().filter(leads).copied().collect();
     let [leader] = leaders[..] else {

@@ -48,11 +48,17 @@ fn join<'a>(records: &[&'a Record], since: Instant) -> (Vec<Row<'a>>, Commands) 
                 }
                 continue;
             }
-            What::Applied(index, applied)
-                if applied.origin.is_some_and(|origin| origin.time < since)
-                    || commands.apply((*index, first.time), applied) =>
-            {
-                continue;
+            What::Applied(index, applied) => {
+                let is_of_earlier_request =
+                    applied.origin.is_some_and(|origin| origin.time < since);
+                if is_of_earlier_request {
+                    continue;
+                }
+                let has_request = commands.apply((*index, first.time), applied);
+                if has_request {
+                    continue;
+                }
+                None
             }
             _ => None,
         };
@@ -74,8 +80,8 @@ impl Session {
             return history;
         }
 
-        let all = &self.log.journal.records;
-        let (past, future) = all.split_at(all.partition_point(|record| record.time <= now));
+        let journal = &self.log.journal.records;
+        let (past, future) = journal.split_at(journal.partition_point(|record| record.time <= now));
         let mut records = Vec::from_iter(
             past.iter()
                 .rev()

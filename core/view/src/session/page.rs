@@ -1,4 +1,4 @@
-//! What changed on the screen: [`Session`] remembers what the page has, and sends only the
+//! What changed on the screen: [`Session`] remembers what the playground has, and sends only the
 //! difference.
 
 use super::event_log::Recorded;
@@ -9,17 +9,17 @@ use flotilla_sim::internal::Step;
 use flotilla_types::{Fingerprint, SmallMap};
 use serde::Serialize;
 
-/// How many important events the page gets after a jump.
+/// How many important events the playground gets after a jump.
 const EVENTS_AFTER_JUMP: usize = 300;
 /// Messages, disk writes and the like are sent for this many steps before the moment shown.
 const TRACE_STEPS: u64 = 40;
-/// With more new events than this, the page's list is replaced, as after a jump.
+/// With more new events than this, the playground's list is replaced, as after a jump.
 const MAX_NEW_EVENTS: usize = 600;
 /// How many of the newest events replace the list during playback. The others follow when playback
 /// stops.
 const EVENTS_AT_A_GLANCE: usize = 40;
 
-/// What the page wants to know besides the frame.
+/// What the playground wants to know besides the frame.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Look {
     /// How many changed servers get their details sent. Those that have waited longest come first.
@@ -33,18 +33,18 @@ pub struct Look {
     pub glance: bool,
 }
 
-/// What has been sent to the page so far.
+/// What has been sent to the playground so far.
 #[derive(Debug)]
 pub(super) struct PageState {
     nodes: SentViews,
     details: SentViews,
-    /// The place of the server whose details are compared next.
+    /// The index of the server whose details are compared next.
     next_detail: usize,
     clients: SentViews,
     /// Messages in flight, oldest first.
     messages: Vec<MessageView>,
     events: NewEvents,
-    /// Whether the page lacks older events, after an update with `Look::glance`.
+    /// Whether the playground lacks older events, after an update with `Look::glance`.
     partial_events: bool,
     /// How many marks have been sent; none if they must be replaced.
     sent_markers: Option<usize>,
@@ -56,7 +56,7 @@ pub(super) struct PageState {
 
 #[derive(Debug)]
 enum NewEvents {
-    /// Events to append to the page's list.
+    /// Events to append to the playground's list.
     Following(Vec<Recorded>),
     /// The list must be replaced, because time went back or jumped, or because too much has
     /// happened. The number counts the events since then, or since the last frame.
@@ -109,14 +109,14 @@ impl PageState {
 impl Session {
     /// Returns everything that changed since the last update, and the details that `look` asks for.
     pub fn update(&mut self, look: &Look) -> PageUpdate {
-        // After going back in time, the page drops the servers that don't exist yet. Forget them
-        // here too, so that they are sent again when they reappear.
+        // After going back in time, the playground drops the servers that don't exist yet. Forget
+        // them here too, so that they are sent again when they reappear.
         let servers = self.timeline.world().nodes().len() as u32;
         for sent in [&mut self.page.nodes, &mut self.page.details] {
             sent.0.retain(|id, _| *id <= servers);
         }
         let open = look.server.and_then(|id| id.checked_sub(1));
-        let open = open.and_then(|place| self.detail(place as usize));
+        let open = open.and_then(|index| self.changed_detail(index as usize));
         let details = self.details(look.servers);
         PageUpdate {
             frame: self.next_frame(look.glance),
@@ -127,14 +127,15 @@ impl Session {
 
     /// Returns [`Session::logs`], unless the last call has returned the same.
     pub fn changed_logs(&mut self) -> Option<&LogsView> {
-        let now = [
+        let version = [
             self.changes,
             self.timeline.world().steps(),
             self.timeline.head_step(),
         ];
-        if self.page.logs_read_at.replace(now) == Some(now) {
+        if self.page.logs_read_at == Some(version) {
             return None;
         }
+        self.page.logs_read_at = Some(version);
         let logs = self.logs();
         if self.page.logs.as_ref() == Some(&logs) {
             return None;
@@ -166,7 +167,7 @@ impl Session {
         let end = world
             .recording()
             .map_or(world.current_scenario().end, |recording| recording.end());
-        let over = self.timeline.cursor() >= end && world.recording().is_none();
+        let has_ended = self.timeline.cursor() >= end && world.recording().is_none();
         Frame {
             time: self.timeline.cursor().0,
             step: world.steps(),
@@ -191,7 +192,7 @@ impl Session {
                 .map(checks::violation)
                 .collect(),
             checks: checks::states(&self.log.checks, world),
-            expectations: if over {
+            expectations: if has_ended {
                 flotilla_check::expectations(world, self.log.checks.latest())
             } else {
                 Vec::new()
@@ -201,9 +202,9 @@ impl Session {
         }
     }
 
-    /// Returns whether the page must replace its list of events, and the events to send.
+    /// Returns whether the playground must replace its list of events, and the events to send.
     fn new_events(&mut self, glance: bool) -> (bool, Vec<EventView>) {
-        let known = &self.log.events;
+        let logged = &self.log.events;
         let context = &self.timeline.observer().context;
         let view = |event: &Recorded| context.complete(event.view());
         let shown = self.timeline.world().steps();
@@ -218,8 +219,8 @@ impl Session {
                 if new >= MAX_NEW_EVENTS {
                     self.page.events = NewEvents::Replacing(0);
                 }
-                let past = known.partition_point(|event| event.step <= shown);
-                let newest = &known[past.saturating_sub(EVENTS_AT_A_GLANCE)..past];
+                let past = logged.partition_point(|event| event.step <= shown);
+                let newest = &logged[past.saturating_sub(EVENTS_AT_A_GLANCE)..past];
                 return (true, newest.iter().map(view).collect());
             }
             NewEvents::Following(_) | NewEvents::Replacing(_) => {}
@@ -227,8 +228,8 @@ impl Session {
         self.page.partial_events = false;
 
         let recent = shown.saturating_sub(TRACE_STEPS);
-        let past = known.partition_point(|event| event.step <= recent);
-        let past = &known[past.saturating_sub(EVENTS_AFTER_JUMP)..past];
+        let past = logged.partition_point(|event| event.step <= recent);
+        let past = &logged[past.saturating_sub(EVENTS_AFTER_JUMP)..past];
         let mut events: Vec<EventView> = past.iter().map(view).collect();
         self.timeline.replay(recent, shown, &mut |_, step| {
             events.extend(views(step).map(|event| context.complete(event)));
@@ -247,31 +248,32 @@ impl Session {
             }
             let next = self.page.next_detail;
             self.page.next_detail = (next + 1) % servers;
-            new.extend(self.detail(next));
+            new.extend(self.changed_detail(next));
         }
         new
     }
 
-    /// Returns a server's details, or `None` if there is no such server or the page has them
+    /// Returns a server's details, or `None` if there is no such server or the playground has them
     /// already.
-    fn detail(&mut self, place: usize) -> Option<NodeDetail> {
+    fn changed_detail(&mut self, index: usize) -> Option<NodeDetail> {
         let world = self.timeline.world();
         let now = self.timeline.cursor();
-        let detail = screen::node_detail(world, world.nodes().get(place)?, now);
+        let detail = screen::node_detail(world, world.nodes().get(index)?, now);
         let is_new = self.page.details.update(detail.id, &detail);
         is_new.then_some(detail)
     }
 }
 
-/// A digest of what the page has of each server or client.
+/// A digest of what the playground has of each server or client.
 #[derive(Debug, Default)]
 struct SentViews(SmallMap<u32, u64>);
 
 impl SentViews {
-    /// Remembers a view as sent. Returns false if the page has this view already.
+    /// Remembers a view as sent. Returns false if the playground has this view already.
     fn update(&mut self, id: u32, view: &impl Serialize) -> bool {
         let digest = Fingerprint::of(&serde_json::to_string(view).expect("views are JSON"));
-        self.0.insert(id, digest) != Some(digest)
+        let previous = self.0.insert(id, digest);
+        previous != Some(digest)
     }
 }
 
@@ -279,13 +281,17 @@ impl SentViews {
 /// are sorted by number.
 fn changed_messages(
     sent: &mut Vec<MessageView>,
-    now: Vec<MessageView>,
+    current: Vec<MessageView>,
 ) -> (Vec<MessageView>, Vec<u64>) {
     let find = |list: &[MessageView], id: u64| list.binary_search_by_key(&id, |view| view.id);
-    let known = |view: &&MessageView| find(sent, view.id).is_ok_and(|at| sent[at] == **view);
-    let new = now.iter().filter(|view| !known(view)).cloned().collect();
+    let is_unchanged = |view: &&MessageView| find(sent, view.id).is_ok_and(|at| sent[at] == **view);
+    let new = current
+        .iter()
+        .filter(|view| !is_unchanged(view))
+        .cloned()
+        .collect();
     let gone = sent.iter().map(|view| view.id);
-    let gone = gone.filter(|id| find(&now, *id).is_err()).collect();
-    *sent = now;
+    let gone = gone.filter(|id| find(&current, *id).is_err()).collect();
+    *sent = current;
     (new, gone)
 }

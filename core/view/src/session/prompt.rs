@@ -13,7 +13,7 @@ use flotilla_sim::{Answered, ClientEvent, Node, Operation, OperationResult, Plac
 use std::sync::Arc;
 
 /// How many exchanges of one client are shown.
-const SHOWN: usize = 100;
+const SHOWN_EXCHANGES: usize = 100;
 
 /// All exchanges, oldest first. The limit on a scenario's actions bounds their number.
 #[derive(Debug, Default)]
@@ -31,7 +31,7 @@ struct Exchange {
 struct ExchangeReply {
     step: u64,
     /// The index of its event in that step.
-    place: usize,
+    event_index: usize,
     answered: Arc<Answered>,
 }
 
@@ -54,7 +54,7 @@ impl Exchanges {
         if self.0.is_empty() {
             return;
         }
-        for (place, event) in step.events.iter().enumerate() {
+        for (event_index, event) in step.events.iter().enumerate() {
             let Some((client, answered)) = reply_in(event) else {
                 continue;
             };
@@ -66,7 +66,7 @@ impl Exchanges {
             if let Some(exchange) = self.0.iter_mut().find(waits) {
                 exchange.reply = Some(ExchangeReply {
                     step: step.number,
-                    place,
+                    event_index,
                     answered: Arc::clone(answered),
                 });
             }
@@ -85,8 +85,8 @@ impl Exchanges {
     }
 
     fn until(&self, client: ClientId, step: u64) -> impl Iterator<Item = &Exchange> {
-        let all = self.0.iter();
-        all.filter(move |exchange| exchange.client == client && exchange.step <= step)
+        let exchanges = self.0.iter();
+        exchanges.filter(move |exchange| exchange.client == client && exchange.step <= step)
     }
 
     pub(super) fn forget_after(&mut self, step: u64) {
@@ -135,7 +135,7 @@ impl Session {
         for exchange in self.log.exchanges.0.iter().rev() {
             if exchange.client.0 == client
                 && exchange.step <= world.steps()
-                && exchanges.len() < SHOWN
+                && exchanges.len() < SHOWN_EXCHANGES
             {
                 exchanges.insert(0, exchange.view(world.steps()));
             }
@@ -190,7 +190,7 @@ impl Exchange {
 
         if let Some(ExchangeReply {
             step,
-            place,
+            event_index,
             answered,
         }) = self.reply_by(shown)
         {
@@ -199,7 +199,7 @@ impl Exchange {
             reply
                 .into_iter()
                 .for_each(|byte| view.reply.push(byte.into()));
-            view.event = event_id(*step, *place);
+            view.event = event_id(*step, *event_index);
             view.took = answered.answered_at.since(answered.invoked_at).0;
             view.conditions = conditions(answered);
         }
@@ -212,11 +212,11 @@ fn conditions(answered: &Answered) -> Vec<Operation> {
     let mut conditions = Vec::new();
     if let Operation::Watch { of, database } = &*answered.operation
         && let OperationResult::Applied {
-            answer: Answer::Found(Found::Watched(all)),
+            answer: Answer::Found(Found::Watched(states)),
             ..
         } = &answered.result
     {
-        for (key, seen) in of.iter().zip(all) {
+        for (key, seen) in of.iter().zip(states) {
             let (version, created) = match *seen {
                 Seen::Version(version) => (Some(version), 0),
                 Seen::Absent(youngest) => (None, youngest.0),
@@ -285,10 +285,10 @@ fn write_answer(operation: &Operation, answer: &Answer, out: &mut Vec<u8>) {
             let mut why = Vec::new();
             write_answer(operation, answer, &mut why);
             let number = (*at as usize + 1).saturating_sub(watched);
-            let undone = format!(
+            let rolled_back = format!(
                 "-EXECABORT command {number} failed, so Flotilla has undone the whole transaction: "
             );
-            out.extend_from_slice(undone.as_bytes());
+            out.extend_from_slice(rolled_back.as_bytes());
             // Append the command's own error without its leading `-`.
             out.extend_from_slice(why.get(1..).unwrap_or_default());
         }

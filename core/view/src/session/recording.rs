@@ -18,10 +18,10 @@ impl Session {
     /// Adds whole frames to a live recording.
     ///
     /// # Errors
-    /// They are damaged, or the recording becomes too large.
+    /// They are corrupted, or the recording becomes too large.
     pub fn extend_recording(&mut self, frames: &Bytes) -> Result<(), OpenError> {
-        if let Some(known) = self.timeline.world().recording() {
-            let mut recording = Recording::clone(known);
+        if let Some(current) = self.timeline.world().recording() {
+            let mut recording = Recording::clone(current);
             recording.extend(frames)?;
             self.timeline.set_recording(&Arc::new(recording));
             self.page.logs_read_at = None;

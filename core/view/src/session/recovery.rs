@@ -17,7 +17,7 @@ use serde::Deserialize;
 pub struct Stops {
     /// A message is in flight.
     pub message: bool,
-    /// A recovery sets something aside, holds the vote or is refused.
+    /// A recovery quarantines something, holds the vote or is refused.
     pub recovery: bool,
     /// The recovery of this server is over.
     #[cfg_attr(feature = "typescript", tsify(optional))]
@@ -52,7 +52,8 @@ impl Session {
             if stops.message && self.has_message_in_flight() {
                 return true;
             }
-            if self.advance_to(time) {
+            let has_arrived = self.skip_to_if_no_event(time);
+            if has_arrived {
                 return true;
             }
             let Some(step) = self.next_step() else {

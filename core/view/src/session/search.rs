@@ -1,8 +1,8 @@
 //! Goes to the next or previous event of a kind, or runs until the cluster is idle.
 //!
-//! A search works in parts, so that the page can draw in between: each call simulates or reads a
-//! limited number of steps and returns whether the search has ended. [`Session::search_result`]
-//! then says how.
+//! A search works in parts, so that the playground can draw in between: each call simulates or
+//! reads a limited number of steps and returns whether the search has ended.
+//! [`Session::search_result`] then says how.
 
 use super::idle;
 use super::{CheckedRun, Session};
@@ -33,13 +33,13 @@ pub enum EventFilter {
     Election,
     /// A leader commits an entry.
     Commit,
-    /// A check fails.
+    /// An invariant is violated.
     Violation,
     /// A server, disk, clock or the network fails. Messages that a cut link drops do not count
     /// again.
     Fault,
-    /// An election, fault or failed check, or a recovery that sets something aside or holds the
-    /// vote.
+    /// An election, fault or violated invariant, or a recovery that quarantines something or holds
+    /// the vote.
     KeyEvent,
 }
 
@@ -50,8 +50,9 @@ impl EventFilter {
             EventFilter::Node(id) => {
                 let place = Place::Node(NodeId(id));
                 describe_first(step, |at, _| at == place).or_else(|| {
-                    let own = matches!(step.cause, Cause::Deadline(node) if node == NodeId(id));
-                    own.then(|| words::deadline(NodeId(id)))
+                    let is_its_deadline =
+                        matches!(step.cause, Cause::Deadline(node) if node == NodeId(id));
+                    is_its_deadline.then(|| words::deadline(NodeId(id)))
                 })
             }
             EventFilter::Message => describe_first(step, |_, kind| {
@@ -87,8 +88,8 @@ impl EventFilter {
 }
 
 fn describe_first(step: &Step, matches: impl Fn(Place, &SimEventKind) -> bool) -> Option<String> {
-    let mut all = step.events.iter();
-    let found = all.find(|event| matches(event.place, &event.kind))?;
+    let mut events = step.events.iter();
+    let found = events.find(|event| matches(event.place, &event.kind))?;
     Some(explain(found).caption)
 }
 
@@ -134,7 +135,13 @@ struct Scan {
     replay: Replay<RunObserver>,
     from: u64,
     upto: u64,
-    last: Option<(u64, String)>,
+    last_match: Option<Match>,
+}
+
+#[derive(Debug)]
+struct Match {
+    step: u64,
+    sentence: String,
 }
 
 impl Session {
@@ -142,16 +149,17 @@ impl Session {
     /// true when the search has ended: at an event, at the end of the scenario, or a minute after
     /// it.
     pub fn seek_next(&mut self, filter: EventFilter, max_steps: u64) -> bool {
-        let until = self.continue_search(Goal::Next(filter)).until;
+        let until = self.resume_or_start_search(Goal::Next(filter)).until;
         for _ in 0..max_steps {
-            if self.advance_to(until) {
-                return self.end_search(false, words::none_until(filter, until));
+            let is_out_of_time = self.skip_to_if_no_event(until);
+            if is_out_of_time {
+                return self.end_not_found(words::none_until(filter, until));
             }
             let Some(step) = self.next_step() else {
-                return self.end_search(false, words::END.into());
+                return self.end_not_found(words::END.into());
             };
             if let Some(sentence) = filter.find(&step, &self.log.checks) {
-                return self.end_search(true, sentence);
+                return self.end_found(sentence);
             }
         }
         self.pause_search()
@@ -161,42 +169,49 @@ impl Session {
     /// Returns true when the search has ended. It reads from checkpoint to checkpoint, newest
     /// first; the moment shown changes only at the end.
     pub fn seek_previous(&mut self, filter: EventFilter, max_steps: u64) -> bool {
-        let shown = self.timeline.world().steps();
-        let between = self.timeline.cursor() > self.timeline.time_of(shown);
-        let before = if between {
-            shown
+        let shown_step = self.timeline.world().steps();
+        let is_between_steps = self.timeline.cursor() > self.timeline.time_of(shown_step);
+        let newest_candidate = if is_between_steps {
+            shown_step
         } else {
-            shown.saturating_sub(1)
+            shown_step.saturating_sub(1)
         };
 
-        let scan = self.continue_search(Goal::Previous(filter)).scan.take();
-        let mut scan = scan.unwrap_or_else(|| self.scan(before));
+        let scan = self
+            .resume_or_start_search(Goal::Previous(filter))
+            .scan
+            .take();
+        let mut scan = scan.unwrap_or_else(|| self.start_scan(newest_candidate));
         for _ in 0..max_steps {
             if let Some(step) = scan.replay.next(&self.timeline, scan.upto) {
                 if let Some(sentence) = filter.find(&step, &self.log.checks) {
-                    scan.last = Some((step.number, sentence));
+                    scan.last_match = Some(Match {
+                        step: step.number,
+                        sentence,
+                    });
                 }
-            } else if let Some((step, sentence)) = scan.last {
+            } else if let Some(Match { step, sentence }) = scan.last_match {
                 self.go_to_step(step);
-                return self.end_search(true, sentence);
+                return self.end_found(sentence);
             } else if scan.from == 0 {
-                return self.end_search(false, words::none_before(filter));
+                return self.end_not_found(words::none_before(filter));
             } else {
-                scan = self.scan(scan.from);
+                scan = self.start_scan(scan.from);
             }
         }
 
-        self.continue_search(Goal::Previous(filter)).scan = Some(scan);
+        self.resume_or_start_search(Goal::Previous(filter)).scan = Some(scan);
         self.pause_search()
     }
 
-    fn scan(&self, upto: u64) -> Scan {
+    /// Starts a scan from the checkpoint before step `upto`.
+    fn start_scan(&self, upto: u64) -> Scan {
         let from = self.timeline.checkpoint_before(upto);
         Scan {
             replay: self.timeline.replay_from(from),
             from,
             upto,
-            last: None,
+            last_match: None,
         }
     }
 
@@ -209,18 +224,24 @@ impl Session {
     ///
     /// After a simulated minute, the search ends and says what still happens.
     pub fn run_until_idle(&mut self, max_steps: u64) -> bool {
-        let search = self.continue_search(Goal::Idle);
+        let search = self.resume_or_start_search(Goal::Idle);
         let began = search.began;
         let until = search.until;
         for _ in 0..max_steps {
             let reasons = idle::reasons(self.timeline.world());
             if reasons.is_empty() {
                 let waited = self.timeline.cursor().since(began);
-                return self.end_search(true, words::idle(waited));
+                return self.end_found(words::idle(waited));
             }
-            if self.advance_to(until) || self.next_step().is_none() {
+            let is_out_of_time = self.skip_to_if_no_event(until);
+            let step = if is_out_of_time {
+                None
+            } else {
+                self.next_step()
+            };
+            if step.is_none() {
                 let waited = self.timeline.cursor().since(began);
-                return self.end_search(false, words::busy(waited, &reasons));
+                return self.end_not_found(words::busy(waited, &reasons));
             }
         }
         self.pause_search()
@@ -239,7 +260,7 @@ impl Session {
     }
 
     /// Returns the search in progress if it has this goal, else a new one that starts here.
-    fn continue_search(&mut self, goal: Goal) -> &mut Search {
+    fn resume_or_start_search(&mut self, goal: Goal) -> &mut Search {
         let step = self.timeline.world().steps();
         let began = self.timeline.cursor();
         let in_progress = |search: &Search| {
@@ -267,10 +288,12 @@ impl Session {
     }
 
     /// If no event is left before `until`, goes there and returns true.
-    pub(super) fn advance_to(&mut self, until: Instant) -> bool {
+    pub(super) fn skip_to_if_no_event(&mut self, until: Instant) -> bool {
         let next = self.timeline.world().next_time();
-        let reached = next.is_none_or(|next| next > until);
-        reached && self.run_until(until, 1)
+        if next.is_some_and(|next| next <= until) {
+            return false;
+        }
+        self.run_until(until, 1)
     }
 
     /// Remembers where the search continues. Returns false, for "not ended", as `end_search`
@@ -283,9 +306,23 @@ impl Session {
         false
     }
 
-    fn end_search(&mut self, found: bool, sentence: String) -> bool {
+    fn end_found(&mut self, sentence: String) -> bool {
+        self.end_search(SearchResult {
+            found: true,
+            sentence,
+        })
+    }
+
+    fn end_not_found(&mut self, sentence: String) -> bool {
+        self.end_search(SearchResult {
+            found: false,
+            sentence,
+        })
+    }
+
+    fn end_search(&mut self, result: SearchResult) -> bool {
         if let Some(search) = &mut self.search {
-            search.outcome = Some(SearchResult { found, sentence });
+            search.outcome = Some(result);
         }
         true
     }

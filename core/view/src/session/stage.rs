@@ -1,5 +1,5 @@
-//! Assembles the stage, which is the page's drawing of the cluster, and searches the caches for
-//! keys to show on it.
+//! Assembles the stage, which is the playground's drawing of the cluster, and searches the caches
+//! for keys to show on it.
 
 use super::Session;
 use crate::key::{Key, requests};
@@ -127,7 +127,7 @@ impl Session {
 
     fn stage_client(&self, client: &Client) -> StageClient {
         let observer = self.timeline.observer();
-        let asked = observer
+        let target = observer
             .open_causes
             .asked(client.id())
             .unwrap_or_else(|| client.target());
@@ -146,7 +146,7 @@ impl Session {
             lock: lock.and_then(|lock| observer.recent.lock(client, &Key::plain(lock))),
             ..self
                 .prompt_on_stage(client)
-                .unwrap_or_else(|| stage::client(client, asked))
+                .unwrap_or_else(|| stage::client(client, target))
         }
     }
 

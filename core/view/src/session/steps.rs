@@ -2,7 +2,7 @@
 //!
 //! A step here is a notable moment that is explained to the reader, and `steps/` has the rule that
 //! chooses them. The simulator's steps are far more numerous. Both tasks are spread over several
-//! calls, so that the page can draw in between.
+//! calls, so that the playground can draw in between.
 
 use super::Session;
 use crate::model::{SequelView, StoryStepView};
@@ -79,8 +79,8 @@ impl Session {
     #[doc(hidden)]
     pub fn follow_from(&mut self, from: Option<Instant>, ids: &[u32], are_own: bool) {
         let branch = self.timeline.branch();
-        let all = branch.actions().zip(1..);
-        let followed = Vec::from_iter(all.filter(|((id, _), _)| ids.contains(id)));
+        let numbered = branch.actions().zip(1..);
+        let followed = Vec::from_iter(numbered.filter(|((id, _), _)| ids.contains(id)));
         let first_action = followed.first().map(|((_, timed), _)| timed.at);
 
         self.walkthrough = None;
@@ -191,13 +191,14 @@ impl Session {
     #[doc(hidden)]
     pub fn begin_step_search(&mut self, query: StepQuery) {
         let shown = self.timeline.world().steps();
-        let recorded = |world: &World| world.recording().map(|recording| recording.end());
-        self.known_steps.take_if(|known| {
-            let read = known.chooser.world().steps();
-            let has_grown = recorded(known.chooser.world()) != recorded(self.timeline.world());
-            let fits =
-                known.with_writes == query.with_writes && (known.from..=read).contains(&shown);
-            has_grown || !fits || read > known.from + MAX_KEPT
+        let recording_end = |world: &World| world.recording().map(|recording| recording.end());
+        self.known_steps.take_if(|cached| {
+            let steps_read = cached.chooser.world().steps();
+            let has_grown =
+                recording_end(cached.chooser.world()) != recording_end(self.timeline.world());
+            let fits = cached.with_writes == query.with_writes
+                && (cached.from..=steps_read).contains(&shown);
+            has_grown || !fits || steps_read > cached.from + MAX_KEPT
         });
 
         let past_all = if query.forward { u32::MAX } else { 0 };
@@ -221,7 +222,10 @@ impl Session {
         };
         let is_done = match search.found {
             Some(found) => self.go_towards(found.time, max_steps),
-            None => !self.continue_step_search(&mut search, max_steps),
+            None => {
+                let may_exist = self.continue_step_search(&mut search, max_steps);
+                !may_exist
+            }
         };
         self.step_search = Some(search);
         is_done
@@ -234,16 +238,16 @@ impl Session {
             with_writes,
             ..
         } = search.query;
-        let mut known = match self.known_steps.take() {
-            Some(known) => known,
+        let mut cached = match self.known_steps.take() {
+            Some(cached) => cached,
             None => self.steps_after(self.timeline.world().steps(), with_writes),
         };
         let reaction = reaction_time(self.timeline.world());
         let start = StepId {
-            time: self.timeline.time_of(known.from),
+            time: self.timeline.time_of(cached.from),
             position: 0,
         };
-        let ids = known.chooser.ids();
+        let ids = cached.chooser.ids();
         let nearest = if forward {
             ids.filter(|id| *id > search.beyond).min()
         } else {
@@ -257,28 +261,29 @@ impl Session {
             Some(nearest) => nearest.time,
             None => self.search_end(search.beyond.time),
         };
-        let read = known.chooser.world().steps();
+        let steps_read = cached.chooser.world().steps();
         search
             .best
-            .take_if(|best| best.time != target || known.until < target);
+            .take_if(|best| best.time != target || cached.until < target);
         let best = search.best.get_or_insert(Candidate {
             time: target,
-            found_after: read,
+            found_after: steps_read,
         });
-        let is_certain = known.until >= target + reaction || read >= best.found_after + MAX_CONTEXT;
+        let is_certain =
+            cached.until >= target + reaction || steps_read >= best.found_after + MAX_CONTEXT;
 
         if !is_certain {
-            known.read(target + reaction, max_steps);
+            cached.read(target + reaction, max_steps);
         } else if nearest.is_some() {
             search.found = nearest;
-        } else if forward || known.from == 0 {
+        } else if forward || cached.from == 0 {
             return false;
         } else {
             // This part has no earlier step, so read the part before it.
             search.beyond = start.min(search.beyond);
-            known = self.steps_after(known.from.saturating_sub(2 * MAX_CONTEXT), with_writes);
+            cached = self.steps_after(cached.from.saturating_sub(2 * MAX_CONTEXT), with_writes);
         }
-        self.known_steps = Some(known);
+        self.known_steps = Some(cached);
         true
     }
 
@@ -297,11 +302,13 @@ impl Session {
 
 impl KnownSteps {
     fn read(&mut self, until: Instant, max_steps: u64) {
-        let has_more = (0..max_steps.min(MAX_CONTEXT)).all(|_| self.chooser.read(until));
-        self.until = if has_more {
-            self.chooser.world().now()
-        } else {
-            until
-        };
+        for _ in 0..max_steps.min(MAX_CONTEXT) {
+            let has_read = self.chooser.read(until);
+            if !has_read {
+                self.until = until;
+                return;
+            }
+        }
+        self.until = self.chooser.world().now();
     }
 }

@@ -12,8 +12,8 @@ use flotilla_sim::{StoryStep, World};
 use flotilla_types::{Duration, Instant, NodeId};
 use std::sync::Arc;
 
-/// The limit of simulator steps for finding a story's moments, because the page waits meanwhile. A
-/// later event counts as one that never comes.
+/// The limit of simulator steps for finding a story's moments, because the playground waits
+/// meanwhile. A later event counts as one that never comes.
 const MAX_STEPS: u64 = 100_000;
 
 #[derive(Debug)]
@@ -124,11 +124,11 @@ impl Session {
     /// branch. Returns whether the session had to begin again for that, as after
     /// [`Session::configure`].
     pub fn open_what_if(&mut self) -> bool {
-        let other = self
+        let what_if = self
             .story
             .as_ref()
             .and_then(|story| story.file.what_if.clone());
-        other.is_some_and(|other| self.continue_with(other.scenario, "What if"))
+        what_if.is_some_and(|what_if| self.continue_with(what_if.scenario, "What if"))
     }
 
     /// Switches back to the run that the story tells. Returns whether the session had to restart.
@@ -139,7 +139,7 @@ impl Session {
 
     fn continue_with(&mut self, scenario: Scenario, name: &str) -> bool {
         let restarted = self.story.take_if(|story| story.is_restarted);
-        let begins_again = restarted.is_some();
+        let needs_restart = restarted.is_some();
         if let Some(open) = restarted {
             self.restart(open.file.told.clone());
             self.story = Some(OpenStory {
@@ -153,7 +153,7 @@ impl Session {
             let branch = self.timeline.branch_with(scenario);
             self.change_to(&branch, at, name);
         }
-        begins_again
+        needs_restart
     }
 
     pub(super) fn story_toml(&self) -> String {
@@ -226,11 +226,11 @@ fn find_moment(world: &mut World, step: &StoryStep, before: Instant) -> Option<S
 /// before the event's step, and a second run is cheaper than copying the world at every step while
 /// searching for the event.
 pub(crate) fn evidence_at(world: World, event: &EventView) -> Option<Evidence> {
-    let (number, at) = event_log::event_place(event.id)?;
+    let (number, event_index) = event_log::split_event_id(event.id)?;
     let mut world = replay_to_before(world, number)?;
     let before = world.clone();
     let step = world.take_step()?;
-    evidence::of(&before, &world, &step, at)
+    evidence::of(&before, &world, &step, event_index)
 }
 
 #[cfg(test)]

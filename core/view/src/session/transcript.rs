@@ -65,7 +65,7 @@ struct Command {
     /// For a blocking command, each change in the number of its open requests to the cluster.
     requests: Vec<RequestCount>,
     /// The step in which a blocking command first found nothing.
-    slept: Option<u64>,
+    slept_at: Option<u64>,
     ended: Option<CommandEnd>,
 }
 
@@ -130,7 +130,7 @@ impl Transcripts {
             self.0.entry(client).or_default().0.extend(lines);
         }
         for (client, transcript) in &mut self.0 {
-            transcript.follow_wait(world, step, *client);
+            transcript.track_blocking(world, step, *client);
         }
     }
 
@@ -139,7 +139,7 @@ impl Transcripts {
             lines.truncate(lines.partition_point(|line| line.step <= step));
             for command in lines.iter_mut().filter_map(Line::command_mut) {
                 command.requests.retain(|count| count.step <= step);
-                command.slept.take_if(|at| *at > step);
+                command.slept_at.take_if(|at| *at > step);
                 command.ended.take_if(|end| end.step > step);
             }
         }
@@ -160,7 +160,7 @@ impl Transcripts {
 
     /// Tells whether another prompt got a reply so recently that its command (a push or a PUBLISH,
     /// say) may still wake this client, which waits at `server`.
-    fn may_reach(&self, client: ClientId, server: &Node, step: u64, now: Instant) -> bool {
+    fn may_wake(&self, client: ClientId, server: &Node, step: u64, now: Instant) -> bool {
         let applied = server.replica().map(|replica| replica.applied().index);
         let others = self.0.keys().filter(|other| **other != client);
         let mut replies = others.filter_map(|other| {
@@ -194,7 +194,7 @@ impl Transcript {
                 sent: step.time,
                 state: self.state(),
                 requests: Vec::new(),
-                slept: None,
+                slept_at: None,
                 ended: None,
             }),
             Traffic::Reply(encoded) => {
@@ -216,7 +216,7 @@ impl Transcript {
             }
             Traffic::Message(encoded) => LineKind::Message(Output::new(encoded, step, client)),
             Traffic::Closed(by) => {
-                let note = self.closed(client, *by, step.number);
+                let note = self.closing_note(client, *by, step.number);
                 for command in self.open_commands() {
                     command.ended = Some(CommandEnd {
                         step: step.number,
@@ -237,8 +237,8 @@ impl Transcript {
 
     /// Returns the commands without a reply, newest first.
     fn open_commands(&mut self) -> impl Iterator<Item = &mut Command> {
-        let all = self.0.iter_mut().rev().filter_map(Line::command_mut);
-        all.take_while(|command| command.ended.is_none())
+        let newest_first = self.0.iter_mut().rev().filter_map(Line::command_mut);
+        newest_first.take_while(|command| command.ended.is_none())
     }
 
     /// Returns the connection's state after its latest reply.
@@ -252,7 +252,7 @@ impl Transcript {
         state.unwrap_or_default()
     }
 
-    fn closed(&self, client: ClientId, by: ClosedBy, step: u64) -> String {
+    fn closing_note(&self, client: ClientId, by: ClosedBy, step: u64) -> String {
         let server = self.0.iter().rev().find_map(|line| match line.kind {
             LineKind::Opened(server) => Some(server.to_string()),
             _ => None,
@@ -274,7 +274,7 @@ impl Transcript {
 
     /// Tracks a blocking command's requests. The connection is also blocked while its server tries
     /// to pop an element, so the command sleeps only once that attempt has failed.
-    fn follow_wait(&mut self, world: &World, step: &Step, client: ClientId) {
+    fn track_blocking(&mut self, world: &World, step: &Step, client: ClientId) {
         let state = world.connection(client, PROMPT);
         if !state.is_some_and(|state| state.is_blocked) {
             return;
@@ -299,7 +299,7 @@ impl Transcript {
             });
         }
         if open == 0 {
-            command.slept.get_or_insert(step.number);
+            command.slept_at.get_or_insert(step.number);
         }
     }
 }
@@ -333,11 +333,11 @@ fn waiting(lines: &[Line], step: u64) -> Option<&Command> {
 /// Returns the latest step up to `step` that changed the lines, or 0.
 fn changed_at(lines: &[Line], step: u64) -> u64 {
     let mut ends = commands(lines).filter_map(|command| Some(command.ended.as_ref()?.step));
-    let slept = waiting(lines, step).and_then(|command| command.slept);
+    let slept_at = waiting(lines, step).and_then(|command| command.slept_at);
     let changes = [
         lines.last().map(|line| line.step),
         ends.find(|at| *at <= step),
-        slept.filter(|at| *at <= step),
+        slept_at.filter(|at| *at <= step),
     ];
     changes.into_iter().flatten().max().unwrap_or(0)
 }
@@ -357,7 +357,9 @@ fn caption(client: ClientId, lines: &[Line], step: u64) -> Option<String> {
                     }),
                 ..
             }) if *at == step => Some(words::reply(client, &reply.output.encoded)),
-            LineKind::Command(command) if command.slept == Some(step) => Some(words::waits(client)),
+            LineKind::Command(command) if command.slept_at == Some(step) => {
+                Some(words::waits(client))
+            }
             _ if line.step != step => None,
             LineKind::Command(command) => Some(words::sends(client, &command.input)),
             LineKind::Message(output) => Some(words::message(client, &output.encoded)),
@@ -402,11 +404,11 @@ impl Command {
 
     /// Tells whether a blocking command has found nothing, and has no request to the cluster open.
     fn sleeps(&self, step: u64) -> bool {
-        self.slept.is_some_and(|at| at <= step) && self.open_requests(step) == 0
+        self.slept_at.is_some_and(|at| at <= step) && self.open_requests(step) == 0
     }
 
     fn awaited(&self, step: u64) -> Awaited {
-        if self.slept.is_none_or(|at| at > step) {
+        if self.slept_at.is_none_or(|at| at > step) {
             return Awaited::Reply;
         }
         let words = split_line(self.input.as_bytes()).unwrap_or_default();
@@ -430,15 +432,15 @@ impl Output {
                 SimEventKind::Replica(ReplicaEvent::Applied { .. })
             )
         };
-        let place = step.events.iter().rposition(is_answer);
-        let place = place.or_else(|| step.events.iter().rposition(is_applied));
+        let event_index = step.events.iter().rposition(is_answer);
+        let event_index = event_index.or_else(|| step.events.iter().rposition(is_applied));
         Output {
             encoded: encoded.clone(),
-            event: place.map(|place| event_id(step.number, place)),
+            event: event_index.map(|event_index| event_id(step.number, event_index)),
         }
     }
 
-    fn show(&self, line: &mut TranscriptLine) {
+    fn write_to(&self, line: &mut TranscriptLine) {
         line.output = Some(self.encoded.iter().copied().map(char::from).collect());
         line.event = self.event;
     }
@@ -463,11 +465,11 @@ impl Line {
                 line.input = Some(command.input.clone());
                 line.waits = command.waits(step);
                 if let Some(reply) = command.reply(step) {
-                    reply.output.show(&mut line);
+                    reply.output.write_to(&mut line);
                     line.took = Some(reply.time.since(command.sent).0);
                 }
             }
-            LineKind::Message(output) => output.show(&mut line),
+            LineKind::Message(output) => output.write_to(&mut line),
             LineKind::Opened(server) => line.note = Some(format!("Connected to {server}.")),
             LineKind::Closed(note) => line.note = Some(note.clone()),
             LineKind::NotSent(input) => {
@@ -486,10 +488,11 @@ impl Session {
     pub fn transcript(&self, client: u32) -> Vec<TranscriptLine> {
         let step = self.timeline.world().steps();
         let id = ClientId(client);
-        let asked = self.prompt(client).exchanges.into_iter();
-        let mut lines = Vec::from_iter(asked.flat_map(|exchange| exchanges::lines(id, exchange)));
-        let own = self.log.transcripts.until(id, step);
-        let newest = &own[own.len().saturating_sub(SHOWN_LINES)..];
+        let exchange_views = self.prompt(client).exchanges.into_iter();
+        let mut lines =
+            Vec::from_iter(exchange_views.flat_map(|exchange| exchanges::lines(id, exchange)));
+        let connection_lines = self.log.transcripts.until(id, step);
+        let newest = &connection_lines[connection_lines.len().saturating_sub(SHOWN_LINES)..];
         lines.extend(newest.iter().map(|line| line.view(id, step)));
         lines.sort_by_key(|line| line.step);
         lines
@@ -499,7 +502,7 @@ impl Session {
         let world = self.timeline.world();
         let step = world.steps();
         let transcripts = &self.log.transcripts;
-        let own = transcripts.until(id, step);
+        let connection_lines = transcripts.until(id, step);
         let state = world.connection(id, PROMPT);
         let is_connected = state.is_some() || world.runs_application(id);
         let server = if is_connected {
@@ -509,12 +512,13 @@ impl Session {
         };
         let state = state.unwrap_or_default();
 
-        let command = waiting(own, step);
+        let command = waiting(connection_lines, step);
         let is_busy = command.is_some_and(|command| !command.sleeps(step));
         let is_listening = command.is_some() || is_subscribed(state);
         let now = self.timeline.cursor();
-        let may_hear = |server| transcripts.may_reach(id, world.node(server), step, now);
-        let changed_at = changed_at(own, step).max(self.log.exchanges.changed_at(id, step));
+        let may_hear = |server| transcripts.may_wake(id, world.node(server), step, now);
+        let changed_at =
+            changed_at(connection_lines, step).max(self.log.exchanges.changed_at(id, step));
         PromptState {
             client: id.0,
             label: label_of(id, state),
@@ -527,7 +531,7 @@ impl Session {
             }),
             expects_more: is_busy || (is_listening && server.is_some_and(may_hear)),
             changed_at,
-            caption: caption(id, own, changed_at),
+            caption: caption(id, connection_lines, changed_at),
         }
     }
 }

@@ -72,11 +72,11 @@ impl Caches<'_> {
         let held = key.get(replica.cache());
         let applied = replica.applied().index;
         let change = self.recent.keys.iter().find(|change| change.key == *key);
-        let done = change.filter(|change| change.index <= applied);
+        let applied_change = change.filter(|change| change.index <= applied);
         // The index of the entry that last wrote or removed the key on this server.
         let changed_by = held
             .map(|entry| entry.version)
-            .or(done.map(|change| change.index.0));
+            .or(applied_change.map(|change| change.index.0));
         let advance = self.recent.applied.get(&replica.raft().id());
         let is_new = advance.is_some_and(|advance| {
             changed_by > Some(advance.from.0) && self.now.since(advance.time) < NEW_FOR
@@ -97,7 +97,7 @@ impl Caches<'_> {
                 ValueState::Behind
             };
 
-        let absent = done
+        let absent = applied_change
             .and_then(|change| change.removed)
             .map_or("no key", removal_text);
         // When the expiry was set, or 0 if that is no longer known.
@@ -106,8 +106,8 @@ impl Caches<'_> {
             .map_or(0, |expiry| expiry.set_at.0);
         let percent_left = held.and_then(|entry| entry.expires).map(|end| {
             let left = end.0.saturating_sub(log_time.0);
-            let whole = end.0.saturating_sub(since);
-            left.div_ceil((whole / 100).max(1)).min(100)
+            let ttl = end.0.saturating_sub(since);
+            left.div_ceil((ttl / 100).max(1)).min(100)
         });
         StageValue {
             text: held.map_or(absent.into(), value_text),

@@ -37,7 +37,8 @@ impl CatchUps {
             || catch_up
                 .ended
                 .is_some_and(|at| now.since(at) >= RESULT_SHOWN_FOR);
-        if took < SHOWN_AFTER || is_over || !(catch_up.is_large() || catch_up.began_empty) {
+        let is_notable = took >= SHOWN_AFTER && (catch_up.is_large() || catch_up.began_empty);
+        if is_over || !is_notable {
             return None;
         }
 

@@ -1,5 +1,5 @@
-//! The data on the stage, which is the page's drawing of the cluster: a few keys of each cache, and
-//! the commands of entries and clients.
+//! The data on the stage, which is the playground's drawing of the cluster: a few keys of each
+//! cache, and the commands of entries and clients.
 //!
 //! It knows nothing of layout. `recent.rs` follows the run, and `caches.rs` compares the servers.
 //! `network.rs` has sites and links, `partition.rs` the sides of a partition, `elections.rs` who
@@ -60,8 +60,8 @@ fn is_housekeeping(command: &LogCommand) -> bool {
 
 /// Labels an operation. The end of a label may be cut off, so a write comes before its condition.
 fn request_label(operation: &Operation) -> String {
-    if let Operation::Batch(all) = operation
-        && let [Operation::Expect { key, version }, write] = &all[..]
+    if let Operation::Batch(operations) = operation
+        && let [Operation::Expect { key, version }, write] = &operations[..]
     {
         let write = AsCommand(write);
         let key = Key {
@@ -104,24 +104,25 @@ impl Recent {
     /// key outranks both. If it has no row, it takes that of the lowest rank. No other key moves.
     pub fn shown_keys(&self, pinned: &[Key], wanted: &[Key]) -> Vec<(Key, usize)> {
         let changed = self.keys.iter().map(|changed| &changed.key);
-        let usual = first_distinct(pinned.iter().chain(changed));
-        let ranked = first_distinct(wanted.iter().chain(usual.iter().copied()));
+        let default_keys = first_distinct(pinned.iter().chain(changed));
+        let ranked = first_distinct(wanted.iter().chain(default_keys.iter().copied()));
 
-        let mut rows = usual.clone();
+        let mut rows = default_keys.clone();
         rows.sort_by_key(|key| {
             if pinned.contains(key) {
                 return None;
             }
             Some(self.keys.iter().find(|changed| changed.key == **key)?.row)
         });
-        for key in ranked.iter().filter(|key| !usual.contains(key)) {
+        for key in ranked.iter().filter(|key| !default_keys.contains(key)) {
             match rows.iter_mut().find(|shown| !ranked.contains(shown)) {
                 Some(row) => *row = key,
                 None => rows.push(key),
             }
         }
 
-        let with_rank = |key: &Key| Some((key.clone(), ranked.iter().position(|own| *own == key)?));
+        let with_rank =
+            |key: &Key| Some((key.clone(), ranked.iter().position(|other| *other == key)?));
         rows.into_iter().filter_map(with_rank).collect()
     }
 
@@ -272,8 +273,8 @@ impl Recent {
     }
 }
 
-/// Describes a client's open or last request. `asked` is the server that it asked last.
-pub(crate) fn client(client: &Client, asked: NodeId) -> StageClient {
+/// Describes a client's open or last request. `target` is the server that it asked last.
+pub(crate) fn client(client: &Client, target: NodeId) -> StageClient {
     let current = client.current().map(|(request, ..)| request);
     let last = client.last_answer();
     let mut view = StageClient::default();
@@ -286,7 +287,7 @@ pub(crate) fn client(client: &Client, asked: NodeId) -> StageClient {
     if let Some(request) = current {
         view.short = short(request);
         let is_busy = client.queued() > 0 || client.has_workload();
-        view.told = format!("waits for {asked}");
+        view.told = format!("waits for {target}");
         view.waits = true;
         if is_busy {
             view.previous = reply.map(|(text, _)| text);

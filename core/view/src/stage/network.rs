@@ -29,8 +29,8 @@ pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
         ..site.clone()
     };
 
-    let connections = sites.iter().enumerate().flat_map(|(place, site)| {
-        let others = sites[place + 1..].iter();
+    let connections = sites.iter().enumerate().flat_map(|(index, site)| {
+        let others = sites[index + 1..].iter();
         others.map(|other| Route::Connection(site.name.clone(), other.name.clone()))
     });
     let limited = network.limited_routes();
@@ -56,27 +56,29 @@ pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
 
 fn link(world: &World, route: Route, now: Instant) -> StageLink {
     let network = world.network();
-    let mut ways = [route.reversed(), route];
+    let mut directions = [route.reversed(), route];
     let limited = network.limited_routes();
-    // `ways[1]` is the direction that is described. If only one has limits, make it that one.
-    if !limited.contains_key(&ways[1]) && limited.contains_key(&ways[0]) {
-        ways.reverse();
+    // `directions[1]` is the direction that is described. If only one has limits, make it that one.
+    if !limited.contains_key(&directions[1]) && limited.contains_key(&directions[0]) {
+        directions.reverse();
     }
 
-    let usage = ways.iter().filter_map(|way| network.usage(way, now));
+    let usage = directions
+        .iter()
+        .filter_map(|direction| network.usage(direction, now));
     let usage = usage.max_by_key(|usage| (usage.busy_percent, usage.bytes));
-    let [back, there] = ways
+    let [back, forward] = directions
         .each_ref()
-        .map(|way| limited.get(way).cloned().unwrap_or_default());
-    let own = values(&there);
+        .map(|direction| limited.get(direction).cloned().unwrap_or_default());
+    let own = values(&forward);
     let lost = |ppm: u32| format!("{}% lost", f64::from(ppm) / 10_000.0);
     let words = [
         own.latency.clone(),
-        there.bandwidth.map(|bandwidth| bandwidth.to_string()),
-        there.loss_ppm.filter(|ppm| *ppm > 0).map(lost),
+        forward.bandwidth.map(|bandwidth| bandwidth.to_string()),
+        forward.loss_ppm.filter(|ppm| *ppm > 0).map(lost),
     ];
 
-    let [_, route] = ways;
+    let [_, route] = directions;
     StageLink {
         ends: match route {
             Route::Link(from, to) => LinkEnds::Servers {
@@ -87,7 +89,7 @@ fn link(world: &World, route: Route, now: Instant) -> StageLink {
         },
         own,
         words: words.into_iter().flatten().collect(),
-        is_one_way: there != back,
+        is_one_way: forward != back,
         busy_percent: usage.as_ref().map_or(0, |usage| usage.busy_percent),
         filled_by: usage
             .as_ref()

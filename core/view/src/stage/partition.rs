@@ -1,8 +1,8 @@
 //! The sides of a partition, and what each can do if no further fault comes and none ends.
 //!
-//! It works on the page's views of the servers, so it also serves the trace of a user's own Raft.
-//! Each server counts a majority by the members in its own log, and during a change these differ
-//! from server to server. The server whose members are used is called the `counter`.
+//! It works on the playground's views of the servers, so it also serves the trace of a user's own
+//! Raft. Each server counts a majority by the members in its own log, and during a change these
+//! differ from server to server. The server whose members are used is called the `viewpoint`.
 
 #[cfg(test)]
 mod tests;
@@ -108,18 +108,14 @@ pub(super) fn site_labels(
         return Vec::new();
     };
 
-    let whole = sites.iter().filter(|other| is_on(other, side));
-    if whole
-        .clone()
-        .map(|other| other.servers.len())
-        .sum::<usize>()
-        < side.servers.len()
-    {
+    let sites_on_side = sites.iter().filter(|other| is_on(other, side));
+    let servers_in_sites: usize = sites_on_side.clone().map(|other| other.servers.len()).sum();
+    if servers_in_sites < side.servers.len() {
         return Vec::new();
     }
 
     let others = Vec::from_iter(
-        whole
+        sites_on_side
             .map(|other| &other.name)
             .filter(|name| **name != site.name),
     );
@@ -154,10 +150,10 @@ impl Server {
         self.runs() && !self.is_stalled
     }
 
-    fn counts_for(&self, counter: &NodeView) -> bool {
+    fn counts_for(&self, viewpoint: &NodeView) -> bool {
         self.works()
             && self.view.standing != Standing::VoteOnHold
-            && !counter.membership.votes_on_hold.contains(&self.view.id)
+            && !viewpoint.membership.votes_on_hold.contains(&self.view.id)
     }
 }
 
@@ -165,19 +161,19 @@ struct Side<'s>(Vec<&'s Server>);
 
 impl<'s> Side<'s> {
     /// Describes this side. `winner` is the server that leads or can be elected, on any side.
-    fn view(&self, winner: Option<&NodeView>, all: &[Server], now: Instant) -> StageSide {
+    fn view(&self, winner: Option<&NodeView>, all_servers: &[Server], now: Instant) -> StageSide {
         let own_winner = self.winner(now);
         // A side that can't win is counted by the winning side's membership, because it may have
         // missed a change of members. Without a winner, the newest log decides.
-        let counter = own_winner
+        let viewpoint = own_winner
             .map(|(server, _)| server)
             .or(winner)
             .or_else(|| best_informed(self.0.iter().copied()))
-            .or_else(|| best_informed(all.iter()));
+            .or_else(|| best_informed(all_servers.iter()));
 
         let can = match own_winner {
             Some((_, can)) => can,
-            None if counter.is_some_and(|counter| self.has_majority(counter, |_| true)) => {
+            None if viewpoint.is_some_and(|viewpoint| self.has_majority(viewpoint, |_| true)) => {
                 "can't elect a leader"
             }
             None => "no majority",
@@ -185,8 +181,8 @@ impl<'s> Side<'s> {
         StageSide {
             servers: self.0.iter().map(|server| server.view.id).collect(),
             majority: own_winner.is_some(),
-            share: counter
-                .map(|counter| self.share(counter))
+            share: viewpoint
+                .map(|viewpoint| self.share(viewpoint))
                 .unwrap_or_default(),
             can,
             is_down: !self.0.iter().any(|server| server.runs()),
@@ -237,40 +233,43 @@ impl<'s> Side<'s> {
             .filter(|server| voters.contains(&server.view.id))
     }
 
-    /// Tells whether a majority of the voters in the log of `counter` is on this side and agrees.
+    /// Tells whether a majority of the voters in the log of `viewpoint` is on this side and agrees.
     /// Joint consensus needs both the old and the new majority.
-    fn has_majority(&self, counter: &NodeView, agrees: impl Fn(&NodeView) -> bool) -> bool {
-        let members = &counter.membership;
+    fn has_majority(&self, viewpoint: &NodeView, agrees: impl Fn(&NodeView) -> bool) -> bool {
+        let members = &viewpoint.membership;
         let [incoming, outgoing] = &[&members.voters, &members.outgoing]
             .map(|ids| Vec::from_iter(ids.iter().copied().map(NodeId)));
         Voters { incoming, outgoing }.is_quorum(|id| {
             self.among(&[id.0])
-                .any(|server| server.counts_for(counter) && agrees(&server.view))
+                .any(|server| server.counts_for(viewpoint) && agrees(&server.view))
         })
     }
 
-    fn share(&self, counter: &NodeView) -> String {
-        let of = |voters: &[u32]| {
+    fn share(&self, viewpoint: &NodeView) -> String {
+        let share_of = |voters: &[u32]| {
             let counted = self
                 .among(voters)
-                .filter(|server| server.counts_for(counter));
+                .filter(|server| server.counts_for(viewpoint));
             format!("{} of {}", counted.count(), voters.len())
         };
-        let old = &counter.membership.outgoing;
-        let new = &counter.membership.voters;
+        let old = &viewpoint.membership.outgoing;
+        let new = &viewpoint.membership.voters;
         if !old.is_empty() {
-            return format!("{} old and {} new", of(old), of(new));
+            return format!("{} old and {} new", share_of(old), share_of(new));
         }
 
-        let left_out = Vec::from_iter(self.among(new).filter(|server| !server.counts_for(counter)));
+        let left_out = Vec::from_iter(
+            self.among(new)
+                .filter(|server| !server.counts_for(viewpoint)),
+        );
         // Say why voters on this side don't count: all of them are down, or one runs but can't
         // vote.
         if left_out.is_empty() {
-            of(new)
+            share_of(new)
         } else if left_out.into_iter().any(Server::runs) {
-            format!("{} voting", of(new))
+            format!("{} voting", share_of(new))
         } else {
-            format!("{} running", of(new))
+            format!("{} running", share_of(new))
         }
     }
 }

@@ -90,7 +90,7 @@ pub(super) struct Created {
 
 impl Recent {
     pub fn observe(&mut self, world: &World, step: &Step) {
-        let known = self.newest;
+        let last_recorded = self.newest;
         let mut server = None;
         for event in &step.events {
             match (event.place, &event.kind) {
@@ -107,7 +107,7 @@ impl Recent {
                 (Place::Node(id), SimEventKind::Replica(event)) => {
                     server = world.node(id).replica();
                     if let Some(replica) = server {
-                        self.on_event(event, replica, known, step.time);
+                        self.on_event(event, replica, last_recorded, step.time);
                     }
                 }
                 // A leader reports no event when it appends an entry, so also look at a server's
@@ -126,7 +126,7 @@ impl Recent {
         self.catch_ups.observe(world, step);
     }
 
-    fn on_event(&mut self, event: &Event, replica: &Replica, known: Index, now: Instant) {
+    fn on_event(&mut self, event: &Event, replica: &Replica, last_recorded: Index, now: Instant) {
         let cache = replica.cache();
         match event {
             Event::SnapshotTaken { covers, .. } if *covers == replica.applied() => {
@@ -145,7 +145,7 @@ impl Recent {
                 index,
                 command,
                 taken: Execution::Done,
-            } if *index > known => {
+            } if *index > last_recorded => {
                 self.newest = *index;
                 for key in requests(command)
                     .iter()
@@ -155,15 +155,15 @@ impl Recent {
                     self.record_change(key, *index, cache, None);
                 }
             }
-            Event::KeysRemoved { index, removed } if *index > known => {
-                for (place, gone) in removed.iter().enumerate() {
+            Event::KeysRemoved { index, removed } if *index > last_recorded => {
+                for (position, gone) in removed.iter().enumerate() {
                     // The event names no database, so look for a remembered key of that name that
                     // is now gone. Of the other keys only the first is shown, as one of database 0.
                     let mut keys = self.keys.iter().map(|changed| &changed.key);
                     let kept = keys.find(|key| key.bytes == gone.key && key.get(cache).is_none());
                     let key = match kept {
                         Some(key) => key.clone(),
-                        None if place == 0 => Key {
+                        None if position == 0 => Key {
                             database: 0,
                             bytes: gone.key.clone(),
                         },
@@ -202,14 +202,14 @@ impl Recent {
         cache: &Cache,
         removed: Option<RemovalReason>,
     ) {
-        let place = self.keys.iter().position(|changed| changed.key == key);
-        let replaced = place.unwrap_or(SHOWN_KEYS).min(SHOWN_KEYS - 1);
+        let position = self.keys.iter().position(|changed| changed.key == key);
+        let replaced = position.unwrap_or(SHOWN_KEYS).min(SHOWN_KEYS - 1);
         let row = self
             .keys
             .get(replaced)
             .map_or(self.keys.len(), |changed| changed.row);
 
-        let before = place.and_then(|place| self.keys.remove(place).expiry);
+        let before = position.and_then(|position| self.keys.remove(position).expiry);
         let expires = key.get(cache).and_then(|entry| entry.expires);
         let expiry = expires.map(|expires_at| match before {
             Some(unchanged) if unchanged.expires_at == expires_at => unchanged,

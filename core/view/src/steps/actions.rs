@@ -55,7 +55,7 @@ pub(super) fn done_by_reader(action: &Action) -> Option<String> {
 }
 
 pub(super) fn note(moment: &Moment, action: &Action) -> Note {
-    let tells_it = |event: &SimEvent| match event.kind {
+    let describes_action = |event: &SimEvent| match event.kind {
         SimEventKind::ActionRefused { .. } => true,
         SimEventKind::AlertRaised { .. } | SimEventKind::AlertCleared { .. } => false,
         _ => weight(event) == Weight::Story,
@@ -63,12 +63,12 @@ pub(super) fn note(moment: &Moment, action: &Action) -> Note {
     // Choose the event that describes the action. One of the whole cluster is preferred (`false`
     // sorts first) to the reactions of single servers.
     let events = moment.step.events.iter().enumerate();
-    let own = events
-        .filter(|(_, event)| tells_it(event))
+    let main_event = events
+        .filter(|(_, event)| describes_action(event))
         .min_by_key(|(_, event)| event.place != Place::World);
 
-    let mut note = match own {
-        Some((place, event)) => of_event(moment, event).at(Some(place)),
+    let mut note = match main_event {
+        Some((event_index, event)) => of_event(moment, event).at(Some(event_index)),
         None => Note::new(Fact::Acts(action.clone().into())),
     };
     if note.details.is_empty() && note.headline.words().text.is_empty() {
@@ -155,7 +155,7 @@ pub(super) fn recovery_stages(moment: &Moment) -> Vec<Note> {
     };
 
     let finding = recovery::key_event(moment.step);
-    let place = moment
+    let event_index = moment
         .step
         .events
         .iter()
@@ -167,7 +167,7 @@ pub(super) fn recovery_stages(moment: &Moment) -> Vec<Note> {
             stage,
             phase: phase.into(),
         };
-        Note::new(fact).ranked(Rank::Action).alone().at(place)
+        Note::new(fact).ranked(Rank::Action).alone().at(event_index)
     });
     notes.collect()
 }

@@ -60,12 +60,12 @@ fn wrong_data(
     size: usize,
 ) -> Option<Fact> {
     let key = wrong_key(server, reference)?;
-    let wanted = key.get(reference.cache());
+    let expected = key.get(reference.cache());
     let agreeing = members
         .iter()
-        .filter(|member| match (key.get(member.cache()), wanted) {
-            (Some(held), Some(wanted)) => have_same_value(held, wanted),
-            (held, wanted) => held.is_none() && wanted.is_none(),
+        .filter(|member| match (key.get(member.cache()), expected) {
+            (Some(held), Some(expected)) => have_same_value(held, expected),
+            (held, expected) => held.is_none() && expected.is_none(),
         });
     Some(Fact::WrongData {
         server: server.id(),
@@ -112,14 +112,14 @@ pub(super) fn compare(world: &World, members: &[&Replica], size: usize) -> Vec<F
 /// Picks the cache to compare the others with: of the most advanced ones, that which most others
 /// agree with.
 fn reference<'w>(world: &World, members: &[&'w Replica]) -> Option<&'w Replica> {
-    let foremost = newest(world)?.applied().index;
-    let sane = members
+    let highest_applied = newest(world)?.applied().index;
+    let plausible = members
         .iter()
-        .filter(|member| member.applied().index <= foremost);
-    let reference = sane.max_by_key(|member| {
-        let allies = members.iter().filter(|other| have_same_data(member, other));
+        .filter(|member| member.applied().index <= highest_applied);
+    let reference = plausible.max_by_key(|member| {
+        let agreeing = members.iter().filter(|other| have_same_data(member, other));
         let leads = world.leader() == Some(member.id());
-        (member.applied().index, allies.count(), leads)
+        (member.applied().index, agreeing.count(), leads)
     });
     reference.copied()
 }
@@ -128,9 +128,9 @@ fn reference<'w>(world: &World, members: &[&'w Replica]) -> Option<&'w Replica> 
 pub(super) fn has_result(server: &Replica, leader: &Replica, key: &Key) -> bool {
     let applied = server.applied().index.0;
     match key.get(leader.cache()) {
-        Some(wanted) if wanted.version <= applied => key
+        Some(expected) if expected.version <= applied => key
             .get(server.cache())
-            .is_some_and(|held| have_same_value(held, wanted)),
+            .is_some_and(|held| have_same_value(held, expected)),
         _ => true,
     }
 }

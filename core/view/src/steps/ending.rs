@@ -26,8 +26,8 @@ pub(super) struct Ending {
 /// Returns the working members that a leader reaches, and the leader itself.
 pub(super) fn served<'w>(world: &'w World, leader: &Replica) -> impl Iterator<Item = &'w Replica> {
     let members = leader.raft().membership();
-    let all = world.nodes().iter().filter_map(working);
-    all.filter(move |replica| {
+    let replicas = world.nodes().iter().filter_map(working);
+    replicas.filter(move |replica| {
         members.standing(replica.id()) != Standing::NonMember
             && are_linked(world, leader.id(), replica.id())
     })
@@ -82,7 +82,7 @@ impl Ending {
                 needs_rescue: false,
             };
         }
-        let Some(foremost) = leader(world).or_else(|| newest(world)) else {
+        let Some(best_informed) = leader(world).or_else(|| newest(world)) else {
             let failed = world.nodes().iter().filter_map(|node| {
                 let why = Absence::of(node).filter(|why| *why != Absence::Down)?;
                 Some((node.id(), why))
@@ -96,7 +96,7 @@ impl Ending {
                 needs_rescue: true,
             };
         };
-        let members = foremost.raft().membership();
+        let members = best_informed.raft().membership();
         let is_member = |node: &&Node| members.standing(node.id()) != Standing::NonMember;
         let nodes = Vec::from_iter(world.nodes().iter().filter(is_member));
         let running = Vec::from_iter(nodes.iter().filter_map(|node| node.replica()));
@@ -104,7 +104,7 @@ impl Ending {
         let mut cluster = match world.leader() {
             Some(leader) => vec![Fact::Leads {
                 leader,
-                has_majority: has_majority(world, foremost),
+                has_majority: has_majority(world, best_informed),
             }],
             None => Vec::from_iter(
                 [Fact::HasNoLeader]
@@ -118,8 +118,8 @@ impl Ending {
         cluster.extend(grouped(absent));
 
         let may_vote = |voter| {
-            let mut all = running.iter();
-            all.any(|replica| replica.id() == voter && !replica.raft().is_vote_on_hold())
+            let mut replicas = running.iter();
+            replicas.any(|replica| replica.id() == voter && !replica.raft().is_vote_on_hold())
         };
         Ending {
             cluster,
@@ -196,8 +196,8 @@ fn no_winner(world: &World, members: &Membership) -> Option<Fact> {
         });
     }
 
-    let reaches_majority = |own: &NodeId| {
-        quorum.is_quorum(|voter| at_work.contains(&voter) && are_linked(world, *own, voter))
+    let reaches_majority = |candidate: &NodeId| {
+        quorum.is_quorum(|voter| at_work.contains(&voter) && are_linked(world, *candidate, voter))
     };
     match NoWinner::find(world) {
         Some(no_winner) => Some(Fact::NoneCanWin(no_winner)),

@@ -22,12 +22,12 @@ use flotilla_types::NodeId;
 
 pub(super) fn notes(moment: &Moment) -> Vec<Note> {
     let mut notes = Vec::new();
-    for (place, event) in moment.step.events.iter().enumerate() {
+    for (event_index, event) in moment.step.events.iter().enumerate() {
         let Place::Node(server) = event.place else {
             continue;
         };
         if !moment.step.is_of_throttle(event) {
-            notes.extend(note(moment, server, event).map(|note| note.at(Some(place))));
+            notes.extend(note(moment, server, event).map(|note| note.at(Some(event_index))));
         }
     }
     notes.extend(logs::caught_up(moment));

@@ -45,7 +45,7 @@ impl WatchedKeys {
     /// later, which needs no further step.
     pub fn removals(&self, moment: &Moment, requests: &[Request]) -> Vec<Note> {
         let mut notes = Vec::new();
-        for (place, event) in moment.step.events.iter().enumerate() {
+        for (event_index, event) in moment.step.events.iter().enumerate() {
             if let SimEventKind::Replica(Event::KeysRemoved { index, removed }) = &event.kind
                 && let Place::Node(server) = event.place
                 && moment.role(server) == Some(RoleKind::Leader)
@@ -53,7 +53,7 @@ impl WatchedKeys {
                 let displaces = requests.iter().any(|request| request.wrote(*index));
                 for group in removed.chunk_by(|one, next| one.why == next.why) {
                     let note = self.removal(moment, server, *index, group, displaces);
-                    notes.extend(note.map(|note| note.at(Some(place))));
+                    notes.extend(note.map(|note| note.at(Some(event_index))));
                 }
             }
         }
@@ -73,11 +73,11 @@ impl WatchedKeys {
         let cache = moment.replica(server)?.cache();
         let why = removed.first()?.why;
         let is_eviction = why != RemovalReason::Expired;
-        let (own, others): (Vec<_>, Vec<_>) = removed
+        let (watched, others): (Vec<_>, Vec<_>) = removed
             .iter()
             .partition(|removal| self.0.contains(&removal.key));
 
-        let rank = if !own.is_empty() || displaces && is_eviction {
+        let rank = if !watched.is_empty() || (displaces && is_eviction) {
             Rank::Followed
         } else if is_eviction || is_about_expiry(cache, removed.len()) {
             Rank::Usual
@@ -85,7 +85,7 @@ impl WatchedKeys {
             return None;
         };
 
-        let named = own.iter().chain(&others).take(NAMED_KEYS);
+        let named = watched.iter().chain(&others).take(NAMED_KEYS);
         let note = Note::new(Fact::RemovesKeys {
             server,
             index,

@@ -105,8 +105,11 @@ impl StepList {
 
     fn add_step(&mut self, moment: &Moment, note: Note) {
         let is_usual = note.rank <= Rank::Usual;
-        if is_usual && self.count_repetition(moment, &note) {
-            return;
+        if is_usual {
+            let is_repetition = self.count_repetition(moment, &note);
+            if is_repetition {
+                return;
+            }
         }
         if is_usual || note.rank == Rank::Major {
             self.restore_repetitions(moment, &note);
@@ -192,9 +195,9 @@ impl StepList {
             }
             seen.first = time;
 
-            let place = self.steps.partition_point(|step| step.id.time <= time);
-            repetition.id = StepId::after(&self.steps[..place], time);
-            self.steps.insert(place, repetition);
+            let index = self.steps.partition_point(|step| step.id.time <= time);
+            repetition.id = StepId::after(&self.steps[..index], time);
+            self.steps.insert(index, repetition);
         }
     }
 }
@@ -211,7 +214,7 @@ impl StepId {
 }
 
 /// Finds the step that first showed a topic, unless that was dropped. It may be later than
-/// `told.first`, because a shared step has the time of its last note.
+/// `seen.first`, because a shared step has the time of its last note.
 fn step_of<'a>(steps: &'a mut [ChosenStep], seen: &SeenTopic) -> Option<&'a mut ChosenStep> {
     let from = steps.partition_point(|step| step.id.time < seen.first);
     steps[from..].iter_mut().find(|step| {
@@ -307,12 +310,12 @@ impl ChosenStep {
     /// Tells whether other actors have done the same in an earlier step, so that one step can tell
     /// of all.
     fn resembles(&self, earlier: &ChosenStep) -> bool {
-        let Some(own) = self.note.headline.plural() else {
+        let Some(plural) = self.note.headline.plural() else {
             return false;
         };
         let is_alike = |fact: &Fact| {
             fact.plural()
-                .is_some_and(|other| other.verb == own.verb && other.actor != own.actor)
+                .is_some_and(|other| other.verb == plural.verb && other.actor != plural.actor)
         };
         let says_more = |step: &ChosenStep| {
             !step.note.mentions.is_empty()
@@ -355,13 +358,13 @@ impl ChosenStep {
     #[cfg(test)]
     pub fn claims(&self) -> Vec<Claim> {
         let note = &self.note;
-        let own = [&note.headline].into_iter().chain(&note.mentions);
-        let own = own.chain(&note.details).map(|fact| Claim {
+        let current = [&note.headline].into_iter().chain(&note.mentions);
+        let current = current.chain(&note.details).map(|fact| Claim {
             time: self.id.time,
             fact: fact.clone(),
         });
         let others = self.similar.iter().chain(&self.repetitions).cloned();
-        own.chain(others).collect()
+        current.chain(others).collect()
     }
 
     /// Renders the step. `ending` are the facts about the final state, if they have its moment.

@@ -56,13 +56,13 @@ impl Message {
     /// Tells whether this message brings the receiver what `missed` should have.
     fn replaces(&self, missed: &Message) -> bool {
         let has_content = match (self.content, missed.content) {
-            (Content::Entries(own), Content::Entries(wanted)) => {
-                (own.first..=own.last).contains(&wanted.first)
+            (Content::Entries(carried), Content::Entries(wanted)) => {
+                (carried.first..=carried.last).contains(&wanted.first)
             }
             (Content::Snapshot { offset, end, .. }, Content::Snapshot { offset: wanted, .. }) => {
                 (offset..end).contains(&wanted)
             }
-            (own, wanted) => own == wanted,
+            (carried, wanted) => carried == wanted,
         };
         has_content && self.from == missed.from && self.to == missed.to
     }
@@ -107,9 +107,9 @@ impl WatchedMessages {
     /// Begins with the messages that were delayed earlier, and are still in flight.
     pub fn of_delayed(world: &World, observer: &RunObserver) -> WatchedMessages {
         let mut watched = WatchedMessages::default();
-        for known in observer.open_causes.in_flight() {
-            if known.delayed.is_some()
-                && let Some(sent) = world.network().get(known.id)
+        for tracked in observer.open_causes.in_flight() {
+            if tracked.delayed.is_some()
+                && let Some(sent) = world.network().get(tracked.id)
             {
                 watched.await_arrival(Message::of(sent), Delivery::Delayed);
             }
@@ -160,8 +160,9 @@ impl WatchedMessages {
     }
 
     fn forget(&mut self, message: &Message) {
-        self.travelling.retain(|known| known.message != *message);
-        self.missed.retain(|known| known.message != *message);
+        self.travelling
+            .retain(|watched| watched.message != *message);
+        self.missed.retain(|watched| watched.message != *message);
     }
 
     fn await_arrival(&mut self, message: Message, which: Delivery) {
@@ -204,22 +205,22 @@ impl WatchedMessages {
         if self.missed.is_empty() {
             return;
         }
-        for (place, event) in moment.step.events.iter().enumerate() {
+        for (event_index, event) in moment.step.events.iter().enumerate() {
             if let SimEventKind::Sent { message, .. } = event.kind
                 && let Some(sent) = moment.world.network().get(message)
                 && let Some(note) = self.on_sent(moment, Message::of(sent))
             {
-                notes.push(note.at(Some(place)));
+                notes.push(note.at(Some(event_index)));
             }
         }
     }
 
     fn on_sent(&mut self, moment: &Moment, message: Message) -> Option<Note> {
-        let place = self.missed.iter().position(|missed| {
+        let index = self.missed.iter().position(|missed| {
             message.replaces(&missed.message)
                 && missed.until.is_none_or(|until| moment.step.time <= until)
         })?;
-        let original = self.missed.remove(place).message.id;
+        let original = self.missed.remove(index).message.id;
         self.await_arrival(message, Delivery::Resent);
         Some(Note::new(Fact::Resends { message, original }).ranked(Rank::Followed))
     }
@@ -233,8 +234,8 @@ impl WatchedMessages {
 
     /// Returns the followed messages that are on the network.
     pub fn in_flight<'w>(&self, world: &'w World) -> impl Iterator<Item = &'w InFlight> {
-        let all = self.travelling.iter();
-        all.filter_map(|travelling| world.network().get(travelling.message.id))
+        let watched = self.travelling.iter();
+        watched.filter_map(|travelling| world.network().get(travelling.message.id))
     }
 
     /// Names the messages that were dropped from `from` on, and whose wait for a resend has ended
@@ -266,15 +267,15 @@ impl Travelling {
     fn advance(&self, moment: &Moment, is_explained: bool) -> Option<(Note, bool)> {
         let id = self.message.id;
         let mut events = moment.step.events.iter().enumerate();
-        events.find_map(|(place, event)| match event.kind {
+        events.find_map(|(event_index, event)| match event.kind {
             SimEventKind::Delivered { message, .. } if message == id => {
                 Some((self.arrival(moment, is_explained), true))
             }
             SimEventKind::MessageLost { message, .. } if message == id => {
-                Some((Note::of_event(event).at(Some(place)), true))
+                Some((Note::of_event(event).at(Some(event_index)), true))
             }
             SimEventKind::InputQueued { message, .. } if message == Some(id) => {
-                Some((Note::of_event(event).at(Some(place)), false))
+                Some((Note::of_event(event).at(Some(event_index)), false))
             }
             _ => None,
         })
@@ -300,7 +301,7 @@ impl Travelling {
         });
         match decision {
             _ if is_explained => note,
-            Some((place, event)) => note.and(fact_of_decision(event)).at(Some(place)),
+            Some((event_index, event)) => note.and(fact_of_decision(event)).at(Some(event_index)),
             None => note.and_all(self.no_effect(moment)),
         }
         .may_end()

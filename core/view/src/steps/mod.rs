@@ -208,8 +208,8 @@ impl Chooser {
     }
 
     pub fn step(&self, id: StepId) -> Option<StoryStepView> {
-        let mut all = self.steps.all().iter().chain(self.other_steps.all());
-        Some(all.find(|step| step.id == id)?.view(&[]))
+        let mut steps = self.steps.all().iter().chain(self.other_steps.all());
+        Some(steps.find(|step| step.id == id)?.view(&[]))
     }
 }
 
@@ -293,12 +293,15 @@ fn failed_checks(checker: &mut Checker, moment: &Moment) -> Vec<Note> {
     .collect()
 }
 
-/// Returns the first failure of each check. One cause can make a check fail for every later entry.
+/// Returns the first failure of each invariant. One cause can violate it again for every later
+/// entry.
 fn first_failures(checker: &Checker) -> impl Iterator<Item = &Violation> {
     let mut seen = Vec::new();
     checker.failed().iter().filter(move |violation| {
         let is_first = !seen.contains(&violation.check);
-        seen.extend(is_first.then_some(violation.check));
+        if is_first {
+            seen.push(violation.check);
+        }
         is_first
     })
 }

@@ -29,7 +29,7 @@ pub(super) struct Note {
     pub details: Vec<Fact>,
     /// The headlines of other notes of the same moment, which the text only mentions.
     pub mentions: Vec<Fact>,
-    /// The place of its event in the simulator's step. Some changes have no event.
+    /// The index of its event in the simulator's step. Some changes have no event.
     pub event: Option<usize>,
     /// A later note with the same topic is a repetition.
     pub topic: String,

@@ -23,14 +23,15 @@ use std::sync::Arc;
 
 #[derive(Debug)]
 pub(super) struct Request {
-    asked: Asked,
-    sent: Instant,
+    /// How steps name the request.
+    label: Asked,
+    sent_at: Instant,
     source: Source,
     /// What the cluster is asked, from when the request's turn has come until it is answered.
     operation: Option<Arc<Operation>>,
     attempts: Attempts,
     number: Option<WriteNumber>,
-    trail: Trail,
+    log_progress: LogProgress,
     answer: Option<Answer>,
     /// Whether it is a blocking command that has found nothing.
     is_blocked: bool,
@@ -47,19 +48,19 @@ enum Source {
 
 /// What has become of a request in the logs. Each attempt can add an entry.
 #[derive(Debug, Default)]
-struct Trail {
+struct LogProgress {
     /// All entries that have carried it.
     entries: Vec<Position>,
     /// Those that no leader has applied or lost yet.
     pending: Vec<Position>,
     /// Its first committed entry.
     committed: Option<Position>,
-    /// The entries as which it has run. A second one takes a bug.
+    /// The entries as which it has run. Only a bug causes a second one.
     executions: Vec<Index>,
     /// The servers that have applied the committed entry, or installed a snapshot with it.
     appliers: Vec<NodeId>,
     /// Whether all servers that the leader reaches have got past that entry.
-    is_everywhere: bool,
+    is_applied_everywhere: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,15 +101,15 @@ fn is_fault(moment: &Moment) -> bool {
 }
 
 impl Request {
-    fn new(asked: Asked, sent: Instant, source: Source) -> Request {
+    fn new(label: Asked, sent_at: Instant, source: Source) -> Request {
         Request {
-            asked,
-            sent,
+            label,
+            sent_at,
             source,
             operation: None,
             attempts: Attempts::default(),
             number: None,
-            trail: Trail::default(),
+            log_progress: LogProgress::default(),
             answer: None,
             is_blocked: false,
         }
@@ -134,8 +135,8 @@ impl Request {
             }
             _ => return None,
         };
-        let asked = Asked::new(client, command(action)?, interest);
-        Some(Request::new(asked, moment.step.time, source))
+        let label = Asked::new(client, command(action)?, interest);
+        Some(Request::new(label, moment.step.time, source))
     }
 
     /// Returns the first request that begins at this moment, if that is a write.
@@ -144,14 +145,15 @@ impl Request {
         if !operation.writes() {
             return None;
         }
-        let asked = Asked::new(client, quoted(&operation.to_string()), Interest::Example);
+        let label = Asked::new(client, quoted(&operation.to_string()), Interest::Example);
         let source = Source::Client { ahead: 0 };
-        Some(Request::new(asked, moment.step.time, source))
+        Some(Request::new(label, moment.step.time, source))
     }
 
     /// Picks one of the writes that are open at an action. A fault may disturb any of them, and
-    /// another action may free one that is stuck. That of a `touched` message comes first, with all
-    /// its stages, and then the oldest.
+    /// another action may free one that is stuck. It prefers the write whose client sends or
+    /// receives the `touched` message, and then tells all of its stages. Otherwise it picks the
+    /// oldest.
     pub fn adopt(moment: &Moment, touched: Option<Message>) -> Option<Request> {
         let stuck_after = moment
             .world
@@ -159,7 +161,7 @@ impl Request {
             .server
             .raft
             .election_timeout_min;
-        let is_concerned = |write: &OpenWrite| {
+        let is_affected = |write: &OpenWrite| {
             is_fault(moment) || moment.step.time.since(write.since) >= stuck_after
         };
         let is_touched = |client: ClientId| {
@@ -168,7 +170,7 @@ impl Request {
         };
 
         let open = moment.open_requests.writes();
-        let open = open.filter(|(_, write)| is_concerned(write));
+        let open = open.filter(|(_, write)| is_affected(write));
         let (client, write) =
             open.min_by_key(|(client, write)| (!is_touched(*client), write.since))?;
 
@@ -178,8 +180,8 @@ impl Request {
         } else {
             Interest::Adopted
         };
-        let asked = Asked::new(client, command, interest);
-        let mut request = Request::new(asked, write.since, Source::Client { ahead: 0 });
+        let label = Asked::new(client, command, interest);
+        let mut request = Request::new(label, write.since, Source::Client { ahead: 0 });
         request.begin(&write.operation);
         request.number = write.number;
         request.attempts = Attempts::of_open(write.request);
@@ -191,16 +193,17 @@ impl Request {
     /// blocking command makes a new request whenever it wakes up.
     fn begin(&mut self, operation: &Arc<Operation>) {
         let keys = Key::all_of(&(&**operation).into());
-        self.asked.keys = keys.iter().take(NAMED_KEYS).map(Key::name).collect();
+        self.label.keys = keys.iter().take(NAMED_KEYS).map(Key::name).collect();
         self.operation = Some(Arc::clone(operation));
         self.attempts.forget_request();
         self.number = None;
-        self.trail = Trail::default();
+        self.log_progress = LogProgress::default();
         self.is_blocked = false;
     }
 
+    /// Tells whether it is followed only because it was open at an action. See [`Request::adopt`].
     pub fn is_adopted(&self) -> bool {
-        self.asked.interest == Interest::Adopted
+        self.label.interest == Interest::Adopted
     }
 
     /// Tells whether it is a write whose client still waits.
@@ -210,24 +213,26 @@ impl Request {
 
     /// Tells whether it is the reader's write, and was committed as this entry.
     pub fn wrote(&self, index: Index) -> bool {
-        let committed = self.trail.committed.map(|entry| entry.index);
+        let committed = self.log_progress.committed.map(|entry| entry.index);
         !self.is_adopted() && committed == Some(index)
     }
 
     /// Tells whether its fate is known: its client has an answer, and no copy of it can still be
     /// committed.
     pub fn is_over(&self, world: &World) -> bool {
-        let is_spreading =
-            self.trail.committed.is_some() && !self.trail.is_everywhere && !self.is_adopted();
-        if self.answer.is_none() || !self.trail.pending.is_empty() || is_spreading {
+        let awaits_followers = self.log_progress.committed.is_some()
+            && !self.log_progress.is_applied_everywhere
+            && !self.is_adopted();
+        if self.answer.is_none() || !self.log_progress.pending.is_empty() || awaits_followers {
             return false;
         }
 
-        let own = self.attempts.request().map(Content::Request);
-        !world.network().in_flight().any(|sent| {
-            sent.from == Address::Client(self.asked.client)
-                && Some(Message::of(sent).content) == own
-        })
+        let content = self.attempts.request().map(Content::Request);
+        let has_copy_in_flight = world.network().in_flight().any(|sent| {
+            sent.from == Address::Client(self.label.client)
+                && Some(Message::of(sent).content) == content
+        });
+        !has_copy_in_flight
     }
 
     /// Tells whether the cluster still has work to do for the request.
@@ -237,13 +242,13 @@ impl Request {
 
     /// Returns the request's first key, for the caches to show.
     pub fn key(&self) -> Option<String> {
-        let key = self.asked.keys.first()?;
+        let key = self.label.keys.first()?;
         (key.database == 0).then(|| key.name.clone())
     }
 
     /// Says how far the request has come, unless its outcome is known.
     pub fn open_fact(&self, world: &World) -> Option<Fact> {
-        let logged = self.trail.pending.iter().rev().find_map(|entry| {
+        let logged = self.log_progress.pending.iter().rev().find_map(|entry| {
             let holders = running(world).filter(|replica| self.is_held(replica, *entry));
             let holders = Vec::from_iter(holders.map(|replica| replica.id()));
             if holders.is_empty() {
@@ -256,20 +261,20 @@ impl Request {
         });
 
         let is_waiting = self.answer.is_none() && self.is_awaited(world);
-        let progress = match (self.trail.committed, logged) {
+        let progress = match (self.log_progress.committed, logged) {
             _ if self.is_blocked && is_waiting => Progress::Blocked,
             (Some(entry), _) if is_waiting => Progress::Committed(entry),
             (None, Some(logged)) => logged,
             (None, None) if is_waiting => Progress::Unanswered,
             _ => return None,
         };
-        let request = self.asked.clone();
+        let request = self.label.clone();
         Some(Fact::IsOpen { request, progress })
     }
 
     /// Tells whether the client has any request left that this could be.
     fn is_awaited(&self, world: &World) -> bool {
-        let client = &world.clients()[self.asked.client.0 as usize - 1];
+        let client = &world.clients()[self.label.client.0 as usize - 1];
         match self.source {
             Source::Client { .. } => client.in_flight() + client.queued() > 0,
             Source::Connection { number, .. } => world.connection(client.id(), number).is_some(),
@@ -278,23 +283,23 @@ impl Request {
 
     /// Returns a note for each stage that the request reaches at this moment.
     pub fn follow(&mut self, moment: &Moment) -> Vec<Note> {
-        let client = self.asked.client;
+        let client = self.label.client;
         let appended = self.appended(moment);
         let mut notes = Vec::new();
-        for (place, event) in moment.step.events.iter().enumerate() {
+        for (event_index, event) in moment.step.events.iter().enumerate() {
             let note = match (event.place, &event.kind) {
                 (_, SimEventKind::Connection(traffic)) if traffic.client == client => {
                     self.on_connection(moment, traffic.connection, &traffic.traffic)
                 }
                 (Place::Client(id), _) if id == client && self.answer.is_none() => {
-                    let note = self.at_client(moment, event);
-                    note.map(|note| note.at(Some(place)))
+                    let note = self.client_stage(moment, event);
+                    note.map(|note| note.at(Some(event_index)))
                 }
                 (Place::Node(server), _) => {
-                    self.attempts.note_redirect(client, server, event);
-                    let write = self.in_log(moment, server, event);
-                    let write = write.map(|note| note.at(Some(place)));
-                    write.or_else(|| self.read(moment, server, event))
+                    self.attempts.record_redirect(client, server, event);
+                    let write = self.log_stage(moment, server, event);
+                    let write = write.map(|note| note.at(Some(event_index)));
+                    write.or_else(|| self.read_stage(moment, server, event))
                 }
                 _ => None,
             };
@@ -303,7 +308,7 @@ impl Request {
 
         notes.extend(appended);
         notes.extend(self.applied_everywhere(moment));
-        if moment.step.time == self.sent && !self.is_adopted() {
+        if moment.step.time == self.sent_at && !self.is_adopted() {
             notes.push(self.sending(moment));
         }
         notes

@@ -287,7 +287,7 @@ impl StepSubject {
     }
 
     fn servers(&mut self, servers: &[NodeId]) -> &mut StepSubject {
-        servers.iter().fold(self, |all, id| all.server(*id))
+        servers.iter().fold(self, |subject, id| subject.server(*id))
     }
 
     fn client(&mut self, client: ClientId) -> &mut StepSubject {
@@ -328,8 +328,8 @@ impl StepSubject {
     }
 }
 
-fn include<T: PartialEq>(all: &mut Vec<T>, item: T) {
-    if !all.contains(&item) {
-        all.push(item);
+fn include<T: PartialEq>(items: &mut Vec<T>, item: T) {
+    if !items.contains(&item) {
+        items.push(item);
     }
 }

@@ -19,7 +19,7 @@ use flotilla_types::{Duration, Index, Instant};
 
 /// The maximum number of moments that are read after an action, or after the reader has continued.
 const MAX_MOMENTS: u64 = 30_000;
-/// The maximum number of steps that are listed after the same.
+/// The maximum number of steps that are listed after an action, or after the reader has continued.
 const MAX_STEPS: usize = 20;
 /// How long an unsettled cluster is watched after its last step, in multiples of `reaction_time`.
 const UNSETTLED_TIMEOUT: u64 = 10;
@@ -148,7 +148,8 @@ impl Walkthrough {
         } else {
             self.horizon()
         };
-        if !self.chooser.read(until) {
+        let has_read = self.chooser.read(until);
+        if !has_read {
             return Some(Stop::Calm(until));
         }
 
@@ -215,7 +216,7 @@ impl Walkthrough {
             && catch_ups.all(|(_, catch_up)| catch_up.ended.is_some())
             && is_settled(world, self.awaited);
         let has_reacted = world.now().since(last.id.time) >= reaction_time(world);
-        if is_settled || has_reacted && self.end.is_none() {
+        if is_settled || (has_reacted && self.end.is_none()) {
             self.end = Some(FinalState {
                 is_settled,
                 ..self.current_state()
@@ -267,7 +268,8 @@ impl Walkthrough {
 
         // An ending without bad news shares the last step, if that has the same moment.
         let id = StepId::after(&steps, end.time);
-        if id.position == 0 || !end.is_settled || !end.failed_checks.is_empty() {
+        let shares_last_step = id.position > 0 && end.is_settled && end.failed_checks.is_empty();
+        if !shares_last_step {
             steps.push(ChosenStep::without_event(Note::new(ending.remove(0)), id));
         }
         Some(Outline {

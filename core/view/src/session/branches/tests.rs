@@ -1,4 +1,4 @@
-use super::{MAX_KEPT, MAX_NAME, Session};
+use super::{MAX_KEPT, MAX_NAME_CHARS, Session};
 use crate::SettingChange;
 use flotilla_sim::internal::Action;
 use flotilla_types::internal::with_header;
@@ -138,11 +138,11 @@ fn names_are_short_and_unique() {
         .rename_branch(1, "  without the crash ")
         .expect("a name");
     session
-        .rename_branch(2, &"é".repeat(MAX_NAME))
+        .rename_branch(2, &"é".repeat(MAX_NAME_CHARS))
         .expect("just short enough");
     assert_eq!(
         names(&session),
-        ["without the crash", &"é".repeat(MAX_NAME)]
+        ["without the crash", &"é".repeat(MAX_NAME_CHARS)]
     );
     session
         .rename_branch(1, "without the crash")
@@ -157,7 +157,7 @@ fn names_are_short_and_unique() {
         refused(1, "  "),
         format!("name is \"\", but must be {bounds}")
     );
-    assert!(refused(1, &"x".repeat(MAX_NAME + 1)).ends_with(bounds));
+    assert!(refused(1, &"x".repeat(MAX_NAME_CHARS + 1)).ends_with(bounds));
     assert!(refused(1, "a\nb").ends_with(bounds));
     assert!(refused(2, "without the crash").ends_with("different from all other names"));
     let none = "branch is 7, but must be another branch than the current one";

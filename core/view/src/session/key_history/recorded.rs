@@ -9,14 +9,14 @@ use flotilla_types::{Index, Instant};
 
 /// Returns the items before the moment shown and after it, with one more than is shown on each
 /// side.
-fn around<T>(all: &[T], past: usize) -> &[T] {
-    &all[past.saturating_sub(ROWS + 1)..all.len().min(past + ROWS + 1)]
+fn around<T>(items: &[T], past: usize) -> &[T] {
+    &items[past.saturating_sub(ROWS + 1)..items.len().min(past + ROWS + 1)]
 }
 
 /// Counts the items up to the last one that has happened. They are in log order, which is not quite
 /// the order of their times.
-fn count_past<T>(all: &[T], has_happened: impl Fn(&T) -> bool) -> usize {
-    all.iter().rposition(has_happened).map_or(0, |at| at + 1)
+fn count_past<T>(items: &[T], has_happened: impl Fn(&T) -> bool) -> usize {
+    items.iter().rposition(has_happened).map_or(0, |at| at + 1)
 }
 
 impl Session {
@@ -25,18 +25,19 @@ impl Session {
     pub(super) fn recorded_key_history(&self, key: &Key) -> Option<KeyHistory> {
         let summary = &self.log.summary;
         let now = self.timeline.cursor();
-        let all = &summary.commands.all;
+        let commands = &summary.commands.all;
         if summary.commands.noted.is_empty() || summary.steps < self.timeline.head_step() {
             return None;
         }
 
-        let ids = summary.in_log_order((0..all.len()).filter(|id| all[*id].is_about(key)));
+        let ids =
+            summary.in_log_order((0..commands.len()).filter(|id| commands[*id].is_about(key)));
         // A blocking command is listed when it took effect, after the commands that it waited for.
         let time = |id: usize| {
-            if all[id].blocks {
+            if commands[id].blocks {
                 summary.commands.place_in_log(id).0
             } else {
-                all[id].sent
+                commands[id].sent
             }
         };
         let mut rows = Vec::new();
@@ -48,7 +49,7 @@ impl Session {
                 reply: row.reply,
                 outcome: row.outcome,
                 tone: row.tone,
-                ..self.recorded_row(time(id), all[all[id].exec.unwrap_or(id)].entry)
+                ..self.recorded_row(time(id), commands[commands[id].exec.unwrap_or(id)].entry)
             });
         }
 

@@ -23,8 +23,10 @@ impl Session {
         let (told, tone) = match (&command.ended, &lines.last()?.kind) {
             (_, LineKind::Message(message)) => told_reply(&message.encoded),
             (Some(end), _) if end.step <= step => {
-                let asked = client.last_answer().map(|answer| answer.invoked_at);
-                if client.current().is_some() || asked > Some(self.timeline.time_of(end.step)) {
+                let last_invoked_at = client.last_answer().map(|answer| answer.invoked_at);
+                if client.current().is_some()
+                    || last_invoked_at > Some(self.timeline.time_of(end.step))
+                {
                     return None;
                 }
                 let reply = end

@@ -22,7 +22,7 @@ pub(super) fn repair_message(moment: &Moment, id: MessageId) -> Option<Note> {
     let Payload::Peer(envelope) = &sent.payload else {
         return None;
     };
-    let own = moment.replica(follower)?.raft();
+    let follower_raft = moment.replica(follower)?.raft();
     if !are_linked(moment.world, leader, follower) {
         return None;
     }
@@ -30,9 +30,11 @@ pub(super) fn repair_message(moment: &Moment, id: MessageId) -> Option<Note> {
     let message = Message::of(sent);
     match (&envelope.message, message.content) {
         (RaftMessage::AppendRequest(append), Content::Entries(_)) => {
-            let has = |position: Position| own.log().term_at(position.index) == Some(position.term);
-            let is_news = !has(append.entries.last()?.position);
-            if !is_catching_up(moment, follower) || !has(append.previous) || !is_news {
+            let has = |position: Position| {
+                follower_raft.log().term_at(position.index) == Some(position.term)
+            };
+            let has_new_entries = !has(append.entries.last()?.position);
+            if !is_catching_up(moment, follower) || !has(append.previous) || !has_new_entries {
                 return None;
             }
             let note = Note::new(Fact::SendsMissing { message });
@@ -163,13 +165,13 @@ fn compaction(moment: &Moment, server: NodeId, first: Index) -> Option<Note> {
 }
 
 fn is_catching_up(moment: &Moment, server: NodeId) -> bool {
-    let mut all = moment.observer.recent.catch_ups.all();
-    all.any(|(id, catch_up)| id == server && catch_up.lacked > 0 && catch_up.ended.is_none())
+    let mut catch_ups = moment.observer.recent.catch_ups.all();
+    catch_ups.any(|(id, catch_up)| id == server && catch_up.lacked > 0 && catch_up.ended.is_none())
 }
 
 pub(super) fn caught_up(moment: &Moment) -> impl Iterator<Item = Note> {
-    let all = moment.observer.recent.catch_ups.all();
-    let done = all.filter(|(_, catch_up)| {
+    let catch_ups = moment.observer.recent.catch_ups.all();
+    let done = catch_ups.filter(|(_, catch_up)| {
         catch_up.ended == Some(moment.step.time) && !catch_up.was_interrupted
     });
     done.filter_map(|(server, _)| {

@@ -1,6 +1,6 @@
 //! The stages of a followed request at its client: sending, further attempts, and the answer.
 
-use super::{Answer, Request, Source, Trail, invoked};
+use super::{Answer, LogProgress, Request, Source, invoked};
 use crate::explain::cache::{told, told_reply};
 use crate::key::{Key, requests};
 use crate::model::Tone;
@@ -60,16 +60,20 @@ impl Attempts {
     }
 
     /// Remembers a server's event, if it turns this client away.
-    pub fn note_redirect(&mut self, own: ClientId, by: NodeId, event: &SimEvent) {
+    pub fn record_redirect(&mut self, followed_client: ClientId, by: NodeId, event: &SimEvent) {
         match event.kind {
-            SimEventKind::Replica(Event::RequestRedirected { client, leader }) if client == own => {
+            SimEventKind::Replica(Event::RequestRedirected { client, leader })
+                if client == followed_client =>
+            {
                 self.redirect = leader.map(|leader| Redirect {
                     by,
                     leader,
                     obstacle: None,
                 });
             }
-            SimEventKind::Replica(Event::ReadDeclined { client, why }) if client == own => {
+            SimEventKind::Replica(Event::ReadDeclined { client, why })
+                if client == followed_client =>
+            {
                 if let Some(redirect) = &mut self.redirect {
                     redirect.obstacle = Some(why);
                 }
@@ -82,7 +86,7 @@ impl Attempts {
 impl Request {
     /// Returns the server that asks for the client, if it goes through one.
     fn via(&self, moment: &Moment) -> Option<NodeId> {
-        let client = self.asked.client;
+        let client = self.label.client;
         let of_request = |id| moment.world.server_of_request(client, id);
         match self.source {
             Source::Connection { .. } => moment.world.server_of(client),
@@ -91,8 +95,8 @@ impl Request {
     }
 
     pub(super) fn sending(&self, moment: &Moment) -> Note {
-        let client = self.asked.client;
-        let note = Note::new(Fact::Sends(self.asked.clone())).ranked(Rank::Action);
+        let client = self.label.client;
+        let note = Note::new(Fact::Sends(self.label.clone())).ranked(Rank::Action);
         let tried = moment.observer.open_causes.asked(client);
         let is_sent = self.attempts.request.or(self.attempts.session).is_some();
 
@@ -118,8 +122,8 @@ impl Request {
         }
     }
 
-    pub(super) fn at_client(&mut self, moment: &Moment, event: &SimEvent) -> Option<Note> {
-        let client = self.asked.client;
+    pub(super) fn client_stage(&mut self, moment: &Moment, event: &SimEvent) -> Option<Note> {
+        let client = self.label.client;
         let has_begun =
             self.operation.is_some() || matches!(self.source, Source::Connection { .. });
 
@@ -129,9 +133,11 @@ impl Request {
                 None
             }
             SimEventKind::Sent { message, .. } if has_begun => self.on_sent(moment, *message),
-            SimEventKind::Client(ClientEvent::SessionOpened(_))
-                if self.attempts.session.take().is_some() && !self.is_adopted() =>
-            {
+            SimEventKind::Client(ClientEvent::SessionOpened(_)) => {
+                let awaited_session = self.attempts.session.take();
+                if awaited_session.is_none() || self.is_adopted() {
+                    return None;
+                }
                 let via = self.via(moment);
                 Some(Note::new(Fact::GetsSession { client, via }))
             }
@@ -141,11 +147,11 @@ impl Request {
             }
             SimEventKind::Client(ClientEvent::Answered(answered)) => {
                 self.operation
-                    .take_if(|own| Arc::ptr_eq(own, &answered.operation))?;
+                    .take_if(|followed| Arc::ptr_eq(followed, &answered.operation))?;
                 match (&self.source, &answered.result) {
                     (Source::Connection { number, .. }, _) => self.blocked(moment, *number),
                     (_, OperationResult::GivenUp { .. }) if self.has_lost_connection(moment) => {
-                        Some(self.fail(Note::new(Fact::LosesConnection(self.asked.clone()))))
+                        Some(self.fail(Note::new(Fact::LosesConnection(self.label.clone()))))
                     }
                     (_, OperationResult::GivenUp { .. } | OperationResult::Refused(_)) => {
                         Some(self.fail(Note::of_event(event)))
@@ -162,7 +168,7 @@ impl Request {
 
     fn has_lost_connection(&self, moment: &Moment) -> bool {
         moment.step.traffic().any(|event| {
-            event.client == self.asked.client && matches!(event.traffic, Traffic::Closed(_))
+            event.client == self.label.client && matches!(event.traffic, Traffic::Closed(_))
         })
     }
 
@@ -170,7 +176,7 @@ impl Request {
         if self.operation.is_some() {
             return;
         }
-        let is_own = match &mut self.source {
+        let is_this_request = match &mut self.source {
             Source::Client { ahead: 0 } => true,
             Source::Client { ahead } => {
                 *ahead -= 1;
@@ -182,31 +188,32 @@ impl Request {
                 let is_next = ahead == 0 && self.replies(moment, number) == 0;
                 match &**operation {
                     Operation::Redis { command, .. } if ahead > 0 => {
-                        quoted(command).eq_ignore_ascii_case(&self.asked.command)
+                        quoted(command).eq_ignore_ascii_case(&self.label.command)
                     }
                     Operation::Redis { .. } | Operation::Batch { .. } => is_next,
                     _ => false,
                 }
             }
         };
-        if is_own {
+        if is_this_request {
             self.begin(operation);
         }
     }
 
     /// Counts the replies that the client gets on a connection at this moment.
     fn replies(&self, moment: &Moment, connection: u32) -> usize {
-        let own = moment
+        let traffic = moment
             .step
             .traffic()
-            .filter(|event| event.client == self.asked.client && event.connection == connection);
-        own.filter(|event| matches!(event.traffic, Traffic::Reply(_)))
+            .filter(|event| event.client == self.label.client && event.connection == connection);
+        traffic
+            .filter(|event| matches!(event.traffic, Traffic::Reply(_)))
             .count()
     }
 
     fn on_retried(&mut self, moment: &Moment, why: RetryReason) {
         // With several requests in flight, the reason may be that of another one.
-        let client = &moment.world.clients()[self.asked.client.0 as usize - 1];
+        let client = &moment.world.clients()[self.label.client.0 as usize - 1];
         if client.in_flight() > 1 {
             self.attempts.why = None;
         } else if !self.is_adopted() || self.attempts.why.is_none() {
@@ -224,7 +231,8 @@ impl Request {
 
         let is_for_session = request.body == RequestBody::Command(Command::OpenSession);
         let is_retry = if is_for_session && self.attempts.request.is_none() {
-            self.attempts.session.replace(request.id) == Some(request.id)
+            let previous = self.attempts.session.replace(request.id);
+            previous == Some(request.id)
         } else if self.is_carried_by(request) {
             if let RequestBody::Command(Command::Apply(apply)) = &request.body {
                 self.number = Some(WriteNumber {
@@ -232,7 +240,8 @@ impl Request {
                     sequence: apply.sequence,
                 });
             }
-            self.attempts.request.replace(request.id).is_some()
+            let previous = self.attempts.request.replace(request.id);
+            previous.is_some()
         } else {
             return None;
         };
@@ -257,14 +266,16 @@ impl Request {
     }
 
     pub(super) fn is_read(&self) -> bool {
-        self.operation.as_ref().is_some_and(|own| !own.writes())
+        self.operation
+            .as_ref()
+            .is_some_and(|operation| !operation.writes())
     }
 
     /// Tells whether an entry has a request for the same keys. Events have only the start of a long
     /// value, so the requests themselves can't be compared.
     pub(super) fn has_keys_of(&self, entry: &LogCommand) -> bool {
-        self.operation.as_deref().is_some_and(|own| {
-            let keys = Key::all_of(&own.into());
+        self.operation.as_deref().is_some_and(|operation| {
+            let keys = Key::all_of(&operation.into());
             requests(entry)
                 .iter()
                 .any(|other| Key::all_of(other) == keys)
@@ -273,9 +284,9 @@ impl Request {
 
     /// Tells whether an entry names the request's first key, if the request has one.
     pub(super) fn has_first_key_in(&self, entry: &LogCommand) -> bool {
-        self.asked.keys.first().is_none_or(|own| {
+        self.label.keys.first().is_none_or(|first_key| {
             let mut keys = requests(entry).iter().flat_map(Key::all_of);
-            keys.any(|key| key.name() == *own)
+            keys.any(|key| key.name() == *first_key)
         })
     }
 
@@ -292,7 +303,7 @@ impl Request {
         let why = self.attempts.why.take();
         let via = self.via(moment);
         let mut note = Note::new(Fact::Retries {
-            request: self.asked.clone(),
+            request: self.label.clone(),
             message,
             via,
             is_for_session,
@@ -300,10 +311,11 @@ impl Request {
         });
 
         // Say how the client has learned of this server: from a refusal, or from its own server.
-        let redirect = redirect.filter(|redirect| redirect.leader == to && is_answer(moment));
+        let redirect =
+            redirect.filter(|redirect| redirect.leader == to && delivers_response(moment));
         if let Some(Redirect { by, obstacle, .. }) = redirect {
             note = note.and(Fact::WasRedirected {
-                client: self.asked.client,
+                client: self.label.client,
                 by,
                 leader: to,
                 obstacle,
@@ -314,7 +326,7 @@ impl Request {
 
         let state = via.and_then(|server| obstacle(moment, server, to));
         let note = note.and_all(state.or_else(|| moment.state_fact(to)));
-        let topic = format!("the request of {} reaches {reaches_leader}", self.sent);
+        let topic = format!("the request of {} reaches {reaches_leader}", self.sent_at);
         Some(note.about(topic))
     }
 
@@ -324,10 +336,14 @@ impl Request {
         number: u32,
         traffic: &Traffic,
     ) -> Option<Note> {
-        let Source::Connection { number: own, ahead } = &mut self.source else {
+        let Source::Connection {
+            number: followed_number,
+            ahead,
+        } = &mut self.source
+        else {
             return None;
         };
-        if self.answer.is_some() || *own != number {
+        if self.answer.is_some() || *followed_number != number {
             return None;
         }
         match traffic {
@@ -340,7 +356,7 @@ impl Request {
                 Some(self.answered(moment, text, tone))
             }
             Traffic::Closed(_) => {
-                Some(self.fail(Note::new(Fact::LosesConnection(self.asked.clone()))))
+                Some(self.fail(Note::new(Fact::LosesConnection(self.label.clone()))))
             }
             _ => None,
         }
@@ -348,9 +364,9 @@ impl Request {
 
     fn answered(&mut self, moment: &Moment, reply: String, tone: Tone) -> Note {
         let note = Note::new(Fact::GetsAnswer {
-            request: self.asked.clone(),
+            request: self.label.clone(),
             reply,
-            took: moment.step.time.since(self.sent),
+            took: moment.step.time.since(self.sent_at),
         });
         if tone != Tone::Plain {
             return self.fail(note);
@@ -358,11 +374,11 @@ impl Request {
         self.answer = Some(Answer::Success);
 
         // After a fault or a retry, the reader wonders how often the write has run.
-        let was_disturbed = self.is_adopted() || self.trail.entries.len() > 1;
-        let fate = if was_disturbed && !self.trail.executions.is_empty() {
+        let was_disturbed = self.is_adopted() || self.log_progress.entries.len() > 1;
+        let fate = if was_disturbed && !self.log_progress.executions.is_empty() {
             Some(Fact::WasApplied {
-                request: self.asked.clone(),
-                entries: self.trail.executions.clone(),
+                request: self.label.clone(),
+                entries: self.log_progress.executions.clone(),
             })
         } else {
             self.durability(moment)
@@ -379,19 +395,19 @@ impl Request {
     /// Returns a note if the cluster's answer leaves the connection blocked. Otherwise the reply
     /// gets the note.
     fn blocked(&mut self, moment: &Moment, connection: u32) -> Option<Note> {
-        let client = self.asked.client;
+        let client = self.label.client;
         let asks_again = invoked(moment).any(|(other, _)| other == client);
         if asks_again || !moment.world.connection(client, connection)?.is_blocked {
             return None;
         }
         self.is_blocked = true;
-        self.trail = Trail::default();
-        Some(Note::new(Fact::Blocks(self.asked.clone())))
+        self.log_progress = LogProgress::default();
+        Some(Note::new(Fact::Blocks(self.label.clone())))
     }
 }
 
 /// Tells whether a client gets a server's response at this moment.
-fn is_answer(moment: &Moment) -> bool {
+fn delivers_response(moment: &Moment) -> bool {
     moment.step.events.iter().any(|event| {
         matches!(
             event.kind,

@@ -30,7 +30,7 @@ fn holds(replica: &Replica, entry: Position) -> bool {
 }
 
 impl Request {
-    fn is_own(&self, entry: &Entry) -> bool {
+    fn is_in_entry(&self, entry: &Entry) -> bool {
         let Some((number, command)) = self.number.zip(command_of(entry)) else {
             return false;
         };
@@ -45,21 +45,21 @@ impl Request {
     /// in one term, the same position can hold another command.
     pub(super) fn is_held(&self, replica: &Replica, entry: Position) -> bool {
         let log = replica.raft().log();
-        let is_other = |held: &Entry| self.number.is_some() && !self.is_own(held);
+        let is_other = |held: &Entry| self.number.is_some() && !self.is_in_entry(held);
         log.term_at(entry.index) == Some(entry.term) && !log.get(entry.index).is_some_and(is_other)
     }
 
     fn add_entry(&mut self, entry: Position) {
-        if !self.trail.entries.contains(&entry) {
-            self.trail.entries.push(entry);
-            self.trail.pending.push(entry);
+        if !self.log_progress.entries.contains(&entry) {
+            self.log_progress.entries.push(entry);
+            self.log_progress.pending.push(entry);
         }
     }
 
     /// Adds the request's entries in a part of a server's log.
     fn add_entries_in(&mut self, replica: &Replica, after: Index, last: Index) {
         for entry in replica.raft().log().range(after, last) {
-            if self.is_own(entry) {
+            if self.is_in_entry(entry) {
                 self.add_entry(entry.position);
             }
         }
@@ -79,36 +79,42 @@ impl Request {
                     && replica.raft().log().term_at(entry.index) == Some(entry.term)
             })
         };
-        let Some(entry) = self.trail.pending.extract_if(.., is_committed).min() else {
+        let Some(entry) = self.log_progress.pending.extract_if(.., is_committed).min() else {
             return;
         };
         let appliers = running(world)
             .filter(|replica| holds(replica, entry) && replica.applied().index >= entry.index);
-        self.trail.appliers = appliers.map(Replica::id).collect();
-        self.trail.committed = Some(entry);
-        self.trail.executions.push(entry.index);
+        self.log_progress.appliers = appliers.map(Replica::id).collect();
+        self.log_progress.committed = Some(entry);
+        self.log_progress.executions.push(entry.index);
     }
 
     /// Returns a note if a leader has just appended the request to its log. No event reports that.
     pub(super) fn appended(&mut self, moment: &Moment) -> Option<Note> {
         // A recording may lack the message that had the request's number. Then match the entry by
         // its keys.
-        let goes_by_keys =
-            moment.world.is_replay() && self.number.is_none() && self.trail.entries.is_empty();
-        let is_own = |entry: &&Entry| {
-            self.is_own(entry)
-                || goes_by_keys && command_of(entry).is_some_and(|other| self.has_keys_of(&other))
+        let matches_by_keys = moment.world.is_replay()
+            && self.number.is_none()
+            && self.log_progress.entries.is_empty();
+        let carries_request = |entry: &&Entry| {
+            self.is_in_entry(entry)
+                || (matches_by_keys
+                    && command_of(entry).is_some_and(|other| self.has_keys_of(&other)))
         };
         let mut leaders = running(moment.world)
             .filter(|replica| moment.role(replica.id()) == Some(RoleKind::Leader));
         let (leader, entry) = leaders.find_map(|leader| {
             let log = leader.raft().log();
             let mut new = log.range(moment.before(leader.id())?.last.index, log.last().index);
-            Some((leader, new.find(is_own)?.position))
+            Some((leader, new.find(carries_request)?.position))
         })?;
 
-        let is_repeated = !self.trail.entries.is_empty();
-        let is_in_same_term = self.trail.pending.iter().any(|old| old.term == entry.term);
+        let is_repeated = !self.log_progress.entries.is_empty();
+        let is_in_same_term = self
+            .log_progress
+            .pending
+            .iter()
+            .any(|old| old.term == entry.term);
         self.add_entry(entry);
         if self.is_adopted() {
             return None;
@@ -120,7 +126,7 @@ impl Request {
         unreached.retain(|to| network.is_cut(Address::Node(from), Address::Node(*to)));
         let mut note = Note::new(Fact::Appends {
             leader: from,
-            request: self.asked.clone(),
+            request: self.label.clone(),
             entry,
             is_repeated,
         });
@@ -141,7 +147,7 @@ impl Request {
 
     /// Finds the request's first pending entry among these in a server's log.
     fn entry_in(&self, replica: &Replica, entries: Entries) -> Option<Position> {
-        let pending = self.trail.pending.iter().copied();
+        let pending = self.log_progress.pending.iter().copied();
         let held = pending.filter(|entry| {
             (entries.first..=entries.last).contains(&entry.index) && self.is_held(replica, *entry)
         });
@@ -149,7 +155,7 @@ impl Request {
     }
 
     /// Describes what a server does with the request's entries.
-    pub(super) fn in_log(
+    pub(super) fn log_stage(
         &mut self,
         moment: &Moment,
         server: NodeId,
@@ -165,7 +171,7 @@ impl Request {
                 leader: Some(leader),
                 first,
                 last,
-            }) if self.trail.committed.is_none() && !self.is_adopted() => {
+            }) if self.log_progress.committed.is_none() && !self.is_adopted() => {
                 // A leader that stops in the moment of its append is never seen with the entry.
                 let first = first.index;
                 let last = last.index;
@@ -194,11 +200,11 @@ impl Request {
             Event::Applied { index, taken, .. } => self.on_applied(replica, *index, *taken)?,
             Event::Raft(RaftEvent::SnapshotInstalled { covers, .. }) => {
                 if self
-                    .trail
+                    .log_progress
                     .committed
                     .is_some_and(|entry| entry.index <= covers.index)
                 {
-                    self.trail.appliers.push(server);
+                    self.log_progress.appliers.push(server);
                 }
                 return None;
             }
@@ -226,15 +232,15 @@ impl Request {
         let is_lost = |entry: &mut Position| {
             is_of_own_term && entry.term < leader.term() && !holds(leader, *entry)
         };
-        let lost = self.trail.pending.extract_if(.., is_lost).last();
-        let lost = self.trail.committed.take_if(is_lost).or(lost);
+        let lost = self.log_progress.pending.extract_if(.., is_lost).last();
+        let lost = self.log_progress.committed.take_if(is_lost).or(lost);
 
-        let request = self.asked.clone();
-        if self.trail.committed.is_some() {
+        let request = self.label.clone();
+        if self.log_progress.committed.is_some() {
             return None;
         }
         let Some(entry) = self.entry_in(leader, entries) else {
-            self.trail.executions.clear();
+            self.log_progress.executions.clear();
             return Some(Note::new(Fact::CommitsWithout {
                 leader: leader.id(),
                 request,
@@ -243,7 +249,7 @@ impl Request {
             }));
         };
 
-        self.trail.committed = Some(entry);
+        self.log_progress.committed = Some(entry);
         let why = if entry.term < leader.term() && is_of_own_term {
             CommitCause::LaterEntry(entries.last)
         } else {
@@ -259,32 +265,41 @@ impl Request {
 
     /// Notes that a server applies an entry. Returns a note if a leader finds it to be a copy of
     /// the request, which has run before.
-    fn on_applied(&mut self, replica: &Replica, index: Index, taken: Execution) -> Option<Note> {
+    fn on_applied(
+        &mut self,
+        replica: &Replica,
+        index: Index,
+        execution: Execution,
+    ) -> Option<Note> {
         let entry = Position::new(replica.raft().log().term_at(index)?, index);
-        let place = self.trail.pending.iter().position(|own| *own == entry);
-        let is_known = place.is_some() || self.trail.committed == Some(entry);
-        if !is_known || !self.is_held(replica, entry) {
+        let pending_index = self
+            .log_progress
+            .pending
+            .iter()
+            .position(|pending| *pending == entry);
+        let is_tracked = pending_index.is_some() || self.log_progress.committed == Some(entry);
+        if !is_tracked || !self.is_held(replica, entry) {
             return None;
         }
-        if taken == Execution::Done || self.trail.committed == Some(entry) {
-            self.trail.appliers.push(replica.id());
+        if execution == Execution::Done || self.log_progress.committed == Some(entry) {
+            self.log_progress.appliers.push(replica.id());
         }
 
         // With a bug, a server may apply an entry that is not committed, and can still be lost.
         if replica.raft().commit() < index {
             return None;
         }
-        self.trail.pending.remove(place?);
-        match taken {
+        self.log_progress.pending.remove(pending_index?);
+        match execution {
             Execution::Done => {
-                self.trail.executions.push(index);
+                self.log_progress.executions.push(index);
                 None
             }
             // A refusal of the first entry reaches the client as its answer.
-            Execution::Refused if self.trail.committed == Some(entry) => None,
+            Execution::Refused if self.log_progress.committed == Some(entry) => None,
             Execution::Duplicate | Execution::Refused => Some(Note::new(Fact::Deduplicates {
                 leader: replica.id(),
-                request: self.asked.clone(),
+                request: self.label.clone(),
                 index,
             })),
         }
@@ -292,7 +307,7 @@ impl Request {
 
     /// Says that the committed entry outlasts a crash, if the running servers' disks show it.
     pub(super) fn durability(&self, moment: &Moment) -> Option<Fact> {
-        let entry = self.trail.committed?;
+        let entry = self.log_progress.committed?;
         let holders = running(moment.world)
             .filter(|replica| holds(replica, entry) && stored_last(replica.raft()) >= entry.index);
         let holders = Vec::from_iter(holders.map(Replica::id));
@@ -304,20 +319,20 @@ impl Request {
 
     /// Returns a note when every server that the leader reaches has got past the committed entry.
     pub(super) fn applied_everywhere(&mut self, moment: &Moment) -> Option<Note> {
-        let index = self.trail.committed?.index;
+        let index = self.log_progress.committed?.index;
         let leader = moment.replica(moment.world.leader()?)?;
         let is_past = |replica: &Replica| replica.applied().index >= index;
-        if self.trail.is_everywhere || self.is_adopted() {
+        if self.log_progress.is_applied_everywhere || self.is_adopted() {
             return None;
         }
         if !served(moment.world, leader).all(is_past) {
             return None;
         }
-        self.trail.is_everywhere = true;
+        self.log_progress.is_applied_everywhere = true;
 
         // An applied index is only a claim. A cache counts if it has run the entry, with the same
         // result as the leader's.
-        let keys = Vec::from_iter(self.asked.keys.iter().map(Key::named));
+        let keys = Vec::from_iter(self.label.keys.iter().map(Key::named));
         let members = leader.raft().membership().members();
         let mut servers = Vec::new();
         let mut skips = Vec::new();
@@ -326,7 +341,7 @@ impl Request {
             let claims = replica.applied().index;
             if !is_past(replica) {
                 continue;
-            } else if !self.trail.appliers.contains(&server) {
+            } else if !self.log_progress.appliers.contains(&server) {
                 skips.push(Fact::Skips {
                     server,
                     index,
@@ -341,7 +356,7 @@ impl Request {
             return None;
         }
         let note = Note::new(Fact::CachesHave {
-            request: self.asked.clone(),
+            request: self.label.clone(),
             index,
             servers,
             members: members.len(),
@@ -350,21 +365,26 @@ impl Request {
     }
 
     /// Describes what a server does with the request, if it is a read.
-    pub(super) fn read(&self, moment: &Moment, server: NodeId, event: &SimEvent) -> Option<Note> {
+    pub(super) fn read_stage(
+        &self,
+        moment: &Moment,
+        server: NodeId,
+        event: &SimEvent,
+    ) -> Option<Note> {
         if !self.is_read() {
             return None;
         }
 
         match event.kind {
             SimEventKind::Delivered { kind, from, .. } => {
-                let client = self.asked.client;
-                let asked = moment.observer.open_causes.asked(client);
+                let client = self.label.client;
+                let target = moment.observer.open_causes.asked(client);
                 let asked_by = match (kind, from) {
                     (MessageKind::Request, Address::Client(sender)) if sender == client => None,
                     (MessageKind::ReadIndex, Address::Node(follower))
-                        if asked == Some(follower) =>
+                        if target == Some(follower) =>
                     {
-                        asked
+                        target
                     }
                     _ => return None,
                 };
@@ -375,16 +395,16 @@ impl Request {
                     leader: server,
                     asked_by,
                 });
-                Some(note.about(format!("{server} confirms the read of {}", self.sent)))
+                Some(note.about(format!("{server} confirms the read of {}", self.sent_at)))
             }
             SimEventKind::Replica(Event::ReadServed {
                 client,
                 index,
                 staleness,
-            }) if client == self.asked.client && self.is_answered_now(moment) => {
-                let (basis, place) = match read_basis(moment) {
+            }) if client == self.label.client && self.is_answered_now(moment) => {
+                let (basis, event_index) = match read_basis(moment) {
                     _ if staleness.is_some() => (Some(ReadBasis::Stale), None),
-                    Some((basis, place)) => (Some(basis), Some(place)),
+                    Some((basis, event_index)) => (Some(basis), Some(event_index)),
                     None if moment.role(server) == Some(RoleKind::Leader) => (None, None),
                     None if moment.world.current_scenario().mutants.any() => (None, None),
                     None => (Some(ReadBasis::ReadIndex), None),
@@ -394,7 +414,7 @@ impl Request {
                     applied: index,
                     basis,
                 });
-                Some(note.at(place).ranked(Rank::Followed))
+                Some(note.at(event_index).ranked(Rank::Followed))
             }
             _ => None,
         }
@@ -434,15 +454,15 @@ fn begins_round(moment: &Moment, leader: NodeId) -> bool {
     sends_heartbeat && moment.role(leader) == Some(RoleKind::Leader)
 }
 
-/// Finds the event of this moment that allows a leader to answer reads, and its place.
+/// Finds the event of this moment that allows a leader to answer reads, and its index.
 fn read_basis(moment: &Moment) -> Option<(ReadBasis, usize)> {
     let mut events = moment.step.events.iter().enumerate();
-    events.find_map(|(place, event)| match event.kind {
+    events.find_map(|(event_index, event)| match event.kind {
         SimEventKind::Replica(Event::Raft(RaftEvent::LeaseRead { .. })) => {
-            Some((ReadBasis::Lease, place))
+            Some((ReadBasis::Lease, event_index))
         }
         SimEventKind::Replica(Event::Raft(RaftEvent::ReadsConfirmed { .. })) => {
-            Some((ReadBasis::Majority, place))
+            Some((ReadBasis::Majority, event_index))
         }
         _ => None,
     })

@@ -123,8 +123,8 @@ impl StepSubject {
     /// those from or to what it names. Heartbeats count only if there is nothing else.
     fn add_traffic(&mut self, scene: &Scene) {
         let world = scene.world;
-        let all = world.network().in_flight();
-        let mut messages = Vec::from_iter(all.filter(|sent| self.is_about(scene, sent)));
+        let in_flight = world.network().in_flight();
+        let mut messages = Vec::from_iter(in_flight.filter(|sent| self.is_about(scene, sent)));
         prefer(&mut messages, |sent| scene.has_caused(sent));
         prefer(&mut messages, |sent| {
             sent.payload.kind() != MessageKind::Heartbeat
@@ -156,7 +156,10 @@ impl StepSubject {
             Message::AppendResponse(response) => {
                 matches!(response.outcome, AppendOutcome::Rejected(_)) || scene.has_caused(sent)
             }
-            _ => !labeled(scene.world, sent).1.is_empty(),
+            _ => {
+                let (_, label) = labeled(scene.world, sent);
+                !label.is_empty()
+            }
         };
         has_news && ends.iter().any(is_named)
     }
@@ -169,7 +172,7 @@ fn prefer(messages: &mut Vec<&InFlight>, is_preferred: impl Fn(&&InFlight) -> bo
     }
 }
 
-/// Returns the entry for want of which a follower gets this message, if it is a snapshot.
+/// Returns the entry that a follower needs and its leader has compacted, if `sent` is a snapshot.
 fn needed_by(world: &World, sent: &InFlight) -> Option<NeededEntry> {
     if sent.payload.kind() != MessageKind::Snapshot {
         return None;

@@ -10,7 +10,7 @@ pub(super) fn name(address: Address) -> String {
     world::name(address.into())
 }
 
-fn what(content: Content) -> String {
+fn content_name(content: Content) -> String {
     match content {
         Content::Entries(entries) => entries.to_string(),
         Content::Snapshot { offset: 0, .. } => "its snapshot".into(),
@@ -27,7 +27,7 @@ fn clause(message: &Message) -> String {
         "{} sends {} {}",
         name(from),
         name(to),
-        what(message.content)
+        content_name(message.content)
     )
 }
 
