@@ -1,5 +1,5 @@
-//! Bindings for Compare, which runs one scenario with two sets of settings and many seeds. The page
-//! makes these runs in separate workers.
+//! Bindings for Compare, which runs one scenario with two sets of settings and many seeds. The
+//! playground makes these runs in separate workers.
 
 use crate::{Playground, memory, to_js};
 use flotilla_core::view::{self, CompareSetup, RunOutcome, SettingChange};

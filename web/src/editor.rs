@@ -1,5 +1,5 @@
-//! Bindings for the page's editors: they check and complete the text of a scenario, and answer
-//! questions about a table of logs.
+//! Bindings for the playground's editors: they check and complete the text of a scenario, and
+//! answer questions about a table of logs.
 
 use crate::{Playground, to_js};
 use flotilla_core::view::internal as view;

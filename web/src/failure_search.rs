@@ -1,5 +1,5 @@
-//! Bindings for the failure search, which looks for a random run that fails a check, and shrinks it
-//! to a short scenario. The page calls them in separate workers.
+//! Bindings for the failure search, which looks for a random run that violates an invariant, and
+//! shrinks it to a short scenario. The playground calls them in separate workers.
 
 pub use crate::lists::{checks, coverage, modes, mutants};
 use crate::{memory, to_js};
@@ -9,7 +9,7 @@ use flotilla_core::view::{
 use js_sys::Function;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
-/// Runs random clusters with random faults until a check fails.
+/// Runs random clusters with random faults until an invariant is violated.
 #[wasm_bindgen]
 pub struct FailureSearch(CoreSearch);
 
@@ -38,7 +38,7 @@ impl FailureSearch {
     }
 }
 
-/// Runs a scenario to its end, or until a check fails.
+/// Runs a scenario to its end, or until an invariant is violated.
 #[wasm_bindgen]
 pub struct ScenarioRun(CoreRun);
 
@@ -100,7 +100,7 @@ pub fn shrink(
     to_js(&view::shrink(
         &failure,
         u64::from(max_runs),
-        calling(report),
+        progress_callback(report),
     )?)
 }
 
@@ -112,7 +112,8 @@ pub fn shrink_to_harm(
     #[wasm_bindgen(unchecked_param_type = "(progress: ShrinkView) => void")] report: &Function,
 ) -> Result<JsValue, JsError> {
     let failure: FailureView = serde_wasm_bindgen::from_value(failure)?;
-    let harm = view::internal::shrink_to_harm(&failure, u64::from(max_runs), calling(report))?;
+    let harm =
+        view::internal::shrink_to_harm(&failure, u64::from(max_runs), progress_callback(report))?;
     to_js(&harm)
 }
 
@@ -122,11 +123,11 @@ pub fn prepared_harm(bug: &str) -> Result<JsValue, JsError> {
     to_js(&view::internal::prepared_harm(bug))
 }
 
-/// Passes the progress of shrinking on to a function of the page.
-fn calling(report: &Function) -> impl FnMut(view::ShrinkView) {
+/// Forwards the progress of shrinking to a function of the playground.
+fn progress_callback(report: &Function) -> impl FnMut(view::ShrinkView) {
     move |progress| {
         if let Ok(progress) = to_js(&progress) {
-            // An error of the callback does not matter: to stop, the page ends the worker.
+            // An error of the callback does not matter: to stop, the playground ends the worker.
             drop(report.call1(&JsValue::NULL, &progress));
         }
     }

@@ -1,8 +1,8 @@
 //! The bindings of `flotilla-core` for JavaScript, without logic of their own.
 //!
-//! Start with [`Playground`] in `playground.rs`, which is one simulated cluster. It passes every
-//! call on to the method of the same name in the core's `Session`, where it is described. Most
-//! other files add the methods for one part of the page. [`failure_search`] is for workers that
+//! Start with [`Playground`] in `playground.rs`, which is one simulated cluster. It forwards every
+//! call to the method of the same name in the core's `Session`, where it is described. Most other
+//! files add the methods for one part of the playground. [`failure_search`] is for workers that
 //! search random runs.
 //!
 //! Times are microseconds of simulated time. They and other 64-bit numbers cross as `f64`, so that

@@ -41,7 +41,7 @@ pub fn real_server_commands() -> Result<JsValue, JsError> {
     to_js(&view::real_server_commands())
 }
 
-/// The checks, in the order of `Frame.checks`.
+/// The invariants, in the order of `Frame.checks`.
 #[wasm_bindgen(unchecked_return_type = "CheckInfo[]")]
 pub fn checks() -> Result<JsValue, JsError> {
     to_js(&view::checks())

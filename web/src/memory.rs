@@ -14,7 +14,7 @@ static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 const LIMIT: usize = 200 << 20;
 
 /// Whether memory must be saved.
-pub(crate) fn is_short() -> bool {
+pub(crate) fn is_over_limit() -> bool {
     ALLOCATOR.allocated() > LIMIT
 }
 
@@ -26,18 +26,18 @@ pub(crate) fn make_room() {
     use std::hint::black_box;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    const PAGE: usize = 64 << 10;
-    const MIN: usize = 2 << 20;
+    const PAGE_BYTES: usize = 64 << 10;
+    const MIN_RESERVE: usize = 2 << 20;
     static PAGES: AtomicUsize = AtomicUsize::new(0);
 
     if memory_size::<0>() == PAGES.load(Ordering::Relaxed) {
         return;
     }
 
-    let size = memory_size::<0>() * PAGE;
+    let size = memory_size::<0>() * PAGE_BYTES;
     // Allocating a block grows the memory, and freeing it leaves the space to the allocator.
     // `black_box` keeps the compiler from removing both.
-    let room = MIN.max(size.min(LIMIT.saturating_sub(size)) / 8);
+    let room = MIN_RESERVE.max(size.min(LIMIT.saturating_sub(size)) / 8);
     drop(black_box(Vec::<u8>::with_capacity(room)));
     PAGES.store(memory_size::<0>(), Ordering::Relaxed);
 }

@@ -35,8 +35,8 @@ pub fn can_send(line: &str) -> bool {
     flotilla_core::view::can_send(line)
 }
 
-/// Adds an action to a scenario file without running it. The page uses this to save what made the
-/// core panic.
+/// Adds an action to a scenario file without running it. The playground uses this to save what made
+/// the core panic.
 #[wasm_bindgen(js_name = withAction)]
 pub fn with_action(
     scenario: &str,
@@ -60,7 +60,7 @@ pub fn fresh_seed() -> Result<f64, JsValue> {
     crypto.get_random_values_with_array_buffer_view(&bytes)?;
     let mut seed = [0; 8];
     bytes.copy_to(&mut seed);
-    Ok((u64::from_le_bytes(seed) >> 11) as f64)
+    Ok((u64::from_le_bytes(seed) >> (u64::BITS - f64::MANTISSA_DIGITS)) as f64)
 }
 
 #[wasm_bindgen]
@@ -102,8 +102,8 @@ impl Playground {
         to_js(&self.0.action_facts())
     }
 
-    /// Returns a `PageUpdate` as JSON text, which crosses from a worker to the page faster than
-    /// thousands of objects. The core's `Look` describes the arguments.
+    /// Returns a `PageUpdate` as JSON text, which crosses from a worker to the playground faster
+    /// than thousands of objects. The core's `Look` describes the arguments.
     pub fn update(
         &mut self,
         max_details: u32,
@@ -407,8 +407,8 @@ impl Playground {
 
     pub fn reseed(&mut self, seed: f64) -> Result<(), JsError> {
         if seed.fract() != 0.0 || seed < 0.0 {
-            let wrong = format!("seed is {seed}, but must be a whole number from 0");
-            return Err(JsError::new(&wrong));
+            let reason = format!("seed is {seed}, but must be a whole number from 0");
+            return Err(JsError::new(&reason));
         }
         Ok(self.0.reseed(seed as u64)?)
     }
@@ -472,7 +472,7 @@ impl Playground {
     /// Reserves memory before work that needs it, and frees some if too much is in use.
     pub(crate) fn make_room(&mut self) {
         memory::make_room();
-        if memory::is_short() {
+        if memory::is_over_limit() {
             self.0.save_memory();
         }
     }
@@ -482,7 +482,7 @@ pub(crate) fn instant(us: f64) -> Instant {
     Instant(us as u64)
 }
 
-/// Collects the arguments of `update`, which say what the page is showing.
+/// Collects the arguments of `update`, which say what the playground is showing.
 pub(crate) fn look(
     max_details: u32,
     message: Option<f64>,

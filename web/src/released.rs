@@ -1,4 +1,4 @@
-//! Exports of earlier releases that the page doesn't use, and that programs may still call.
+//! Exports of earlier releases that the playground doesn't use, and that programs may still call.
 
 use crate::playground::instant;
 use crate::{Playground, to_js};

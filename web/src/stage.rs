@@ -1,5 +1,5 @@
-//! Bindings for the keys that the page shows on its stage, the picture of the cluster: choosing
-//! them, finding them, and reading the history of one.
+//! Bindings for the keys that the playground shows on its stage, the picture of the cluster:
+//! choosing them, finding them, and reading the history of one.
 
 use crate::{Playground, to_js};
 use flotilla_core::view::KeyName;

@@ -6,7 +6,7 @@ use flotilla_core::view::internal::TraceSession;
 use serde_wasm_bindgen::from_value;
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
-/// A trace with the methods of `Playground`, so that the page calls both alike. Each method
+/// A trace with the methods of `Playground`, so that the playground calls both alike. Each method
 /// finishes in one call, so none needs a limit of steps, and those that tell whether they are done
 /// always return true.
 #[wasm_bindgen]
