@@ -9,7 +9,7 @@ use xshell::Shell;
 use crate::files;
 
 /// The placeholder in the README for the links to the site.
-const MARK: &str = "<!-- address -->";
+const PLACEHOLDER: &str = "<!-- address -->";
 
 /// The URLs of the repository and the site. Until they are set, the repository is empty, and the
 /// site is where `cargo xtask play` serves it.
@@ -46,9 +46,9 @@ pub(crate) fn run(sh: &Shell, repository: &str, site: Option<&str>) -> Result<()
 
 impl Address {
     fn parse(repository: &str, site: Option<&str>) -> Result<Address> {
-        let repository = checked(repository)?.trim_end_matches(".git");
+        let repository = validated(repository)?.trim_end_matches(".git");
         let site = match site {
-            Some(site) => format!("{}/", checked(site)?),
+            Some(site) => format!("{}/", validated(site)?),
             None => github_pages(repository).with_context(|| {
                 format!(
                     "{repository} is not like https://github.com/OWNER/NAME; \
@@ -63,9 +63,9 @@ impl Address {
     /// Each way in which a file names this address.
     fn mentions(&self) -> [String; 5] {
         let Address { repository, site } = self;
-        let install = |folder, package| {
+        let install = |directory, package| {
             if repository.is_empty() {
-                format!("cargo install --locked --path {folder}")
+                format!("cargo install --locked --path {directory}")
             } else {
                 format!("cargo install --locked --git {repository} {package}")
             }
@@ -87,13 +87,13 @@ impl Address {
             text = text.replace(from, &to);
         }
         let links = format!("**[Open the page]({site})** · [Read the manual]({site}docs/)");
-        text.replace(&format!("\n{MARK}"), &format!("\n{links}"))
+        text.replace(&format!("\n{PLACEHOLDER}"), &format!("\n{links}"))
     }
 }
 
 /// Returns the address without a trailing slash. Refuses one that would need escaping in TOML,
 /// Markdown or a shell.
-fn checked(address: &str) -> Result<&str> {
+fn validated(address: &str) -> Result<&str> {
     let trimmed = address.trim_end_matches('/');
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._~/:".contains(c);
     ensure!(

@@ -11,11 +11,11 @@ use crate::{files, job, system};
 
 pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
-/// The folder for installed tools. The tests of the server look for Redis and its clients there.
+/// The directory for installed tools. The tests of the server look for Redis and its clients there.
 const TOOLS: &str = "target/tools";
 
-/// Returns the folder for the tools that are compiled here. Clones can share them if `XTASK_TOOLS`
-/// names a folder.
+/// Returns the directory for the tools that are compiled here. Clones can share them if
+/// `XTASK_TOOLS` names a directory.
 fn compiled_tools(sh: &Shell) -> PathBuf {
     let named = env::var_os("XTASK_TOOLS");
     sh.current_dir().join(named.unwrap_or(TOOLS.into()))
@@ -54,12 +54,16 @@ pub(crate) enum Packages {
 
 pub(crate) fn npm_packages(sh: &Shell, packages: Packages) -> Result<()> {
     let _installing = files::lock(sh, "npm")?;
-    // Change the folder, because with `--prefix` some versions of npm on Windows install the
+    // Change the directory, because with `--prefix` some versions of npm on Windows install the
     // current one.
     let _in_www = sh.push_dir("www");
     // Keep the tests' packages if they are installed, since `--omit` would remove them.
-    let all = packages == Packages::All || sh.path_exists("node_modules/@playwright/test");
-    let choice = if all { "--include=dev" } else { "--omit=dev" };
+    let includes_dev = packages == Packages::All || sh.path_exists("node_modules/@playwright/test");
+    let choice = if includes_dev {
+        "--include=dev"
+    } else {
+        "--omit=dev"
+    };
     let install = cmd!(sh, "{NPM} install --no-save --no-audit --no-fund {choice}");
     job::run("Installing the npm packages", install).map(drop)
 }
@@ -70,7 +74,7 @@ pub(crate) fn page_bindgen(sh: &Shell) -> Result<PathBuf> {
     Ok(program.with_extension(env::consts::EXE_EXTENSION))
 }
 
-/// Builds these programs of `xtask/bindgen`, and returns their folder.
+/// Builds these programs of `xtask/bindgen`, and returns their directory.
 fn bindgen_programs(sh: &Shell, names: &[&str]) -> Result<PathBuf> {
     let target = compiled_tools(sh).join("bindgen");
     // With all packages, dependencies have the same features for each program, and compile once.
@@ -143,51 +147,51 @@ fn compile(sh: &Shell, name: &str, version: &str) -> Result<PathBuf> {
 /// Installs the Redis that Flotilla claims to be, and newer servers that load its exports. Without
 /// them, the tests take the system's Redis, and leave out some comparisons.
 pub(crate) fn redis_servers(sh: &Shell) -> Result<()> {
-    for (package, folder) in [
+    for (package, directory) in [
         ("redis-server=7.2", "redis"),
         ("redis-server=8.8", "newer-redis"),
         ("valkey-server=9.1", "valkey"),
     ] {
         ensure!(
-            from_conda_forge(sh, package, folder).is_some(),
-            "{package} is not in {TOOLS}/{folder}/bin, and could not be installed with micromamba"
+            from_conda_forge(sh, package, directory).is_some(),
+            "{package} is not in {TOOLS}/{directory}/bin, and could not be installed with micromamba"
         );
     }
     Ok(())
 }
 
-/// Installs a program into a folder of [`TOOLS`] with micromamba, unless it is there, and returns
-/// it. `package` is the program's name, with `=version` or without.
-fn from_conda_forge(sh: &Shell, package: &str, folder: &str) -> Option<PathBuf> {
+/// Installs a program into a directory of [`TOOLS`] with micromamba, unless it is there, and
+/// returns it. `package` is the program's name, with `=version` or without.
+fn from_conda_forge(sh: &Shell, package: &str, directory: &str) -> Option<PathBuf> {
     let name = package.split_once('=').map_or(package, |(name, _)| name);
-    let folder = sh.current_dir().join(TOOLS).join(folder);
-    let program = folder.join("bin").join(name);
+    let directory = sh.current_dir().join(TOOLS).join(directory);
+    let program = directory.join("bin").join(name);
     // Install only on Unix, because the packages for Windows don't keep their programs in `bin`.
     if !program.exists() && cfg!(unix) && on_path(&["micromamba"]).is_some() {
-        let create = conda_create(sh, package, &folder);
+        let create = conda_create(sh, package, &directory);
         job::run(&format!("Installing {name}"), create).ok()?;
     }
     program.exists().then_some(program)
 }
 
-fn conda_create<'a>(sh: &'a Shell, package: &str, folder: &Path) -> Cmd<'a> {
+fn conda_create<'a>(sh: &'a Shell, package: &str, directory: &Path) -> Cmd<'a> {
     let options = ["--yes", "--quiet", "--channel", "conda-forge"];
     cmd!(
         sh,
-        "micromamba create {options...} --prefix {folder} {package}"
+        "micromamba create {options...} --prefix {directory} {package}"
     )
 }
 
-/// Installs a Python for Windows, and returns the folder of `python.exe`.
+/// Installs a Python for Windows, and returns the directory of `python.exe`.
 pub(crate) fn windows_python(sh: &Shell) -> Result<PathBuf> {
-    let folder = sh.current_dir().join(TOOLS).join("windows-python");
-    if !folder.join("python.exe").exists() {
-        let create = conda_create(sh, "python=3.12", &folder);
+    let directory = sh.current_dir().join(TOOLS).join("windows-python");
+    if !directory.join("python.exe").exists() {
+        let create = conda_create(sh, "python=3.12", &directory);
         // Pass `--no-pyc`, because compiling the modules would run a Windows program on this
         // system.
         create.args(["--platform", "win-64", "--no-pyc"]).run()?;
     }
-    Ok(folder)
+    Ok(directory)
 }
 
 pub(crate) fn cargo_fuzz(sh: &Shell) -> Result<()> {
@@ -199,21 +203,20 @@ pub(crate) fn cargo_fuzz(sh: &Shell) -> Result<()> {
 
 /// Installs the Redis clients that the tests of the server use.
 pub(crate) fn redis_clients(sh: &Shell) -> Result<()> {
-    let wanted = "server/tests/clients";
-    let folder = TOOLS;
-    let python = format!("{folder}/python");
+    let manifests = "server/tests/clients";
+    let python = format!("{TOOLS}/python");
     if !sh.path_exists(format!("{python}/bin/pip")) {
         let create = cmd!(sh, "python3 -m venv {python}");
         job::run("Creating a Python environment", create)?;
     }
     let install = ["install", "--quiet", "--requirement"];
-    let requirements = format!("{wanted}/requirements.txt");
+    let requirements = format!("{manifests}/requirements.txt");
     let install = pip(sh).args(install).arg(requirements);
     job::run("Installing the Redis clients for Python", install)?;
 
-    let node = format!("{folder}/node");
+    let node = format!("{TOOLS}/node");
     sh.create_dir(&node)?;
-    sh.copy_file(format!("{wanted}/package.json"), &node)?;
+    sh.copy_file(format!("{manifests}/package.json"), &node)?;
     let install = cmd!(sh, "{NPM} install --no-audit --no-fund --prefix {node}");
     job::run("Installing the Redis clients for Node.js", install).map(drop)
 }
@@ -232,9 +235,9 @@ pub(crate) fn other_rafts(sh: &Shell) -> Result<()> {
         "micromamba can't install Go. Get 1.25 or later from go.dev"
     );
     for release in ["0.3.15", "0.3.17"] {
-        let folder = format!("{TOOLS}/pysyncobj-{release}");
-        if !sh.path_exists(&folder) {
-            let install = ["install", "--quiet", "--target", &folder];
+        let directory = format!("{TOOLS}/pysyncobj-{release}");
+        if !sh.path_exists(&directory) {
+            let install = ["install", "--quiet", "--target", &directory];
             let install = pip(sh).args(install).arg(format!("pysyncobj=={release}"));
             job::run(&format!("Installing PySyncObj {release}"), install)?;
         }
@@ -245,10 +248,12 @@ pub(crate) fn other_rafts(sh: &Shell) -> Result<()> {
 /// Returns the first of these programs that is on the `PATH`.
 pub(crate) fn on_path(names: &[&str]) -> Option<PathBuf> {
     let path = env::var_os("PATH")?;
-    let folders: Vec<PathBuf> = env::split_paths(&path).collect();
-    let files = names
-        .iter()
-        .flat_map(|name| folders.iter().map(move |folder| folder.join(name)));
+    let directories: Vec<PathBuf> = env::split_paths(&path).collect();
+    let files = names.iter().flat_map(|name| {
+        directories
+            .iter()
+            .map(move |directory| directory.join(name))
+    });
     files
         .map(|file| file.with_extension(env::consts::EXE_EXTENSION))
         .find(|file| file.is_file())

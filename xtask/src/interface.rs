@@ -53,14 +53,14 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
     let unpacked = unpacked.collect::<Result<Vec<_>>>()?;
 
     let checker = install::semver_checks(sh)?;
-    // All workspaces can use one target folder because their packages have different versions.
-    let folder = sh.current_dir().join("target/interface");
-    let target = folder.join("target");
-    let old = folder.join("released");
-    let new = folder.join("current");
-    describe(sh, &target, &new)?;
+    // All workspaces can use one target directory because their packages have different versions.
+    let directory = sh.current_dir().join("target/interface");
+    let target = directory.join("target");
+    let old = directory.join("released");
+    let new = directory.join("current");
+    write_rustdoc_json(sh, &target, &new)?;
     for (name, release) in unpacked {
-        describe(&release, &target, &old)?;
+        write_rustdoc_json(&release, &target, &old)?;
         let mut broken = Vec::new();
         for package in PACKAGES {
             let file = format!("{}.json", package.replace('-', "_"));
@@ -72,9 +72,11 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
             if check.run().is_err() {
                 broken.push(package.to_owned());
             }
-            let had = features(&release, package)?;
-            let has = features(sh, package)?;
-            let lost = had.iter().filter(|feature| !has.contains(feature));
+            let old_features = features(&release, package)?;
+            let new_features = features(sh, package)?;
+            let lost = old_features
+                .iter()
+                .filter(|feature| !new_features.contains(feature));
             broken
                 .extend(lost.map(|feature| format!("{package} (its feature `{feature}` is gone)")));
         }
@@ -88,11 +90,11 @@ pub(crate) fn run(sh: &Shell, only: Option<&str>) -> Result<()> {
     check_programs(sh, RELEASE_OF_PROGRAMS, &target)
 }
 
-/// Writes rustdoc's JSON for the libraries of a workspace into the folder `to`.
+/// Writes rustdoc's JSON for the libraries of a workspace into the directory `to`.
 ///
 /// The checker could do that, but it would compile the dependencies for each library and version
 /// again.
-fn describe(workspace: &Shell, target: &Path, to: &Path) -> Result<()> {
+fn write_rustdoc_json(workspace: &Shell, target: &Path, to: &Path) -> Result<()> {
     let packages = PACKAGES.iter().flat_map(|name| ["--package", name]);
     // Together, these packages switch on every other feature but `page`, which adds nothing to a
     // library.
@@ -158,7 +160,7 @@ fn check_programs(sh: &Shell, release: &Release, target: &Path) -> Result<()> {
     let packages = PROGRAMS.iter().flat_map(|name| ["--package", name]);
     cmd!(copy, "cargo check {packages...}")
         .env("CARGO_TARGET_DIR", target)
-        // Set as in `describe`, or some dependencies would be compiled again.
+        // Set as in `write_rustdoc_json`, or some dependencies would be compiled again.
         .env("RUSTC_BOOTSTRAP", "1")
         .run()
         .with_context(|| format!("programs of release {name} don't compile with today's core"))?;

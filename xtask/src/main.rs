@@ -144,7 +144,7 @@ const RAFT_RS: &str = "--features=raft-rs";
 type Task = Box<dyn FnOnce(&Shell) -> Result<()>>;
 
 fn main() -> ExitCode {
-    forget_own_package();
+    clear_package_variables();
     match run() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -158,7 +158,7 @@ fn main() -> ExitCode {
 /// of `ring` watches them, so the server would be compiled again whenever `cargo xtask` and a plain
 /// `cargo test` take turns.
 #[allow(unsafe_code, reason = "there is no other way to remove a variable")]
-fn forget_own_package() {
+fn clear_package_variables() {
     for (name, _) in env::vars_os() {
         let text = name.to_string_lossy();
         if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
@@ -189,22 +189,22 @@ fn run() -> Result<()> {
             return delegate("flotilla-soak", "release", None, args);
         }
         "bench" => match args.subcommand()? {
-            Some(what) if what == "server" => {
+            Some(benchmark) if benchmark == "server" => {
                 require_for_server_bench()?;
                 build_server()?;
-                return delegate("flotilla-bench", "release", Some(what), args);
+                return delegate("flotilla-bench", "release", Some(benchmark), args);
             }
-            Some(what) if what == "catch-up" || what == "overload" => {
+            Some(benchmark) if benchmark == "catch-up" || benchmark == "overload" => {
                 require(&[&C_COMPILER])?;
                 build_server()?;
-                return delegate("flotilla-bench", "release", Some(what), args);
+                return delegate("flotilla-bench", "release", Some(benchmark), args);
             }
-            Some(what) if ["scale", "trace", "types"].contains(&&*what) => {
+            Some(benchmark) if ["scale", "trace", "types"].contains(&&*benchmark) => {
                 require(&[&C_COMPILER, &REDIS])?;
                 build_server()?;
-                return delegate("flotilla-bench", "release", Some(what), args);
+                return delegate("flotilla-bench", "release", Some(benchmark), args);
             }
-            Some(what) if what == "page" => {
+            Some(benchmark) if benchmark == "page" => {
                 let minutes: u32 = args.opt_value_from_str("--minutes")?.unwrap_or(1);
                 let only: Option<String> = args.opt_value_from_str("--only")?;
                 let grep = only.map(|name| format!("--grep={name}"));
@@ -313,10 +313,10 @@ fn run() -> Result<()> {
         rest.is_empty(),
         "`{command}` does not take {rest:?}; see `cargo xtask help`"
     );
-    task(&in_project()?)
+    task(&project_shell()?)
 }
 
-fn in_project() -> Result<Shell> {
+fn project_shell() -> Result<Shell> {
     let sh = Shell::new()?;
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent();
     sh.change_dir(root.context("xtask is a folder of the project")?);
@@ -338,7 +338,7 @@ fn require_for_server_bench() -> Result<()> {
     }
     // One load runs jobs of BullMQ, which is installed with the Redis clients.
     require(&[&NODE, &system::PYTHON])?;
-    install::redis_clients(&in_project()?)
+    install::redis_clients(&project_shell()?)
 }
 
 /// Builds the optimized server, for the benchmarks and soak tests that start it.
@@ -350,7 +350,7 @@ fn build_server() -> Result<()> {
     Ok(())
 }
 
-/// Runs another program of the workspace in the caller's folder, and ends with its exit code.
+/// Runs another program of the workspace in the caller's directory, and ends with its exit code.
 fn delegate(package: &str, profile: &str, command: Option<String>, args: Arguments) -> Result<()> {
     require(&[&C_COMPILER])?;
     let needs_raft_rs = command.as_deref() == Some("consensus");
@@ -364,7 +364,7 @@ fn delegate(package: &str, profile: &str, command: Option<String>, args: Argumen
         .args(["--package", package, "--"])
         .args(command)
         .args(args.finish())
-        // This makes the program suggest `cargo xtask` commands, and link to the local page.
+        // This makes the program suggest `cargo xtask` commands, and link to the local playground.
         .env("FLOTILLA_XTASK", "1")
         .status()?;
     exit(status.code().unwrap_or(1))
@@ -425,13 +425,13 @@ fn fuzz(sh: &Shell, target: Option<String>, seconds: u32) -> Result<()> {
     };
     for target in targets.lines() {
         let corpus = format!("fuzz/corpus/{target}");
-        let found = format!("fuzz/target/corpus/{target}");
-        sh.create_dir(&found)?;
+        let generated_corpus = format!("fuzz/target/corpus/{target}");
+        sh.create_dir(&generated_corpus)?;
         let limits = ["-max_len=16384", "-timeout=10"];
         // Stable Rust has no sanitizers, and the core has no unsafe code that they could check.
         cmd!(
             sh,
-            "cargo fuzz run --sanitizer none {target} {found} {corpus} -- {limits...}"
+            "cargo fuzz run --sanitizer none {target} {generated_corpus} {corpus} -- {limits...}"
         )
         .arg(format!("-max_total_time={seconds}"))
         .env("RUSTC_BOOTSTRAP", "1")

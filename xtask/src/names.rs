@@ -26,8 +26,8 @@ fn problems(files: &[(&str, &str)]) -> Vec<String> {
     let mut problems = Vec::new();
     let mut known = BTreeMap::new();
     for (file, _) in files {
-        let folders = file.match_indices('/').map(|(end, _)| &file[..end]);
-        for path in folders.chain([*file]) {
+        let directories = file.match_indices('/').map(|(end, _)| &file[..end]);
+        for path in directories.chain([*file]) {
             match known.insert(path.to_lowercase(), path) {
                 Some(other) if other != path => problems.push(format!("{path} is also {other}")),
                 _ => {}

@@ -1,5 +1,5 @@
-//! `cargo xtask package`: packages the server with the built page, installs it from the packages,
-//! and tries it. Publishes nothing.
+//! `cargo xtask package`: packages the server with the built playground, installs it from the
+//! packages, and tries it. Publishes nothing.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,7 @@ const SERVER: &str = "flotilla";
 /// other projects.
 const PUBLISHED: &str = "flotilla-server";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// The folder in which the server's build script looks for the playground.
+/// The directory in which the server's build script looks for the playground.
 const PAGE: &str = "server/page";
 
 pub(crate) fn run(sh: &Shell) -> Result<()> {
@@ -33,10 +33,10 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     try_dev(&program, outside.path())?;
     try_play(&program, &index)?;
     let count = names.len();
-    let folder = target.join("package");
+    let directory = target.join("package");
     println!(
         "Installed from the {count} packages in {}, `flotilla dev` answered SET and GET, and `flotilla play` served the page and the manual.",
-        folder.display()
+        directory.display()
     );
     println!(
         "To upload them to crates.io, run these in order. If one is refused, continue with it later:\n"
@@ -51,8 +51,8 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// Packs a copy of the workspace, in which the server has the built page. Returns the names of the
-/// packages.
+/// Packs a copy of the workspace, in which the server has the built playground. Returns the names
+/// of the packages.
 fn pack(sh: &Shell, copy: &Path, target: &Path) -> Result<Vec<String>> {
     sh.remove_path(copy)?;
     for (from, to) in [("core", "core"), ("server", "server"), ("dist", PAGE)] {
@@ -76,13 +76,13 @@ fn pack(sh: &Shell, copy: &Path, target: &Path) -> Result<Vec<String>> {
     sh.write_file("server/Cargo.toml", server)?;
     for file in files::below(copy)? {
         if file.ends_with("Cargo.toml") {
-            sh.write_file(&file, renamed(&sh.read_file(&file)?))?;
+            sh.write_file(&file, with_published_names(&sh.read_file(&file)?))?;
         }
     }
     // Enters the new names in the lock file. All other versions stay.
     cmd!(sh, "cargo update --workspace --quiet").run()?;
 
-    let names = needed(sh)?;
+    let names = packages_in_publish_order(sh)?;
     let packages = names.iter().flat_map(|name| ["--package", name]);
     // `install` compiles the packages, so cargo need not.
     let flags = ["--locked", "--allow-dirty", "--no-verify", "--target-dir"];
@@ -92,7 +92,7 @@ fn pack(sh: &Shell, copy: &Path, target: &Path) -> Result<Vec<String>> {
 
 /// Gives a manifest's package, and those that the workspace lists, their published names. Libraries
 /// keep theirs, so no source changes.
-fn renamed(manifest: &str) -> String {
+fn with_published_names(manifest: &str) -> String {
     let published = |name: &str| name.replacen(SERVER, PUBLISHED, 1);
     let mut text = String::new();
     let mut library = String::new();
@@ -120,7 +120,7 @@ fn replace_table(manifest: &str, header: &str, with: &str) -> Result<String> {
 }
 
 /// Lists the server and the crates of the workspace that it needs, each after its dependencies.
-fn needed(sh: &Shell) -> Result<Vec<String>> {
+fn packages_in_publish_order(sh: &Shell) -> Result<Vec<String>> {
     let flags = [
         "--edges",
         "normal,build",
@@ -148,20 +148,20 @@ fn deepest_first(tree: &str) -> Vec<String> {
         .collect()
 }
 
-/// Unpacks the packages into the current folder, where they stand in for those of crates.io.
+/// Unpacks the packages into the current directory, where they stand in for those of crates.io.
 fn install(sh: &Shell, names: &[String], target: &Path) -> Result<PathBuf> {
     let mut config = "[patch.crates-io]\n".to_owned();
     for name in names {
-        let folder = format!("{name}-{VERSION}");
-        let package = target.join(format!("package/{folder}.crate"));
+        let directory = format!("{name}-{VERSION}");
+        let package = target.join(format!("package/{directory}.crate"));
         // Without -m, all files have one fixed date, and cargo would not notice a change.
         cmd!(sh, "tar -xmzf {package}").run()?;
         for file in ["README.md", "LICENSE-MIT", "LICENSE-APACHE"] {
-            let has_it = sh.path_exists(Path::new(&folder).join(file));
+            let has_it = sh.path_exists(Path::new(&directory).join(file));
             ensure!(has_it, "the package {name} lacks {file}");
         }
         if name != PUBLISHED {
-            config += &format!("{name} = {{ path = \"{folder}\" }}\n");
+            config += &format!("{name} = {{ path = \"{directory}\" }}\n");
         }
     }
     sh.write_file(".cargo/config.toml", config)?;
@@ -180,11 +180,11 @@ fn install(sh: &Shell, names: &[String], target: &Path) -> Result<PathBuf> {
 }
 
 /// Writes through the first server and reads through the last.
-fn try_dev(program: &Path, folder: &Path) -> Result<()> {
+fn try_dev(program: &Path, directory: &Path) -> Result<()> {
     let port = free_port()?;
     let mut command = Command::new(program);
     command.args(["dev", "--port", &port.to_string()]);
-    command.current_dir(folder);
+    command.current_dir(directory);
     let dev = Running::start(command)?;
     dev.wait_for("servers are ready")?;
     ask_redis(port, "SET color blue", "+OK")?;

@@ -73,7 +73,7 @@ pub(crate) fn run(sh: &Shell, options: &Options) -> Result<()> {
 }
 
 /// Starts the web server. It ends when its input closes, and so also if this program is killed.
-fn serve(sh: &Shell, folder: &str, options: &Options) -> Result<Child> {
+fn serve(sh: &Shell, directory: &str, options: &Options) -> Result<Child> {
     let port = options.port.map(|port| format!("--port={port}"));
     let strict = port.as_ref().map(|_| "--strictPort");
     // Without a desktop, Vite would print an error below the address.
@@ -88,7 +88,7 @@ fn serve(sh: &Shell, folder: &str, options: &Options) -> Result<Child> {
         "www",
     ];
     let preview = cmd!(sh, "node {vite...} {port...} {strict...} {open...}");
-    let mut preview = Command::from(preview.env(site::FOLDER_VARIABLE, folder));
+    let mut preview = Command::from(preview.env(site::DIRECTORY_VARIABLE, directory));
     // Escape codes would end up inside the address.
     preview.env("NO_COLOR", "1").env_remove("FORCE_COLOR");
     Ok(preview
@@ -133,7 +133,7 @@ fn switch_to_published(sh: &Shell) -> Result<()> {
 /// Builds the site and the server, and runs three real servers that the playground shows, until
 /// Ctrl-C. They read the site only at their start, so it can't be replaced later.
 pub(crate) fn run_real(sh: &Shell, options: &Options) -> Result<()> {
-    let folder = if options.fast {
+    let directory = if options.fast {
         site::build_into(sh, Core::Unoptimized, SITE)?;
         SITE
     } else {
@@ -150,7 +150,7 @@ pub(crate) fn run_real(sh: &Shell, options: &Options) -> Result<()> {
     let port = options.port.map(|port| format!("--port={port}"));
     let dev = cmd!(
         sh,
-        "cargo run --quiet --locked -p flotilla -- dev --page {folder} --dir target/play {port...}"
+        "cargo run --quiet --locked -p flotilla -- dev --page {directory} --dir target/play {port...}"
     );
     // The servers take the place of this program, so that they end when it is ended.
     #[cfg(unix)]

@@ -8,7 +8,7 @@ use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The beginning of each line of progress.
-const MARK: &str = "  ... ";
+const PREFIX: &str = "  ... ";
 
 /// The width of a line of progress. A line that wraps can't be overwritten.
 const COLUMNS: usize = 72;
@@ -76,11 +76,11 @@ pub(crate) fn show(latest: &str) {
 
     // The progress of a background command has its own mark and time.
     let nested = latest
-        .strip_prefix(MARK)
+        .strip_prefix(PREFIX)
         .and_then(|rest| rest.split_once(' '));
     let latest = nested.map_or(latest, |(_, line)| line).trim();
     let seconds = console.started_at.elapsed().as_secs();
-    let line = format!("{MARK}{}:{:02} {latest}", seconds / 60, seconds % 60);
+    let line = format!("{PREFIX}{}:{:02} {latest}", seconds / 60, seconds % 60);
     if is_terminal {
         eprint!(
             "{:COLUMNS$.COLUMNS$}\r",
@@ -93,6 +93,6 @@ pub(crate) fn show(latest: &str) {
 
 /// Returns the output of a background command without its progress.
 pub(crate) fn messages(output: &str) -> String {
-    let lines = output.lines().filter(|line| !line.starts_with(MARK));
+    let lines = output.lines().filter(|line| !line.starts_with(PREFIX));
     Vec::from_iter(lines).join("\n")
 }

@@ -22,11 +22,11 @@ impl Running {
     pub(crate) fn start(command: impl Into<Command>) -> Result<Running> {
         let mut process = command.into().stdout(Stdio::piped()).spawn()?;
         let output = BufReader::new(process.stdout.take().context("it is piped")?);
-        let (printed, lines) = mpsc::channel();
+        let (sender, lines) = mpsc::channel();
         thread::spawn(move || {
             for line in output.lines().map_while(Result::ok) {
                 eprintln!("{line}");
-                let _ = printed.send(line);
+                let _ = sender.send(line);
             }
         });
         Ok(Running { process, lines })
@@ -67,7 +67,7 @@ pub(crate) fn wait_until(what: &str, is_true: impl Fn() -> bool) -> Result<()> {
 /// 100 above.
 pub(crate) fn free_port() -> Result<u16> {
     let is_free = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok();
-    let fits = |first: &u16| (0..3).chain(100..103).all(|place| is_free(first + place));
+    let fits = |first: &u16| (0..3).chain(100..103).all(|offset| is_free(first + offset));
     (23_000..24_000).find(fits).context("no port is free")
 }
 

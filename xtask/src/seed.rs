@@ -9,14 +9,14 @@ use crate::files;
 /// endings.
 const EXTENSIONS: [&str; 3] = [".rs", ".toml", ".txt"];
 
-/// A hash of the files below `folder`. It has 40 bits, since a scenario's seed has at most 53.
-pub(crate) fn of(folder: &Path) -> io::Result<u64> {
+/// A hash of the files below `directory`. It has 40 bits, since a scenario's seed has at most 53.
+pub(crate) fn of(directory: &Path) -> io::Result<u64> {
     // FNV-1a: the hasher of the standard library may change with Rust's version.
     let mut hash: u64 = 0xcbf2_9ce4_8422_2325;
-    for name in files::below(folder)? {
+    for name in files::below(directory)? {
         let is_hidden = name.split('/').any(|part| part.starts_with('.'));
         if !is_hidden && EXTENSIONS.iter().any(|ending| name.ends_with(ending)) {
-            let bytes = name.bytes().chain(fs::read(folder.join(&name))?);
+            let bytes = name.bytes().chain(fs::read(directory.join(&name))?);
             // On Windows, an editor may add a carriage return to each line.
             for byte in bytes.filter(|byte| *byte != b'\r') {
                 hash = (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
@@ -32,12 +32,12 @@ mod tests {
 
     fn seed(files: &[(&str, &str)]) -> u64 {
         let sh = Shell::new().expect("a shell");
-        let folder = sh.create_temp_dir().expect("a folder");
+        let directory = sh.create_temp_dir().expect("a folder");
         for (name, text) in files {
-            sh.write_file(folder.path().join(name), text)
+            sh.write_file(directory.path().join(name), text)
                 .expect("writable");
         }
-        super::of(folder.path()).expect("readable")
+        super::of(directory.path()).expect("readable")
     }
 
     #[test]

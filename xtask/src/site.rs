@@ -21,16 +21,16 @@ const BINDINGS: &str = "www/src/wasm";
 /// The name of the compiled core, and of its bindings.
 const CORE: &str = "flotilla_web";
 
-/// The folder of the published site. It never gets an unoptimized core, since servers embed it.
+/// The directory of the published site. It never gets an unoptimized core, since servers embed it.
 pub(crate) const PUBLISHED: &str = "dist";
 
-/// The variable that tells Vite which folder to build or to serve.
-pub(crate) const FOLDER_VARIABLE: &str = "FLOTILLA_SITE_DIR";
+/// The variable that tells Vite which directory to build or to serve.
+pub(crate) const DIRECTORY_VARIABLE: &str = "FLOTILLA_SITE_DIR";
 
-/// The file in a built folder that has a digest of what the folder was made from.
+/// The file in a built directory that has a digest of what the directory was made from.
 const MADE_FROM: &str = ".made-from";
 
-/// The files and folders that decide what the site contains.
+/// The files and directories that decide what the site contains.
 const SOURCE: [&str; 12] = [
     ".cargo",
     "ARCHITECTURE.md",
@@ -83,9 +83,9 @@ pub(crate) fn build_if_changed(sh: &Shell) -> Result<()> {
 }
 
 /// Builds the site with this core.
-pub(crate) fn build_into(sh: &Shell, core: Core, folder: &str) -> Result<()> {
+pub(crate) fn build_into(sh: &Shell, core: Core, directory: &str) -> Result<()> {
     let _bindings = bindings(sh, core)?;
-    let build = cmd!(sh, "{NPM} --prefix www run build").env(FOLDER_VARIABLE, folder);
+    let build = cmd!(sh, "{NPM} --prefix www run build").env(DIRECTORY_VARIABLE, directory);
     job::run("Building the playground and the manual", build).map(drop)
 }
 
@@ -94,8 +94,8 @@ pub(crate) fn is_current(sh: &Shell) -> Result<bool> {
     Ok(is_made_from(sh, Path::new(PUBLISHED), &source_digest(sh)?))
 }
 
-fn is_made_from(sh: &Shell, folder: &Path, digest: &str) -> bool {
-    sh.read_file(folder.join(MADE_FROM))
+fn is_made_from(sh: &Shell, directory: &Path, digest: &str) -> bool {
+    sh.read_file(directory.join(MADE_FROM))
         .is_ok_and(|found| found == digest)
 }
 
@@ -130,10 +130,10 @@ pub(crate) fn bindings(sh: &Shell, core: Core) -> Result<File> {
     install::wasm_target(sh)?;
     let (compiled, bindgen) = thread::scope(|scope| {
         // Install the tools while the core compiles, which mostly keeps only one processor busy.
-        let own = sh.clone();
+        let tools_shell = sh.clone();
         let tools = scope.spawn(move || {
-            install::npm_packages(&own, Packages::ForBuilding)?;
-            install::page_bindgen(&own)
+            install::npm_packages(&tools_shell, Packages::ForBuilding)?;
+            install::page_bindgen(&tools_shell)
         });
         (
             compile(sh, core),
@@ -142,9 +142,9 @@ pub(crate) fn bindings(sh: &Shell, core: Core) -> Result<File> {
     });
 
     let lock = files::lock(sh, "bindings")?;
-    let bound = bind(sh, core, &compiled?, &bindgen?)?;
-    for name in files::below(&bound)? {
-        files::update(sh, &bound.join(&name), &Path::new(BINDINGS).join(&name))?;
+    let generated = generate_bindings(sh, core, &compiled?, &bindgen?)?;
+    for name in files::below(&generated)? {
+        files::update(sh, &generated.join(&name), &Path::new(BINDINGS).join(&name))?;
     }
     Ok(lock)
 }
@@ -170,9 +170,9 @@ fn compile(sh: &Shell, core: Core) -> Result<PathBuf> {
     Ok(target.join(format!("{WASM_TARGET}/{profile}/{CORE}.wasm")))
 }
 
-/// Writes the bindings of a compiled core, unless they exist, and returns their folder.
-fn bind(sh: &Shell, core: Core, compiled: &Path, bindgen: &Path) -> Result<PathBuf> {
-    let folder = compiled.with_file_name("bindings");
+/// Writes the bindings of a compiled core, unless they exist, and returns their directory.
+fn generate_bindings(sh: &Shell, core: Core, compiled: &Path, bindgen: &Path) -> Result<PathBuf> {
+    let directory = compiled.with_file_name("bindings");
     let mut hash = DefaultHasher::new();
     (
         sh.read_binary_file(compiled)?,
@@ -181,27 +181,30 @@ fn bind(sh: &Shell, core: Core, compiled: &Path, bindgen: &Path) -> Result<PathB
         .hash(&mut hash);
     let digest = hash.finish().to_string();
 
-    if !is_made_from(sh, &folder, &digest) {
-        sh.remove_path(&folder)?;
+    if !is_made_from(sh, &directory, &digest) {
+        sh.remove_path(&directory)?;
         let names = (core == Core::Unoptimized).then_some("--keep-names");
-        let generate = cmd!(sh, "{bindgen} {compiled} {folder} {names...}");
+        let generate = cmd!(sh, "{bindgen} {compiled} {directory} {names...}");
         job::run("Generating the JavaScript bindings", generate)?;
-        write_released_names(sh, &folder)?;
-        sh.write_file(folder.join(MADE_FROM), digest)?;
+        write_released_names(sh, &directory)?;
+        sh.write_file(directory.join(MADE_FROM), digest)?;
     }
-    Ok(folder)
+    Ok(directory)
 }
 
 /// Writes the module `flotilla_search` as an alias, because programs for release 0.2.0 import the
 /// failure search and the lists from it. The site doesn't.
-fn write_released_names(sh: &Shell, folder: &Path) -> Result<()> {
+fn write_released_names(sh: &Shell, directory: &Path) -> Result<()> {
     let exports =
         format!("export * from './{CORE}.js';\nexport {{ default }} from './{CORE}.js';\n");
-    for ending in ["js", "d.ts"] {
-        sh.write_file(folder.join(format!("flotilla_search.{ending}")), &exports)?;
+    for extension in ["js", "d.ts"] {
+        sh.write_file(
+            directory.join(format!("flotilla_search.{extension}")),
+            &exports,
+        )?;
     }
-    let wasm = folder.join(format!("{CORE}_bg.wasm"));
-    Ok(sh.copy_file(wasm, folder.join("flotilla_search_bg.wasm"))?)
+    let wasm = directory.join(format!("{CORE}_bg.wasm"));
+    Ok(sh.copy_file(wasm, directory.join("flotilla_search_bg.wasm"))?)
 }
 
 /// Prints the size of all WebAssembly in the built site, with gzip at level 9.
@@ -209,7 +212,10 @@ pub(crate) fn print_size(sh: &Shell) -> Result<()> {
     let gzip = "zlib.gzipSync(fs.readFileSync(process.argv[1]), { level: 9 }).length.toString()";
     let mut size = 0;
     for file in sh.read_dir("dist/assets")? {
-        if file.extension().is_some_and(|ending| ending == "wasm") {
+        if file
+            .extension()
+            .is_some_and(|extension| extension == "wasm")
+        {
             size += cmd!(sh, "node --print {gzip} {file}")
                 .read()?
                 .parse::<u64>()?;

@@ -20,8 +20,8 @@ pub(crate) struct Need {
     /// Whether Ubuntu has those packages too. It has its browsers only as snaps.
     ubuntu_has_them: bool,
     /// How to get it where there are no such packages.
-    elsewhere: &'static str,
-    is_there: fn(&Shell) -> bool,
+    install_hint: &'static str,
+    is_installed: fn(&Shell) -> bool,
 }
 
 /// The compiler for Lua, the allocator and TLS.
@@ -29,9 +29,9 @@ pub(crate) const C_COMPILER: Need = Need {
     name: "a C compiler",
     packages: &["gcc", "libc6-dev"],
     ubuntu_has_them: true,
-    elsewhere: "install GCC or Clang, or set CC",
+    install_hint: "install GCC or Clang, or set CC",
     // Assume a compiler on Windows: Rust itself needs Visual Studio's, which is not on the path.
-    is_there: |_| cfg!(windows) || find("CC", &["cc"]).is_some(),
+    is_installed: |_| cfg!(windows) || find("CC", &["cc"]).is_some(),
 };
 
 /// Node.js has no packages here, because those of Debian 12 and Ubuntu 24.04 are too old for Vite.
@@ -39,10 +39,10 @@ pub(crate) const NODE: Need = Need {
     name: "Node.js 22.12 or later (or 20.19 to 20.x), with npm",
     packages: &[],
     ubuntu_has_them: false,
-    elsewhere: "get it from nodejs.org",
-    is_there: |sh| {
+    install_hint: "get it from nodejs.org",
+    is_installed: |sh| {
         let version = cmd!(sh, "node --version").read();
-        version.is_ok_and(|text| builds_the_page(&text))
+        version.is_ok_and(|text| is_supported_node(&text))
             && cmd!(sh, "{NPM} --version").read().is_ok()
     },
 };
@@ -52,8 +52,8 @@ pub(crate) const PYTHON: Need = Need {
     name: "Python 3.10 or later, with venv",
     packages: &["python3-venv"],
     ubuntu_has_them: true,
-    elsewhere: "get it from python.org",
-    is_there: |sh| {
+    install_hint: "get it from python.org",
+    is_installed: |sh| {
         // Import `ensurepip`, because on Debian `venv` can be imported even without `python3-venv`.
         let script = "import ensurepip, platform; print(platform.python_version())";
         let version = cmd!(sh, "python3 -c {script}").ignore_stderr().read();
@@ -67,8 +67,8 @@ pub(crate) const GO: Need = Need {
     name: "Go 1.25 or later, or micromamba to install it with",
     packages: &[],
     ubuntu_has_them: false,
-    elsewhere: "get it from go.dev",
-    is_there: |sh| has_go(sh) || on_path(&["micromamba"]).is_some(),
+    install_hint: "get it from go.dev",
+    is_installed: |sh| has_go(sh) || on_path(&["micromamba"]).is_some(),
 };
 
 pub(crate) fn has_go(sh: &Shell) -> bool {
@@ -80,8 +80,8 @@ pub(crate) const REDIS: Need = Need {
     name: "redis-server, redis-cli and redis-benchmark",
     packages: &["redis-server", "redis-tools"],
     ubuntu_has_them: true,
-    elsewhere: "install Redis",
-    is_there: |_| {
+    install_hint: "install Redis",
+    is_installed: |_| {
         let names = ["redis-server", "redis-cli", "redis-benchmark"];
         names.iter().all(|name| on_path(&[name]).is_some())
     },
@@ -91,8 +91,8 @@ pub(crate) const ETCD: Need = Need {
     name: "etcd",
     packages: &["etcd-server"],
     ubuntu_has_them: true,
-    elsewhere: "get it from etcd.io",
-    is_there: |_| on_path(&["etcd"]).is_some(),
+    install_hint: "get it from etcd.io",
+    is_installed: |_| on_path(&["etcd"]).is_some(),
 };
 
 /// The compiler for raft-rs's messages. raft-rs brings its own except on macOS with ARM, and
@@ -101,8 +101,8 @@ pub(crate) const PROTOC: Need = Need {
     name: "protoc 3, for raft-rs",
     packages: &[],
     ubuntu_has_them: false,
-    elsewhere: "get release 21.12 from github.com/protocolbuffers/protobuf, and set PROTOC to its file",
-    is_there: |sh| {
+    install_hint: "get release 21.12 from github.com/protocolbuffers/protobuf, and set PROTOC to its file",
+    is_installed: |sh| {
         let protoc = env::var_os("PROTOC").unwrap_or("protoc".into());
         let version = cmd!(sh, "{protoc} --version").read();
         !cfg!(all(target_os = "macos", target_arch = "aarch64"))
@@ -120,8 +120,8 @@ pub(crate) const CHROMIUM: Need = Need {
     name: "Chromium or Chrome, with ChromeDriver",
     packages: &["chromium", "chromium-driver", FONTS],
     ubuntu_has_them: false,
-    elsewhere: "install both, or set CHROMIUM_PATH and CHROMEDRIVER to their files",
-    is_there: |_| {
+    install_hint: "install both, or set CHROMIUM_PATH and CHROMEDRIVER to their files",
+    is_installed: |_| {
         (env::var_os(CHROMIUM_PATH).is_some() || !chromiums().is_empty()) && chromedriver().is_ok()
     },
 };
@@ -130,8 +130,8 @@ pub(crate) const FIREFOX: Need = Need {
     name: "Firefox",
     packages: &["firefox-esr"],
     ubuntu_has_them: false,
-    elsewhere: "install it, or set FIREFOX_PATH to its file",
-    is_there: |_| firefox().is_ok(),
+    install_hint: "install it, or set FIREFOX_PATH to its file",
+    is_installed: |_| firefox().is_ok(),
 };
 
 pub(crate) const MINGW_GCC: &str = "x86_64-w64-mingw32-gcc";
@@ -140,16 +140,16 @@ pub(crate) const MINGW: Need = Need {
     name: "a C compiler for Windows",
     packages: &["gcc-mingw-w64-x86-64-win32"],
     ubuntu_has_them: true,
-    elsewhere: "install MinGW-w64",
-    is_there: |_| on_path(&[MINGW_GCC]).is_some(),
+    install_hint: "install MinGW-w64",
+    is_installed: |_| on_path(&[MINGW_GCC]).is_some(),
 };
 
 pub(crate) const WINE: Need = Need {
     name: "Wine",
     packages: &["wine", "wine64"],
     ubuntu_has_them: true,
-    elsewhere: "get it from winehq.org",
-    is_there: |_| on_path(&["wine"]).is_some(),
+    install_hint: "get it from winehq.org",
+    is_installed: |_| on_path(&["wine"]).is_some(),
 };
 
 /// micromamba installs the releases of Redis that the tests compare with, and a Python for Windows.
@@ -157,8 +157,8 @@ pub(crate) const MICROMAMBA: Need = Need {
     name: "micromamba",
     packages: &[],
     ubuntu_has_them: false,
-    elsewhere: "get it from mamba.readthedocs.io",
-    is_there: |_| on_path(&["micromamba"]).is_some(),
+    install_hint: "get it from mamba.readthedocs.io",
+    is_installed: |_| on_path(&["micromamba"]).is_some(),
 };
 
 /// Returns each Chromium, Chrome and Edge on the path or in its usual place.
@@ -185,14 +185,14 @@ pub(crate) fn chromiums() -> Vec<PathBuf> {
         .collect()
 }
 
-/// Looks for a file in the folders where macOS and Windows install applications.
+/// Looks for a file in the directories where macOS and Windows install applications.
 fn application(file: &str) -> Option<PathBuf> {
     let macos = [Some("/".into()), env::home_dir()].map(|top| Some(top?.join("Applications")));
     let windows = ["ProgramFiles", "ProgramFiles(x86)", "LOCALAPPDATA"];
     let windows = windows.map(|name| env::var_os(name).map(PathBuf::from));
-    let folders = macos.into_iter().chain(windows).flatten();
-    folders
-        .map(|folder| folder.join(file))
+    let directories = macos.into_iter().chain(windows).flatten();
+    directories
+        .map(|directory| directory.join(file))
         .find(|path| path.is_file())
 }
 
@@ -214,11 +214,14 @@ fn find(variable: &str, names: &[&str]) -> Option<PathBuf> {
 /// Checks that the needed programs exist. If run as root, installs missing packages. The error
 /// lists all that is still missing, and the command that installs it.
 pub(crate) fn require(sh: &Shell, needs: &[&Need]) -> Result<()> {
-    let system = System::here();
+    let system = System::current();
     let mut lacking = missing(sh, needs);
     let names = system.packages(&lacking);
-    if !names.is_empty() && install_as_root(sh, &names)? {
-        lacking = missing(sh, needs);
+    if !names.is_empty() {
+        let has_installed = install_as_root(sh, &names)?;
+        if has_installed {
+            lacking = missing(sh, needs);
+        }
     }
     if !lacking.is_empty() {
         bail!(system.report(&lacking));
@@ -228,19 +231,22 @@ pub(crate) fn require(sh: &Shell, needs: &[&Need]) -> Result<()> {
 
 /// Prints the missing packages in one line, for `apt-get install`.
 pub(crate) fn print_missing(sh: &Shell, needs: &[&Need]) {
-    println!("{}", System::here().packages(&missing(sh, needs)).join(" "));
+    println!(
+        "{}",
+        System::current().packages(&missing(sh, needs)).join(" ")
+    );
 }
 
 fn missing<'a>(sh: &Shell, needs: &[&'a Need]) -> Vec<&'a Need> {
     let mut seen = BTreeSet::new();
     let needs = needs.iter().copied().filter(|need| seen.insert(need.name));
-    needs.filter(|need| !(need.is_there)(sh)).collect()
+    needs.filter(|need| !(need.is_installed)(sh)).collect()
 }
 
 /// Installs packages with `apt-get`. Returns false if the user is not root, or the system lacks
 /// Debian's packages.
 pub(crate) fn install_as_root(sh: &Shell, packages: &[&str]) -> Result<bool> {
-    if System::here() == System::Other || cmd!(sh, "id -u").read()? != "0" {
+    if System::current() == System::Other || cmd!(sh, "id -u").read()? != "0" {
         return Ok(false);
     }
     job::run(
@@ -265,7 +271,7 @@ enum System {
 }
 
 impl System {
-    fn here() -> System {
+    fn current() -> System {
         System::of(&fs::read_to_string("/etc/os-release").unwrap_or_default())
     }
 
@@ -297,7 +303,7 @@ impl System {
         let mut text = "this command needs programs that are missing:\n".to_owned();
         for need in missing {
             text += &if self.packages(&[need]).is_empty() {
-                format!("  - {}: {}\n", need.name, need.elsewhere)
+                format!("  - {}: {}\n", need.name, need.install_hint)
             } else {
                 format!("  - {}\n", need.name)
             };
@@ -314,7 +320,7 @@ impl System {
 
 /// Tells whether this version of Node.js can build the playground. The build loads ES modules with
 /// `require`, which Node.js 21 and 22.0 to 22.11 can't.
-fn builds_the_page(node: &str) -> bool {
+fn is_supported_node(node: &str) -> bool {
     is_at_least(node, [22, 12]) || (is_at_least(node, [20, 19]) && !is_at_least(node, [21, 0]))
 }
 
@@ -328,7 +334,7 @@ fn is_at_least(version: &str, least: [u32; 2]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{FIREFOX, NODE, PYTHON, REDIS, System, builds_the_page};
+    use super::{FIREFOX, NODE, PYTHON, REDIS, System, is_supported_node};
 
     #[test]
     fn one_command_installs_all_that_the_system_has_packages_for() {
@@ -348,12 +354,12 @@ mod tests {
     #[test]
     fn only_the_versions_of_node_that_build_the_page_are_accepted() {
         for version in ["v20.19.0", "v20.20.2", "v22.12.0", "v24.0.0", "v100.0.0"] {
-            assert!(builds_the_page(version), "{version}");
+            assert!(is_supported_node(version), "{version}");
         }
         for version in [
             "v20.9.0", "v21.0.0", "v21.7.3", "v22.0.0", "v22.11.0", "v8.0.0", "",
         ] {
-            assert!(!builds_the_page(version), "{version}");
+            assert!(!is_supported_node(version), "{version}");
         }
     }
 }

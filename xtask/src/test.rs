@@ -166,7 +166,7 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     let mut background = start_background(plan)?;
     // Installing is mostly downloading, so it overlaps well with the builds in the background.
     install_programs(sh, plan)?;
-    let lack_of_browser = match plan.has("page-main").then(|| browser::choose(sh)) {
+    let browser_error = match plan.has("page-main").then(|| browser::choose(sh)) {
         Some(Err(error)) if plan.is_default() && env::var_os("CI").is_none() => Some(error),
         Some(Err(error)) => return Err(error.context("the page can't be tested")),
         Some(Ok(())) | None => None,
@@ -175,7 +175,7 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     let mut table = String::new();
     for stage in plan.stages() {
         let name = stage.name;
-        if name == "page-main" && lack_of_browser.is_some() {
+        if name == "page-main" && browser_error.is_some() {
             continue;
         }
         match background
@@ -196,7 +196,7 @@ pub(crate) fn run(sh: &Shell, plan: &Plan) -> Result<()> {
     }
 
     progress::say(&format!("\n{TABLE_HEADING}{table}"));
-    if let Some(error) = lack_of_browser {
+    if let Some(error) = browser_error {
         eprintln!("== The page was not tested\nThe reason: {error}.");
         eprintln!("Then run: cargo xtask test --only page-main\n");
     }
@@ -346,7 +346,7 @@ fn wasm_node(sh: &Shell) -> Result<usize> {
 /// Runs `wasm-pack test` in the profile `dev`, which optimizes the core. Otherwise random runs take
 /// minutes, and a test can exceed the 30 s that ChromeDriver waits for a page.
 fn optimized_wasm(sh: &Shell, args: &[&str], filter: &[&str]) -> Result<usize> {
-    // Use another target folder, or Cargo would wait for the lock of the native build.
+    // Use another target directory, or Cargo would wait for the lock of the native build.
     let target = sh.current_dir().join("target/wasm-tests");
     let test = install::wasm_pack(sh, args)?.env("CARGO_TARGET_DIR", target);
 
@@ -373,10 +373,13 @@ fn page_check(sh: &Shell, plan: &Plan) -> Result<()> {
 
 /// Runs the browser tests that have the tag `@main`, with the unoptimized core.
 fn page_main(sh: &Shell) -> Result<usize> {
-    let folder = "target/sites/test";
-    site::build_into(sh, Core::Unoptimized, folder)?;
+    let directory = "target/sites/test";
+    site::build_into(sh, Core::Unoptimized, directory)?;
     let test = browser::script(sh, "test:main")?;
-    runner::run("Running the tests", test.env(site::FOLDER_VARIABLE, folder))
+    runner::run(
+        "Running the tests",
+        test.env(site::DIRECTORY_VARIABLE, directory),
+    )
 }
 
 fn page_e2e(sh: &Shell, plan: &Plan) -> Result<usize> {

@@ -37,10 +37,10 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     let target = root.join("target/windows");
     let programs = build(sh, &target)?;
     let python = install::windows_python(sh)?;
-    // The name has a space, like that of many a user's folder.
-    let folder = target.join("last trial");
-    sh.remove_path(&folder)?;
-    sh.change_dir(sh.create_dir(folder)?);
+    // The name has a space, like that of many a user's directory.
+    let directory = target.join("last trial");
+    sh.remove_path(&directory)?;
+    sh.change_dir(sh.create_dir(directory)?);
     let _wine = Wine::start(sh, &target, &programs, &python)?;
 
     try_dev(sh)?;
@@ -55,7 +55,7 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// Builds both programs for Windows, and returns their folder.
+/// Builds both programs for Windows, and returns their directory.
 fn build(sh: &Shell, target: &Path) -> Result<PathBuf> {
     if install::on_path(&["rustup"]).is_some() {
         cmd!(sh, "rustup target add {TARGET}").run()?;
@@ -83,7 +83,7 @@ impl<'a> Wine<'a> {
         let library = programs.join("bcryptprimitives.dll");
         let compile = cmd!(sh, "{MINGW_GCC} -shared -o {library} -x c - -ladvapi32");
         compile.stdin(PROCESS_PRNG).run()?;
-        let path = [programs, python].map(|folder| format!("Z:{}", folder.display()));
+        let path = [programs, python].map(|directory| format!("Z:{}", directory.display()));
         sh.set_var("WINEPATH", path.join(";").replace('/', "\\"));
         sh.set_var("WINEPREFIX", target.join("wine"));
         sh.set_var("WINEDEBUG", "-all");
@@ -157,12 +157,13 @@ fn try_dev(sh: &Shell) -> Result<()> {
 /// Tries the playground's buttons Pause and Resume, and leaves n1 paused. `page` is the end of the
 /// playground's address, from its port on.
 fn try_pause(page: &str, port: u16) -> Result<()> {
-    let (page, token) = page.split_once("/#live=").context("no token was printed")?;
+    let (http_port, token) = page.split_once("/#live=").context("no token was printed")?;
     let click = |button| {
-        let request =
-            format!("POST /live/{token}/{button}/1 HTTP/1.0\r\nHost: localhost:{page}\r\n\r\n");
+        let request = format!(
+            "POST /live/{token}/{button}/1 HTTP/1.0\r\nHost: localhost:{http_port}\r\n\r\n"
+        );
         // Expect an empty body, which means success.
-        ask(page.parse()?, &request, "\r\n\r\n")
+        ask(http_port.parse()?, &request, "\r\n\r\n")
     };
     let is_silent = || -> Result<bool> {
         let mut socket = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
@@ -217,8 +218,8 @@ fn try_server_that_cant_run(sh: &Shell) -> Result<()> {
 }
 
 fn try_fingerprint(sh: &Shell, tests: &Path) -> Result<()> {
-    let all = sh.read_file(tests.join("fingerprints.txt"))?;
-    let expected = all
+    let fingerprints = sh.read_file(tests.join("fingerprints.txt"))?;
+    let expected = fingerprints
         .lines()
         .find_map(|line| line.strip_prefix("cache-aside "));
     let expected = expected.context("the scenario has no fingerprint")?;
