@@ -31,15 +31,15 @@ use std::collections::VecDeque;
 use write_window::{Load, WriteWindow};
 
 /// The most operations in one entry, and keys in one read, so that no step takes long.
-const MAX_TOGETHER: usize = 100;
+const MAX_COMBINED: usize = 100;
 
 /// The most bytes of operations in one entry.
-const MAX_TOGETHER_BYTES: u64 = 512 << 10;
+const MAX_SERIES_BYTES: u64 = 512 << 10;
 
 /// The cluster stores an answer until a later write acknowledges it. After an answer of this size,
-/// such a write is sent within `RELEASE_AFTER`.
-const RELEASED_BYTES: u64 = 4 << 10;
-const RELEASE_AFTER: Duration = Duration::millis(500);
+/// such a write is sent within `ACKNOWLEDGE_AFTER`.
+const LARGE_ANSWER_BYTES: u64 = 4 << 10;
+const ACKNOWLEDGE_AFTER: Duration = Duration::millis(500);
 
 const NOT_SENT: CallError = CallError::DeadlineExceeded {
     may_have_been_applied: false,
@@ -83,7 +83,7 @@ pub struct Calls<W> {
     level: Level,
     leader: Option<NodeId>,
     /// This server, and the last entry that it has applied.
-    own: Option<(NodeId, Index)>,
+    local_replica: Option<(NodeId, Index)>,
     /// The queued writes, by their [`Lane`]. Without a window, all count as small.
     writes: [VecDeque<Question<Operation, W>>; Lane::ALL.len()],
     /// The limit on writes in flight. It exists only over reliable links, where latency tells the
@@ -96,13 +96,13 @@ pub struct Calls<W> {
     /// The most operations in a series. It is lowered when the cluster has executed only a part of
     /// a series, because sending the rest twice wastes bandwidth.
     series_length: usize,
-    /// See [`RELEASED_BYTES`].
-    release_at: Option<Instant>,
+    /// See [`LARGE_ANSWER_BYTES`].
+    acknowledge_at: Option<Instant>,
     pub(crate) reply_room: ReplyRoom,
     /// How many writes were answered, including those that the client had given up.
     answered_writes: u64,
     /// See [`Calls::as_in_old_scenarios`].
-    is_old: bool,
+    is_old_scenario: bool,
     output: Output,
     events: Vec<Event>,
     answers: Vec<Answered<W>>,
@@ -145,17 +145,17 @@ impl<W> Calls<W> {
             limits,
             level: Level::ONE,
             leader: None,
-            own: None,
+            local_replica: None,
             writes: Default::default(),
             window: None,
             too_large: VecDeque::new(),
             reads: SmallMap::new(),
             in_flight: SmallMap::new(),
-            series_length: MAX_TOGETHER,
-            release_at: None,
+            series_length: MAX_COMBINED,
+            acknowledge_at: None,
             reply_room: ReplyRoom::default(),
             answered_writes: 0,
-            is_old: false,
+            is_old_scenario: false,
             output: Output::default(),
             events: Vec::new(),
             answers: Vec::new(),
@@ -166,7 +166,7 @@ impl<W> Calls<W> {
     #[doc(hidden)]
     #[must_use]
     pub fn as_in_old_scenarios(mut self) -> Calls<W> {
-        self.is_old = true;
+        self.is_old_scenario = true;
         self
     }
 
@@ -246,7 +246,7 @@ impl<W> Calls<W> {
     /// cut off, and never redirect them.
     pub fn follow(&mut self, now: Instant, replica: &Replica) {
         self.level = replica.level();
-        self.own = Some((replica.id(), replica.applied().index));
+        self.local_replica = Some((replica.id(), replica.applied().index));
         if self.level > Level::ONE {
             self.client.read_at(now, replica);
         }
@@ -274,8 +274,9 @@ impl<W> Calls<W> {
 
         self.client.set_leader(replica.raft().leader());
         if let Some(leader) = replica.raft().leader()
-            && self.leader.replace(leader) != Some(leader)
+            && self.leader != Some(leader)
         {
+            self.leader = Some(leader);
             self.window
                 .iter_mut()
                 .for_each(WriteWindow::forget_given_up);
@@ -284,8 +285,8 @@ impl<W> Calls<W> {
         }
     }
 
-    fn most_together(&self) -> usize {
-        MAX_TOGETHER.min(self.limits.batch_operations as usize)
+    fn max_combined(&self) -> usize {
+        MAX_COMBINED.min(self.limits.batch_operations as usize)
     }
 
     /// Answers a query for the settings locally, because at level 1 each server has its own.
@@ -303,7 +304,11 @@ impl<W> Calls<W> {
             window.advance(now);
         }
         self.change_lanes();
-        while self.client.has_room() && (self.send_limits(now) || self.send_oldest(now)) {
+        while self.client.has_room() {
+            let has_sent = self.send_limits(now) || self.send_oldest(now);
+            if !has_sent {
+                break;
+            }
             self.take_client_events(now);
         }
     }
@@ -312,18 +317,20 @@ impl<W> Calls<W> {
     /// Returns false if none can be sent.
     fn send_oldest(&mut self, now: Instant) -> bool {
         let fronts = self.reads.iter();
-        let mut reads = fronts.filter_map(|(kind, all)| Some((all.front()?.since, *kind)));
+        let mut reads = fronts.filter_map(|(kind, queue)| Some((queue.front()?.since, *kind)));
         let read = if self.reply_room.is_exceeded() {
             self.reply_room.held_at = reads.next().map(|_| now);
             None
-        } else if self.is_old {
+        } else if self.is_old_scenario {
             reads.next()
         } else {
             reads.min()
         };
 
         match (self.next_write(), read) {
-            (Some((written, _)), Some((since, kind))) if since <= written && !self.is_old => {
+            (Some((write_since, _)), Some((since, kind)))
+                if since <= write_since && !self.is_old_scenario =>
+            {
                 self.send_reads(now, kind)
             }
             (None, Some((_, kind))) => self.send_reads(now, kind),
@@ -427,14 +434,15 @@ impl<W> Calls<W> {
 
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        let own = earlier(self.release_at, self.reply_room.held_at);
-        earlier(earlier(self.gives_up_at(), own), self.client.deadline())
+        let timers = earlier(self.acknowledge_at, self.reply_room.held_at);
+        earlier(earlier(self.gives_up_at(), timers), self.client.deadline())
     }
 
     pub fn on_deadline(&mut self, now: Instant) {
         self.client.on_deadline(now, &mut self.output);
-        if self.release_at.take_if(|at| *at <= now).is_some() {
-            self.release(now);
+        if self.acknowledge_at.is_some_and(|at| at <= now) {
+            self.acknowledge_at = None;
+            self.send_acknowledgment(now);
         }
         self.take_client_events(now);
 
@@ -494,9 +502,9 @@ impl<W> Calls<W> {
                 continue;
             };
             match self.in_flight.remove(&call) {
-                Some(InFlight::Writes(writers)) => self.written(now, writers, result),
-                Some(InFlight::Reads(questions)) => self.read(questions, result),
-                Some(InFlight::Limits(questions)) => self.limits_read(questions, result),
+                Some(InFlight::Writes(writers)) => self.on_write_result(now, writers, result),
+                Some(InFlight::Reads(questions)) => self.on_read_result(questions, result),
+                Some(InFlight::Limits(questions)) => self.on_limits_result(questions, result),
                 None => {}
             }
         }

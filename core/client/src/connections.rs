@@ -51,7 +51,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const WINDOW: u64 = 16;
 
 /// How often to check whether this server still follows the log.
-const REVIEW_PAUSE: Duration = Duration::millis(500);
+const REVIEW_INTERVAL: Duration = Duration::millis(500);
 
 /// How one server's connections ask the cluster.
 #[derive(Clone, Debug)]
@@ -71,7 +71,7 @@ pub struct ConnectionsConfig {
     pub master_name: String,
     #[doc(hidden)]
     pub release: Release,
-    /// Whether the host passes requests on over connections such as TCP's: it duplicates none, and
+    /// Whether the host forwards requests over connections such as TCP's: it duplicates none, and
     /// it calls [`Connections::on_disconnected`] if it may have lost a request or an answer. Only
     /// then can an overloaded leader be told from a lost request.
     pub has_reliable_links: bool,
@@ -96,7 +96,7 @@ impl ConnectionsConfig {
     pub const REQUEST_TIMEOUT: Duration = Duration::secs(4);
     pub const MASTER_NAME: &str = "flotilla";
 
-    fn of_client(&self) -> Config {
+    fn client_config(&self) -> Config {
         Config {
             window: self.limits.answers.min(WINDOW) as u32,
             timeout: Duration::secs(1),
@@ -112,7 +112,7 @@ impl ConnectionsConfig {
 /// [`Connections::advance`], and takes the requests and the output.
 #[derive(Clone, Debug)]
 pub struct Connections<H> {
-    all: BTreeMap<ConnectionId, Box<Connection<H>>>,
+    by_id: BTreeMap<ConnectionId, Box<Connection<H>>>,
     shared: Shared,
     /// The connections that have changed, and need to be advanced.
     touched: Vec<ConnectionId>,
@@ -182,16 +182,21 @@ impl<H: ConnectionHost> Connections<H> {
     /// to an earlier run counts for it.
     #[must_use]
     pub fn new(config: &ConnectionsConfig, mut rng: Rng) -> Connections<H> {
-        let own = Rng::new(rng.below(u64::MAX));
+        let client_rng = Rng::new(rng.below(u64::MAX));
         // Number the requests from a random start, so that they differ from an earlier run's. The
         // range leaves room to count on below 2^53, where even JavaScript's numbers are exact.
-        let client = Client::new(config.client, config.of_client(), config.servers, own)
-            .with_first_request(rng.between(1 << 32, 1 << 52));
+        let client = Client::new(
+            config.client,
+            config.client_config(),
+            config.servers,
+            client_rng,
+        )
+        .with_first_request(rng.between(1 << 32, 1 << 52));
         let calls = Calls::new(client, config.limits.clone(), config.reads)
             .as_in_server(config.release, config.has_reliable_links);
 
         Connections {
-            all: BTreeMap::new(),
+            by_id: BTreeMap::new(),
             shared: Shared {
                 calls,
                 waits: Waits::default(),
@@ -223,7 +228,7 @@ impl<H: ConnectionHost> Connections<H> {
 
     /// Adds a connection, whose `id` must not have been used before.
     pub fn open(&mut self, id: ConnectionId, host: H) {
-        self.all.insert(id, Connection::new(id, host).into());
+        self.by_id.insert(id, Connection::new(id, host).into());
         self.hold_if_from_backlog(id);
     }
 
@@ -250,8 +255,8 @@ impl<H: ConnectionHost> Connections<H> {
 
     /// Removes a connection that the host has closed. Commands that have not begun never will.
     pub fn remove(&mut self, id: ConnectionId) {
-        if let Some(mut one) = self.all.remove(&id) {
-            one.leave(&mut self.shared);
+        if let Some(mut connection) = self.by_id.remove(&id) {
+            connection.leave(&mut self.shared);
         }
     }
 
@@ -278,14 +283,15 @@ impl<H: ConnectionHost> Connections<H> {
     }
 
     pub fn host_mut(&mut self, id: ConnectionId) -> Option<&mut H> {
-        Some(&mut self.all.get_mut(&id)?.host)
+        Some(&mut self.by_id.get_mut(&id)?.host)
     }
 
     /// Applies `change` to a connection, if that still exists, and marks it to be advanced.
     fn change(&mut self, id: ConnectionId, change: impl FnOnce(&mut Connection<H>, &mut Shared)) {
-        if let Some(one) = self.all.get_mut(&id) {
-            change(one, &mut self.shared);
-            if !std::mem::replace(&mut one.is_touched, true) {
+        if let Some(connection) = self.by_id.get_mut(&id) {
+            change(connection, &mut self.shared);
+            if !connection.is_touched {
+                connection.is_touched = true;
                 self.touched.push(id);
             }
         }
@@ -298,7 +304,9 @@ impl<H: ConnectionHost> Connections<H> {
     /// notices](Replica::take_notices).
     pub fn follow(&mut self, now: Instant, replica: &Replica, notices: &[Notice]) {
         let leader = replica.raft().leader();
-        if std::mem::replace(&mut self.leader, leader) != leader || leader.is_none() {
+        let has_leader_changed = self.leader != leader;
+        self.leader = leader;
+        if has_leader_changed || leader.is_none() {
             self.end_last_tries();
         }
 
@@ -388,7 +396,7 @@ impl<H: ConnectionHost> Connections<H> {
         self.advance_sentinel(replica);
 
         loop {
-            self.pass_answers();
+            self.dispatch_answers();
             self.advance_touched();
             self.advance_waiting(replica);
             if self.touched.is_empty() {
@@ -417,21 +425,22 @@ impl<H: ConnectionHost> Connections<H> {
             shared.waits.deadline()
         };
 
-        let all = [
+        let deadlines = [
             shared.calls.deadline(),
             wait_deadline,
             shared.sentinel.deadline(),
             shared.timers.first().map(|(at, _)| *at),
             anyone_waits.then_some(self.next_review),
         ];
-        all.into_iter().flatten().min()
+        deadlines.into_iter().flatten().min()
     }
 
     /// Takes the requests to send, each with its server.
     pub fn take_requests(&mut self) -> Vec<(NodeId, Request)> {
         // After the process has stood still, an old answer may have queued a retry of a call that
         // has since timed out. Drop such retries, because the client may have moved on.
-        if std::mem::take(&mut self.shared.unread.may_have_expired_requests) {
+        if self.shared.unread.may_have_expired_requests {
+            self.shared.unread.may_have_expired_requests = false;
             self.shared.calls.drop_expired_requests();
         }
         self.shared.calls.take_requests()
@@ -484,10 +493,10 @@ impl<H: ConnectionHost> Connections<H> {
         while let Some((_, id)) = self.shared.timers.first().filter(|(at, _)| *at <= now) {
             let id = *id;
             self.shared.timers.pop_first();
-            self.change(id, |connection, _| connection.is_resting = false);
+            self.change(id, |connection, _| connection.awaits_poll_timer = false);
         }
         if self.next_review <= now {
-            self.next_review = now + REVIEW_PAUSE;
+            self.next_review = now + REVIEW_INTERVAL;
             self.review(replica);
         }
     }
@@ -504,10 +513,10 @@ impl<H: ConnectionHost> Connections<H> {
 
         // After this time, the cluster has ended this server's session and its subscriptions.
         let timeout = cache.config().session_timeout;
-        if metrics.standing == Standing::NonMember
+        let is_cut_off = metrics.standing == Standing::NonMember
             || self.applies_nothing
-            || metrics.leaderless_for.is_some_and(|time| time > timeout)
-        {
+            || metrics.leaderless_for.is_some_and(|time| time > timeout);
+        if is_cut_off {
             shared.waits.cut_off();
             return shared.subscribers.cut_off();
         }
@@ -525,7 +534,7 @@ impl<H: ConnectionHost> Connections<H> {
             .end_former(session, cache.subscriptions(), was_removed);
     }
 
-    fn pass_answers(&mut self) {
+    fn dispatch_answers(&mut self) {
         for answered in self.shared.calls.take_answers() {
             let Answered {
                 waiter,
@@ -548,14 +557,14 @@ impl<H: ConnectionHost> Connections<H> {
 
     fn advance_touched(&mut self) {
         for id in self.touched.drain(..) {
-            if let Some(one) = self.all.get_mut(&id) {
-                one.is_touched = false;
-                self.output.extend(one.advance(&mut self.shared));
+            if let Some(connection) = self.by_id.get_mut(&id) {
+                connection.is_touched = false;
+                self.output.extend(connection.advance(&mut self.shared));
             }
         }
     }
 
-    /// Advances blocking commands and subscriptions, and passes on their results and questions.
+    /// Advances blocking commands and subscriptions, and forwards their results and questions.
     fn advance_waiting(&mut self, replica: &Replica) {
         let shared = &mut self.shared;
         if !shared.unread.holds_waits() {

@@ -18,9 +18,9 @@ pub(super) struct InFlight {
     pub(super) first_sent: Instant,
     pub(super) attempts: u64,
     /// How many attempts were answered without being applied.
-    pub(super) turned_away: u64,
+    pub(super) rejections: u64,
     /// The last server that was asked.
-    pub(super) asked: NodeId,
+    pub(super) last_server: NodeId,
     /// Whether the client pauses before it asks again.
     pub(super) pausing: bool,
     /// The end of the pause, or when the client stops waiting for the server.
@@ -68,9 +68,9 @@ impl Purpose {
         let Purpose::Write { operation, .. } = self else {
             return config.timeout;
         };
-        let more = operation.size() / BYTES_PER_TIMEOUT
+        let extra_timeouts = operation.size() / BYTES_PER_TIMEOUT
             + operation.count() as u64 / OPERATIONS_PER_TIMEOUT;
-        Duration(config.timeout.0.saturating_mul(1 + more))
+        Duration(config.timeout.0.saturating_mul(1 + extra_timeouts))
     }
 
     /// Returns the only server that the client may ask.
@@ -131,9 +131,9 @@ impl InFlight {
             since,
             first_sent: since,
             attempts: 0,
-            turned_away: 0,
+            rejections: 0,
             // No server has the id 0. `sent` sets the real one.
-            asked: NodeId(0),
+            last_server: NodeId(0),
             pausing: false,
             wake_at: since,
             redirects: 0,
@@ -147,14 +147,14 @@ impl InFlight {
             self.first_sent = now;
         }
         self.attempts += 1;
-        self.asked = to;
+        self.last_server = to;
         self.pausing = false;
         self.wake_at = now + timeout;
     }
 
     /// Tells whether it is a write of which a copy may be in a log, or on its way to one.
     pub(super) fn may_be_applied(&self) -> bool {
-        matches!(self.purpose, Purpose::Write { .. }) && self.turned_away < self.attempts
+        matches!(self.purpose, Purpose::Write { .. }) && self.rejections < self.attempts
     }
 
     /// Begins a pause before the next attempt, with exponential backoff. The random part keeps
@@ -173,7 +173,7 @@ impl InFlight {
     /// Returns when the client gives up. `None` for a request to open a session: it ends when no
     /// write waits for the session.
     pub(super) fn deadline(&self, config: &Config) -> Option<Instant> {
-        let opens = matches!(self.purpose, Purpose::OpenSession);
-        (!opens).then(|| self.since + config.deadline)
+        let opens_session = matches!(self.purpose, Purpose::OpenSession);
+        (!opens_session).then(|| self.since + config.deadline)
     }
 }

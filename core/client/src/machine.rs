@@ -67,7 +67,7 @@ struct Waiting {
 }
 
 /// How many redirects to a leader a client follows before it pauses.
-const REDIRECTS: u32 = 2;
+const MAX_REDIRECTS: u32 = 2;
 
 impl Client {
     /// Creates a client without a session. Clients ask different servers first: client 1 begins
@@ -144,8 +144,8 @@ impl Client {
 
     /// Retries the requests to a server whose connection has ended, as their answers will not come.
     pub fn on_disconnected(&mut self, now: Instant, server: NodeId, out: &mut Output) {
-        let asked = |sent: &InFlight| sent.asked == server && !sent.pausing;
-        for request in self.requests_where(asked) {
+        let awaits_server = |sent: &InFlight| sent.last_server == server && !sent.pausing;
+        for request in self.requests_where(awaits_server) {
             let next = self.next_server(&self.requests[&request]);
             let why = RetryReason::Disconnected;
             self.pause(now, request, next, why, out);
@@ -157,7 +157,7 @@ impl Client {
     pub fn on_leader(&mut self, now: Instant, leader: NodeId, out: &mut Output) {
         self.target = leader;
         let elsewhere = |sent: &InFlight| {
-            sent.purpose.only_server().is_none() && (sent.pausing || sent.asked != leader)
+            sent.purpose.only_server().is_none() && (sent.pausing || sent.last_server != leader)
         };
         for request in self.requests_where(elsewhere) {
             self.resend(now, request, RetryReason::Redirected, out);
@@ -183,10 +183,10 @@ impl Client {
             .values_mut()
             .find_map(|sent| match &mut sent.purpose {
                 Purpose::Write {
-                    call: of,
+                    call: write_call,
                     operation,
                     ..
-                } if *of == call => Some(operation),
+                } if *write_call == call => Some(operation),
                 _ => None,
             })
     }
@@ -233,7 +233,7 @@ impl Client {
                 }
             } else {
                 let next = self.next_server(sent);
-                self.note_timeout(now, sent.asked);
+                self.note_timeout(now, sent.last_server);
                 self.set_target(request, next);
                 self.resend(now, request, RetryReason::TimedOut, out);
             }
@@ -263,7 +263,7 @@ impl Client {
 
         // Count the copies that were certainly not applied. If that is all of them, the write had
         // no effect.
-        sent.turned_away += u64::from(match &response.outcome {
+        sent.rejections += u64::from(match &response.outcome {
             Outcome::Refused(_) | Outcome::NotLeader { .. } | Outcome::Busy(_) => true,
             Outcome::Applied {
                 answer: Answer::Refused(refusal),
@@ -288,7 +288,7 @@ impl Client {
         };
 
         let sent = &self.requests[&request];
-        let of_last = sent.asked == from && !sent.pausing;
+        let is_from_last_server = sent.last_server == from && !sent.pausing;
         match outcome {
             Outcome::Applied { index, answer } => {
                 // Only the leader answers writes, so the next one goes there too.
@@ -310,7 +310,8 @@ impl Client {
             Outcome::Refused(refusal) => {
                 self.finish(now, request, Err(CallError::Refused(refusal)), out);
             }
-            Outcome::NotLeader { .. } | Outcome::Unknown | Outcome::Busy(_) if !of_last => {}
+            Outcome::NotLeader { .. } | Outcome::Unknown | Outcome::Busy(_)
+                if !is_from_last_server => {}
             Outcome::Busy(Busy::Uncommitted { .. }) => {
                 self.pause(now, request, from, RetryReason::Busy, out);
             }
@@ -340,7 +341,7 @@ impl Client {
             let next = self.next_server(sent);
             return self.pause(now, request, next, RetryReason::NoLeader, out);
         };
-        if sent.redirects == REDIRECTS {
+        if sent.redirects == MAX_REDIRECTS {
             return self.pause(now, request, leader, RetryReason::Redirected, out);
         }
         if let Some(sent) = self.requests.get_mut(&request) {
@@ -381,7 +382,8 @@ impl Client {
             ) => {
                 let session = *session;
                 self.forget_session(session, out);
-                if !self.send_in_new_session(now, request, out) {
+                let is_requeued = self.send_in_new_session(now, request, out);
+                if !is_requeued {
                     let expired = CallError::SessionExpired { session };
                     self.finish(now, request, Err(expired), out);
                 }
@@ -465,7 +467,7 @@ impl Client {
             }
             let call = first.id;
             let since = first.since;
-            let purpose = match (&first.call, self.session) {
+            let numbering = match (&first.call, self.session) {
                 (Call::Read { .. }, _) => None,
                 (Call::Write(_), None) => return self.open_session(now, out),
                 (Call::Write(_), Some(open)) => {
@@ -481,7 +483,7 @@ impl Client {
             let Some(first) = self.waiting.pop_front() else {
                 return;
             };
-            let purpose = match (first.call, purpose) {
+            let purpose = match (first.call, numbering) {
                 (Call::Write(operation), Some((session, sequence))) => {
                     self.session = self.session.map(|open| Session {
                         next: open.next + 1,
@@ -518,8 +520,8 @@ impl Client {
     }
 
     fn open_session(&mut self, now: Instant, out: &mut Output) {
-        let opens = |sent: &InFlight| matches!(sent.purpose, Purpose::OpenSession);
-        if !self.requests.values().any(opens) {
+        let opens_session = |sent: &InFlight| matches!(sent.purpose, Purpose::OpenSession);
+        if !self.requests.values().any(opens_session) {
             self.start(now, InFlight::new(Purpose::OpenSession, now), out);
         }
     }
@@ -537,10 +539,10 @@ impl Client {
         let numbers = self.requests.values();
         let numbers = numbers.filter_map(|sent| match &sent.purpose {
             Purpose::Write {
-                session: of,
+                session: write_session,
                 sequence,
                 ..
-            } if *of == session => Some(*sequence),
+            } if *write_session == session => Some(*sequence),
             _ => None,
         });
         let next = self.session.filter(|open| open.id == session);
@@ -615,14 +617,14 @@ impl Client {
 
     fn can_ask(&self, sent: &InFlight, leader: NodeId) -> bool {
         sent.purpose.only_server().is_none()
-            && leader != sent.asked
+            && leader != sent.last_server
             && (1..=self.servers).contains(&leader.0)
     }
 
     /// Picks the server for a retry. If other requests have already moved to another server, this
     /// one follows them.
     fn next_server(&self, sent: &InFlight) -> NodeId {
-        if sent.asked == self.target {
+        if sent.last_server == self.target {
             NodeId(self.target.0 % self.servers + 1)
         } else {
             self.target

@@ -57,7 +57,7 @@ struct Subscriber<W> {
     wanted: VecDeque<Subscribing>,
     pending: Option<Pending>,
     /// After a batch was refused, so many changes are asked for one by one.
-    alone: usize,
+    unbatched: usize,
 }
 
 /// The question that a subscriber waits for.
@@ -150,7 +150,7 @@ impl<W> Subscriber<W> {
     /// Removes the oldest change, which is getting its reply.
     fn end_first(&mut self) {
         self.wanted.pop_front();
-        self.alone = self.alone.saturating_sub(1);
+        self.unbatched = self.unbatched.saturating_sub(1);
         self.pending
             .iter_mut()
             .for_each(|pending| pending.left -= 1);
@@ -206,7 +206,7 @@ impl<W: Clone> Subscribers<W> {
         waiter: W,
         only_sentinel: bool,
     ) {
-        let own = self.all.entry(subscriber).or_insert_with(|| Subscriber {
+        let state = self.all.entry(subscriber).or_insert_with(|| Subscriber {
             waiter,
             only_sentinel,
             session: None,
@@ -214,23 +214,23 @@ impl<W: Clone> Subscribers<W> {
             bytes: 0,
             wanted: VecDeque::new(),
             pending: None,
-            alone: 0,
+            unbatched: 0,
         });
-        own.wanted.push_back(wanted);
+        state.wanted.push_back(wanted);
         self.ask_next(subscriber);
     }
 
     /// Ends all subscriptions of a subscriber. The number is not used again.
     pub fn leave(&mut self, subscriber: u64) {
-        let Some(own) = self.all.remove(&subscriber) else {
+        let Some(state) = self.all.remove(&subscriber) else {
             return;
         };
-        for (names, by_name) in own.names.iter().zip(&mut self.by_name) {
+        for (names, by_name) in state.names.iter().zip(&mut self.by_name) {
             for name in names {
                 remove(by_name, name, subscriber);
             }
         }
-        if !own.is_local() {
+        if !state.is_local() {
             self.remove_from_cluster(subscriber);
         }
     }
@@ -261,32 +261,32 @@ impl<W: Clone> Subscribers<W> {
                 } else {
                     "message"
                 };
-                let gets = |own: &Subscriber<W>| !own.only_sentinel;
-                self.deliver(*scope, kind, &[channel, message], gets);
+                let is_receiver = |state: &Subscriber<W>| !state.only_sentinel;
+                self.deliver(*scope, kind, &[channel, message], is_receiver);
                 for pattern in patterns {
                     self.deliver(
                         Scope::Pattern,
                         "pmessage",
                         &[pattern, channel, message],
-                        gets,
+                        is_receiver,
                     );
                 }
             }
-            Notice::Subscriptions(of, change) => self.on_change(*of, change, session),
+            Notice::Subscriptions(owner, change) => self.on_change(*owner, change, session),
             Notice::Keyspace(notification) => self.notify(notification),
             Notice::NotificationsDropped => {
                 self.close_notified("one log entry had too many keyspace notifications");
             }
             Notice::Skipped => {
                 let why = "this server has caught up by a snapshot, and may have skipped messages";
-                let known = BTreeSet::from_iter(self.all.keys().copied());
+                let connected = BTreeSet::from_iter(self.all.keys().copied());
                 self.close_where(&|_| true, why);
                 // The snapshot may also hold subscriptions of connections that left earlier. Remove
                 // those too.
                 let kept = session
                     .into_iter()
                     .flat_map(|session| subscriptions.subscribers(session));
-                for subscriber in BTreeSet::from_iter(kept).difference(&known) {
+                for subscriber in BTreeSet::from_iter(kept).difference(&connected) {
                     self.remove_from_cluster(*subscriber);
                 }
             }
@@ -295,28 +295,28 @@ impl<W: Clone> Subscribers<W> {
     }
 
     pub fn on_answer(&mut self, ticket: SubscriberTicket, answers: &Answers) {
-        let own = ticket.changes[0].subscriber().and_then(|id| {
-            let own = self.all.get_mut(&id)?;
-            (own.pending?.number == ticket.number?).then_some((id, own))
+        let state = ticket.changes[0].subscriber().and_then(|id| {
+            let state = self.all.get_mut(&id)?;
+            (state.pending?.number == ticket.number?).then_some((id, state))
         });
 
-        match (answers.as_deref(), own) {
+        match (answers.as_deref(), state) {
             // No answers mean that the cluster has not executed the change, so ask again.
             (Ok([]), Some(_)) => self.questions.push(ticket),
             (Ok([]) | Err(_), None) if ticket.number.is_none() && !self.is_cut_off => {
                 self.questions.push(ticket)
             }
-            (Ok([Answer::Refused(_) | Answer::BatchNotDone { .. }]), Some((id, own)))
+            (Ok([Answer::Refused(_) | Answer::BatchNotDone { .. }]), Some((id, state)))
                 if ticket.changes.len() > 1 =>
             {
-                own.pending = None;
-                own.alone = ticket.changes.len();
+                state.pending = None;
+                state.unbatched = ticket.changes.len();
                 self.ask_next(id);
             }
-            (Ok([Answer::Refused(refusal)]), Some((id, own))) => {
-                own.end_first();
+            (Ok([Answer::Refused(refusal)]), Some((id, state))) => {
+                state.end_first();
                 let refused = Delivery::Refused(Error::refused(refusal.clone(), self.level));
-                self.deliveries.push((own.waiter.clone(), refused));
+                self.deliveries.push((state.waiter.clone(), refused));
                 self.ask_next(id);
             }
             (Err(_), Some((id, _))) => {
@@ -343,10 +343,10 @@ impl<W: Clone> Subscribers<W> {
         was_removed: impl Fn(NodeId) -> bool,
     ) {
         self.is_cut_off = false;
-        for (of, server) in subscriptions.sessions() {
-            let is_former = server == self.server && Some(of) != session;
-            if (is_former || was_removed(server)) && self.ending.insert(of) {
-                self.queue_cleanup(Change::End(of));
+        for (owner, server) in subscriptions.sessions() {
+            let is_former = server == self.server && Some(owner) != session;
+            if (is_former || was_removed(server)) && self.ending.insert(owner) {
+                self.queue_cleanup(Change::End(owner));
             }
         }
     }
@@ -377,13 +377,13 @@ impl<W: Clone> Subscribers<W> {
 }
 
 impl<W: Clone> Subscribers<W> {
-    /// Delivers a message to those subscribers of the name `words[0]` that `gets` accepts.
+    /// Delivers a message to those subscribers of the name `words[0]` that `is_receiver` accepts.
     fn deliver(
         &mut self,
         scope: Scope,
         kind: &'static str,
         words: &[&Bytes],
-        gets: impl Fn(&Subscriber<W>) -> bool,
+        is_receiver: impl Fn(&Subscriber<W>) -> bool,
     ) {
         let Some(receivers) = self.by_name[scope as usize].get(words[0]) else {
             return;
@@ -392,25 +392,25 @@ impl<W: Clone> Subscribers<W> {
             .into_iter()
             .chain(words.iter().copied().cloned());
         let message = Value::from_iter(words.map(Value::Bulk)).encoded(Version::Resp2);
-        for own in receivers
+        for state in receivers
             .iter()
             .map(|subscriber| &self.all[subscriber])
-            .filter(|own| gets(own))
+            .filter(|state| is_receiver(state))
         {
             self.deliveries
-                .push((own.waiter.clone(), Delivery::Message(message.clone())));
+                .push((state.waiter.clone(), Delivery::Message(message.clone())));
         }
     }
 
-    fn on_change(&mut self, of: SessionId, change: &Change, session: Option<SessionId>) {
-        let own = change.subscriber().and_then(|id| self.all.get_mut(&id));
-        match (change, own) {
+    fn on_change(&mut self, owner: SessionId, change: &Change, session: Option<SessionId>) {
+        let state = change.subscriber().and_then(|id| self.all.get_mut(&id));
+        match (change, state) {
             (Change::End(ended), _) => self.close_where(
-                &|own| own.session == Some(*ended),
+                &|state| state.session == Some(*ended),
                 "the cluster has ended the subscriptions of this server, because it was silent for too long, or removed",
             ),
-            (Change::Add { subscriber, scope, names, .. }, Some(own)) => {
-                own.session.get_or_insert(of);
+            (Change::Add { subscriber, scope, names, .. }, Some(state)) => {
+                state.session.get_or_insert(owner);
                 self.apply(*subscriber, true, *scope, names);
                 self.ask_next(*subscriber);
             }
@@ -420,7 +420,7 @@ impl<W: Clone> Subscribers<W> {
             }
             // The connection has left, but its removal may have overtaken this subscription on the
             // way to the log. So remove it again.
-            (Change::Add { subscriber, .. }, None) if Some(of) == session => {
+            (Change::Add { subscriber, .. }, None) if Some(owner) == session => {
                 self.remove_from_cluster(*subscriber);
             }
             _ => {}
@@ -428,64 +428,68 @@ impl<W: Clone> Subscribers<W> {
     }
 
     fn apply(&mut self, subscriber: u64, adds: bool, scope: Scope, names: &[Bytes]) {
-        let Some(own) = self.all.get_mut(&subscriber) else {
+        let Some(state) = self.all.get_mut(&subscriber) else {
             return;
         };
 
         let by_name = &mut self.by_name[scope as usize];
         let mut replies = Vec::new();
         let names = match names {
-            [] => Vec::from_iter(own.names[scope as usize].iter().cloned()),
+            [] => Vec::from_iter(state.names[scope as usize].iter().cloned()),
             // Copy each name, which would otherwise keep its command's buffer from being freed.
             _ => Vec::from_iter(names.iter().map(|name| Bytes::copy_from_slice(name))),
         };
 
         for name in names {
-            let held = &mut own.names[scope as usize];
+            let held = &mut state.names[scope as usize];
             let bytes = SUBSCRIPTION_BYTES + name.len();
             if adds && held.insert(name.clone()) {
-                own.bytes += bytes;
+                state.bytes += bytes;
                 by_name.entry(name.clone()).or_default().insert(subscriber);
             } else if !adds && held.remove(&name) {
-                own.bytes -= bytes;
+                state.bytes -= bytes;
                 remove(by_name, &name, subscriber);
             }
-            replies.push(own.confirmation(adds, scope, Some(name)));
+            replies.push(state.confirmation(adds, scope, Some(name)));
         }
         if replies.is_empty() {
-            replies.push(own.confirmation(adds, scope, None));
+            replies.push(state.confirmation(adds, scope, None));
         }
 
-        own.end_first();
-        let changed = Delivery::Changed(replies, own.subscribed());
-        self.deliveries.push((own.waiter.clone(), changed));
+        state.end_first();
+        let changed = Delivery::Changed(replies, state.subscribed());
+        self.deliveries.push((state.waiter.clone(), changed));
     }
 
     /// Sends a subscriber's queued changes to the cluster, as one batch. One by one they would fall
     /// behind the client's other connections, and Celery, which does not wait for the reply to
     /// SUBSCRIBE, would miss results.
     fn ask_next(&mut self, subscriber: u64) {
-        while let Some(own) = self
+        while let Some(state) = self
             .all
             .get_mut(&subscriber)
-            .filter(|own| own.pending.is_none())
+            .filter(|state| state.pending.is_none())
         {
-            let Some(first) = own.wanted.front() else {
-                if own.subscribed() == Subscribed::default() {
+            let Some(first) = state.wanted.front() else {
+                if state.subscribed() == Subscribed::default() {
                     self.all.remove(&subscriber);
                 }
                 return;
             };
-            if !own.is_changed_by(first) || own.stays_local(first) {
+            if !state.is_changed_by(first) || state.stays_local(first) {
                 let Subscribing { adds, scope, names } = first.clone();
                 self.apply(subscriber, adds, scope, &names);
                 continue;
             }
-            let left = if own.alone > 0 { 1 } else { own.wanted.len() };
+            let left = if state.unbatched > 0 {
+                1
+            } else {
+                state.wanted.len()
+            };
             let change = |wanted: &Subscribing| wanted.change(self.server, subscriber);
-            let changes = own.wanted.iter().take(left).map(change).collect();
+            let changes = state.wanted.iter().take(left).map(change).collect();
             self.changes += 1;
-            own.pending = Some(Pending {
+            state.pending = Some(Pending {
                 number: self.changes,
                 left,
             });
@@ -501,7 +505,7 @@ impl<W: Clone> Subscribers<W> {
     }
 
     fn close_where(&mut self, is_closed: &dyn Fn(&Subscriber<W>) -> bool, why: &'static str) {
-        let closed = self.all.iter().filter(|(_, own)| is_closed(own));
+        let closed = self.all.iter().filter(|(_, state)| is_closed(state));
         for subscriber in Vec::from_iter(closed.map(|(id, _)| *id)) {
             self.close(subscriber, why);
         }

@@ -37,7 +37,7 @@ const SHORT_REPLY: usize = 16;
 pub struct Waits<W> {
     /// The waits by their numbers, which count up, so the oldest is first.
     all: BTreeMap<u64, Wait<W>>,
-    begun: u64,
+    last_number: u64,
     /// The number of each connection's wait.
     numbers: BTreeMap<i64, u64>,
     queues: Queues,
@@ -62,7 +62,7 @@ struct Wait<W> {
     /// The entry of the connection's latest write.
     after: Index,
     phase: Phase,
-    known: Known,
+    key_status: KeyStatus,
     /// Its time is over, or its client has left.
     is_late: bool,
     has_left: bool,
@@ -84,7 +84,7 @@ enum Phase {
 
 /// What the cluster has said about the keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Known {
+enum KeyStatus {
     NotAsked,
     Asked,
     /// One of them existed at this entry.
@@ -95,7 +95,7 @@ enum Known {
 #[derive(Clone, Debug)]
 enum Due {
     /// Check the keys of the wait with this number.
-    Look(u64),
+    CheckKeys(u64),
     Release(Claim),
     /// A wait that was woken at this time has got its element.
     Served(Key, Instant),
@@ -137,7 +137,7 @@ impl<W> Default for Waits<W> {
     fn default() -> Waits<W> {
         Waits {
             all: BTreeMap::new(),
-            begun: 0,
+            last_number: 0,
             numbers: BTreeMap::new(),
             queues: Queues::default(),
             turns: Turns::default(),
@@ -160,8 +160,8 @@ impl<W> Waits<W> {
         (command, blocking): (RedisCommand, Blocking),
         waiter: W,
     ) {
-        self.begun += 1;
-        let number = self.begun;
+        self.last_number += 1;
+        let number = self.last_number;
         let until = blocking.timeout.map(|timeout| now + timeout);
 
         let group = blocking.group.as_deref();
@@ -182,7 +182,7 @@ impl<W> Waits<W> {
             until,
             after,
             phase: Phase::Paused,
-            known: Known::NotAsked,
+            key_status: KeyStatus::NotAsked,
             is_late: false,
             has_left: false,
             is_last_try: false,
@@ -200,7 +200,7 @@ impl<W> Waits<W> {
             // always makes a first attempt.
             self.attempt(number, None);
         } else {
-            self.defer(Index::ZERO, Due::Look(number));
+            self.defer(Index::ZERO, Due::CheckKeys(number));
         }
     }
 
@@ -228,13 +228,13 @@ impl<W> Waits<W> {
         let Some(wait) = self
             .all
             .get_mut(&number)
-            .filter(|wait| wait.known != Known::Empty)
+            .filter(|wait| wait.key_status != KeyStatus::Empty)
         else {
             return false;
         };
         wait.is_late = true;
         wait.is_last_try = true;
-        self.defer(Index::ZERO, Due::Look(number));
+        self.defer(Index::ZERO, Due::CheckKeys(number));
         true
     }
 
@@ -290,49 +290,49 @@ impl<W> Waits<W> {
         let is_skipped = answers.as_ref().is_ok_and(Vec::is_empty);
         let reply = answers.as_ref().ok().and_then(|all| all.first());
         match (purpose, reply.and_then(short_reply)) {
-            (Purpose::Exists, _) if wait.known != Known::Asked => {}
+            (Purpose::Exists, _) if wait.key_status != KeyStatus::Asked => {}
             (Purpose::Exists, _) if is_skipped => self.ask_exists(number),
             (Purpose::Exists, Some(Value::Integer(count))) => {
-                wait.known = if count == 0 {
-                    Known::Empty
+                wait.key_status = if count == 0 {
+                    KeyStatus::Empty
                 } else {
-                    Known::Exists(index)
+                    KeyStatus::Exists(index)
                 };
-                self.defer(Index::ZERO, Due::Look(number));
+                self.defer(Index::ZERO, Due::CheckKeys(number));
                 if count > 0 {
                     // Look again once this server has caught up. The key may have the wrong type,
                     // and then no notice would wake the wait for its error.
-                    self.defer(index, Due::Look(number));
+                    self.defer(index, Due::CheckKeys(number));
                 }
             }
             (Purpose::LastIds, _) if wait.has_left => self.end(number, Ok(Vec::new()), index),
             (Purpose::LastIds, _) => self.on_last_ids(number, answers),
             (Purpose::Attempt(_), Some(Value::Nil | Value::NilArray | Value::Status(_))) => {
                 wait.phase = Phase::Paused;
-                wait.known = Known::Empty;
+                wait.key_status = KeyStatus::Empty;
                 if wait.is_late || wait.has_left {
                     self.end_with(number, None);
                 } else if wait.blocking.pops {
                     // Look again as soon as the pop's own entry is applied, because a push may
                     // follow the pop within that entry.
-                    self.defer(index, Due::Look(number));
+                    self.defer(index, Due::CheckKeys(number));
                 } else {
                     // Wait for one more entry. The read may have skipped an expired key that this
                     // server's cache still has, so looking now would repeat the attempt in a loop.
-                    self.defer(index.next(), Due::Look(number));
+                    self.defer(index.next(), Due::CheckKeys(number));
                 }
             }
             (Purpose::Attempt(_), _) if is_skipped && !wait.has_left => {
                 wait.phase = Phase::Paused;
                 if wait.blocking.pops && wait.blocking.group.is_none() {
-                    self.defer(index, Due::Look(number))
+                    self.defer(index, Due::CheckKeys(number))
                 } else {
                     self.attempt(number, None)
                 }
             }
             (Purpose::Attempt(Some(claim)), _) if answers.is_ok() => {
                 if let Some(woken) = wait.woken {
-                    self.defer(index, Due::Served(claim.0, woken));
+                    self.defer(index, Due::Served(claim.key, woken));
                 }
                 self.end(number, answers, index);
             }
@@ -343,35 +343,37 @@ impl<W> Waits<W> {
     /// Runs deferred actions, wakes the waits that can succeed, and handles timeouts. `cache` has
     /// applied the entries up to `applied`.
     pub fn advance(&mut self, now: Instant, cache: &Cache, applied: Index) {
-        let mut looked = Vec::new();
+        let mut to_check = Vec::new();
         while let Some(due) = self.due.first_entry().filter(|due| *due.key() <= applied) {
             for action in due.remove() {
                 match action {
                     Due::Release(claim) => self.queues.release(claim),
                     Due::Served(key, woken) => self.turns.on_served(now, &key, now.since(woken)),
-                    Due::Look(number) => looked.push(number),
+                    Due::CheckKeys(number) => to_check.push(number),
                 }
             }
         }
 
         self.review_groups(now, applied);
-        looked.iter().for_each(|number| self.look(*number, cache));
+        to_check
+            .iter()
+            .for_each(|number| self.check_keys(*number, cache));
 
         while let Some(key) = self.turns.next_expired(now) {
-            self.queues.look_again(key);
+            self.queues.mark_changed(key);
         }
         while let Some((number, key)) = self.queues.next_ready(cache) {
             self.wake(now, number, key, cache);
         }
 
         while let Some((_, number)) = self.timeouts.first().filter(|(at, _)| *at <= now) {
-            looked.push(*number);
+            to_check.push(*number);
             self.all
                 .entry(*number)
                 .and_modify(|wait| wait.is_late = true);
             self.timeouts.pop_first();
         }
-        for number in looked {
+        for number in to_check {
             self.confirm(number, cache, applied);
         }
     }
@@ -426,7 +428,7 @@ impl<W> Waits<W> {
 
     /// Queues the wait. A key of another type is an error only before the keys were seen empty. In
     /// that case it makes an attempt instead, which gets the error.
-    fn look(&mut self, number: u64, cache: &Cache) {
+    fn check_keys(&mut self, number: u64, cache: &Cache) {
         let Some(wait) = self.all.get_mut(&number) else {
             return;
         };
@@ -434,7 +436,9 @@ impl<W> Waits<W> {
         let mut keys = wait.keys.iter();
         match wait.phase {
             Phase::Trying => {}
-            _ if wait.known != Known::Empty && keys.any(|(key, _)| key.has_other_type(cache)) => {
+            _ if wait.key_status != KeyStatus::Empty
+                && keys.any(|(key, _)| key.has_other_type(cache)) =>
+            {
                 self.attempt(number, None);
             }
             Phase::Queued => {}
@@ -452,10 +456,11 @@ impl<W> Waits<W> {
             .all
             .get_mut(&number)
             .expect("a queued wait has not ended");
-        let has_slept = wait.blocking.pops && wait.known != Known::NotAsked && !wait.is_late;
+        let has_slept =
+            wait.blocking.pops && wait.key_status != KeyStatus::NotAsked && !wait.is_late;
         if let Some(elements) = self.queues.unclaimed(&key, cache)
             && has_slept
-            && self.turns.leave(now, &key, elements)
+            && self.turns.try_yield(now, &key, elements)
         {
             return self.queues.skip(&key);
         }
@@ -476,12 +481,14 @@ impl<W> Waits<W> {
             return;
         };
         let is_empty = || !wait.keys.iter().any(|(key, _)| key.exists(cache));
-        match wait.known {
-            Known::NotAsked => self.ask_exists(number),
-            Known::Asked => {}
+        match wait.key_status {
+            KeyStatus::NotAsked => self.ask_exists(number),
+            KeyStatus::Asked => {}
             _ if !wait.is_late => {}
-            Known::Exists(index) if applied < index || !is_empty() => self.attempt(number, None),
-            Known::Exists(_) | Known::Empty => self.end_with(number, None),
+            KeyStatus::Exists(index) if applied < index || !is_empty() => {
+                self.attempt(number, None)
+            }
+            KeyStatus::Exists(_) | KeyStatus::Empty => self.end_with(number, None),
         }
     }
 
@@ -489,7 +496,7 @@ impl<W> Waits<W> {
         let Some(wait) = self.all.get_mut(&number) else {
             return;
         };
-        wait.known = Known::Asked;
+        wait.key_status = KeyStatus::Asked;
         let keys = wait.blocking.keys.iter().cloned();
         let exists = wait.query(["EXISTS".into()].into_iter().chain(keys).collect());
         self.ask(
@@ -504,13 +511,14 @@ impl<W> Waits<W> {
         let Some(wait) = self.all.get_mut(&number) else {
             return;
         };
-        if std::mem::replace(&mut wait.phase, Phase::Trying) == Phase::Queued {
+        if wait.phase == Phase::Queued {
             self.queues.remove(number, &wait.keys);
         }
+        wait.phase = Phase::Trying;
 
         // Ignore the outstanding EXISTS, because the attempt's answer says more.
-        if wait.known == Known::Asked {
-            wait.known = Known::NotAsked;
+        if wait.key_status == KeyStatus::Asked {
+            wait.key_status = KeyStatus::NotAsked;
         }
         let command = wait.command.clone();
         let after = wait.after;

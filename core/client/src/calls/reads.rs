@@ -54,24 +54,24 @@ impl<W> Calls<W> {
             (_, None) => ReadKind::of(&parts[0]),
         };
 
-        let most = self.most_together();
+        let max_keys = self.max_combined();
         let mut keys = 0;
-        let fits = parts.iter().take_while(|query| {
+        let fitting = parts.iter().take_while(|query| {
             keys += query.count();
-            keys <= most && self.limits.query_refusal(query).is_none()
+            keys <= max_keys && self.limits.query_refusal(query).is_none()
         });
-        let fits = fits.count().max(1);
-        parts.truncate(fits);
+        let fitting = fitting.count().max(1);
+        parts.truncate(fitting);
         self.reads.get_or_default(kind).push_back(question);
     }
 
     /// Returns a read's consistency, and its server if it needs a certain one. This server answers
     /// a stale read, unless it lacks a write of that connection.
     fn path(&self, question: &Question<Query, W>) -> (Consistency, Option<NodeId>) {
-        match (self.consistency, self.own) {
+        match (self.consistency, self.local_replica) {
             _ if matches!(question.parts[0], Query::Copies(_)) => (Consistency::Quorum, None),
-            (Consistency::Stale, Some((own, applied))) if applied >= question.after => {
-                (Consistency::Stale, Some(own))
+            (Consistency::Stale, Some((local, applied))) if applied >= question.after => {
+                (Consistency::Stale, Some(local))
             }
             (Consistency::Stale, Some(_)) => (Consistency::Quorum, None),
             (consistency, _) => (consistency, None),
@@ -80,12 +80,12 @@ impl<W> Calls<W> {
 
     /// Sends the first reads of this kind as one request. Returns false if there are none.
     pub(super) fn send_reads(&mut self, now: Instant, kind: ReadKind) -> bool {
-        let most = self.most_together();
+        let max_keys = self.max_combined();
         let Some(mut waiting) = self.reads.remove(&kind) else {
             return false;
         };
 
-        let mut together = Vec::new();
+        let mut batch = Vec::new();
         let mut oldest = now;
         let mut keys = 0;
         let mut bytes = 0;
@@ -93,12 +93,12 @@ impl<W> Calls<W> {
         while let Some(next) = waiting.front() {
             keys += next.parts.iter().map(Query::count).sum::<usize>();
             bytes += next.parts.iter().map(Query::size).sum::<usize>();
-            let is_full = kind == ReadKind::Other || keys > most || bytes > MAX_JOINED_BYTES;
-            if !together.is_empty() && (is_full || Some(self.path(next)) != path) {
+            let is_full = kind == ReadKind::Other || keys > max_keys || bytes > MAX_JOINED_BYTES;
+            if !batch.is_empty() && (is_full || Some(self.path(next)) != path) {
                 break;
             }
             oldest = oldest.min(next.since);
-            together.extend(waiting.pop_front());
+            batch.extend(waiting.pop_front());
         }
         if !waiting.is_empty() {
             self.reads.insert(kind, waiting);
@@ -106,19 +106,23 @@ impl<W> Calls<W> {
 
         let (consistency, server) = path.unwrap_or((self.consistency, None));
         let call = Call::Read {
-            query: joined(&together),
+            query: joined(&batch),
             consistency,
             server,
         };
         let id = self
             .client
             .call_since((now, oldest), call, &mut self.output);
-        self.in_flight.insert(id, InFlight::Reads(together));
+        self.in_flight.insert(id, InFlight::Reads(batch));
         true
     }
 
     /// Divides the result of a combined read among its questions.
-    pub(super) fn read(&mut self, mut questions: Vec<Question<Query, W>>, result: CallResult) {
+    pub(super) fn on_read_result(
+        &mut self,
+        mut questions: Vec<Question<Query, W>>,
+        result: CallResult,
+    ) {
         let parts: usize = questions.iter().map(|question| question.parts.len()).sum();
         let (found, index) = match result {
             Ok(Reply::Found { found, index, .. }) => (found, index),
@@ -144,27 +148,31 @@ impl<W> Calls<W> {
         };
 
         match found {
-            Found::Replies(all) => {
+            Found::Replies(results) => {
                 // The replies may end early. Then the rest was not run.
-                let mut all = all.into_iter().map(|mut pieces| match pieces.len() {
+                let mut results = results.into_iter().map(|mut pieces| match pieces.len() {
                     1 => Answer::Reply(pieces.remove(0)),
                     _ => Answer::Found(Found::Replies(vec![pieces])),
                 });
                 for Question { parts, waiter, .. } in questions {
-                    self.answer(waiter, Ok(all.by_ref().take(parts.len()).collect()), index);
+                    self.answer(
+                        waiter,
+                        Ok(results.by_ref().take(parts.len()).collect()),
+                        index,
+                    );
                 }
             }
-            Found::Values(all) if parts > 1 => {
-                let mut all = all.into_iter();
+            Found::Values(results) if parts > 1 => {
+                let mut results = results.into_iter();
                 self.share(questions, index, |query| match query {
-                    Query::Get { .. } => Found::Value(all.next().flatten()),
-                    _ => Found::Values(all.by_ref().take(query.keys().len()).collect()),
+                    Query::Get { .. } => Found::Value(results.next().flatten()),
+                    _ => Found::Values(results.by_ref().take(query.keys().len()).collect()),
                 });
             }
-            Found::Described(all) if parts > 1 => {
-                let mut all = all.into_iter();
+            Found::Described(results) if parts > 1 => {
+                let mut results = results.into_iter();
                 self.share(questions, index, |query| {
-                    Found::Described(all.by_ref().take(query.keys().len()).collect())
+                    Found::Described(results.by_ref().take(query.keys().len()).collect())
                 });
             }
             one => self.share(questions, index, |_| one.clone()),
@@ -179,22 +187,22 @@ impl<W> Calls<W> {
         mut next: impl FnMut(&Query) -> Found,
     ) {
         for Question { parts, waiter, .. } in questions {
-            let own = parts.iter().map(|query| Answer::Found(next(query)));
-            self.answer(waiter, Ok(own.collect()), index);
+            let answers = parts.iter().map(|query| Answer::Found(next(query)));
+            self.answer(waiter, Ok(answers.collect()), index);
         }
     }
 }
 
 /// Combines the queries of all questions into one.
 fn joined<W>(questions: &[Question<Query, W>]) -> Query {
-    let mut all = questions.iter().flat_map(|question| &question.parts);
-    if let (Some(only), None) = (all.next(), all.next()) {
+    let mut queries = questions.iter().flat_map(|question| &question.parts);
+    if let (Some(only), None) = (queries.next(), queries.next()) {
         return only.clone();
     }
-    let all = questions.iter().flat_map(|question| &question.parts);
-    let kind = all.clone().next().map(ReadKind::of);
+    let queries = questions.iter().flat_map(|question| &question.parts);
+    let kind = queries.clone().next().map(ReadKind::of);
     if kind == Some(ReadKind::Commands) {
-        let commands = all.flat_map(|query| match query {
+        let commands = queries.flat_map(|query| match query {
             Query::Redis(commands) => &commands[..],
             _ => &[],
         });
@@ -203,7 +211,7 @@ fn joined<W>(questions: &[Question<Query, W>]) -> Query {
         joined.extend(commands.cloned());
         return Query::Redis(joined);
     }
-    let keys = all.flat_map(|query| query.keys()).cloned().collect();
+    let keys = queries.flat_map(|query| query.keys()).cloned().collect();
     match kind {
         Some(ReadKind::Descriptions) => Query::Describe { keys },
         _ => Query::GetMany { keys },

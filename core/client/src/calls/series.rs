@@ -2,7 +2,7 @@
 
 use super::cost::Flow;
 use super::writes::{bytes_of, ping};
-use super::{Calls, InFlight, Lane, Load, MAX_TOGETHER_BYTES, Writers};
+use super::{Calls, InFlight, Lane, Load, MAX_SERIES_BYTES, Writers};
 use crate::Call;
 use flotilla_cache::Operation;
 use flotilla_redis::internal::ALL_COMMANDS;
@@ -189,25 +189,28 @@ impl<W> Calls<W> {
         mut count: usize,
         mut bytes: u64,
     ) -> usize {
-        let most = self.most_together();
+        let max_count = self.max_combined();
         let fits = operations.iter().take_while(|operation| {
             count += operation.count();
             bytes += operation.size();
-            let is_alone = matches!(operation, Operation::Configure(_) | Operation::RaiseLevel)
-                || (self.level < ALL_COMMANDS && operation_level(operation) > self.level);
-            count <= most && bytes <= self.limits.batch_bytes.min(MAX_TOGETHER_BYTES) && !is_alone
+            let needs_own_entry =
+                matches!(operation, Operation::Configure(_) | Operation::RaiseLevel)
+                    || (self.level < ALL_COMMANDS && operation_level(operation) > self.level);
+            count <= max_count
+                && bytes <= self.limits.batch_bytes.min(MAX_SERIES_BYTES)
+                && !needs_own_entry
         });
         fits.count()
     }
 }
 
-/// Keeps the first operations that have at most `most` bytes, and at least one. The rest is asked
-/// again.
-fn keep_bytes(operations: &mut Vec<Operation>, most: u64) {
+/// Keeps the first operations that have at most `max_bytes` bytes, and at least one. The rest is
+/// asked again.
+fn keep_bytes(operations: &mut Vec<Operation>, max_bytes: u64) {
     let mut bytes = 0;
     let fitting = operations.iter().take_while(|operation| {
         bytes += operation.size();
-        bytes <= most
+        bytes <= max_bytes
     });
     operations.truncate(fitting.count().max(1));
 }

@@ -57,7 +57,7 @@ pub(super) struct WriteWindow {
     request_timeout: Duration,
     /// The limit on large requests in flight, and on those with scripts or pops. The client's other
     /// requests are for small writes and reads.
-    most_slow: usize,
+    max_slow_requests: usize,
     /// The limit on the bytes in flight.
     bytes: u64,
     paces: [Pace; Lane::ALL.len()],
@@ -94,7 +94,7 @@ impl WriteWindow {
         let window = WriteWindow {
             release,
             request_timeout: config.deadline,
-            most_slow: config.window as usize * 3 / 4,
+            max_slow_requests: config.window as usize * 3 / 4,
             bytes: FIRST_BYTES,
             paces: Lane::ALL.map(|lane| Pace::new(lane, config.deadline)),
             costs: Costs::default(),
@@ -133,20 +133,22 @@ impl WriteWindow {
             (_, 0) => true,
             (Lane::Small, _) => has_bytes,
             (Lane::Large, _) if self.awaits_first_answer => false,
-            (Lane::Large, count) => count < self.most_slow && self.load().bytes < self.bytes,
+            (Lane::Large, count) => {
+                count < self.max_slow_requests && self.load().bytes < self.bytes
+            }
             (Lane::Cheap | Lane::Untried | Lane::Costly, _) => {
-                let all = Lane::BY_COST.iter().flat_map(|lane| self.in_lane(*lane));
-                has_bytes && (!self.is_overloaded(lane) || all.count() < self.most_slow)
+                let writes = Lane::BY_COST.iter().flat_map(|lane| self.in_lane(*lane));
+                has_bytes && (!self.is_overloaded(lane) || writes.count() < self.max_slow_requests)
             }
         }
     }
 
     /// Sums up the writes in flight.
     fn load(&self) -> Load {
-        let all = || self.in_flight.values().map(|write| write.load);
+        let loads = || self.in_flight.values().map(|write| write.load);
         Load {
-            bytes: all().map(|load| load.bytes).sum(),
-            operations: all().map(|load| load.operations).sum(),
+            bytes: loads().map(|load| load.bytes).sum(),
+            operations: loads().map(|load| load.operations).sum(),
         }
     }
 
@@ -180,7 +182,7 @@ impl WriteWindow {
 
     fn standing_delay(&self, lane: Lane) -> Duration {
         if self.is_former() {
-            return self.former.lasting_delay.get();
+            return self.former.sustained_delay.get();
         }
         self.paces[lane as usize].standing_delay()
     }
@@ -278,8 +280,8 @@ impl WriteWindow {
 
         self.note_shortest_delay(&write, delay);
         let is_too_slow = self.paces[write.lane as usize].is_too_slow();
-        let least = if is_too_slow { MIN_BYTES } else { FIRST_BYTES };
-        self.bytes = self.fitting_bytes(&write, delay).max(least);
+        let min_bytes = if is_too_slow { MIN_BYTES } else { FIRST_BYTES };
+        self.bytes = self.fitting_bytes(&write, delay).max(min_bytes);
 
         if write.load.operations > 0 {
             let answers = match answer {
@@ -321,8 +323,8 @@ impl WriteWindow {
 
     /// The write that was given up, if this is its request.
     pub(super) fn given_up(&self, request: u64) -> Option<CallId> {
-        let mut all = self.in_flight.iter();
-        all.find_map(|(call, write)| (write.given_up == Some(request)).then_some(*call))
+        let mut writes = self.in_flight.iter();
+        writes.find_map(|(call, write)| (write.given_up == Some(request)).then_some(*call))
     }
 
     /// Frees the room of the writes that were given up. After a change of the connection or the

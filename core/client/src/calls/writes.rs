@@ -7,8 +7,8 @@
 use super::cost::{Flow, Kind};
 use super::lane::SMALL_BYTES;
 use super::{
-    Answered, Calls, InFlight, Lane, MAX_TOGETHER, NOT_SENT, Question, RELEASE_AFTER,
-    RELEASED_BYTES, Writers, answers, take_late,
+    ACKNOWLEDGE_AFTER, Answered, Calls, InFlight, LARGE_ANSWER_BYTES, Lane, MAX_COMBINED, NOT_SENT,
+    Question, Writers, answers, take_late,
 };
 use crate::{Call, CallError, CallResult, Event, Reply};
 use flotilla_cache::internal::{later_policy, with_policy_of};
@@ -51,10 +51,10 @@ impl<W> Calls<W> {
             matches!(operation, Operation::Configure(changes)
                 if later_policy(changes).is_some_and(|policy| policy.at(self.level) != policy))
         };
-        let bad = parts.iter().position(|operation| {
+        let first_rejected = parts.iter().position(|operation| {
             self.limits.rejection(operation).is_some() || lacks_policy(operation)
         });
-        if bad == Some(0) {
+        if first_rejected == Some(0) {
             parts.truncate(1);
             return match self.level {
                 Level::ONE => self.refuse_or_write(question, Level::ONE),
@@ -62,7 +62,7 @@ impl<W> Calls<W> {
             };
         }
 
-        parts.truncate(bad.unwrap_or(parts.len()));
+        parts.truncate(first_rejected.unwrap_or(parts.len()));
         parts.truncate(self.fitting(parts, 0, 0).max(1));
         if question.parts.len() > self.series_length {
             let length = self.series_length_in(self.lane_of(&question));
@@ -74,7 +74,7 @@ impl<W> Calls<W> {
     /// The most operations in a series. Costly operations don't shorten the series of cheap ones.
     pub(super) fn series_length_in(&self, lane: Lane) -> usize {
         match (&self.window, lane) {
-            (Some(window), Lane::Small | Lane::Cheap) if !window.is_former() => MAX_TOGETHER,
+            (Some(window), Lane::Small | Lane::Cheap) if !window.is_former() => MAX_COMBINED,
             _ => self.series_length,
         }
     }
@@ -115,11 +115,9 @@ impl<W> Calls<W> {
 
     /// Moves the queued questions to their lanes, if a reply has changed an expected cost.
     pub(super) fn change_lanes(&mut self) {
-        if !self
-            .window
-            .as_mut()
-            .is_some_and(|window| window.costs.take_change())
-        {
+        let window = self.window.as_mut();
+        let have_costs_changed = window.is_some_and(|window| window.costs.take_change());
+        if !have_costs_changed {
             return;
         }
 
@@ -200,13 +198,13 @@ impl<W> Calls<W> {
     }
 
     /// Tells these waiters to ask again for the writes that wait for the window.
-    pub(crate) fn hand_back_writes(&mut self, is_meant: impl Fn(&W) -> bool) {
+    pub(crate) fn hand_back_writes(&mut self, is_selected: impl Fn(&W) -> bool) {
         if self.window.is_none() {
             return;
         }
         for queue in Lane::ALL.map(|lane| lane as usize) {
             for question in core::mem::take(&mut self.writes[queue]) {
-                if is_meant(&question.waiter) {
+                if is_selected(&question.waiter) {
                     self.answer(question.waiter, Ok(Vec::new()), Index::ZERO)
                 } else {
                     self.writes[queue].push_back(question)
@@ -255,7 +253,7 @@ impl<W> Calls<W> {
     }
 
     /// Sends a write that only acknowledges the answers so far.
-    pub(super) fn release(&mut self, now: Instant) {
+    pub(super) fn send_acknowledgment(&mut self, now: Instant) {
         let id = self.client.call(now, Call::Write(ping()), &mut self.output);
         let nobody = Writers {
             waiters: Vec::new(),
@@ -270,17 +268,22 @@ impl<W> Calls<W> {
         if (1..sent).contains(&answers.len()) {
             self.series_length = answers.len();
         } else if answers.len() >= self.series_length {
-            self.series_length = MAX_TOGETHER.min(2 * self.series_length);
+            self.series_length = MAX_COMBINED.min(2 * self.series_length);
         }
         if self.level > Level::ONE
-            && answers.iter().map(Answer::found_bytes).sum::<u64>() >= RELEASED_BYTES
+            && answers.iter().map(Answer::found_bytes).sum::<u64>() >= LARGE_ANSWER_BYTES
         {
-            self.release_at = Some(now + RELEASE_AFTER);
+            self.acknowledge_at = Some(now + ACKNOWLEDGE_AFTER);
         }
     }
 
     /// Gives each waiter the answers to its operations.
-    pub(super) fn written(&mut self, now: Instant, writers: Writers<W>, result: CallResult) {
+    pub(super) fn on_write_result(
+        &mut self,
+        now: Instant,
+        writers: Writers<W>,
+        result: CallResult,
+    ) {
         let Writers { waiters, is_series } = writers;
         let sent = waiters.iter().map(|(count, _)| count).sum::<usize>();
         let is_applied = result.is_ok();
@@ -292,7 +295,7 @@ impl<W> Calls<W> {
         };
         if let Ok(answers) = &answers
             && is_applied
-            && !self.is_old
+            && !self.is_old_scenario
         {
             self.adapt(now, sent, answers);
         }
@@ -300,11 +303,11 @@ impl<W> Calls<W> {
         let mut answers = answers.map(Vec::into_iter);
         for (count, waiter) in waiters {
             // A series may end early. Then the rest was not executed.
-            let own = match &mut answers {
+            let share = match &mut answers {
                 Ok(answers) => Ok(answers.by_ref().take(count).collect()),
                 Err(error) => Err(error.clone()),
             };
-            self.answer(waiter, own, index);
+            self.answer(waiter, share, index);
         }
     }
 
@@ -365,7 +368,7 @@ impl<W> Calls<W> {
     }
 
     /// Adopts the cluster's limits, and refuses or queues the writes that have waited for them.
-    pub(super) fn limits_read(
+    pub(super) fn on_limits_result(
         &mut self,
         questions: Vec<Question<Operation, W>>,
         result: CallResult,

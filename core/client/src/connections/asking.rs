@@ -14,9 +14,9 @@ use flotilla_types::{Duration, Index, Level};
 
 /// The most commands that the cluster answers at once. So a longer pipeline of writes takes several
 /// entries and syncs.
-const MAX_ASKED: usize = 100;
+const MAX_BATCH_COMMANDS: usize = 100;
 /// How often WAIT asks for the number of copies.
-const WAIT_PAUSE: Duration = Duration::millis(10);
+const WAIT_POLL_INTERVAL: Duration = Duration::millis(10);
 
 /// The error for a write that has waited in vain for room in its server's limit on writes in
 /// flight.
@@ -25,51 +25,59 @@ pub const OVERLOADED: &str = "CLUSTERDOWN the cluster is overloaded: the command
 impl<H: ConnectionHost> Connection<H> {
     /// Asks the cluster for the next batch of commands, unless an answer is outstanding.
     pub(super) fn ask_next(&mut self, shared: &mut Shared) {
-        if self.asked > 0 || self.is_resting || shared.has_stopped {
+        if self.in_flight > 0 || self.awaits_poll_timer || shared.has_stopped {
             return;
         }
         let Some(first) = self.questions.front_mut() else {
             return;
         };
         if let Operation::Read(Query::Copies(entry)) = &mut first.operation {
-            *entry = self.written;
+            *entry = self.last_write;
         }
 
-        let next = self.questions.iter().take(MAX_ASKED);
-        let mut queries = next.clone().map_while(CommandQuestion::query).peekable();
+        let upcoming = self.questions.iter().take(MAX_BATCH_COMMANDS);
+        let mut queries = upcoming
+            .clone()
+            .map_while(CommandQuestion::query)
+            .peekable();
         let asked = match queries.peek().map(ReadKind::of) {
             None => {
                 // Reads between writes go through the log with them.
-                let last = next.clone().rposition(|question| question.writes);
-                self.asked = last.map_or(1, |last| last + 1);
-                let all = next.take(self.asked);
-                Asked::Write(all.map(|question| question.asked().clone()).collect())
+                let last_write_at = upcoming.clone().rposition(|question| question.writes);
+                self.in_flight = last_write_at.map_or(1, |index| index + 1);
+                let batch = upcoming.take(self.in_flight);
+                Asked::Write(batch.map(|question| question.asked().clone()).collect())
             }
             Some(kind) => {
-                let most = if kind == ReadKind::Other {
+                let max_len = if kind == ReadKind::Other {
                     1
                 } else {
-                    MAX_ASKED
+                    MAX_BATCH_COMMANDS
                 };
-                let alike = queries.take_while(|query| ReadKind::of(query) == kind);
-                let mut all = Vec::with_capacity(most.min(self.questions.len()));
-                all.extend(alike.take(most));
-                self.asked = all.len();
-                Asked::Read(all)
+                let same_kind = queries.take_while(|query| ReadKind::of(query) == kind);
+                let mut batch = Vec::with_capacity(max_len.min(self.questions.len()));
+                batch.extend(same_kind.take(max_len));
+                self.in_flight = batch.len();
+                Asked::Read(batch)
             }
         };
 
-        shared.ask(self.written, asked, Waiter::Connection(self.id));
+        shared.ask(self.last_write, asked, Waiter::Connection(self.id));
     }
 
     /// At level 1, lets the host translate the next questions. Returns whether that has answered
     /// one.
     pub(super) fn translate(&mut self, shared: &mut Shared) -> bool {
-        if self.asked > 0 || !(std::mem::take(&mut self.was_too_new) || shared.level == Level::ONE)
-        {
+        if self.in_flight > 0 {
             return false;
         }
-        let count = self.questions.len();
+        let was_too_new = std::mem::take(&mut self.was_too_new);
+        let is_level_one = was_too_new || shared.level == Level::ONE;
+        if !is_level_one {
+            return false;
+        }
+
+        let queued_before = self.questions.len();
         for mut question in std::mem::take(&mut self.questions) {
             match self.translated(&question) {
                 Some(Translated::Answer(answer)) => {
@@ -84,7 +92,7 @@ impl<H: ConnectionHost> Connection<H> {
             }
             self.questions.push_back(question);
         }
-        self.questions.len() < count
+        self.questions.len() < queued_before
     }
 
     fn translated(&mut self, question: &CommandQuestion) -> Option<Translated> {
@@ -98,31 +106,32 @@ impl<H: ConnectionHost> Connection<H> {
     /// Turns the cluster's answers into replies. The cluster may answer only the first questions,
     /// if the answers are large. Then the rest is asked again.
     pub(super) fn on_answers(&mut self, answers: Answers, index: Index, shared: &mut Shared) {
-        let asked = std::mem::take(&mut self.asked);
+        let sent_count = std::mem::take(&mut self.in_flight);
         let answers = match answers {
             Ok(answers) => answers,
-            Err(error) => return self.fail(asked, &error, shared),
+            Err(error) => return self.fail(sent_count, &error, shared),
         };
 
         let were_writes = self.questions.front().is_some_and(|first| first.writes);
         if were_writes {
-            self.written = self.written.max(index);
+            self.last_write = self.last_write.max(index);
         }
 
-        for answer in answers.into_iter().take(asked) {
+        for answer in answers.into_iter().take(sent_count) {
             let Some(mut question) = self.questions.pop_front() else {
                 return;
             };
             // A script was tried as a read, but the cluster has not cached it. Caching is a write,
             // so repeat the command through the log. The later reads stay queued, to keep their
             // order.
-            if !were_writes
-                && matches!(&answer, Answer::Reply(reply) if reply.starts_with(b"-NOSCRIPT "))
-            {
+            let is_script_missing =
+                matches!(&answer, Answer::Reply(reply) if reply.starts_with(b"-NOSCRIPT "));
+            if !were_writes && is_script_missing {
                 question.writes = true;
                 return self.questions.push_front(question);
             }
-            if self.must_ask_again(&question, &answer, shared) {
+            let must_retry = self.prepare_retry(&question, &answer, shared);
+            if must_retry {
                 return self.questions.push_front(question);
             }
 
@@ -131,9 +140,9 @@ impl<H: ConnectionHost> Connection<H> {
         }
     }
 
-    /// Tells whether a question must be repeated: it needs translating for level 1, or WAIT has too
-    /// few copies. Such an answer is always the only one of its batch.
-    fn must_ask_again(
+    /// Prepares a retry if the question needs translating for level 1, or WAIT has too few copies.
+    /// Returns whether it did. Such an answer is always the only one of its batch.
+    fn prepare_retry(
         &mut self,
         question: &CommandQuestion,
         answer: &Answer,
@@ -146,13 +155,15 @@ impl<H: ConnectionHost> Connection<H> {
             }
             (Purpose::Wait(wanted), Answer::Found(Found::Copies(copies))) => {
                 // One copy stands for Redis's primary, so `replicas` copies are still one too few.
-                self.is_resting = *copies as i64 <= wanted.replicas
-                    && !self.has_input_ended
-                    && wanted.until.is_none_or(|until| shared.now < until);
-                if self.is_resting {
-                    shared.timers.insert((shared.now + WAIT_PAUSE, self.id));
+                let lacks_copies = *copies as i64 <= wanted.replicas;
+                let has_time_left = wanted.until.is_none_or(|until| shared.now < until);
+                self.awaits_poll_timer = lacks_copies && has_time_left && !self.has_input_ended;
+                if self.awaits_poll_timer {
+                    shared
+                        .timers
+                        .insert((shared.now + WAIT_POLL_INTERVAL, self.id));
                 }
-                self.is_resting
+                self.awaits_poll_timer
             }
             _ => false,
         }
@@ -173,13 +184,20 @@ impl<H: ConnectionHost> Connection<H> {
         if let Answer::Found(Found::Replies(mut replies)) = answer {
             return self.finish_in_pieces(number, replies.pop().unwrap_or_default(), shared.now);
         }
-        if let (Purpose::Exec(commands), Operation::Batch(all)) =
+        if let (Purpose::Exec(commands), Operation::Batch(operations)) =
             (&mut question.purpose, &question.operation)
         {
             // The batch has a check for each watched key, and then the commands that go through the
             // log, which are `None` in `commands`.
-            let watched = all.len() - commands.iter().filter(|own| own.is_none()).count();
-            return self.executed(number, std::mem::take(commands), watched, answer, shared);
+            let logged_commands = commands.iter().filter(|words| words.is_none()).count();
+            let watched_keys = operations.len() - logged_commands;
+            return self.executed(
+                number,
+                std::mem::take(commands),
+                watched_keys,
+                answer,
+                shared,
+            );
         }
 
         let reply = self.reply(question, answer, shared);
@@ -189,11 +207,11 @@ impl<H: ConnectionHost> Connection<H> {
     /// Fails the questions that were refused for overload. The cluster has not got them, and never
     /// will.
     pub(super) fn on_overload(&mut self, shared: &mut Shared) {
-        let asked = std::mem::take(&mut self.asked);
-        self.fail_first(asked, |_| Error(OVERLOADED.into()), shared);
+        let sent_count = std::mem::take(&mut self.in_flight);
+        self.fail_first(sent_count, |_| Error(OVERLOADED.into()), shared);
     }
 
-    fn fail(&mut self, asked: usize, error: &CallError, shared: &mut Shared) {
+    fn fail(&mut self, sent_count: usize, error: &CallError, shared: &mut Shared) {
         self.leaves_at_cut_off = true;
         let error_of = |question: &CommandQuestion| {
             if question.writes {
@@ -205,7 +223,7 @@ impl<H: ConnectionHost> Connection<H> {
                 })
             }
         };
-        self.fail_first(asked, error_of, shared);
+        self.fail_first(sent_count, error_of, shared);
     }
 
     fn fail_first(
@@ -238,8 +256,8 @@ impl<H: ConnectionHost> Connection<H> {
             }
             // A raise of the level is encoded as a change of a setting. A leader that lacks that
             // level refuses it as a bad setting, so give the real reason instead.
-            (_, asked, Answer::Refused(Refusal::Setting(_) | Refusal::Level { .. }))
-                if Raise::of(&asked).is_some() =>
+            (_, operation, Answer::Refused(Refusal::Setting(_) | Refusal::Level { .. }))
+                if Raise::of(&operation).is_some() =>
             {
                 let why = "the level stays, because the leader runs an older release: upgrade all servers first";
                 Error::new(why).into()

@@ -7,7 +7,7 @@ use super::exec::check_queued;
 use super::host::{Caller, Closing, CommandNumber, ConnectionHost, Handled};
 use super::modes::{Replies, is_mode};
 use super::question::{CommandQuestion, Copies, Purpose};
-use super::standstill::is_order;
+use super::standstill::is_cluster_change;
 use super::transaction::Transaction;
 use super::waiting::{is_unblock, reply_to_subscriber, unblock};
 use bytes::Bytes;
@@ -34,7 +34,7 @@ impl<H: ConnectionHost> Connection<H> {
         command.resp3 = self.version == Version::Resp3;
         command.no_touch = self.no_touch && shared.applied_level >= Level::THREE;
         let number = self.open(Some((row, Arc::clone(&command.words))), shared.now);
-        self.slot(number).is_silent = self.replies.skips();
+        self.slot(number).is_silent = self.replies.take_skip();
 
         let begun = match self.run(number, row, command, shared) {
             Ok(Begun::Ask(question)) if question.writes => {
@@ -85,7 +85,7 @@ impl<H: ConnectionHost> Connection<H> {
             return reply.map(Begun::Reply);
         }
 
-        if self.transaction.queued().is_some() && !acts_at_once(row) {
+        if self.transaction.queued().is_some() && !bypasses_multi(row) {
             let added = check_queued(row, &command.words, shared.level)
                 .and_then(|()| self.transaction.add(row, command, shared.level));
             return added
@@ -103,7 +103,9 @@ impl<H: ConnectionHost> Connection<H> {
         let write = CommandQuestion::write;
         Ok(match row.run {
             Run::Alone(function) => Begun::Reply(function(&command.words[1..])?),
-            Run::Server(own) => self.run_own(number, own, &command.words[1..], shared)?,
+            Run::Server(server_command) => {
+                self.run_locally(number, server_command, &command.words[1..], shared)?
+            }
             Run::Sentinel => Begun::Reply(self.ask_sentinel(&command.words[1..], shared)?),
             Run::Read(_) => Begun::Ask(read(number, Operation::Redis(command), Purpose::Reply)),
             Run::Script(_)
@@ -118,7 +120,7 @@ impl<H: ConnectionHost> Connection<H> {
     }
 
     /// Runs a command that concerns the connection or this server.
-    pub(super) fn run_own(
+    pub(super) fn run_locally(
         &mut self,
         number: u64,
         command: ServerCommand,
@@ -126,12 +128,12 @@ impl<H: ConnectionHost> Connection<H> {
         shared: &mut Shared,
     ) -> Result<Begun, Error> {
         use ServerCommand::{Auth, Client, Config, Flotilla, Hello, Info, Monitor, Slowlog};
-        let is_open = self.transaction.queued().is_some();
+        let is_in_multi = self.transaction.queued().is_some();
         match command {
             Client if is_unblock(args) => return unblock(&args[1..], shared).map(Begun::Reply),
             Client if is_mode(args) => return self.set_mode(number, args).map(Begun::Reply),
             Auth | Client | Config | Flotilla | Hello | Info | Monitor | Slowlog => {
-                if command == Flotilla && is_order(args) {
+                if command == Flotilla && is_cluster_change(args) {
                     self.check_in_time(shared)?;
                 }
                 // These commands mark an operator's connection, which must stay open while this
@@ -139,13 +141,15 @@ impl<H: ConnectionHost> Connection<H> {
                 self.needs_cluster &= !matches!(command, Flotilla | Monitor);
                 return self.run_in_host(number, command, args, shared.level);
             }
-            ServerCommand::Discard if !is_open => return Err(Error::new("DISCARD without MULTI")),
+            ServerCommand::Discard if !is_in_multi => {
+                return Err(Error::new("DISCARD without MULTI"));
+            }
             ServerCommand::Discard | ServerCommand::Unwatch => {
                 self.transaction = Transaction::default();
             }
-            ServerCommand::Exec if !is_open => return Err(Error::new("EXEC without MULTI")),
+            ServerCommand::Exec if !is_in_multi => return Err(Error::new("EXEC without MULTI")),
             ServerCommand::Exec => return self.transaction.execute(number).map(Begun::Ask),
-            ServerCommand::Multi if is_open => {
+            ServerCommand::Multi if is_in_multi => {
                 return Err(Error::new("MULTI calls can not be nested"));
             }
             ServerCommand::Multi => self.transaction.begin(),
@@ -172,7 +176,7 @@ impl<H: ConnectionHost> Connection<H> {
             ServerCommand::Wait | ServerCommand::WaitAof => {
                 return wait(number, args, shared.now).map(Begun::Ask);
             }
-            ServerCommand::Watch if is_open => {
+            ServerCommand::Watch if is_in_multi => {
                 return Err(Error::new("WATCH inside MULTI is not allowed"));
             }
             ServerCommand::Watch => {
@@ -203,7 +207,7 @@ impl<H: ConnectionHost> Connection<H> {
                 number,
             },
             state: self.state(),
-            written: self.written,
+            written: self.last_write,
             version: self.version,
             closes: false,
             level,
@@ -231,7 +235,7 @@ impl<H: ConnectionHost> Connection<H> {
 }
 
 /// Tells whether a command runs immediately even between MULTI and EXEC.
-fn acts_at_once(row: &Command) -> bool {
+fn bypasses_multi(row: &Command) -> bool {
     use ServerCommand::{Discard, Exec, Multi, Quit, Reset, Watch};
     matches!(
         row.run,
@@ -254,7 +258,7 @@ fn wait(number: u64, args: &[Bytes], now: Instant) -> Result<CommandQuestion, Er
     let wanted = Copies {
         replicas: integer(replicas)?,
         until: (timeout > 0).then(|| now + Duration(timeout.saturating_mul(1_000))),
-        names_local: !local.is_empty(),
+        reports_local: !local.is_empty(),
     };
     let copies = Operation::Read(Query::Copies(Index::ZERO));
     Ok(CommandQuestion::read(number, copies, Purpose::Wait(wanted)))

@@ -30,7 +30,7 @@ pub(super) struct Connection<H> {
     pub subscriber: Option<u64>,
     pub subscribed: Subscribed,
     /// The entry of its latest write.
-    pub written: Index,
+    pub last_write: Index,
 
     /// Commands that have not begun.
     pub received: VecDeque<Result<Vec<Bytes>, Error>>,
@@ -48,9 +48,9 @@ pub(super) struct Connection<H> {
     /// The commands that need the cluster's answer, oldest first.
     pub questions: VecDeque<CommandQuestion>,
     /// How many of `questions`, from the front, are in flight.
-    pub asked: usize,
+    pub in_flight: usize,
     /// Whether a WAIT is pausing before it asks again.
-    pub is_resting: bool,
+    pub awaits_poll_timer: bool,
     /// Whether the cluster has refused a command because it is still at level 1, which this server
     /// did not know. The queued commands must then be translated for that level.
     pub was_too_new: bool,
@@ -121,7 +121,7 @@ impl<H: ConnectionHost> Connection<H> {
             executing: None,
             subscriber: None,
             subscribed: Subscribed::default(),
-            written: Index::ZERO,
+            last_write: Index::ZERO,
             received: VecDeque::new(),
             pause: Pause::None,
             slots: VecDeque::new(),
@@ -130,8 +130,8 @@ impl<H: ConnectionHost> Connection<H> {
             reply_bytes: 0,
             sent: Vec::new(),
             questions: VecDeque::new(),
-            asked: 0,
-            is_resting: false,
+            in_flight: 0,
+            awaits_poll_timer: false,
             was_too_new: false,
             needs_cluster: false,
             leaves_at_cut_off: false,
@@ -172,8 +172,9 @@ impl<H: ConnectionHost> Connection<H> {
         }
 
         let state = self.state();
-        let is_new = std::mem::replace(&mut self.reported_state, state) != state;
-        let has_news = is_new || self.is_closed || self.late_write.is_some();
+        let has_state_changed = self.reported_state != state;
+        self.reported_state = state;
+        let has_news = has_state_changed || self.is_closed || self.late_write.is_some();
         if !has_news && self.sent.is_empty() {
             return None;
         }
@@ -257,7 +258,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
         self.transaction.refused();
         let number = self.open(None, now);
-        self.slot(number).is_silent = self.replies.skips();
+        self.slot(number).is_silent = self.replies.take_skip();
         self.finish_with(number, &error.into(), now);
     }
 

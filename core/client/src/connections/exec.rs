@@ -44,10 +44,12 @@ impl<H: ConnectionHost> Connection<H> {
                 Value::NilArray.encoded(version)
             }
             Answer::BatchNotDone { at, answer } => {
-                let mut in_log = (1..).zip(commands).filter(|(_, own)| own.is_none());
+                let mut in_log = (1..)
+                    .zip(commands)
+                    .filter(|(_, local_command)| local_command.is_none());
                 let failed = in_log
                     .nth(at as usize - watched)
-                    .map_or(0, |(place, _)| place);
+                    .map_or(0, |(position, _)| position);
                 let why = plain(*answer, version, shared.level);
                 // Skip the `-` with which an encoded error begins.
                 let why = String::from_utf8_lossy(&why[1..]);
@@ -88,8 +90,8 @@ impl<H: ConnectionHost> Connection<H> {
     fn complete(&mut self, mut executing: Executing, shared: &mut Shared) {
         let number = executing.number;
         let version = self.slot(number).version;
-        while let Some(own) = executing.commands.next() {
-            let reply = match own {
+        while let Some(local_command) = executing.commands.next() {
+            let reply = match local_command {
                 Some((row, words)) => {
                     let Some(reply) = self.run_queued(number, row, &words, shared) else {
                         self.pause = Pause::Answer;
@@ -120,13 +122,14 @@ impl<H: ConnectionHost> Connection<H> {
         let Run::Server(command) = row.run else {
             unreachable!("the others go through the log")
         };
-        Some(match self.run_own(number, command, &words[1..], shared) {
+        let begun = self.run_locally(number, command, &words[1..], shared);
+        Some(match begun {
             Ok(Begun::Reply(reply)) => reply,
             Ok(Begun::Later) => return None,
             Ok(Begun::Ask(question)) => match question.purpose {
                 Purpose::Settings(patterns) => {
-                    let all = shared.limits.in_force(shared.level);
-                    self.host.settings(&patterns, shared.level, &all)
+                    let settings = shared.limits.in_force(shared.level);
+                    self.host.settings(&patterns, shared.level, &settings)
                 }
                 // As in Redis, WAIT does not block in a transaction. It reports a majority, because
                 // at least so many servers have stored every answered write.

@@ -15,7 +15,7 @@ pub(super) enum Replies {
 
 impl Replies {
     /// Tells whether the command that begins gets no reply, and uses up a SKIP.
-    pub fn skips(&mut self) -> bool {
+    pub fn take_skip(&mut self) -> bool {
         let skips = *self != Replies::On;
         if *self == Replies::SkipNext {
             *self = Replies::On;

@@ -44,14 +44,14 @@ pub(super) struct Copies {
     pub replicas: i64,
     pub until: Option<Instant>,
     /// Whether the reply also counts the local copy, as that of WAITAOF does.
-    pub names_local: bool,
+    pub reports_local: bool,
 }
 
 impl Copies {
     pub fn reply(self, copies: u64) -> Value {
         let local = copies.min(1) as i64;
         let replicas = copies.saturating_sub(1) as i64;
-        if self.names_local {
+        if self.reports_local {
             Value::Array(vec![local.into(), replicas.into()])
         } else {
             replicas.into()

@@ -67,7 +67,9 @@ impl Announcement {
     /// Returns the server's Sentinel address at the same kind of port that the client has asked at.
     fn as_sentinel(&self, only_sentinel: bool) -> Option<(&str, u16)> {
         if only_sentinel {
-            (self.sentinel_address.as_ref()).map(|(host, port)| (&host[..], *port))
+            self.sentinel_address
+                .as_ref()
+                .map(|(host, port)| (&host[..], *port))
         } else {
             self.is_sentinel.then_some((&self.host, self.port))
         }
@@ -97,9 +99,15 @@ pub(super) struct Sentinel {
     /// one, and not computed from the clock, so that a pause of this server counts as one.
     without_leader: u32,
     next_count: Instant,
-    /// What subscribers know: the address of the latest master, and whether it is down.
-    published: Option<(String, bool)>,
+    published: Option<Published>,
     has_changed: bool,
+}
+
+/// What subscribers know about the latest master.
+#[derive(Clone, Debug)]
+struct Published {
+    address: String,
+    is_down: bool,
 }
 
 impl Sentinel {
@@ -206,19 +214,27 @@ impl Sentinel {
     /// a guess, and Jedis listens to all servers, so it would leave the master that a healthy one
     /// has named.
     fn take_messages(&mut self) -> Vec<(&'static str, String)> {
-        if !std::mem::take(&mut self.has_changed) {
+        if !self.has_changed {
             return Vec::new();
         }
+        self.has_changed = false;
 
         let name = &self.name;
         let master = self.master().map(Announcement::address);
         let old = self.published.take();
         let mut messages = Vec::new();
         let Some(new) = master else {
-            if let Some((old, false)) = &old {
+            if let Some(Published {
+                address: old,
+                is_down: false,
+            }) = &old
+            {
                 messages.push(("+sdown", format!("master {name} {old}")));
             }
-            self.published = old.map(|(old, _)| (old, true));
+            self.published = old.map(|old| Published {
+                is_down: true,
+                ..old
+            });
             return messages;
         };
 
@@ -231,16 +247,22 @@ impl Sentinel {
         match old {
             // node-redis ignores +switch-master, and asks again at +sdown. So publish +sdown now,
             // when asking again finds the new master.
-            Some((old, _)) if old != new => {
+            Some(Published { address: old, .. }) if old != new => {
                 messages.push(("+sdown", format!("master {name} {old}")));
                 left = Some(old);
             }
-            Some((old, true)) => messages.push(("-sdown", format!("master {name} {old}"))),
-            Some((_, false)) | None => {}
+            Some(Published {
+                address: old,
+                is_down: true,
+            }) => messages.push(("-sdown", format!("master {name} {old}"))),
+            Some(_) | None => {}
         }
 
         messages.extend(left.map(|left| ("+switch-master", format!("{name} {left} {new}"))));
-        self.published = Some((new, false));
+        self.published = Some(Published {
+            address: new,
+            is_down: false,
+        });
         messages
     }
 
@@ -306,7 +328,9 @@ impl Sentinel {
     }
 
     fn other_sentinels(&self, only_sentinel: bool) -> impl Iterator<Item = (NodeId, (&str, u16))> {
-        let others = (self.announced.iter())
+        let others = self
+            .announced
+            .iter()
             .filter(|(node, _)| **node != self.server && self.members.contains(node));
         others.filter_map(move |(node, other)| Some((*node, other.as_sentinel(only_sentinel)?)))
     }
@@ -405,7 +429,7 @@ impl<H: ConnectionHost> Connections<H> {
             shared.subscribers.publish_locally(channel, text);
         }
         if shared.sentinel.closes_connections() && !closed_before {
-            for id in Vec::from_iter(self.all.keys().copied()) {
+            for id in Vec::from_iter(self.by_id.keys().copied()) {
                 self.change(id, |connection, _| connection.leaves_at_cut_off = true);
             }
         }
@@ -427,7 +451,7 @@ impl<H: ConnectionHost> Connection<H> {
         if self.leaves_at_cut_off && self.needs_cluster && shared.sentinel.closes_connections() {
             let why = "this server is cut off from the cluster, and clients of Sentinel must find another one";
             self.close(Closing::CutOff(why), shared);
-            self.questions.truncate(self.asked);
+            self.questions.truncate(self.in_flight);
             // Its client may repeat a write elsewhere, so withdraw this connection's writes. They
             // must not be sent once this server reaches the cluster again.
             let is_own = |waiter: &_| matches!(waiter, Waiter::Connection(id) if *id == self.id);

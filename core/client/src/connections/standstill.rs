@@ -69,7 +69,7 @@ pub(super) fn too_late() -> Error {
 
 /// Tells whether the arguments of FLOTILLA change the members or the leader. A late order could
 /// undo a newer one, as a write could.
-pub(super) fn is_order(args: &[Bytes]) -> bool {
+pub(super) fn is_cluster_change(args: &[Bytes]) -> bool {
     let is = |verb: &[u8]| {
         args.first()
             .is_some_and(|word| word.eq_ignore_ascii_case(verb))
@@ -97,7 +97,7 @@ impl<H: ConnectionHost> Connections<H> {
         // connections, so that they get the same check.
         let is_connection = |waiter: &Waiter| matches!(waiter, Waiter::Connection(_));
         self.shared.calls.hand_back_writes(is_connection);
-        for id in Vec::from_iter(self.all.keys().copied()) {
+        for id in Vec::from_iter(self.by_id.keys().copied()) {
             self.change(id, Connection::hold);
         }
         true
@@ -173,12 +173,12 @@ impl<H: ConnectionHost> Connection<H> {
         if !matches!(self.lateness, Lateness::Ended | Lateness::Refusing) {
             return;
         }
-        let mut unasked = self.questions.iter().skip(self.asked);
+        let mut unasked = self.questions.iter().skip(self.in_flight);
         if let Some(reads) = unasked.position(|question| question.writes)
             && let Err(error) = self.check_in_time(shared)
         {
             let error = Value::from(error);
-            for question in self.questions.split_off(self.asked + reads) {
+            for question in self.questions.split_off(self.in_flight + reads) {
                 let reply = error.encoded(self.slot(question.number).version);
                 self.answered(question, Answer::Reply(reply), shared);
             }

@@ -61,12 +61,12 @@ impl Client {
             .lines()
             .map(|line| split_line(line.as_bytes()).expect("no quotes"));
         self.connections.receive(ID, commands.collect());
-        let was_asking = self.connections.all[&ID].asked > 0;
+        let was_asking = self.connections.by_id[&ID].in_flight > 0;
         self.connections.advance_touched();
 
-        let connection = &self.connections.all[&ID];
-        if !was_asking && connection.asked > 0 {
-            let all = connection.questions.iter().take(connection.asked);
+        let connection = &self.connections.by_id[&ID];
+        if !was_asking && connection.in_flight > 0 {
+            let all = connection.questions.iter().take(connection.in_flight);
             let kind = if connection.questions[0].writes {
                 "write"
             } else {
@@ -236,7 +236,7 @@ fn after_a_standstill_a_write_that_waited_for_the_window_needs_its_client() {
         let mut client = Client::with(&config);
         client.send("SET a 1\n");
         client.connections.on_standstill(Duration::secs(1));
-        client.connections.pass_answers();
+        client.connections.dispatch_answers();
         if has_left {
             client.send("").connections.end_input(ID);
         }

@@ -53,7 +53,7 @@ impl<H: ConnectionHost> Connection<H> {
         }
         self.pause = Pause::Blocked(number);
         self.needs_cluster = true;
-        let connection = (self.id.0, self.written);
+        let connection = (self.id.0, self.last_write);
         let command = (command, blocking);
         shared.waits.begin(shared.now, connection, command, self.id);
         if self.has_input_ended {
@@ -97,7 +97,7 @@ impl<H: ConnectionHost> Connection<H> {
             return;
         };
         self.pause = Pause::None;
-        self.written = self.written.max(index);
+        self.last_write = self.last_write.max(index);
         self.leaves_at_cut_off |= answers.is_err();
         let reply = match answers.map(|mut all| all.pop()) {
             Ok(None) => Vec::new(),
@@ -133,7 +133,9 @@ impl<H: ConnectionHost> Connection<H> {
         let subscriber = self
             .subscriber
             .get_or_insert_with(|| shared.rng.below(u64::MAX));
-        (shared.subscribers).change_at_port(*subscriber, wanted, self.id, only_sentinel);
+        shared
+            .subscribers
+            .change_at_port(*subscriber, wanted, self.id, only_sentinel);
         Ok(Begun::Later)
     }
 

@@ -51,7 +51,7 @@ impl Client {
     }
 
     pub(super) fn is_on_its_way(&self, sent: &InFlight) -> bool {
-        !sent.pausing && self.leader() == Some(sent.asked)
+        !sent.pausing && self.leader() == Some(sent.last_server)
     }
 
     /// Returns how much longer the client waits for a slow answer. `None` if it asks another
@@ -60,7 +60,7 @@ impl Client {
         if self.is_on_its_way(sent) {
             return Some(self.config.timeout);
         }
-        let is_at_nearby = self.nearby_for(now, sent) == Some(sent.asked);
+        let is_at_nearby = self.nearby_for(now, sent) == Some(sent.last_server);
         is_at_nearby.then(|| self.nearby_timeout())
     }
 

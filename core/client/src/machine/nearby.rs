@@ -33,7 +33,7 @@ impl Client {
     /// Returns the client's own server, if the next attempt of this request goes there.
     pub(super) fn nearby_for(&self, now: Instant, sent: &InFlight) -> Option<NodeId> {
         let nearby = self.nearby.filter(|nearby| nearby.server != self.target)?;
-        let suits = if self.is_connected_without(FormerBehavior::SlowReadsPassedOn) {
+        let is_eligible = if self.is_connected_without(FormerBehavior::SlowReadsPassedOn) {
             !sent.was_redirected && self.leader().is_some() && !self.lags(now, nearby, sent)
         } else {
             // Over unreliable links, a slow read may be a lost one. So only the first attempt goes
@@ -41,18 +41,18 @@ impl Client {
             sent.attempts == 0 && nearby.avoided_until <= now
         };
         let is_read = matches!(sent.purpose, Purpose::Read { server: None, .. });
-        (is_read && suits).then_some(nearby.server)
+        (is_read && is_eligible).then_some(nearby.server)
     }
 
     /// Tells whether the server has long been behind a read index, or this read has waited far
     /// longer.
     fn lags(&self, now: Instant, nearby: Nearby, sent: &InFlight) -> bool {
         // Even four times this leaves half of the deadline for asking the leader.
-        let patience = Duration((self.config.timeout.0 / 2).min(self.config.deadline.0 / 8));
+        let max_lag = Duration((self.config.timeout.0 / 2).min(self.config.deadline.0 / 8));
         nearby
             .awaited
-            .is_some_and(|(_, since)| now.since(since) >= patience)
-            || (sent.attempts > 0 && now.since(sent.first_sent) >= patience.times(4))
+            .is_some_and(|(_, since)| now.since(since) >= max_lag)
+            || (sent.attempts > 0 && now.since(sent.first_sent) >= max_lag.times(4))
     }
 
     /// Returns the time after which the client decides again whether a read stays at its own

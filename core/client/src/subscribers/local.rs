@@ -25,7 +25,9 @@ fn is_of_sentinel(scope: Scope, name: &[u8]) -> bool {
         Scope::Pattern => &["+", "-", "[-+]", "[+-]", "?", "*"],
         Scope::Shard => &[],
     };
-    let mut rests = (signs.iter()).filter_map(|sign| name.strip_prefix(sign.as_bytes()));
+    let mut rests = signs
+        .iter()
+        .filter_map(|sign| name.strip_prefix(sign.as_bytes()));
     // The client library node-redis subscribes to `switch-master` without the `+`, so accept that
     // too.
     (scope == Scope::Pattern && name == b"switch-master")
@@ -62,12 +64,12 @@ impl<W: Clone> Subscribers<W> {
         let fits = |pattern: &&Bytes| matches(pattern, &channel);
         for pattern in Vec::from_iter(patterns.filter(fits).cloned()) {
             let is_reserved = is_of_sentinel(Scope::Pattern, &pattern);
-            let gets = |own: &Subscriber<W>| is_reserved || own.only_sentinel;
+            let is_receiver = |subscriber: &Subscriber<W>| is_reserved || subscriber.only_sentinel;
             self.deliver(
                 Scope::Pattern,
                 "pmessage",
                 &[&pattern, &channel, &message],
-                gets,
+                is_receiver,
             );
         }
     }

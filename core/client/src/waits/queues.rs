@@ -17,7 +17,10 @@ pub(super) struct Key {
 
 /// The elements that an attempt will take if it succeeds.
 #[derive(Clone, Debug)]
-pub(super) struct Claim(pub(super) Key, u64);
+pub(super) struct Claim {
+    pub(super) key: Key,
+    count: u64,
+}
 
 /// The elements of a key that no attempt has claimed.
 #[derive(Clone, Copy, Debug)]
@@ -113,10 +116,13 @@ impl Queues {
     /// Reserves `count` elements for an attempt. With 32 bits each, the sum can't overflow.
     pub(super) fn claim(&mut self, key: Key, count: u32) -> Claim {
         self.change(&key, |queue| queue.claimed += u64::from(count));
-        Claim(key, count.into())
+        Claim {
+            key,
+            count: count.into(),
+        }
     }
 
-    pub(super) fn release(&mut self, Claim(key, count): Claim) {
+    pub(super) fn release(&mut self, Claim { key, count }: Claim) {
         self.change(&key, |queue| queue.claimed -= count);
         self.changed.insert(key);
     }
@@ -159,7 +165,7 @@ impl Queues {
     }
 
     /// Marks the keys of all consumer groups as changed.
-    pub(super) fn look_at_groups(&mut self) {
+    pub(super) fn mark_groups_changed(&mut self) {
         self.changed.extend(self.groups.iter().cloned());
     }
 
@@ -168,7 +174,7 @@ impl Queues {
     }
 
     /// Marks a key as changed, which undoes `skip`.
-    pub(super) fn look_again(&mut self, key: Key) {
+    pub(super) fn mark_changed(&mut self, key: Key) {
         self.changed.insert(key);
     }
 

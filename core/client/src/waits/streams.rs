@@ -21,11 +21,14 @@ pub(super) struct GroupReview {
 impl<W> Waits<W> {
     pub(super) fn review_groups(&mut self, now: Instant, applied: Index) {
         let review = &mut self.review;
-        let has_applied = std::mem::replace(&mut review.applied, applied) != applied;
+        let has_applied = review.applied != applied;
+        review.applied = applied;
+
         if !self.queues.has_groups() {
             review.due = None;
-        } else if review.due.take_if(|due| *due <= now).is_some() {
-            self.queues.look_at_groups();
+        } else if review.due.is_some_and(|due| due <= now) {
+            review.due = None;
+            self.queues.mark_groups_changed();
         } else if has_applied {
             review.due.get_or_insert(now + REVIEW_DELAY);
         }
@@ -57,13 +60,13 @@ impl<W> Waits<W> {
     }
 
     pub(super) fn on_last_ids(&mut self, number: u64, answers: Answers) {
-        let (Some(wait), Ok(all)) = (self.all.get_mut(&number), &answers) else {
+        let (Some(wait), Ok(replies)) = (self.all.get_mut(&number), &answers) else {
             return self.end(number, answers, Index::ZERO);
         };
 
         let mut words = wait.command.words.to_vec();
-        let open = words[wait.first_id()..].iter_mut().filter(|id| *id == "$");
-        for (id, answer) in open.zip(all) {
+        let unresolved = words[wait.first_id()..].iter_mut().filter(|id| *id == "$");
+        for (id, answer) in unresolved.zip(replies) {
             match newest_id(answer) {
                 Some(newest) => *id = newest,
                 None => return self.end(number, Ok(vec![answer.clone()]), Index::ZERO),

@@ -58,7 +58,7 @@ struct LeftElements {
 
 impl Turns {
     /// Decides whether the elements are left to other servers for now.
-    pub(super) fn leave(&mut self, now: Instant, key: &Key, elements: Unclaimed) -> bool {
+    pub(super) fn try_yield(&mut self, now: Instant, key: &Key, elements: Unclaimed) -> bool {
         let fingerprint = Fingerprint::of(key);
         let turn = self.by_slot.get_mut(&(fingerprint % SLOTS));
         let Some(turn) = turn.filter(|turn| turn.key == fingerprint) else {

@@ -24,7 +24,7 @@ pub(super) struct Former {
     /// How long the slowest of the recent writes took.
     longest_delay: RecentPeak<Duration>,
     /// Like `longest_delay`, but a write counts less if those before it were much faster.
-    pub(super) lasting_delay: RecentPeak<Duration>,
+    pub(super) sustained_delay: RecentPeak<Duration>,
 }
 
 /// The state of a former window when a request was sent.
@@ -74,11 +74,11 @@ impl WriteWindow {
 
     pub(super) fn longest_wait_as_formerly(&self) -> Duration {
         let timeout = self.request_timeout.0;
-        let lasting = self.former.lasting_delay.get().0;
+        let sustained = self.former.sustained_delay.get().0;
         if self.counts_only_bytes() {
-            Duration(timeout.saturating_sub(2 * lasting).max(timeout / 4))
+            Duration(timeout.saturating_sub(2 * sustained).max(timeout / 4))
         } else {
-            Duration(timeout.saturating_sub(3 * lasting).max(timeout / 8))
+            Duration(timeout.saturating_sub(3 * sustained).max(timeout / 8))
         }
     }
 
@@ -89,7 +89,7 @@ impl WriteWindow {
         let period = Duration(self.request_timeout.0 / 2);
         self.former.operations.advance(now, period);
         self.former.longest_delay.advance(now, period);
-        self.former.lasting_delay.advance(now, period);
+        self.former.sustained_delay.advance(now, period);
     }
 
     /// Restarts the measured time of a write at each retry, whatever its reason.
@@ -104,38 +104,38 @@ impl WriteWindow {
 
     pub(super) fn adapt_as_formerly(&mut self, now: Instant, write: &Write, answer: &Answer) {
         let delay = now.since(write.sent_at);
-        let lasting = delay.min(write.former.longest_delay.times(4));
+        let sustained = delay.min(write.former.longest_delay.times(4));
         if self.counts_only_bytes() {
-            return self.adapt_to_latest(write, delay, lasting);
+            return self.adapt_to_latest(write, delay, sustained);
         }
 
         self.advance(now);
         self.answered_at = Some(now);
         self.awaits_first_answer = false;
 
-        // Without an earlier delay, `lasting` is zero. A large write then counts in full.
+        // Without an earlier delay, `sustained` is zero. A large write then counts in full.
         let is_first = write.former.longest_delay == Duration::ZERO && write.lane == Lane::Large;
         self.former.longest_delay.add(delay);
         self.former
-            .lasting_delay
-            .add(if is_first { delay } else { lasting });
+            .sustained_delay
+            .add(if is_first { delay } else { sustained });
 
         self.note_shortest_delay(write, delay);
-        let least = if self.is_overloaded(write.lane) {
+        let min_bytes = if self.is_overloaded(write.lane) {
             MIN_BYTES
         } else {
             FIRST_BYTES
         };
-        self.bytes = self.fitting_bytes(write, delay).max(least);
+        self.bytes = self.fitting_bytes(write, delay).max(min_bytes);
         if write.load.operations > 0 {
             self.adapt_shared_limit(write, delay, answer);
         }
     }
 
     /// Adapts the window to the delay of one write, and forgets all earlier delays.
-    fn adapt_to_latest(&mut self, write: &Write, delay: Duration, lasting: Duration) {
+    fn adapt_to_latest(&mut self, write: &Write, delay: Duration, sustained: Duration) {
         self.former.longest_delay.set(delay);
-        self.former.lasting_delay.set(lasting);
+        self.former.sustained_delay.set(sustained);
         if delay < self.shortest_delay || write.ahead.bytes < FIRST_BYTES {
             self.shortest_delay = delay;
         }
@@ -153,7 +153,7 @@ impl WriteWindow {
             executed_before: write.former.executed,
             delay,
             allowed_delay: allowed_delay(self.request_timeout, self.former.operation_delay),
-            lasting_delay: self.former.lasting_delay.get(),
+            sustained_delay: self.former.sustained_delay.get(),
             is_overloaded: self.is_overloaded(write.lane),
         };
         self.former.operations.adapt(&trip, answer);

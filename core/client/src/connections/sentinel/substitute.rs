@@ -35,11 +35,12 @@ impl Substitutes {
         {
             return Some(member);
         }
-        let known =
-            (others.iter()).filter_map(|member| Some((*member, *self.heard_at.get(member)?)));
-        let latest = known.clone().map(|(_, at)| at).max()?;
+        let heard = others
+            .iter()
+            .filter_map(|member| Some((*member, *self.heard_at.get(member)?)));
+        let latest = heard.clone().map(|(_, at)| at).max()?;
         let (recent, silent): (Vec<_>, Vec<_>) =
-            known.partition(|(_, at)| latest.since(*at) <= RECENCY_WINDOW);
+            heard.partition(|(_, at)| latest.since(*at) <= RECENCY_WINDOW);
         // The members that this server hears may be cut off together with it. So if the silent ones
         // could form a majority, every second turn goes to one of them.
         let (group, turn) = match (silent.len() >= majority, self.turns % 2) {

@@ -36,7 +36,7 @@ pub(super) struct RoundTrip {
     pub(super) delay: Duration,
     pub(super) allowed_delay: Duration,
     /// The longest recent delay, with single stalls discounted.
-    pub(super) lasting_delay: Duration,
+    pub(super) sustained_delay: Duration,
     pub(super) is_overloaded: bool,
 }
 
@@ -74,8 +74,8 @@ impl OperationLimit {
         self.count(trip, answer);
 
         // Cheap operations between costly ones must not raise the limit for the costly ones. So
-        // assume at least the lasting delay, and under overload the largest reply.
-        let expected = trip.delay.max(trip.lasting_delay);
+        // assume at least the sustained delay, and under overload the largest reply.
+        let expected = trip.delay.max(trip.sustained_delay);
         let largest = self.largest_reply_bytes.get();
         let mut executed = self.executed.operations - trip.executed_before.operations;
         if trip.is_overloaded && largest > SMALL_REPLIES {
