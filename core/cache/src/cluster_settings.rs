@@ -70,7 +70,8 @@ fn later_policy_in((name, value): &(String, String)) -> Option<EvictionPolicy> {
 pub fn with_policy_of(level: Level, mut named: NamedSettings) -> NamedSettings {
     for setting in &mut named {
         if let Some(policy) = later_policy_in(setting) {
-            setting.1 = policy.at(level).name().into();
+            let (_, value) = setting;
+            *value = policy.at(level).name().into();
         }
     }
     named
@@ -189,8 +190,8 @@ impl Config {
     /// # Errors
     /// The first field that is out of its range.
     pub fn validate_at(&self, level: Level) -> Result<(), ConfigError> {
-        let most = MAX_OPERATIONS_AT_LEVEL_TWO;
-        match check_range(OPERATIONS, self.batch_operations, 1, most) {
+        let max_operations = MAX_OPERATIONS_AT_LEVEL_TWO;
+        match check_range(OPERATIONS, self.batch_operations, 1, max_operations) {
             Err(error) if level < Level::THREE => {
                 // Report the first wrong field, which may be an earlier one. The invalid 0 stops
                 // `validate` at this field, so that it can't report a later one.

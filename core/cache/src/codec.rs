@@ -86,7 +86,7 @@ impl StampedCommand {
         let Ok((mut stamped, rest)) = postcard::take_from_bytes::<StampedCommand>(bytes) else {
             return Err(error);
         };
-        let is_whole = match &mut stamped.command {
+        let is_fully_read = match &mut stamped.command {
             LogCommand::Found(founding) => founding.read_suffix(rest).is_some(),
             command @ LogCommand::Advance if rest == [COMPARISON_TAG] => {
                 *command = LogCommand::Compare;
@@ -94,7 +94,7 @@ impl StampedCommand {
             }
             _ => rest.is_empty(),
         };
-        is_whole.then_some(stamped).ok_or(error)
+        is_fully_read.then_some(stamped).ok_or(error)
     }
 }
 
@@ -126,7 +126,7 @@ impl Parameters {
             ignores_bursts: numbers.next()? > 0,
             prefers_small: numbers.next()? > 0,
         };
-        read.are_possible().then_some(read)
+        read.are_valid().then_some(read)
     }
 }
 

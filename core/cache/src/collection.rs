@@ -191,9 +191,8 @@ impl Collection {
     /// Looks up an entry of a stream.
     #[must_use]
     pub fn read_entry(&self, id: StreamId) -> Option<ItemRef<'_>> {
-        place(&self.items, id.milliseconds, &id.name())
-            .1
-            .map(Slot::read)
+        let (_, slot) = search_sorted(&self.items, id.milliseconds, &id.name());
+        slot.map(Slot::read)
     }
 
     /// Returns the number by which an item of this name is sorted in `items`.
@@ -208,27 +207,31 @@ impl Collection {
     /// Looks up an item by name. It does not work for lists.
     #[must_use]
     pub fn find(&self, name: &[u8]) -> Option<&Item> {
-        self.locate(self.order(name), name).1.map(Slot::item)
+        let (_, slot) = self.locate(self.order(name), name);
+        slot.map(Slot::item)
     }
 
     /// Returns the rank of a member of a sorted set.
     #[must_use]
     pub fn rank(&self, name: &[u8]) -> Option<usize> {
         let order = score_order(self.find(name)?.score());
-        Some(place(&self.second, order, name).0)
+        let (rank, _) = search_sorted(&self.second, order, name);
+        Some(rank)
     }
 
     /// Returns how many members have a lower score, or with `or_equal` no higher one.
     #[must_use]
     pub fn below_score(&self, score: f64, or_equal: bool) -> usize {
         // The closure says whether a member with exactly this score counts as below it.
-        self.second.search(score_order(score), &|_| or_equal).0
+        let (rank, _) = self.second.search(score_order(score), &|_| or_equal);
+        rank
     }
 
     /// Returns how many entries have a lower id.
     #[must_use]
     pub fn below_id(&self, id: StreamId) -> usize {
-        place(&self.items, id.milliseconds, &id.name()).0
+        let (rank, _) = search_sorted(&self.items, id.milliseconds, &id.name());
+        rank
     }
 
     /// Returns how many entries have no higher id.
@@ -258,8 +261,8 @@ impl Collection {
     /// new.
     pub fn put(&mut self, name: &[u8], value: &[u8]) -> bool {
         let item = Item::new(self.order(name), name, value);
-        let (mut rank, known) = self.locate(item.order, name);
-        let is_new = known.is_none();
+        let (mut rank, existing) = self.locate(item.order, name);
+        let is_new = existing.is_none();
         let scored = (self.kind == Kind::SortedSet).then(|| item.by_score());
         if !is_new && self.kind == Kind::Set {
             return false;
@@ -277,7 +280,7 @@ impl Collection {
             self.forget(&former);
         }
         if let Some(item) = scored {
-            let (rank, _) = place(&self.second, item.order, name);
+            let (rank, _) = search_sorted(&self.second, item.order, name);
             self.second.insert(rank, item);
         }
 
@@ -332,16 +335,17 @@ impl Collection {
     }
 
     fn remove_from_items(&mut self, rank: usize) {
-        let gone = self.items.remove(rank);
-        self.forget(&gone);
+        let removed = self.items.remove(rank);
+        self.forget(&removed);
         self.changes += 1;
     }
 
     /// Updates the size and the index by score after an item was removed from `items`.
-    fn forget(&mut self, gone: &Item) {
-        self.bytes -= gone.len();
+    fn forget(&mut self, removed: &Item) {
+        self.bytes -= removed.len();
         if self.kind == Kind::SortedSet {
-            let (rank, _) = place(&self.second, score_order(gone.score()), gone.name());
+            let (rank, _) =
+                search_sorted(&self.second, score_order(removed.score()), removed.name());
             self.second.remove(rank);
         }
     }
@@ -382,7 +386,7 @@ impl Collection {
 
     /// Adds an item of a snapshot; false if it is impossible.
     pub(crate) fn restore(&mut self, name: &[u8], value: &[u8]) -> bool {
-        let is_possible = match self.kind {
+        let is_valid = match self.kind {
             Kind::Hash => true,
             Kind::List | Kind::Set => value.is_empty(),
             Kind::SortedSet => value
@@ -394,7 +398,7 @@ impl Collection {
         let before = self.len();
         let encoding = self.encoding;
         match self.kind {
-            _ if !is_possible => {}
+            _ if !is_valid => {}
             Kind::List => self.insert(before, name),
             _ => drop(self.put(name, value)),
         }
@@ -404,10 +408,10 @@ impl Collection {
 }
 
 /// Returns the rank that an item has or would have in a sorted tree, and the item if it is there.
-fn place<'a>(tree: &'a Tree, order: u64, name: &[u8]) -> (usize, Option<Slot<'a>>) {
+fn search_sorted<'a>(tree: &'a Tree, order: u64, name: &[u8]) -> (usize, Option<Slot<'a>>) {
     let (rank, item) = tree.search(order, &|item| item.name() < name);
-    let is_it = |slot: &Slot<'_>| slot.read().order == order && slot.read().name == name;
-    (rank, item.filter(is_it))
+    let is_match = |slot: &Slot<'_>| slot.read().order == order && slot.read().name == name;
+    (rank, item.filter(is_match))
 }
 
 impl PartialEq for Collection {

@@ -30,13 +30,13 @@ pub struct FrozenContents {
     sessions: Sessions,
     scripts: Scripts,
     subscriptions: Subscriptions,
-    place: Place,
+    next_row: Cursor,
     rows: Rows,
 }
 
 /// The next row to read.
 #[derive(Clone, Debug)]
-enum Place {
+enum Cursor {
     /// The keys after this entry.
     Keys(EntryId),
     /// The items and then the records of this entry, from this rank on.
@@ -57,12 +57,12 @@ struct Rows {
 impl Rows {
     /// Adds a row to the digest. `kind` and the lengths keep different rows from having the same
     /// bytes.
-    fn add(&mut self, kind: u8, numbers: &[u64], texts: &[&[u8]]) {
+    fn add(&mut self, kind: u8, numbers: &[u64], strings: &[&[u8]]) {
         self.digest.write_u8(kind);
         for number in numbers {
             self.digest.write_u64(*number);
         }
-        for text in texts {
+        for text in strings {
             self.digest.write_u64(text.len() as u64);
             self.digest.write(text);
             self.work += text.len() as u64;
@@ -83,7 +83,7 @@ impl FrozenContents {
             sessions: state.sessions.clone(),
             scripts: state.scripts.clone(),
             subscriptions: state.subscriptions.clone(),
-            place: Place::Keys(EntryId(0)),
+            next_row: Cursor::Keys(EntryId(0)),
             rows,
         }
     }
@@ -105,19 +105,19 @@ impl FrozenContents {
     pub fn read(&mut self, work: u64) -> Option<u64> {
         let until = self.rows.work.saturating_add(work);
         while self.rows.work < until {
-            self.place = match std::mem::replace(&mut self.place, Place::End) {
-                Place::Keys(last) => self.read_keys(last, until),
-                Place::Items(entry, rank) => self.read_items(entry, rank, until),
-                Place::Sessions(last) => self.read_session(last),
-                Place::Scripts(from) => self.read_script(from),
-                Place::Subscriptions(from) => self.read_subscription(from),
-                Place::End => return Some(self.rows.digest.finish()),
+            self.next_row = match std::mem::replace(&mut self.next_row, Cursor::End) {
+                Cursor::Keys(last) => self.read_keys(last, until),
+                Cursor::Items(entry, rank) => self.read_items(entry, rank, until),
+                Cursor::Sessions(last) => self.read_session(last),
+                Cursor::Scripts(from) => self.read_script(from),
+                Cursor::Subscriptions(from) => self.read_subscription(from),
+                Cursor::End => return Some(self.rows.digest.finish()),
             };
         }
         None
     }
 
-    fn read_keys(&mut self, last: EntryId, until: u64) -> Place {
+    fn read_keys(&mut self, last: EntryId, until: u64) -> Cursor {
         for (id, entry) in entries_after(&self.entries, last) {
             let database = entry.database().into();
             let expires = entry.expires;
@@ -131,60 +131,60 @@ impl FrozenContents {
                 if collection.encoding().is_compact() {
                     self.rows.add(b'e', &[collection.encoding() as u64], &[]);
                 }
-                return Place::Items(id, 0);
+                return Cursor::Items(id, 0);
             }
             if self.rows.work >= until {
-                return Place::Keys(id);
+                return Cursor::Keys(id);
             }
         }
-        Place::Sessions(None)
+        Cursor::Sessions(None)
     }
 
-    fn read_items(&mut self, id: EntryId, first: usize, until: u64) -> Place {
+    fn read_items(&mut self, id: EntryId, first: usize, until: u64) -> Cursor {
         let collection = self.entries[id.0].collection();
         let collection = collection.expect("only a collection has items");
         for (item, rank) in collection.read(first..collection.len()).zip(first..) {
             if self.rows.work >= until {
-                return Place::Items(id, rank);
+                return Cursor::Items(id, rank);
             }
             self.rows.add(b'i', &[], &[item.name(), item.value()]);
         }
         let first = first.max(collection.len());
         for (record, rank) in collection.records(first - collection.len()).zip(first..) {
             if self.rows.work >= until {
-                return Place::Items(id, rank);
+                return Cursor::Items(id, rank);
             }
             self.rows
                 .add(b'r', &[record.cursor()], &[record.name(), record.value()]);
         }
-        Place::Keys(id)
+        Cursor::Keys(id)
     }
 
-    fn read_session(&mut self, last: Option<SessionId>) -> Place {
+    fn read_session(&mut self, last: Option<SessionId>) -> Cursor {
         let Some((id, session)) = self.sessions.after(last).next() else {
-            return Place::Scripts(Rank::default());
+            return Cursor::Scripts(Rank::default());
         };
         let encoded = postcard::to_stdvec(session).expect("every session can be encoded");
         self.rows.add(b's', &[id.0], &[&encoded]);
-        Place::Sessions(Some(id))
+        Cursor::Sessions(Some(id))
     }
 
-    fn read_script(&mut self, from: Rank) -> Place {
+    fn read_script(&mut self, from: Rank) -> Cursor {
         let Some(((is_loaded, number), name, source)) = self.scripts.first_from(from) else {
-            return Place::Subscriptions(Vec::new());
+            return Cursor::Subscriptions(Vec::new());
         };
         self.rows
             .add(b'l', &[is_loaded.into(), number], &[name, source]);
-        Place::Scripts((is_loaded, number + 1))
+        Cursor::Scripts((is_loaded, number + 1))
     }
 
-    fn read_subscription(&mut self, from: Vec<u8>) -> Place {
+    fn read_subscription(&mut self, from: Vec<u8>) -> Cursor {
         let Some((key, server)) = self.subscriptions.first_from(from) else {
-            return Place::End;
+            return Cursor::End;
         };
         self.rows.add(b'u', &[server], &[key]);
         // Appending a zero byte gives the smallest key after this one.
-        Place::Subscriptions([key, &[0]].concat())
+        Cursor::Subscriptions([key, &[0]].concat())
     }
 }
 

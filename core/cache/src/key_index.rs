@@ -49,10 +49,10 @@ fn guess(shard: &[(u64, EntryId)], hash: u64) -> usize {
 }
 
 /// Returns the first place whose hash is at least this one.
-fn place(shard: &[(u64, EntryId)], hash: u64) -> usize {
+fn lower_bound(shard: &[(u64, EntryId)], hash: u64) -> usize {
     // A shard this large suggests uneven hashes, for which the walk from a guess could be long.
     if shard.len() > 4 * PER_SHARD {
-        return shard.partition_point(|(known, _)| *known < hash);
+        return shard.partition_point(|(stored, _)| *stored < hash);
     }
     let mut at = guess(shard, hash);
     while at < shard.len() && shard[at].0 < hash {
@@ -65,8 +65,8 @@ fn place(shard: &[(u64, EntryId)], hash: u64) -> usize {
 }
 
 fn entries_with(shard: &[(u64, EntryId)], hash: u64) -> impl Iterator<Item = EntryId> {
-    let rest = shard[place(shard, hash)..].iter();
-    rest.map_while(move |(known, entry)| (*known == hash).then_some(*entry))
+    let rest = shard[lower_bound(shard, hash)..].iter();
+    rest.map_while(move |(stored, entry)| (*stored == hash).then_some(*entry))
 }
 
 impl KeyIndex {
@@ -107,7 +107,7 @@ impl KeyIndex {
 
     pub(super) fn insert(&mut self, hash: u64, entry: EntryId) {
         let shard = self.shard_mut(hash);
-        shard.insert(place(shard, hash), (hash, entry));
+        shard.insert(lower_bound(shard, hash), (hash, entry));
         self.len += 1;
         if self.len > PER_SHARD * self.shards.len() {
             self.add_shard();
@@ -117,7 +117,7 @@ impl KeyIndex {
     /// Removes an entry, which must be in the index.
     pub(super) fn remove(&mut self, hash: u64, entry: EntryId) {
         let shard = self.shard_mut(hash);
-        let at = (place(shard, hash)..shard.len()).find(|at| shard[*at].1 == entry);
+        let at = (lower_bound(shard, hash)..shard.len()).find(|at| shard[*at].1 == entry);
         shard.remove(at.expect("every entry is in the index"));
         self.len -= 1;
         if self.len < PER_SHARD / 2 * (self.shards.len() - 1) {

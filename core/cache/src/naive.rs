@@ -312,17 +312,17 @@ impl NaiveCache {
         let refuse = |refusal| Ok(Answer::Refused(refusal));
         let window = self.settings.config.answers;
         let time = self.time;
-        let Some(known) = self.sessions.get_mut(&session.0) else {
+        let Some(state) = self.sessions.get_mut(&session.0) else {
             return refuse(Refusal::SessionExpired { session: *session });
         };
 
-        known.active = (time, index);
+        state.active = (time, index);
         let below = acknowledged.0.min(sequence.0).saturating_sub(1);
-        known.acknowledged = known.acknowledged.max(below);
-        let forgotten = known.acknowledged;
-        known.answers.retain(|number, _| *number > forgotten);
+        state.acknowledged = state.acknowledged.max(below);
+        let forgotten = state.acknowledged;
+        state.answers.retain(|number, _| *number > forgotten);
 
-        if let Some(answer) = known.answers.get(&sequence.0) {
+        if let Some(answer) = state.answers.get(&sequence.0) {
             return Ok(answer.clone());
         }
         if sequence.0 == 0 {
@@ -338,7 +338,7 @@ impl NaiveCache {
             let limit = window;
             return refuse(Refusal::WindowExceeded { sequence, limit });
         }
-        let bytes = known.answers.values().map(encoded_size).sum();
+        let bytes = state.answers.values().map(encoded_size).sum();
         let limit = self.settings.config.answer_bytes;
         if bytes > limit && sequence.0 > forgotten + 1 {
             return refuse(Refusal::AnswersTooLarge { bytes, limit });
@@ -354,8 +354,8 @@ impl NaiveCache {
             Err(Stop::NoRoom) => return Err(Incomparable::wrong(TOO_FULL)),
         };
 
-        let known = self.sessions.get_mut(&session.0).expect("looked up above");
-        known.answers.insert(sequence.0, answer.clone());
+        let state = self.sessions.get_mut(&session.0).expect("looked up above");
+        state.answers.insert(sequence.0, answer.clone());
         Ok(answer)
     }
 
@@ -383,7 +383,7 @@ impl NaiveCache {
                 }
                 let is_allowed = self
                     .evictable(key)
-                    .any(|(known, _)| Some(known) == evicted.front());
+                    .any(|(candidate, _)| Some(candidate) == evicted.front());
                 if !is_allowed {
                     return Err(Stop::NoRoom);
                 }
@@ -401,9 +401,9 @@ impl NaiveCache {
     /// Lists the keys that `noeviction` or a volatile policy may evict for a write to `key`.
     fn evictable(&self, key: &Bytes) -> impl Iterator<Item = (&Bytes, &VersionedValue)> {
         let evicts = self.settings.config.policy == PolicyKind::VolatileTtl;
-        self.keys
-            .iter()
-            .filter(move |(known, cached)| evicts && *known != key && cached.expires.is_some())
+        self.keys.iter().filter(move |(candidate, cached)| {
+            evicts && *candidate != key && cached.expires.is_some()
+        })
     }
 
     fn write(
@@ -462,8 +462,8 @@ impl NaiveCache {
             }),
             Operation::Touch { key, ttl } => {
                 let expires = self.expires(*ttl);
-                let known = self.keys.get_mut(key);
-                let existed = known.map(|cached| cached.expires = expires).is_some();
+                let existing = self.keys.get_mut(key);
+                let existed = existing.map(|cached| cached.expires = expires).is_some();
                 Ok(Answer::Touched { existed })
             }
             Operation::CompareAndSwap {
@@ -559,8 +559,8 @@ impl NaiveCache {
             }
             Operation::ExpireAt { key, at } => {
                 let expires = self.expires_at(*at)?;
-                let known = self.keys.get_mut(key);
-                let existed = known.map(|cached| cached.expires = expires).is_some();
+                let existing = self.keys.get_mut(key);
+                let existed = existing.map(|cached| cached.expires = expires).is_some();
                 self.remove_expired();
                 Ok(Answer::Touched { existed })
             }

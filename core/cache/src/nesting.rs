@@ -13,7 +13,7 @@ use serde::de::{
 
 /// The deepest nesting that is decoded. Two, because a series may contain batches, and because a
 /// batch in a batch must be decoded before the cache can refuse it with a reason.
-const LEVELS: u8 = 2;
+const MAX_DEPTH: u8 = 2;
 
 /// The encoded numbers of the variants that nest.
 const BATCH_OF_OPERATIONS: u32 = 6;
@@ -31,27 +31,27 @@ impl Operation {
                 levels == 0 || inner.iter().any(|part| exceeds(part, levels - 1))
             })
         }
-        exceeds(self, LEVELS)
+        exceeds(self, MAX_DEPTH)
     }
 }
 
 /// Reads a value that contains at most this many levels of others.
-struct Level<T>(u8, PhantomData<T>);
+struct Depth<T>(u8, PhantomData<T>);
 
-impl<T> Level<T> {
-    fn below<E: Error>(self) -> Result<Level<T>, E> {
+impl<T> Depth<T> {
+    fn below<E: Error>(self) -> Result<Depth<T>, E> {
         let below = self.0.checked_sub(1);
         let below = below.ok_or_else(|| E::custom("a batch lies too deep in others"))?;
-        Ok(Level(below, PhantomData))
+        Ok(Depth(below, PhantomData))
     }
 }
 
 trait Nests: Sized {
-    fn read<'de, A: EnumAccess<'de>>(level: Level<Self>, access: A) -> Result<Self, A::Error>;
+    fn read<'de, A: EnumAccess<'de>>(level: Depth<Self>, access: A) -> Result<Self, A::Error>;
 }
 
 impl Nests for Operation {
-    fn read<'de, A: EnumAccess<'de>>(level: Level<Self>, access: A) -> Result<Self, A::Error> {
+    fn read<'de, A: EnumAccess<'de>>(level: Depth<Self>, access: A) -> Result<Self, A::Error> {
         match access.variant()? {
             (BATCH_OF_OPERATIONS, content) => content
                 .newtype_variant_seed(Many(level.below()?))
@@ -59,13 +59,13 @@ impl Nests for Operation {
             (SERIES_OF_OPERATIONS, content) => content
                 .newtype_variant_seed(Many(level.below()?))
                 .map(Operation::Series),
-            (place, content) => Operation::deserialize(Known(place, content).into_deserializer()),
+            (tag, content) => Operation::deserialize(Tagged(tag, content).into_deserializer()),
         }
     }
 }
 
 impl Nests for Answer {
-    fn read<'de, A: EnumAccess<'de>>(level: Level<Self>, access: A) -> Result<Self, A::Error> {
+    fn read<'de, A: EnumAccess<'de>>(level: Depth<Self>, access: A) -> Result<Self, A::Error> {
         match access.variant()? {
             (BATCH_OF_ANSWERS, content) => content
                 .newtype_variant_seed(Many(level.below()?))
@@ -76,24 +76,24 @@ impl Nests for Answer {
             (BATCH_NOT_DONE, content) => {
                 content.struct_variant(&["at", "answer"], NotDone(level.below()?))
             }
-            (place, content) => Answer::deserialize(Known(place, content).into_deserializer()),
+            (tag, content) => Answer::deserialize(Tagged(tag, content).into_deserializer()),
         }
     }
 }
 
 impl<'de> Deserialize<'de> for Operation {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Operation, D::Error> {
-        Level(LEVELS, PhantomData).deserialize(deserializer)
+        Depth(MAX_DEPTH, PhantomData).deserialize(deserializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Answer {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Answer, D::Error> {
-        Level(LEVELS, PhantomData).deserialize(deserializer)
+        Depth(MAX_DEPTH, PhantomData).deserialize(deserializer)
     }
 }
 
-impl<'de, T: Nests> DeserializeSeed<'de> for Level<T> {
+impl<'de, T: Nests> DeserializeSeed<'de> for Depth<T> {
     type Value = T;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<T, D::Error> {
@@ -101,7 +101,7 @@ impl<'de, T: Nests> DeserializeSeed<'de> for Level<T> {
     }
 }
 
-impl<'de, T: Nests> Visitor<'de> for Level<T> {
+impl<'de, T: Nests> Visitor<'de> for Depth<T> {
     type Value = T;
 
     fn expecting(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
@@ -114,7 +114,7 @@ impl<'de, T: Nests> Visitor<'de> for Level<T> {
 }
 
 /// Reads the values in a batch, each at this level.
-struct Many<T>(Level<T>);
+struct Many<T>(Depth<T>);
 
 impl<'de, T: Nests> DeserializeSeed<'de> for Many<T> {
     type Value = Vec<T>;
@@ -132,16 +132,17 @@ impl<'de, T: Nests> Visitor<'de> for Many<T> {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut access: A) -> Result<Vec<T>, A::Error> {
-        let mut all = Vec::new();
-        while let Some(one) = access.next_element_seed(Level(self.0.0, PhantomData))? {
-            all.push(one);
+        let Many(Depth(depth, _)) = self;
+        let mut values = Vec::new();
+        while let Some(one) = access.next_element_seed(Depth(depth, PhantomData))? {
+            values.push(one);
         }
-        Ok(all)
+        Ok(values)
     }
 }
 
 /// Reads the fields of [`Answer::BatchNotDone`].
-struct NotDone(Level<Answer>);
+struct NotDone(Depth<Answer>);
 
 impl<'de> Visitor<'de> for NotDone {
     type Value = Answer;
@@ -160,20 +161,20 @@ impl<'de> Visitor<'de> for NotDone {
 }
 
 /// An enum whose variant number was read already, and its content.
-struct Known<V>(u32, V);
+struct Tagged<V>(u32, V);
 
-impl<'de, V: VariantAccess<'de>> EnumAccess<'de> for Known<V> {
+impl<'de, V: VariantAccess<'de>> EnumAccess<'de> for Tagged<V> {
     type Error = V::Error;
     type Variant = V;
 
     fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, V), V::Error> {
-        let place: U32Deserializer<V::Error> = self.0.into_deserializer();
-        Ok((seed.deserialize(place)?, self.1))
+        let tag: U32Deserializer<V::Error> = self.0.into_deserializer();
+        Ok((seed.deserialize(tag)?, self.1))
     }
 }
 
-impl<'de, V: VariantAccess<'de>> IntoDeserializer<'de, V::Error> for Known<V> {
-    type Deserializer = EnumAccessDeserializer<Known<V>>;
+impl<'de, V: VariantAccess<'de>> IntoDeserializer<'de, V::Error> for Tagged<V> {
+    type Deserializer = EnumAccessDeserializer<Tagged<V>>;
 
     fn into_deserializer(self) -> Self::Deserializer {
         EnumAccessDeserializer::new(self)

@@ -22,14 +22,14 @@ struct Named {
 }
 
 impl RedisCommand {
-    fn switches(&self) -> u8 {
+    fn flags(&self) -> u8 {
         u8::from(self.resp3) * RESP3 + u8::from(self.no_touch) * NO_TOUCH
     }
 }
 
 impl Hash for RedisCommand {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        (self.database, self.switches(), &self.words).hash(state);
+        (self.database, self.flags(), &self.words).hash(state);
     }
 }
 
@@ -38,7 +38,7 @@ impl Serialize for RedisCommand {
         if serializer.is_human_readable() {
             return Named::serialize(self, serializer);
         }
-        (self.database, self.switches(), &self.words).serialize(serializer)
+        (self.database, self.flags(), &self.words).serialize(serializer)
     }
 }
 
@@ -47,14 +47,14 @@ impl<'de> Deserialize<'de> for RedisCommand {
         if deserializer.is_human_readable() {
             return Named::deserialize(deserializer);
         }
-        let (database, switches, words) = <(_, u8, _)>::deserialize(deserializer)?;
-        if switches > RESP3 + NO_TOUCH {
+        let (database, flags, words) = <(_, u8, _)>::deserialize(deserializer)?;
+        if flags > RESP3 + NO_TOUCH {
             return Err(D::Error::custom("a command has an unknown switch"));
         }
         Ok(RedisCommand {
             database,
-            resp3: switches & RESP3 != 0,
-            no_touch: switches & NO_TOUCH != 0,
+            resp3: flags & RESP3 != 0,
+            no_touch: flags & NO_TOUCH != 0,
             words,
         })
     }

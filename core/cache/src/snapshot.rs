@@ -145,7 +145,7 @@ fn as_bytes<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {
 
 /// The next row to encode.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Place {
+enum NextRow {
     Head,
     /// The keys after this entry.
     Keys(EntryId),
@@ -174,7 +174,7 @@ pub struct SnapshotWriter {
     bytes: usize,
     items: ItemWriter,
     config: Config,
-    place: Place,
+    next_row: NextRow,
     /// Rows that are being encoded.
     rest: Vec<u8>,
     /// Encoded bytes that no piece has contained yet. A long row is not copied for each piece.
@@ -195,7 +195,7 @@ impl SnapshotWriter {
             keys: cache.len() as u64,
             bytes: cache.bytes() as usize,
             items: ItemWriter::default(),
-            place: Place::Head,
+            next_row: NextRow::Head,
             config: cache.config.clone(),
             rest: format.to_le_bytes().into(),
             encoded: Bytes::new(),
@@ -211,7 +211,7 @@ impl SnapshotWriter {
             // seldom has to grow.
             self.rest.reserve(max_bytes.min(self.bytes) / 8 * 9);
             self.rest.extend_from_slice(&self.encoded);
-            while self.rest.len() < max_bytes && self.place != Place::Nothing {
+            while self.rest.len() < max_bytes && self.next_row != NextRow::Nothing {
                 self.encode_rows(max_bytes);
             }
             self.encoded = core::mem::take(&mut self.rest).into();
@@ -223,14 +223,14 @@ impl SnapshotWriter {
     /// Tells whether the last piece was returned.
     #[must_use]
     pub fn is_done(&self) -> bool {
-        self.place == Place::Nothing && self.encoded.is_empty()
+        self.next_row == NextRow::Nothing && self.encoded.is_empty()
     }
 
     /// Encodes rows of one kind until `rest` has `max_bytes` bytes.
     fn encode_rows(&mut self, max_bytes: usize) {
         let state = &self.state;
-        match &self.place {
-            Place::Head => {
+        match &self.next_row {
+            NextRow::Head => {
                 let head = Row::Head {
                     time: state.time,
                     capacity: state.capacity,
@@ -254,20 +254,20 @@ impl SnapshotWriter {
                     encode(&row, &mut self.rest);
                 }
 
-                self.place = Place::Keys(EntryId(0));
+                self.next_row = NextRow::Keys(EntryId(0));
             }
-            Place::Keys(last) => {
-                let mut next = Place::Sessions(None);
-                for (entry, known) in entries_after(&self.entries, *last) {
+            NextRow::Keys(last) => {
+                let mut next = NextRow::Sessions(None);
+                for (entry, cached) in entries_after(&self.entries, *last) {
                     let key = KeyRow {
-                        key: known.key(),
+                        key: cached.key(),
                         entry,
-                        value: known.value(),
-                        version: known.version,
-                        expires: known.expires,
+                        value: cached.value(),
+                        version: cached.version,
+                        expires: cached.expires,
                     };
-                    let kept = state.eviction.kept(entry, known.position);
-                    let row = match (known.database(), known.collection()) {
+                    let kept = state.eviction.kept(entry, cached.position);
+                    let row = match (cached.database(), cached.collection()) {
                         (0, None) => Row::Key { key, kept },
                         (database, None) => Row::KeyIn {
                             database,
@@ -285,69 +285,73 @@ impl SnapshotWriter {
                     };
                     encode(&row, &mut self.rest);
 
-                    if let Some(collection) = known.collection() {
+                    if let Some(collection) = cached.collection() {
                         if collection.encoding().is_compact() {
                             encode(&Row::Encoding(collection.encoding()), &mut self.rest);
                         }
                         self.items = ItemWriter::new(collection);
-                        next = Place::Items(entry);
+                        next = NextRow::Items(entry);
                         break;
                     }
                     if self.rest.len() >= max_bytes {
-                        next = Place::Keys(entry);
+                        next = NextRow::Keys(entry);
                         break;
                     }
                 }
 
-                if let Place::Items(entry) = next {
+                if let NextRow::Items(entry) = next {
                     self.entries.remove(entry.0);
                 }
-                self.place = next;
+                self.next_row = next;
             }
-            Place::Items(entry) => {
-                if !self.items.encode_item(&mut self.rest) {
-                    self.place = Place::Keys(*entry);
+            NextRow::Items(entry) => {
+                let has_encoded = self.items.encode_item(&mut self.rest);
+                if !has_encoded {
+                    self.next_row = NextRow::Keys(*entry);
                 }
             }
-            Place::Sessions(last) => {
-                let mut next = Place::Remnants(Cursor::START);
+            NextRow::Sessions(last) => {
+                let mut next = NextRow::Remnants(Cursor::START);
                 for (id, session) in state.sessions.after(*last) {
                     encode(&Row::Session(id, session.clone()), &mut self.rest);
                     if self.rest.len() >= max_bytes {
-                        next = Place::Sessions(Some(id));
+                        next = NextRow::Sessions(Some(id));
                         break;
                     }
                 }
-                self.place = next;
+                self.next_row = next;
             }
-            Place::Remnants(cursor) => match state.eviction.remnant(*cursor) {
+            NextRow::Remnants(cursor) => match state.eviction.remnant(*cursor) {
                 Some((next, remnant)) => {
                     encode(&Row::Remnant(remnant), &mut self.rest);
-                    self.place = Place::Remnants(next);
+                    self.next_row = NextRow::Remnants(next);
                 }
-                None if state.scripts.count() > 0 => self.place = Place::Scripts(Rank::default()),
-                None => self.place = Place::Subscriptions(Vec::new()),
+                None if state.scripts.count() > 0 => {
+                    self.next_row = NextRow::Scripts(Rank::default())
+                }
+                None => self.next_row = NextRow::Subscriptions(Vec::new()),
             },
-            Place::Scripts(from) => match state.scripts.first_from(*from) {
+            NextRow::Scripts(from) => match state.scripts.first_from(*from) {
                 Some((rank, name, source)) => {
                     encode(&Row::Script { rank, name, source }, &mut self.rest);
-                    self.place = Place::Scripts((rank.0, rank.1 + 1));
+                    let (is_loaded, number) = rank;
+                    self.next_row = NextRow::Scripts((is_loaded, number + 1));
                 }
-                None => self.place = Place::Subscriptions(Vec::new()),
+                None => self.next_row = NextRow::Subscriptions(Vec::new()),
             },
-            Place::Subscriptions(from) => match state.subscriptions.first_from(from.clone()) {
+            NextRow::Subscriptions(from) => match state.subscriptions.first_from(from.clone()) {
                 Some((key, server)) => {
                     encode(&Row::Subscription { key, server }, &mut self.rest);
                     // Appending a zero byte gives the smallest key after this one.
-                    self.place = Place::Subscriptions([key, &[0]].concat());
+                    self.next_row = NextRow::Subscriptions([key, &[0]].concat());
                 }
-                None => self.place = Place::End,
+                None => self.next_row = NextRow::End,
             },
-            Place::End => {
+            NextRow::End => {
                 encode(&Row::End(self.keys), &mut self.rest);
-                self.place = Place::Nothing;
+                self.next_row = NextRow::Nothing;
             }
-            Place::Nothing => {}
+            NextRow::Nothing => {}
         }
     }
 }
@@ -517,18 +521,19 @@ impl SnapshotReader {
         };
 
         // Rows come in the order of `Stage`, and items only within their collection.
-        let again = stage == self.stage
+        let is_valid_repeat = stage == self.stage
             && matches!(
                 stage,
                 Stage::Key | Stage::Remnant | Stage::Script | Stage::Subscription
             );
-        let begun = stage == Stage::Head || self.stage >= Stage::Head;
+        let has_head = stage == Stage::Head || self.stage >= Stage::Head;
         let is_expected = self.open.is_some()
             == matches!(
                 row,
                 Row::Encoding(_) | Row::Item { .. } | Row::Record { .. }
             );
-        if !rest.is_empty() || !begun || !is_expected || !(stage > self.stage || again) {
+        let is_in_order = stage > self.stage || is_valid_repeat;
+        if !rest.is_empty() || !has_head || !is_expected || !is_in_order {
             return None;
         }
 
@@ -540,20 +545,22 @@ impl SnapshotReader {
         let state = &mut self.cache.state;
         let hash = key_hash(entry.key());
         let size = entry.size();
-        let is_possible =
+        let is_valid =
             (1..=state.entries_created).contains(&id.0) && entry.is_in_right_queue(&state.eviction);
         self.keys.push((id, entry));
-        is_possible && state.eviction.restore(id, hash, size, kept)
+        is_valid && state.eviction.restore(id, hash, size, kept)
     }
 
     /// Restores the open key if it has all its items.
     fn close_key(&mut self) -> bool {
         let is_complete = |open: &mut OpenKey| open.collection.rows() as u64 == open.len;
-        self.open.take_if(is_complete).is_none_or(|mut open| {
-            let exists = open.collection.exists();
-            open.entry.apart = Some(Arc::new(Apart::Collection(open.collection)));
-            exists && self.restore_key(open.id, open.entry, open.kept)
-        })
+        let Some(mut open) = self.open.take_if(is_complete) else {
+            return true;
+        };
+
+        let exists = open.collection.exists();
+        open.entry.apart = Some(Arc::new(Apart::Collection(open.collection)));
+        exists && self.restore_key(open.id, open.entry, open.kept)
     }
 
     /// Adds the row to the cache; false if the row is impossible.
@@ -644,7 +651,8 @@ impl SnapshotReader {
                         .all(|(id, key)| id > forgotten && removals.keys.insert(id, key).is_none())
             }
             Row::Script { rank, name, source } => {
-                rank.1 <= state.scripts.kept
+                let (_, number) = rank;
+                number <= state.scripts.kept
                     && state.removals.is_some()
                     && state.scripts.restore(name, source, rank)
             }
@@ -663,8 +671,8 @@ impl SnapshotReader {
             Row::End(keys) => keys == self.keys_read() as u64,
             Row::Settings(calendar, settings) => {
                 state.calendar = Some(calendar);
-                let own = state.settings(&self.cache.config);
-                let Ok(settings) = own.with(state.level, &settings) else {
+                let current = state.settings(&self.cache.config);
+                let Ok(settings) = current.with(state.level, &settings) else {
                     return false;
                 };
                 state.limits = Limits::of(&settings);
@@ -684,7 +692,7 @@ pub enum RestoreError {
         format_of(Level::NEWEST)
     )]
     Format { given: u16 },
-    /// The row is damaged, out of order, or contradicts earlier rows.
+    /// The row is corrupt, out of order, or contradicts earlier rows.
     #[error("its row {row} is damaged or out of place")]
     Row {
         /// Counted from 1.
@@ -709,7 +717,7 @@ impl Cache {
     /// Reads what [`Cache::snapshot`] wrote.
     ///
     /// # Errors
-    /// The bytes are damaged or of another version.
+    /// The bytes are corrupt or of another version.
     pub fn restore(config: Config, bytes: &[u8]) -> Result<Cache, RestoreError> {
         let mut reader = SnapshotReader::new(config);
         reader.push(bytes)?;

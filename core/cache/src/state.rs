@@ -214,7 +214,7 @@ impl Cache {
             }
             LogCommand::Evict(chosen) => self.evict_chosen(chosen, &mut out),
             LogCommand::Configure(change) => self.configure(*change, &mut out),
-            LogCommand::Found(founding) => self.found(founding, &mut out),
+            LogCommand::Found(founding) => self.apply_founding(founding, &mut out),
             LogCommand::Restarted(restarted) => self.change_settings(&restarted.agreed, &mut out),
             LogCommand::SetParameters(new) if self.level() >= Level::THREE => {
                 self.state.eviction.set_parameters(*new);
@@ -461,7 +461,8 @@ impl Cache {
     /// Like [`Cache::get`], in any database.
     #[must_use]
     pub fn get_in(&self, database: u8, key: &[u8]) -> Option<&Entry> {
-        self.state.place(database, key).1
+        let (_, entry) = self.state.find_for_write(database, key);
+        entry
     }
 
     /// Looks up an entry by its id. Returns `None` if it was removed or has expired.
@@ -574,11 +575,11 @@ impl Cache {
         let entries = &self.state.store.entries;
         let named = self.state.eviction.candidates(entries, count).into_iter();
         let candidates = named.filter_map(|entry| {
-            let known = self.state.store.get(entry)?;
+            let cached = self.state.store.get(entry)?;
             Some(Candidate {
                 entry,
-                version: known.version,
-                size: known.size(),
+                version: cached.version,
+                size: cached.size(),
                 features: self.features(entry)?,
             })
         });

@@ -504,8 +504,8 @@ impl Store {
             self.find(entry.database, entry.key())
                 .is_some_and(|found| found.0 == id)
         }));
-        let mortal = entries().filter_map(|(id, entry)| Some((entry.expires?, id)));
-        assert_eq!(self.expiries, mortal.collect());
+        let expiring = entries().filter_map(|(id, entry)| Some((entry.expires?, id)));
+        assert_eq!(self.expiries, expiring.collect());
         let mut counts = [KeyCount::default(); DATABASES as usize];
         for (_, entry) in entries() {
             let count = &mut counts[usize::from(entry.database)];

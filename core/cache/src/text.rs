@@ -10,7 +10,7 @@ use flotilla_types::Instant;
 /// How many parts of a list are shown.
 const MAX_SHOWN_PARTS: usize = 3;
 /// How many characters of a key or a value are shown.
-const TEXT: usize = 40;
+const MAX_SHOWN_CHARS: usize = 40;
 
 /// Formats a key or a value. A long one is cut short, and one that is not UTF-8 shows only its
 /// size.
@@ -18,9 +18,9 @@ const TEXT: usize = 40;
 pub fn text(bytes: impl AsRef<[u8]>) -> String {
     let bytes = bytes.as_ref();
     match core::str::from_utf8(bytes) {
-        Ok(text) if text.len() <= TEXT => text.into(),
-        Ok(text) if text.is_ascii() => [&text[..TEXT], "…"].concat(),
-        Ok(text) => match text.char_indices().nth(TEXT) {
+        Ok(text) if text.len() <= MAX_SHOWN_CHARS => text.into(),
+        Ok(text) if text.is_ascii() => [&text[..MAX_SHOWN_CHARS], "…"].concat(),
+        Ok(text) => match text.char_indices().nth(MAX_SHOWN_CHARS) {
             Some((end, _)) => [&text[..end], "…"].concat(),
             None => text.into(),
         },
@@ -100,8 +100,8 @@ impl Display for Operation {
             Operation::Subscriptions(_) => f.write_str("change subscriptions"),
             Operation::Unchanged { key, .. } => write!(f, "expect no change of {}", text(key)),
             Operation::Configure(settings) => {
-                for (place, (name, value)) in settings.iter().enumerate() {
-                    let before = if place == 0 { "set" } else { "," };
+                for (position, (name, value)) in settings.iter().enumerate() {
+                    let before = if position == 0 { "set" } else { "," };
                     write!(f, "{before} cache.{} to {}", text(name), text(value))?;
                 }
                 Ok(())
@@ -115,8 +115,8 @@ impl Display for Operation {
                     Operation::Batch(_) => "batch: ",
                     _ => "",
                 })?;
-                for (place, operation) in operations.iter().take(MAX_SHOWN_PARTS).enumerate() {
-                    let comma = if place == 0 { "" } else { "; " };
+                for (position, operation) in operations.iter().take(MAX_SHOWN_PARTS).enumerate() {
+                    let comma = if position == 0 { "" } else { "; " };
                     write!(f, "{comma}{operation}")?;
                 }
                 match operations.len().saturating_sub(MAX_SHOWN_PARTS) {
@@ -168,8 +168,8 @@ impl Display for Query {
 
 impl Display for RedisCommand {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        for (place, word) in self.words.iter().take(2 * MAX_SHOWN_PARTS).enumerate() {
-            match (place, text(word)) {
+        for (position, word) in self.words.iter().take(2 * MAX_SHOWN_PARTS).enumerate() {
+            match (position, text(word)) {
                 (0, name) => f.write_str(&name.to_ascii_uppercase())?,
                 (_, word) if word.is_empty() || word.contains(' ') => write!(f, " \"{word}\"")?,
                 (_, word) => write!(f, " {word}")?,

@@ -9,7 +9,7 @@
 
 use super::packed::Slot;
 use super::tree::Tree;
-use super::{Collection, Item, Kind, place};
+use super::{Collection, Item, Kind, search_sorted};
 use serde::{Deserialize, Serialize};
 
 /// The most fields of a compact hash, and the most members of an intset.
@@ -115,7 +115,7 @@ impl Collection {
     /// a compact order, the rank of an absent item is the end.
     pub(super) fn locate(&self, order: u64, name: &[u8]) -> (usize, Option<Slot<'_>>) {
         if !self.has_compact_order() {
-            return place(&self.items, order, name);
+            return search_sorted(&self.items, order, name);
         }
         match self.items.position(order, name) {
             Some(rank) => (rank, self.items.slot(rank)),

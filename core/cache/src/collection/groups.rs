@@ -82,8 +82,8 @@ impl Collection {
 
     /// Sets the position of a group, which is created if it is absent.
     pub fn put_group(&mut self, name: &[u8], last_delivered: StreamId, entries_read: Option<u64>) {
-        let known = self.group(name).map(|group| group.section);
-        let section = known.unwrap_or_else(|| self.new_sections());
+        let existing = self.group(name).map(|group| group.section);
+        let section = existing.unwrap_or_else(|| self.new_sections());
         GroupMut {
             name,
             section,
@@ -236,8 +236,8 @@ impl GroupMut<'_> {
         seen_ms: u64,
         active_ms: Option<u64>,
     ) -> ConsumerId {
-        let known = self.stream.record(self.section, name).map(owner);
-        let section = known.unwrap_or_else(|| {
+        let existing = self.stream.record(self.section, name).map(owner);
+        let section = existing.unwrap_or_else(|| {
             let section = self.stream.new_sections();
             self.stream.put_record(section, name, []);
             section
@@ -269,28 +269,28 @@ impl GroupMut<'_> {
 
     /// Removes an id from the pending entries. Returns whether the id was pending.
     pub fn remove_pending(&mut self, id: StreamId) -> bool {
-        let Some(gone) = self
+        let Some(removed) = self
             .stream
             .remove_record(self.section.pending(), &id.name())
         else {
             return false;
         };
         self.stream
-            .remove_record(owner(&gone).pending(), gone.name());
+            .remove_record(owner(&removed).pending(), removed.name());
         true
     }
 
     /// Removes a consumer with its pending entries.
     pub fn remove_consumer(&mut self, name: &[u8]) {
-        if let Some(gone) = self.stream.remove_record(self.section, name) {
-            self.clear_consumer(owner(&gone));
+        if let Some(removed) = self.stream.remove_record(self.section, name) {
+            self.clear_consumer(owner(&removed));
         }
     }
 
     /// Removes the group with all that it has.
     pub fn remove(mut self) {
-        while let Some(gone) = self.stream.pop_record(self.section) {
-            self.clear_consumer(owner(&gone));
+        while let Some(removed) = self.stream.pop_record(self.section) {
+            self.clear_consumer(owner(&removed));
         }
         self.stream.remove_record(Section::GROUPS, self.name);
     }
@@ -298,9 +298,9 @@ impl GroupMut<'_> {
     /// Removes the record of a consumer's name, and both records of each of its pending ids.
     fn clear_consumer(&mut self, consumer: Section) {
         self.stream.pop_record(consumer);
-        while let Some(gone) = self.stream.pop_record(consumer.pending()) {
+        while let Some(removed) = self.stream.pop_record(consumer.pending()) {
             self.stream
-                .remove_record(self.section.pending(), gone.name());
+                .remove_record(self.section.pending(), removed.name());
         }
     }
 }

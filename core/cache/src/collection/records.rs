@@ -16,7 +16,7 @@
 //!
 //! A stream has no records below level 3. As in Redis, WATCH does not notice their changes.
 
-use super::{Collection, ITEM_BYTES, Item, Kind, Slot, StreamId, place};
+use super::{Collection, ITEM_BYTES, Item, Kind, Slot, StreamId, search_sorted};
 use core::ops::{Range, RangeInclusive};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -124,7 +124,8 @@ impl Collection {
     }
 
     pub(super) fn record(&self, section: Section, name: &[u8]) -> Option<&Item> {
-        place(&self.second, section.0, name).1.map(Slot::item)
+        let (_, slot) = search_sorted(&self.second, section.0, name);
+        slot.map(Slot::item)
     }
 
     /// Returns the ranks of a section's records.
@@ -159,8 +160,8 @@ impl Collection {
             numbers.map(u64::to_le_bytes).as_flattened(),
         );
         self.bytes += size(&record);
-        let (rank, known) = place(&self.second, section.0, name);
-        if known.is_none() {
+        let (rank, existing) = search_sorted(&self.second, section.0, name);
+        if existing.is_none() {
             self.second.insert(rank, record);
             return None;
         }
@@ -170,8 +171,8 @@ impl Collection {
     }
 
     pub(super) fn remove_record(&mut self, section: Section, name: &[u8]) -> Option<Item> {
-        let (rank, known) = place(&self.second, section.0, name);
-        known.is_some().then(|| self.remove_record_at(rank))
+        let (rank, existing) = search_sorted(&self.second, section.0, name);
+        existing.is_some().then(|| self.remove_record_at(rank))
     }
 
     /// Removes the first record of a section.
@@ -185,9 +186,9 @@ impl Collection {
     }
 
     fn remove_record_at(&mut self, rank: usize) -> Item {
-        let gone = self.second.remove(rank);
-        self.bytes -= size(&gone);
-        gone
+        let removed = self.second.remove(rank);
+        self.bytes -= size(&removed);
+        removed
     }
 }
 
@@ -210,17 +211,17 @@ impl Collection {
 
     /// Adds a record of a snapshot; false if it is impossible or out of order.
     pub(crate) fn restore_record(&mut self, section: u64, name: &[u8], value: &[u8]) -> bool {
-        let (rank, _) = place(&self.second, section, name);
+        let (rank, _) = search_sorted(&self.second, section, name);
         // Records arrive sorted, the counters first. Each has no, three or four numbers of 8 bytes.
-        let is_possible = self.kind == Kind::Stream
+        let is_valid = self.kind == Kind::Stream
             && rank == self.second.len()
             && (rank == 0) == (Section(section) == Section::COUNTERS)
             && matches!(value.len(), 0 | 24 | 32);
-        if is_possible {
+        if is_valid {
             let record = Item::new(section, name, value);
             self.bytes += size(&record);
             self.second.insert(rank, record);
         }
-        is_possible
+        is_valid
     }
 }

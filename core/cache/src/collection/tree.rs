@@ -115,8 +115,8 @@ impl Tree {
                 Node::Packed(packed) => {
                     // A packed leaf is not a slice, so do the binary search on an array of its
                     // indexes.
-                    let places: [usize; NODE_CAPACITY] = core::array::from_fn(|at| at);
-                    let at = places[..packed.len()].partition_point(|at| {
+                    let indexes: [usize; NODE_CAPACITY] = core::array::from_fn(|at| at);
+                    let at = indexes[..packed.len()].partition_point(|at| {
                         let item = packed.read(*at);
                         item.order < order || (item.order == order && is_below(item))
                     });
@@ -332,15 +332,15 @@ fn merge(children: &mut EcoVec<Tree>, right: usize) {
     {
         return;
     }
-    let gone = remove_and_shrink(children, right);
+    let merged = remove_and_shrink(children, right);
     let left = &mut children.make_mut()[right - 1];
-    match (&mut left.node, &gone.node) {
+    match (&mut left.node, &merged.node) {
         (Node::Leaf(items), Node::Leaf(more)) => reserve(items, more.len()).extend_from_slice(more),
         (Node::Branch(all), Node::Branch(more)) => reserve(all, more.len()).extend_from_slice(more),
         _ => unreachable!("all leaves are equally deep, and a packed one is too full to be joined"),
     }
-    left.len += gone.len;
-    left.last = gone.last;
+    left.len += merged.len;
+    left.last = merged.last;
 }
 
 /// Takes trees apart leaf by leaf, so that no step frees a large one at once.

@@ -67,7 +67,8 @@ impl Feedback {
             && let Some(first) = self.ends.first().copied()
         {
             self.ends.remove(&first);
-            self.pending.remove(&(first.1, first.2));
+            let (_, dropped_hash, number) = first;
+            self.pending.remove(&(dropped_hash, number));
         }
         let watched = (live * WATCHED_PER_ENTRY).clamp(MIN_WATCHED, MAX_WATCHED);
         self.last_number += 1;

@@ -103,7 +103,7 @@ impl Usage {
     /// Returns the entry's key in `History::classes`. Entries of a class differ in little but
     /// recency. The class is the binary logarithm of the size and the number of uses (one, two,
     /// three to seven, more).
-    fn place(&self, entry: EntryId) -> (u8, u64, EntryId) {
+    fn class_key(&self, entry: EntryId) -> (u8, u64, EntryId) {
         let octave = self.size.max(1).ilog2() as u8;
         let uses = match self.past.frequency {
             0..=1 => 0,
@@ -144,7 +144,7 @@ impl History {
             past,
             slot,
         };
-        self.classes.insert(usage.place(entry));
+        self.classes.insert(usage.class_key(entry));
         self.live.insert(entry.0, usage);
     }
 
@@ -152,9 +152,9 @@ impl History {
         let burst = self.burst();
         if let Some(usage) = self.live.get_mut(entry.0) {
             self.tick += 1;
-            self.classes.remove(&usage.place(entry));
+            self.classes.remove(&usage.class_key(entry));
             usage.past.record_use(self.tick, burst);
-            self.classes.insert(usage.place(entry));
+            self.classes.insert(usage.class_key(entry));
         }
     }
 
@@ -162,9 +162,9 @@ impl History {
         if let Some(usage) = self.live.get_mut(entry.0)
             && usage.size != size
         {
-            self.classes.remove(&usage.place(entry));
+            self.classes.remove(&usage.class_key(entry));
             usage.size = size;
-            self.classes.insert(usage.place(entry));
+            self.classes.insert(usage.class_key(entry));
         }
     }
 
@@ -172,7 +172,7 @@ impl History {
         let Some(usage) = self.live.remove(entry.0) else {
             return;
         };
-        self.classes.remove(&usage.place(entry));
+        self.classes.remove(&usage.class_key(entry));
 
         // Keep the slots consecutive: the entry of the last slot moves into the freed one.
         let last = self.slots.remove(self.slots.len() as u64 - 1);
@@ -192,7 +192,8 @@ impl History {
         while self.ghosts.len() > bound {
             let oldest = *self.ghost_order.first().expect("it has every ghost");
             self.ghost_order.remove(&oldest);
-            self.ghosts.remove(&oldest.1);
+            let (_, key_hash) = oldest;
+            self.ghosts.remove(&key_hash);
         }
     }
 
@@ -204,7 +205,11 @@ impl History {
     /// Returns the bytes that count towards `maxmemory`: a fixed estimate for each entry and ghost.
     /// The first `MIN_GHOSTS` are free.
     pub(super) fn memory(&self) -> u64 {
-        192 * self.live.len() as u64 + 144 * self.ghosts.len().saturating_sub(MIN_GHOSTS) as u64
+        const ENTRY_BYTES: u64 = 192;
+        const GHOST_BYTES: u64 = 144;
+
+        ENTRY_BYTES * self.live.len() as u64
+            + GHOST_BYTES * self.ghosts.len().saturating_sub(MIN_GHOSTS) as u64
     }
 
     pub(super) fn tick(&self) -> u64 {
@@ -291,18 +296,18 @@ impl History {
             size,
             ..usage
         };
-        self.classes.insert(usage.place(entry));
+        self.classes.insert(usage.class_key(entry));
         self.live.insert(entry.0, usage);
-        self.slots.insert(usage.slot, entry).is_none() && self.is_possible(usage.past)
+        self.slots.insert(usage.slot, entry).is_none() && self.is_valid(usage.past)
     }
 
     /// Restores a ghost; false if that is impossible.
     pub(super) fn restore_ghost(&mut self, key_hash: u64, past: Past) -> bool {
         self.ghost_order.insert((past.last, key_hash));
-        self.ghosts.insert(key_hash, past).is_none() && self.is_possible(past)
+        self.ghosts.insert(key_hash, past).is_none() && self.is_valid(past)
     }
 
-    fn is_possible(&self, past: Past) -> bool {
+    fn is_valid(&self, past: Past) -> bool {
         let counts = past.returns < past.frequency && past.frequency < USES_TO_HALVE;
         past.first <= past.last && past.last <= self.tick && counts
     }

@@ -39,7 +39,7 @@ impl Parameters {
         prefers_small: false,
     };
 
-    pub(crate) fn are_possible(self) -> bool {
+    pub(crate) fn are_valid(self) -> bool {
         self.small_percent <= 100
     }
 }

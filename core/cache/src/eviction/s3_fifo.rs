@@ -18,14 +18,14 @@ use crate::state::Size;
 use serde::{Deserialize, Serialize};
 
 /// Uses are counted in two bits.
-const USES_COUNTED: u8 = 3;
+const MAX_USES: u8 = 3;
 
 /// The names of the queues in a [`Position`].
 const SMALL: u8 = 0;
 const MAIN: u8 = 1;
 
 /// The most uses that a key gets or needs for its size.
-const USES_FOR_SIZE: u8 = 8;
+const MAX_SIZE_USES: u8 = 8;
 /// The most ghosts that the learned policy drops in one call. New parameters may leave no room for
 /// any ghost, and dropping all at once would stall the server.
 const FORGOTTEN_AT_ONCE: u64 = 256;
@@ -128,15 +128,15 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
         if !self.parameters().prefers_small {
             return (0, 0);
         }
-        let own = Size::of_key(size).memory();
+        let key_memory = Size::of_key(size).memory();
         let mean = self.size().memory() / self.size().keys;
         // 10/7 is about the root of 2, so the logarithm is rounded to the nearest integer, and not
         // down.
         let doublings =
             |from: u64, to: u64| (to * 10 / 7 / from).checked_ilog2().unwrap_or(0) as u8;
         (
-            doublings(own, mean).min(USES_FOR_SIZE),
-            doublings(mean, own).min(USES_FOR_SIZE),
+            doublings(key_memory, mean).min(MAX_SIZE_USES),
+            doublings(mean, key_memory).min(MAX_SIZE_USES),
         )
     }
 
@@ -150,9 +150,9 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
 
 impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
     fn insert(&mut self, entry: EntryId, key_hash: u64, size: u64) -> Position {
-        let known = self.ghosts.take(key_hash);
+        let was_ghost = self.ghosts.take(key_hash);
         let filling = !self.evicted && self.small.bytes() >= self.small_bound();
-        let queue = if known || filling { MAIN } else { SMALL };
+        let queue = if was_ghost || filling { MAIN } else { SMALL };
         Position {
             queue,
             place: self.queue(queue).push(entry, size),
@@ -165,7 +165,7 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
             && position.queue == SMALL
             && self.small.is_in_newest_quarter(position.place);
         Position {
-            uses: position.uses + u8::from(position.uses < USES_COUNTED && !is_ignored),
+            uses: position.uses + u8::from(position.uses < MAX_USES && !is_ignored),
             ..position
         }
     }
@@ -185,7 +185,7 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
             let queue = if from_main { &self.main } else { &self.small };
             let entry = queue.oldest()?;
             let (size, position) = entries.known(entry);
-            let (given, needed) = self.uses_for(size);
+            let (credited, needed) = self.uses_for(size);
 
             // Return the entry as the victim, or compute the uses with which it goes to the back of
             // the main queue.
@@ -195,8 +195,8 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
                     return Some(entry);
                 }
                 position.uses - needed - 1
-            } else if position.uses + given >= uses_to_stay {
-                given
+            } else if position.uses + credited >= uses_to_stay {
+                credited
             } else {
                 let bound = self.ghost_bound();
                 self.ghosts.insert(entries.key_hash(entry), size, bound);
@@ -218,8 +218,8 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
 
     fn restore(&mut self, entry: EntryId, size: u64, position: Position) -> bool {
         let Position { queue, place, uses } = position;
-        let most = self.learned.into().map_or(USES_COUNTED, |_| USES_FOR_SIZE);
-        let possible = queue <= MAIN && uses <= most;
+        let max_uses = self.learned.into().map_or(MAX_USES, |_| MAX_SIZE_USES);
+        let possible = queue <= MAIN && uses <= max_uses;
         possible && self.queue(queue).restore(place, entry, size)
     }
 
@@ -251,7 +251,7 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
 
     fn is_consistent(&self) -> bool {
         match self.learned.into() {
-            Some(parameters) => parameters.are_possible(),
+            Some(parameters) => parameters.are_valid(),
             None => self.ghosts.bytes() <= self.ghost_bound(),
         }
     }

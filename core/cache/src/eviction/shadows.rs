@@ -88,14 +88,17 @@ struct Key {
 }
 
 /// The keys, as the shadow cache with this number sees them.
-struct KeysOf<'a>(usize, &'a mut Map<u64, Key>);
+struct KeysOf<'a> {
+    shadow: usize,
+    keys: &'a mut Map<u64, Key>,
+}
 
 impl Entries for KeysOf<'_> {
     fn known(&self, entry: EntryId) -> (u64, Position) {
-        let key = &self.1[&entry.0];
+        let key = &self.keys[&entry.0];
         (
             key.size.into(),
-            key.positions[self.0].expect("it is in a queue"),
+            key.positions[self.shadow].expect("it is in a queue"),
         )
     }
 
@@ -104,10 +107,10 @@ impl Entries for KeysOf<'_> {
     }
 
     fn set_position(&mut self, entry: EntryId, position: Position) {
-        self.1
+        self.keys
             .get_mut(&entry.0)
             .expect("it is in a queue")
-            .positions[self.0] = Some(position);
+            .positions[self.shadow] = Some(position);
     }
 }
 
@@ -234,7 +237,8 @@ impl Shadows {
             // The policy sizes its queues as shares of its capacity, so tell it how much really
             // fits.
             policy.set_capacity(policy.size().bytes);
-            let Some(victim) = policy.victim(&mut KeysOf(shadow, &mut self.keys)) else {
+            let keys = &mut self.keys;
+            let Some(victim) = policy.victim(&mut KeysOf { shadow, keys }) else {
                 break;
             };
             let key = self.keys.get_mut(&victim.0).expect("it is in a queue");

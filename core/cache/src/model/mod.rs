@@ -125,10 +125,10 @@ impl Model {
 /// it came (hyperbolic caching: Blankstein and others, ATC 2017). It helps while the weights know
 /// little and disturbs once they know more, so it fades.
 fn prior(features: &Features, samples: u64) -> i64 {
-    let there = features.age.max(features.recency) + ADDED_AGE;
-    let guess = log2(u64::from(features.frequency)) - log2(there);
-    let left = SAMPLES_TO_TRUST.saturating_sub(samples) as i64;
-    INITIAL_RATE + (guess - INITIAL_RATE) * left / SAMPLES_TO_TRUST as i64
+    let age = features.age.max(features.recency) + ADDED_AGE;
+    let guess = log2(u64::from(features.frequency)) - log2(age);
+    let samples_left = SAMPLES_TO_TRUST.saturating_sub(samples) as i64;
+    INITIAL_RATE + (guess - INITIAL_RATE) * samples_left / SAMPLES_TO_TRUST as i64
 }
 
 #[cfg(test)]

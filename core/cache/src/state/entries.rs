@@ -14,7 +14,7 @@ use std::sync::Arc;
 const COPIED_BYTES: u64 = 512;
 
 /// A key that was looked up for a write.
-pub(super) struct Place<'a> {
+pub(super) struct WriteTarget<'a> {
     database: u8,
     key: &'a [u8],
     former: Former,
@@ -88,7 +88,11 @@ impl State {
     }
 
     /// Looks up a key for a write. Also returns its entry, unless that has expired.
-    pub(super) fn place<'a>(&self, database: u8, key: &'a [u8]) -> (Place<'a>, Option<&Entry>) {
+    pub(super) fn find_for_write<'a>(
+        &self,
+        database: u8,
+        key: &'a [u8],
+    ) -> (WriteTarget<'a>, Option<&Entry>) {
         let found = self.store.find(database, key);
         let live = found
             .map(|(_, entry)| entry)
@@ -102,7 +106,7 @@ impl State {
             },
         };
         (
-            Place {
+            WriteTarget {
                 database,
                 key,
                 former,
@@ -125,54 +129,60 @@ impl State {
 
     pub(super) fn write(
         &mut self,
-        place: Place<'_>,
+        target: WriteTarget<'_>,
         string: &[u8],
         version: u64,
         expires: Option<LogTime>,
         out: &mut Output,
     ) -> Result<(), Refusal> {
         let value = NewValue::String(string.into());
-        self.write_value(place, value, version, expires, WhenFull::default(), out)
+        self.write_value(target, value, version, expires, WhenFull::default(), out)
     }
 
     /// Stores a value under a key, and evicts to make room unless `when_full` defers that.
     pub(super) fn write_value(
         &mut self,
-        place: Place<'_>,
+        target: WriteTarget<'_>,
         value: NewValue<'_>,
         version: u64,
         expires: Option<LogTime>,
         when_full: WhenFull,
         out: &mut Output,
     ) -> Result<(), Refusal> {
-        let given = place.key.len() as u64 + value.size();
-        let (more, own) = match place.former {
+        let entry_bytes = target.key.len() as u64 + value.size();
+        let (more, overwritten) = match target.former {
             Former::Live { id, size } => (
                 Size {
                     keys: 0,
-                    bytes: given.saturating_sub(size),
+                    bytes: entry_bytes.saturating_sub(size),
                 },
                 Some(id),
             ),
-            Former::Absent | Former::Expired(_) => (Size::of_key(given), None),
+            Former::Absent | Former::Expired(_) => (Size::of_key(entry_bytes), None),
         };
-        self.check_room(given, more, own, when_full)?;
+        self.check_room(entry_bytes, more, overwritten, when_full)?;
 
         // `written` bounds the memory that a snapshot keeps alive. Only the first patch of a long
         // string copies it, so later patches count only their growth.
-        let is_counted = matches!(value, NewValue::Patched(..))
+        let mut is_counted = false;
+        if matches!(value, NewValue::Patched(..))
             && self.level >= Level::FIVE
-            && own.is_some_and(|id| !self.store.patched.insert(id));
-        self.store.written += Size::of_key(if is_counted { more.bytes } else { given }).memory();
+            && let Some(id) = overwritten
+        {
+            let is_first_patch = self.store.patched.insert(id);
+            is_counted = !is_first_patch;
+        }
+        self.store.written +=
+            Size::of_key(if is_counted { more.bytes } else { entry_bytes }).memory();
 
         // A new write to an expired key gets a new entry id.
-        let known = match place.former {
+        let existing = match target.former {
             Former::Expired(entry) => {
                 self.remove_and_report(entry, RemovalReason::Expired, out);
                 None
             }
             Former::Live { id, .. } => {
-                let evicted = !when_full.defers && self.make_room(more, own, out);
+                let evicted = !when_full.defers && self.make_room(more, overwritten, out);
                 // The key itself may have been evicted.
                 let stays = !evicted || self.store.get(id).is_some();
                 stays.then_some(id)
@@ -180,28 +190,31 @@ impl State {
             Former::Absent => None,
         };
 
-        if let Some(id) = known {
+        if let Some(id) = existing {
             self.replace_value(id, value, version, expires);
         } else {
             if !when_full.defers {
-                self.make_room(Size::of_key(given), None, out);
+                self.make_room(Size::of_key(entry_bytes), None, out);
             }
             self.entries_created += 1;
             let id = EntryId(self.entries_created);
-            let position =
-                self.eviction
-                    .insert_by_expiry(id, key_hash(place.key), given, expires.is_some());
+            let position = self.eviction.insert_by_expiry(
+                id,
+                key_hash(target.key),
+                entry_bytes,
+                expires.is_some(),
+            );
             let (string, apart) = value.whole();
             let content = Content {
                 value: &string,
                 version,
                 expires,
             };
-            let mut entry = Entry::new(place.database, place.key, content, position);
+            let mut entry = Entry::new(target.database, target.key, content, position);
             entry.apart = entry.apart.or(apart);
             let is_new = self.store.insert(id, entry);
             debug_assert!(is_new, "{id} or its key was there already");
-            self.notify(KeyEvent::NEW, place.database, place.key, out);
+            self.notify(KeyEvent::NEW, target.database, target.key, out);
         }
         Ok(())
     }
@@ -305,14 +318,16 @@ impl State {
 
     /// Deletes a key. Returns whether the key existed.
     pub(super) fn delete(&mut self, database: u8, key: &[u8], out: &mut Output) -> bool {
-        let known = self.store.find(database, key);
-        let known = known.map(|(entry, cached)| (entry, cached.is_expired(self.time)));
-        match known {
-            Some((entry, true)) => self.remove_and_report(entry, RemovalReason::Expired, out),
-            Some((entry, false)) => drop(self.remove(entry)),
-            None => {}
+        let Some((id, entry)) = self.store.find(database, key) else {
+            return false;
+        };
+        let is_expired = entry.is_expired(self.time);
+        if is_expired {
+            self.remove_and_report(id, RemovalReason::Expired, out);
+        } else {
+            self.remove(id);
         }
-        known.is_some_and(|(_, expired)| !expired)
+        !is_expired
     }
 
     /// Removes an entry and reports it in `out`.
@@ -322,29 +337,29 @@ impl State {
         why: RemovalReason,
         out: &mut Output,
     ) {
-        if let Some(gone) = self.remove(entry) {
-            let size = gone.size();
-            let key = Bytes::copy_from_slice(gone.key());
+        if let Some(removed) = self.remove(entry) {
+            let size = removed.size();
+            let key = Bytes::copy_from_slice(removed.key());
             out.removed.push(Removed { key, size, why });
             let event = match why {
                 RemovalReason::Expired => KeyEvent::EXPIRED,
                 RemovalReason::Evicted(_) | RemovalReason::EvictedByModel => KeyEvent::EVICTED,
             };
-            self.notify(event, gone.database(), gone.key(), out);
+            self.notify(event, removed.database(), removed.key(), out);
 
-            let kind = gone.collection().map(Collection::kind);
+            let kind = removed.collection().map(Collection::kind);
             let is_queue = matches!(kind, Some(Kind::List | Kind::Stream));
-            self.store.evicted_queues += u64::from(is_queue && gone.expires.is_none());
+            self.store.evicted_queues += u64::from(is_queue && removed.expires.is_none());
         }
     }
 
     pub(super) fn remove(&mut self, entry: EntryId) -> Option<Entry> {
         self.eviction.remove(entry, &mut self.store.entries);
-        let gone = self.store.remove(entry)?;
+        let removed = self.store.remove(entry)?;
         if let Some(removals) = &mut self.removals {
-            removals.add(entry, &gone);
+            removals.add(entry, &removed);
         }
-        Some(gone)
+        Some(removed)
     }
 
     pub(super) fn touch(

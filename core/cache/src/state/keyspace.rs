@@ -40,7 +40,7 @@ const STEP_BYTES: u64 = 8 << 20;
 const LOOKUP_WORK: u64 = 20;
 const WRITE_WORK: u64 = 50;
 /// The work for each key that a listing visits.
-const PASS_WORK: u64 = 2;
+const VISIT_WORK: u64 = 2;
 const BYTES_PER_WORK: u64 = 16;
 
 /// Runs a Redis command, and returns its encoded reply.
@@ -270,29 +270,29 @@ impl<'a> Keyspace<'a> {
     #[must_use]
     pub fn key_count(&self) -> u64 {
         let store = &self.state().store;
-        self.count(PASS_WORK * store.expired(self.expired_by).count() as u64);
+        self.count(VISIT_WORK * store.expired(self.expired_by).count() as u64);
         store.count(self.database, self.expired_by)
     }
 
     /// Lists the entries up to this one, youngest first. `None` stands for one that has expired, or
     /// belongs to another database. A key keeps its place as long as it exists.
     pub fn entries(&self, up_to: EntryId) -> impl Iterator<Item = (EntryId, Option<&Entry>)> {
-        let all = self.state().store.entries.range(0..=up_to.0).rev();
-        all.map(|(id, entry)| {
-            self.count(PASS_WORK);
+        let stored = self.state().store.entries.range(0..=up_to.0).rev();
+        stored.map(|(id, entry)| {
+            self.count(VISIT_WORK);
             (EntryId(id), self.is_visible(entry).then_some(entry))
         })
     }
 
     #[must_use]
     pub fn random_entry(&self) -> Option<&Entry> {
-        let all = &self.state().store.entries;
-        let oldest = all.first()?.0;
-        let youngest = all.last()?.0;
+        let stored = &self.state().store.entries;
+        let (oldest, _) = stored.first()?;
+        let (youngest, _) = stored.last()?;
         let draw = || oldest + self.random() % (youngest - oldest + 1);
         // Try 32 random ids, which is fair. If none names a visible key, take the nearest key below
         // a random id, although that favors keys below long gaps, and else the youngest.
-        let mut drawn = (0..32).filter_map(|_| all.get(draw()));
+        let mut drawn = (0..32).filter_map(|_| stored.get(draw()));
         let below = |id| self.entries(EntryId(id)).find_map(|(_, entry)| entry);
         drawn
             .find(|entry| self.is_visible(entry))
@@ -398,10 +398,10 @@ impl Keyspace<'_> {
         let database = self.database;
         let when_full = self.when_full;
         let (state, out, index) = self.writable();
-        let (place, before) = state.place(database, key);
+        let (target, before) = state.find_for_write(database, key);
         let expires = expiry(before.and_then(|entry| entry.expires));
         let value = NewValue::String(value.into());
-        let written = state.write_value(place, value, index.0, expires, when_full, out);
+        let written = state.write_value(target, value, index.0, expires, when_full, out);
         written.map_err(|refusal| self.refuse(refusal))
     }
 
@@ -439,11 +439,13 @@ impl Keyspace<'_> {
 
     /// Caches a script. `is_loaded` is true for SCRIPT LOAD, whose scripts outlast those of EVAL.
     pub fn keep_script(&mut self, name: &[u8], source: &[u8], is_loaded: bool) {
-        self.writable().0.scripts.keep(name, source, is_loaded);
+        let (state, ..) = self.writable();
+        state.scripts.keep(name, source, is_loaded);
     }
 
     pub fn flush_scripts(&mut self) {
-        self.writable().0.scripts = Scripts::default();
+        let (state, ..) = self.writable();
+        state.scripts = Scripts::default();
     }
 
     /// Publishes a message for the subscribers of the channel, and of these patterns.

@@ -48,8 +48,8 @@ impl State {
         match operation {
             Operation::Put { key, value, ttl } => {
                 let expires = self.expiry(*ttl);
-                let (place, _) = self.place(0, key);
-                self.write(place, value, index.0, expires, out)?;
+                let (target, _) = self.find_for_write(0, key);
+                self.write(target, value, index.0, expires, out)?;
                 self.notify_put(key, expires, out);
                 Ok(Answer::Written { version: index.0 })
             }
@@ -94,14 +94,14 @@ impl State {
                 value,
                 ttl,
             } => {
-                let (place, known) = self.place(0, key);
-                let current = known.map(|cached| cached.version);
+                let (target, existing) = self.find_for_write(0, key);
+                let current = existing.map(|cached| cached.version);
                 if current != *expected {
                     return Err(Answer::NotSwapped { current });
                 }
 
                 let expires = self.expiry(*ttl);
-                self.write(place, value, index.0, expires, out)?;
+                self.write(target, value, index.0, expires, out)?;
                 self.notify_put(key, expires, out);
                 Ok(Answer::Written { version: index.0 })
             }
@@ -114,8 +114,8 @@ impl State {
                 when,
                 expiry,
             } => {
-                let (place, known) = self.place(0, key);
-                let current = known.map(|cached| cached.version);
+                let (target, existing) = self.find_for_write(0, key);
+                let current = existing.map(|cached| cached.version);
                 let holds = match when {
                     Condition::Always => true,
                     Condition::IfAbsent => current.is_none(),
@@ -126,13 +126,13 @@ impl State {
                 }
 
                 let expires = match expiry {
-                    Expiry::Kept => known.and_then(|cached| cached.expires),
+                    Expiry::Kept => existing.and_then(|cached| cached.expires),
                     Expiry::Never => None,
                     Expiry::After(ttl) => self.expiry(Some(*ttl)),
                     Expiry::At(at) => Some(self.expiry_at(*at, config)?),
                 };
 
-                self.write(place, value, index.0, expires, out)?;
+                self.write(target, value, index.0, expires, out)?;
                 let new_expiry = if *expiry == Expiry::Kept {
                     None
                 } else {
@@ -162,7 +162,7 @@ impl State {
     }
 
     fn increment(&mut self, index: Index, key: &Bytes, by: i64, out: &mut Output) -> Executed {
-        let (place, cached) = self.place(0, key);
+        let (target, cached) = self.find_for_write(0, key);
         let cached = cached.map(Entry::as_string).transpose()?;
         let expires = cached.and_then(|cached| cached.expires);
         let Some(before) = cached.map_or(Some(0), |cached| parse_number(cached.value())) else {
@@ -174,7 +174,7 @@ impl State {
 
         let text = value.to_string();
         let version = index.0;
-        self.write(place, text.as_bytes(), version, expires, out)?;
+        self.write(target, text.as_bytes(), version, expires, out)?;
         self.notify(KeyEvent::INCRBY, 0, key, out);
         Ok(Answer::Counted { value, version })
     }
@@ -187,7 +187,7 @@ impl State {
         value: &Bytes,
         out: &mut Output,
     ) -> Executed {
-        let (place, cached) = self.place(0, key);
+        let (target, cached) = self.find_for_write(0, key);
         let cached = cached.map(Entry::as_string).transpose()?;
         let expires = cached.and_then(|cached| cached.expires);
         let before = cached.map_or(&[][..], Entry::value);
@@ -204,7 +204,7 @@ impl State {
         };
         let value = NewValue::patched(cached, patch);
         let version = index.0;
-        self.write_value(place, value, version, expires, WhenFull::default(), out)?;
+        self.write_value(target, value, version, expires, WhenFull::default(), out)?;
         self.notify(KeyEvent::APPEND, 0, key, out);
         let bytes = given;
         Ok(Answer::Appended { bytes, version })
@@ -229,7 +229,7 @@ impl State {
             .any(|operation| matches!(operation, Operation::Redis(_)));
         let may_undo = has_commands || later.any(|operation| self.may_fail(operation));
         let savepoint = may_undo.then(|| self.begin_changes());
-        let mark = out.mark();
+        let output_mark = out.mark();
 
         self.prefetch(operations);
         let mut answers = Vec::with_capacity(operations.len());
@@ -239,31 +239,31 @@ impl State {
         // As in Redis, a transaction that begins within the limits may finish.
         let exceeds = defers && !self.is_over_limit();
         applying.when_full = WhenFull { exceeds, defers };
-        let beyond = self.beyond_excess();
+        let excess_before = self.beyond_excess();
         let written = self.store.written;
 
         for (operation, at) in operations.iter().zip(0..) {
-            let mut done = self.execute(applying, operation, out);
-            if defers && done.is_ok() && self.beyond_excess() > beyond {
-                done = Err(Answer::Reply(TOO_FAR_ABOVE.into()));
+            let mut result = self.execute(applying, operation, out);
+            if defers && result.is_ok() && self.beyond_excess() > excess_before {
+                result = Err(Answer::Reply(TOO_FAR_ABOVE.into()));
             }
-            match done
+            match result
                 .and_then(|answer| limit_found(answer, &mut found, applying.config.found_bytes))
             {
                 Ok(answer) => answers.push(answer),
                 Err(answer) => {
-                    let undoes =
+                    let rolls_back =
                         !(has_commands && applying.mutants.is_on(KnownBug::TransactionNotUndone));
-                    if !undoes && at > 0 {
+                    if !rolls_back && at > 0 {
                         applying.bug = Some(KnownBug::TransactionNotUndone);
                     }
                     match savepoint {
-                        Some(savepoint) if undoes => self.undo_changes(savepoint),
-                        Some(savepoint) => self.keep_changes(savepoint),
+                        Some(savepoint) if rolls_back => self.roll_back_changes(savepoint),
+                        Some(savepoint) => self.commit_changes(savepoint),
                         None => {}
                     }
-                    if undoes {
-                        out.roll_back(mark);
+                    if rolls_back {
+                        out.roll_back(output_mark);
                     }
                     self.end_deferral(core::mem::take(&mut applying.when_full), written, out);
                     let answer = Box::new(answer);
@@ -274,7 +274,7 @@ impl State {
 
         // End the savepoint first, so that the evictions below are not recorded for an undo.
         if let Some(savepoint) = savepoint {
-            self.keep_changes(savepoint);
+            self.commit_changes(savepoint);
         }
         self.end_deferral(core::mem::take(&mut applying.when_full), written, out);
         Ok(Answer::Batch(answers))

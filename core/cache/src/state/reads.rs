@@ -82,15 +82,15 @@ impl State {
         let mut keys = Vec::new();
         let mut bytes = 0;
         let mut last = after;
-        for ((entry, known), passed) in entries_after(&self.store.entries, after).zip(0..) {
-            if passed == limit || bytes >= max_bytes {
+        for ((entry, cached), visited) in entries_after(&self.store.entries, after).zip(0..) {
+            if visited == limit || bytes >= max_bytes {
                 let next = Some(last);
                 return Found::Scanned { keys, next };
             }
             last = entry;
-            bytes += known.key().len() as u64;
-            if known.database() == 0 && !known.is_expired(self.time) {
-                keys.push(Bytes::copy_from_slice(known.key()));
+            bytes += cached.key().len() as u64;
+            if cached.database() == 0 && !cached.is_expired(self.time) {
+                keys.push(Bytes::copy_from_slice(cached.key()));
             }
         }
         Found::Scanned { keys, next: None }
@@ -101,19 +101,19 @@ impl State {
     fn page(&self, prefix: &[u8], after: Option<&[u8]>, limit: u32, max_bytes: u64) -> Found {
         let all = self.store.with_prefix(prefix).into_iter();
         let later = all
-            .map(|(_, known)| known)
-            .filter(|known| after.is_none_or(|after| known.key() > after));
-        let found = later.filter(|known| known.database() == 0 && !known.is_expired(self.time));
+            .map(|(_, cached)| cached)
+            .filter(|cached| after.is_none_or(|after| cached.key() > after));
+        let found = later.filter(|cached| cached.database() == 0 && !cached.is_expired(self.time));
 
         let mut keys: Vec<(Bytes, u64)> = Vec::new();
         let mut bytes = 0;
-        for known in found {
-            bytes += known.key().len() as u64;
+        for cached in found {
+            bytes += cached.key().len() as u64;
             let full = keys.len() as u64 >= u64::from(limit);
             if full || (bytes > max_bytes && !keys.is_empty()) {
                 return Found::Page { keys, more: true };
             }
-            keys.push((Bytes::copy_from_slice(known.key()), known.version));
+            keys.push((Bytes::copy_from_slice(cached.key()), cached.version));
         }
         Found::Page { keys, more: false }
     }

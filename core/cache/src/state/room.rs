@@ -84,11 +84,11 @@ impl Size {
 }
 
 impl State {
-    /// Returns the store's size after adding `more` and removing `less`.
-    fn size(&self, more: Size, less: Size) -> Size {
+    /// Returns the store's size after adding `growth` and removing `freed`.
+    fn size(&self, growth: Size, freed: Size) -> Size {
         Size {
-            keys: self.store.len() as u64 + more.keys - less.keys,
-            bytes: self.store.bytes() + more.bytes - less.bytes,
+            keys: self.store.len() as u64 + growth.keys - freed.keys,
+            bytes: self.store.bytes() + growth.bytes - freed.bytes,
         }
     }
 
@@ -125,13 +125,13 @@ impl State {
             || self.limits.maxmemory.is_some_and(is_too_large)
     }
 
-    /// Refuses a key of `given` bytes, which adds `more`, unless there is room or the policy can
-    /// make it. `own` is the entry that it overwrites.
+    /// Refuses a key of `given` bytes, which adds `growth`, unless there is room or the policy can
+    /// make it. `overwritten` is the entry that it overwrites.
     pub(super) fn check_room(
         &self,
         given: u64,
-        more: Size,
-        own: Option<EntryId>,
+        growth: Size,
+        overwritten: Option<EntryId>,
         when_full: WhenFull,
     ) -> Result<(), Refusal> {
         if when_full.exceeds && self.limits.refusing.is_some() {
@@ -143,24 +143,24 @@ impl State {
         }
         let has_room = match self.limits.refusing {
             None => !self.may_lack_room(given),
-            Some(_) if more == Size::default() => true,
-            Some(_) => self.can_make_room(more, own),
+            Some(_) if growth == Size::default() => true,
+            Some(_) => self.can_make_room(growth, overwritten),
         };
         has_room.then_some(()).ok_or(Refusal::OutOfMemory)
     }
 
-    /// Tells whether a policy that refuses can evict enough for `more` to fit, without evicting
-    /// `own`.
-    fn can_make_room(&self, more: Size, own: Option<EntryId>) -> bool {
+    /// Tells whether a policy that refuses can evict enough for `growth` to fit, without evicting
+    /// `overwritten`.
+    fn can_make_room(&self, growth: Size, overwritten: Option<EntryId>) -> bool {
         let mut freed = Size::default();
-        let mut removable = self.removable(own);
-        while !self.fits(self.size(more, freed))
+        let mut removable = self.removable(overwritten);
+        while !self.fits(self.size(growth, freed))
             && let Some(entry) = removable.next()
         {
             freed.keys += 1;
             freed.bytes += self.store.entries[entry.0].size();
         }
-        self.fits(self.size(more, freed))
+        self.fits(self.size(growth, freed))
     }
 
     /// See [`Keyspace::is_over_limit`](super::Keyspace::is_over_limit).
@@ -184,7 +184,7 @@ impl State {
     }
 
     /// Lists the keys that a policy which refuses may remove, by their expiry.
-    fn removable(&self, own: Option<EntryId>) -> impl Iterator<Item = EntryId> {
+    fn removable(&self, overwritten: Option<EntryId>) -> impl Iterator<Item = EntryId> {
         let evicts = self.limits.refusing != Some(EvictionPolicy::NoEviction);
         let allowed = self
             .store
@@ -192,25 +192,30 @@ impl State {
             .take_while(move |(expires, _)| evicts || *expires <= self.time);
         allowed
             .map(|(_, entry)| entry)
-            .filter(move |entry| Some(*entry) != own)
+            .filter(move |entry| Some(*entry) != overwritten)
     }
 
     /// Lists the keys of `removable` in the order in which the policy evicts them.
-    pub(super) fn evictable(&self, own: Option<EntryId>) -> impl Iterator<Item = EntryId> {
+    pub(super) fn evictable(&self, overwritten: Option<EntryId>) -> impl Iterator<Item = EntryId> {
         let by_use = self.eviction.expiring_by_use();
-        let by_expiry = by_use.is_none().then(|| self.removable(own));
+        let by_expiry = by_use.is_none().then(|| self.removable(overwritten));
         let by_use = by_use.into_iter().flatten();
         by_use
-            .filter(move |entry| Some(*entry) != own)
+            .filter(move |entry| Some(*entry) != overwritten)
             .chain(by_expiry.into_iter().flatten())
     }
 
-    /// Evicts until `more` fits, or the policy allows no further eviction. Expired keys go first.
+    /// Evicts until `growth` fits, or the policy allows no further eviction. Expired keys go first.
     /// Returns whether any key had to go.
-    pub(super) fn make_room(&mut self, more: Size, own: Option<EntryId>, out: &mut Output) -> bool {
+    pub(super) fn make_room(
+        &mut self,
+        growth: Size,
+        overwritten: Option<EntryId>,
+        out: &mut Output,
+    ) -> bool {
         let before = out.removed.len();
-        while !self.fits(self.size(more, Size::default()))
-            && let Some((entry, why)) = self.next_to_remove(more, own)
+        while !self.fits(self.size(growth, Size::default()))
+            && let Some((entry, why)) = self.next_to_remove(growth, overwritten)
         {
             self.remove_and_report(entry, why, out);
         }
@@ -219,16 +224,19 @@ impl State {
 
     fn next_to_remove(
         &mut self,
-        more: Size,
-        own: Option<EntryId>,
+        growth: Size,
+        overwritten: Option<EntryId>,
     ) -> Option<(EntryId, RemovalReason)> {
         if let Some(entry) = self.store.first_expired(self.time) {
             return Some((entry, RemovalReason::Expired));
         }
         if let Some(policy) = self.limits.refusing {
-            return Some((self.evictable(own).next()?, RemovalReason::Evicted(policy)));
+            return Some((
+                self.evictable(overwritten).next()?,
+                RemovalReason::Evicted(policy),
+            ));
         }
-        if self.exceeds_maxmemory(self.size(more, Size::default())) {
+        if self.exceeds_maxmemory(self.size(growth, Size::default())) {
             // The policy sizes its queues as shares of its capacity, so tell it how much really
             // fits.
             self.eviction.set_capacity(self.store.bytes());

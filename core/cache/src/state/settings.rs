@@ -109,7 +109,7 @@ impl Cache {
 
     /// Applies a founding entry. It raises the level, and the first one also sets the calendar and
     /// the settings.
-    pub(super) fn found(&mut self, founding: &Founding, out: &mut Output) -> Answer {
+    pub(super) fn apply_founding(&mut self, founding: &Founding, out: &mut Output) -> Answer {
         self.state.level = self.state.level.max(founding.level).max(Level::TWO);
         if self.state.calendar.is_some() {
             return Answer::Configured;

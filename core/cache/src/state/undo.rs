@@ -3,7 +3,8 @@
 use super::State;
 
 /// The earlier state without its keys, for which the store has an undo log. Savepoints nest, and
-/// each must end with [`State::keep_changes`] or [`State::undo_changes`], the innermost first.
+/// each must end with [`State::commit_changes`] or [`State::roll_back_changes`], the innermost
+/// first.
 #[must_use]
 pub(super) struct Savepoint(State);
 
@@ -18,15 +19,15 @@ impl State {
         Savepoint(state)
     }
 
-    pub(super) fn keep_changes(&mut self, _: Savepoint) {
-        self.store.keep_changes();
+    pub(super) fn commit_changes(&mut self, _: Savepoint) {
+        self.store.commit_changes();
     }
 
-    pub(super) fn undo_changes(&mut self, savepoint: Savepoint) {
+    pub(super) fn roll_back_changes(&mut self, savepoint: Savepoint) {
         // Go back to the saved state, whose store has only counters and no keys.
         let changed = core::mem::replace(self, savepoint.0);
         // Swap the real store back in, and roll it back with its undo log and those counters.
         let before = core::mem::replace(&mut self.store, changed.store);
-        self.store.undo_changes(before);
+        self.store.roll_back_changes(before);
     }
 }

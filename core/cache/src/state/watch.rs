@@ -87,7 +87,7 @@ impl State {
     }
 
     pub(super) fn seen(&self, database: u8, key: &[u8]) -> Seen {
-        match self.place(database, key) {
+        match self.find_for_write(database, key) {
             (_, Some(entry)) => Seen::Version(entry.version),
             (_, None) => Seen::Absent(EntryId(self.entries_created)),
         }

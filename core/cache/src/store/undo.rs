@@ -187,17 +187,17 @@ impl Store {
         !self.entries.undo.is_empty()
     }
 
-    /// Opens a savepoint. Returns what [`Store::undo_changes`] needs besides the entries.
+    /// Opens a savepoint. Returns what [`Store::roll_back_changes`] needs besides the entries.
     pub(crate) fn begin_changes(&mut self) -> Store {
         self.entries.undo.push(Undo::Notes(Notes::default()));
         self.without_keys()
     }
 
-    pub(crate) fn keep_changes(&mut self) {
+    pub(crate) fn commit_changes(&mut self) {
         self.entries.undo.pop();
     }
 
-    pub(crate) fn undo_changes(&mut self, before: Store) {
+    pub(crate) fn roll_back_changes(&mut self, before: Store) {
         match self.entries.undo.pop().expect("changes have begun") {
             Undo::Notes(notes) => self.restore(notes),
             Undo::Copy(copy) => self.replace(Arc::unwrap_or_clone(copy)),

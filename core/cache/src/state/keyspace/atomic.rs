@@ -32,9 +32,9 @@ impl Keyspace<'_> {
         let result = change(self);
         let (state, out, _) = self.writable();
         if result.is_ok() {
-            state.keep_changes(before);
+            state.commit_changes(before);
         } else {
-            state.undo_changes(before);
+            state.roll_back_changes(before);
             out.roll_back(mark);
             self.used.get_mut().truncate(used);
         }

@@ -119,9 +119,9 @@ impl Keyspace<'_> {
         let when_full = self.when_full;
         let kind = collection.kind();
         let (state, out, index) = self.writable();
-        let (place, _) = state.place(database, key);
+        let (target, _) = state.find_for_write(database, key);
         let value = NewValue::Apart(Apart::Collection(collection).into());
-        let written = state.write_value(place, value, index.0, expires, when_full, out);
+        let written = state.write_value(target, value, index.0, expires, when_full, out);
         written.map_err(|refusal| self.refuse(refusal))?;
 
         if is_awaited(kind)
@@ -139,11 +139,8 @@ impl Keyspace<'_> {
     /// changes can add items, so that none piles up within a log entry.
     fn count_changes(&mut self, changes: u64) {
         self.count(CHANGE_WORK * changes);
-        self.writable()
-            .0
-            .store
-            .garbage
-            .free(FREED_PER_CHANGE * changes);
+        let (state, ..) = self.writable();
+        state.store.garbage.free(FREED_PER_CHANGE * changes);
     }
 }
 

@@ -1,6 +1,6 @@
 //! Changes whole databases, for FLUSHDB, FLUSHALL and SWAPDB.
 
-use super::{Keyspace, LOOKUP_WORK, PASS_WORK};
+use super::{Keyspace, LOOKUP_WORK, VISIT_WORK};
 use crate::notification::KeyEvent;
 use crate::state::room::Size;
 use crate::state::watch::MAX_REMOVALS;
@@ -10,22 +10,22 @@ impl Keyspace<'_> {
     /// Deletes all keys of one database, or of all.
     pub fn flush(&mut self, database: Option<u8>) -> Result<(), Refusal> {
         let store = &self.state().store;
-        let all = store.len();
-        let to_remove = database.map_or(all, |database| {
+        let total_keys = store.len();
+        let to_remove = database.map_or(total_keys, |database| {
             store.counts()[usize::from(database)].keys as usize
         });
 
         // If all keys go, and they are more than WATCH could remember as removed, drop the whole
         // store at once. Otherwise remove them one by one, so that WATCH knows which were there.
-        if to_remove == all && all > MAX_REMOVALS {
-            self.charge(PASS_WORK * MAX_REMOVALS as u64)?;
+        if to_remove == total_keys && total_keys > MAX_REMOVALS {
+            self.charge(VISIT_WORK * MAX_REMOVALS as u64)?;
             self.notify_expired(database);
             let (state, ..) = self.writable();
             state.store.clear();
             state.eviction.clear();
             state.forget_removals();
         } else if to_remove > 0 {
-            self.charge(PASS_WORK * all as u64 + LOOKUP_WORK * to_remove as u64)?;
+            self.charge(VISIT_WORK * total_keys as u64 + LOOKUP_WORK * to_remove as u64)?;
             self.notify_expired(database);
             let (state, ..) = self.writable();
             state.store.expect_many_changes();
@@ -63,7 +63,7 @@ impl Keyspace<'_> {
         if databases[0] == databases[1] || one + other == 0 {
             return Ok(());
         }
-        self.charge(PASS_WORK * store.len() as u64 + LOOKUP_WORK * (one + other) as u64)?;
+        self.charge(VISIT_WORK * store.len() as u64 + LOOKUP_WORK * (one + other) as u64)?;
         let (state, _, index) = self.writable();
         let moved = state.store.swap(databases, index.0);
         state.store.written += Size::of_key(0).memory() * moved.len() as u64;

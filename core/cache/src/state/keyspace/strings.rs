@@ -30,7 +30,7 @@ impl Keyspace<'_> {
         self.check_sizes(key, len)?;
         let patch = Patch { len, parts };
         let when_full = self.when_full;
-        let (place, before) = self.state().place(self.database, key);
+        let (target, before) = self.state().find_for_write(self.database, key);
         let expires = before.and_then(|entry| entry.expires);
         let long = before.filter(|entry| entry.long_string().is_some());
         let touched = long.map_or(len, |entry| patch.bytes(entry.value().len()));
@@ -38,7 +38,7 @@ impl Keyspace<'_> {
         self.count_part(key.len() + touched, key.len() + len);
         let value = NewValue::patched(before, patch);
         let (state, out, index) = self.writable();
-        let written = state.write_value(place, value, index.0, expires, when_full, out);
+        let written = state.write_value(target, value, index.0, expires, when_full, out);
         written.map_err(|refusal| self.refuse(refusal))
     }
 
@@ -62,10 +62,10 @@ impl Keyspace<'_> {
         self.count(WRITE_WORK);
         self.count_part(key.len(), key.len() + from.value().len());
 
-        let (place, _) = self.state().place(self.database, key);
+        let (target, _) = self.state().find_for_write(self.database, key);
         let (state, out, index) = self.writable();
         let written = state.write_value(
-            place,
+            target,
             NewValue::Apart(long.clone()),
             index.0,
             at,
