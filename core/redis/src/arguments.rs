@@ -134,26 +134,26 @@ pub(crate) fn lenient_float(word: &[u8]) -> Option<f64> {
 /// Parses a float strictly: it refuses spaces, and numbers that overflow or underflow an `f64`.
 pub(crate) fn float(word: &[u8]) -> Result<f64, Error> {
     // The result is 0 or infinite although the mantissa has a nonzero digit.
-    let is_lost = |number: f64| {
+    let is_out_of_range = |number: f64| {
         let mut digits = word.iter().take_while(|byte| !b"eEpP".contains(byte));
         (number == 0.0 || number.is_infinite()) && digits.any(|byte| matches!(byte, b'1'..=b'9'))
     };
     let has_no_space = word.first().is_some_and(u8::is_ascii_graphic);
     lenient_float(word)
-        .filter(|number| has_no_space && !is_lost(*number))
+        .filter(|number| has_no_space && !is_out_of_range(*number))
         .ok_or_else(|| Error::new("value is not a valid float"))
 }
 
 /// The cursors that a scan returns from level 6 on, besides 0. They fit a JavaScript number, and
 /// one that a client has truncated to 32 bits falls outside the range.
-pub(crate) const WHOLE_CURSORS: Range<u64> = 1 << 32..1 << 53;
+pub(crate) const VALID_CURSORS: Range<u64> = 1 << 32..1 << 53;
 
 /// Parses a cursor. From level 6 on it refuses a truncated one, which would restart the scan for
 /// ever.
 pub(crate) fn cursor(level: Level, word: &[u8]) -> Result<u64, Error> {
     let text = core::str::from_utf8(word).ok();
     match text.and_then(|text| text.parse().ok()) {
-        Some(cursor) if level < Level::SIX || cursor == 0 || WHOLE_CURSORS.contains(&cursor) => {
+        Some(cursor) if level < Level::SIX || cursor == 0 || VALID_CURSORS.contains(&cursor) => {
             Ok(cursor)
         }
         None if level < Level::SIX || number(word).is_none() => Err(Error::new("invalid cursor")),
@@ -195,15 +195,15 @@ impl<'a> Options<'a> {
 
 /// Converts the inclusive positions `start` and `end` to a range within `len`. Negative ones count
 /// from the end.
-pub(crate) fn places(start: i64, end: i64, len: usize) -> core::ops::Range<usize> {
+pub(crate) fn index_range(start: i64, end: i64, len: usize) -> core::ops::Range<usize> {
     let len = len as i64;
-    let place = |given: i64| {
+    let index = |given: i64| {
         if given < 0 {
             (len + given).max(0)
         } else {
             given
         }
     };
-    let end = place(end).min(len - 1) + 1;
-    place(start).min(end) as usize..end as usize
+    let end = index(end).min(len - 1) + 1;
+    index(start).min(end) as usize..end as usize
 }

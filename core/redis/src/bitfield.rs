@@ -49,7 +49,7 @@ impl Field {
             }
         };
         let offset = offset(match &options.value()?[..] {
-            [b'#', place @ ..] => number(place).and_then(|place| place.checked_mul(bits)),
+            [b'#', index @ ..] => number(index).and_then(|index| index.checked_mul(bits)),
             given => number(given),
         })?;
         Ok(Field {
@@ -60,7 +60,7 @@ impl Field {
     }
 
     /// Returns the range of the bytes that hold the field.
-    fn places(self) -> Range<usize> {
+    fn byte_range(self) -> Range<usize> {
         (self.offset / 8) as usize..(self.offset + self.bits).div_ceil(8) as usize
     }
 
@@ -127,16 +127,16 @@ impl Field {
 fn parse(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Result<Vec<(Field, Action)>, Error> {
     let mut options = Options(args);
     let mut overflow = Overflow::Wrap;
-    let mut all = Vec::new();
+    let mut actions = Vec::new();
     while let Some(name) = options.name() {
         keyspace.charge(FIELD_WORK)?;
         match &name[..] {
-            b"GET" => all.push((Field::parse(&mut options)?, Action::Get)),
-            b"SET" => all.push((
+            b"GET" => actions.push((Field::parse(&mut options)?, Action::Get)),
+            b"SET" => actions.push((
                 Field::parse(&mut options)?,
                 Action::Set(integer(options.value()?)?, overflow),
             )),
-            b"INCRBY" => all.push((
+            b"INCRBY" => actions.push((
                 Field::parse(&mut options)?,
                 Action::Add(integer(options.value()?)?, overflow),
             )),
@@ -151,42 +151,43 @@ fn parse(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Result<Vec<(Field, Action)>
             _ => return Err(Error::syntax()),
         }
     }
-    Ok(all)
+    Ok(actions)
 }
 
 /// Returns how many bytes the value needs for the writes. `None` if there are none.
-fn needed(all: &[(Field, Action)]) -> Option<u64> {
-    let writes = all
+fn required_len(actions: &[(Field, Action)]) -> Option<u64> {
+    let writes = actions
         .iter()
         .filter(|(_, action)| !matches!(action, Action::Get));
-    writes.map(|(field, _)| field.places().end as u64).max()
+    writes.map(|(field, _)| field.byte_range().end as u64).max()
 }
 
-fn read(value: &[u8], all: &[(Field, Action)]) -> Value {
-    all.iter()
+fn read(value: &[u8], actions: &[(Field, Action)]) -> Value {
+    actions
+        .iter()
         .map(|(field, _)| Value::Integer(field.get(value) as i64))
         .collect()
 }
 
 pub(crate) fn bitfield(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let all = parse(keyspace, &args[1..])?;
+    let actions = parse(keyspace, &args[1..])?;
     let before = bytes(keyspace, &args[0])?;
-    let Some(len) = needed(&all) else {
-        return Ok(read(before, &all));
+    let Some(len) = required_len(&actions) else {
+        return Ok(read(before, &actions));
     };
     let len = padded_len(keyspace, before, len)?;
     // The actions run on a copy of only those bytes that they use, in which each field's bytes are
     // still adjacent.
-    let mut places = Vec::from_iter(all.iter().flat_map(|(field, _)| field.places()));
-    places.sort_unstable();
-    places.dedup();
+    let mut byte_indexes = Vec::from_iter(actions.iter().flat_map(|(field, _)| field.byte_range()));
+    byte_indexes.sort_unstable();
+    byte_indexes.dedup();
     let former = |at: &usize| before.get(*at).copied().unwrap_or(0);
-    let mut used = Vec::from_iter(places.iter().map(former));
+    let mut used = Vec::from_iter(byte_indexes.iter().map(former));
 
     // As in Redis, each action counts for the event, even if a later one reverts it.
     let mut has_event = false;
-    let replies = all.iter().map(|(field, action)| {
-        let first = places.partition_point(|at| *at < field.places().start);
+    let replies = actions.iter().map(|(field, action)| {
+        let first = byte_indexes.partition_point(|at| *at < field.byte_range().start);
         let offset = field.offset % 8;
         let field = Field { offset, ..*field };
         let number = field.get(&used[first..]);
@@ -199,7 +200,7 @@ pub(crate) fn bitfield(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         .map(|reply| reply.map_or(Value::Nil, |number| Value::Integer(number as i64)))
         .collect();
 
-    let parts = places.into_iter().zip(used.chunks(1));
+    let parts = byte_indexes.into_iter().zip(used.chunks(1));
     let changed = Vec::from_iter(parts.filter(|(at, byte)| byte[0] != former(at)));
     if !changed.is_empty() || len > before.len() {
         keyspace.set_parts(&args[0], len, &changed)?;
@@ -211,10 +212,10 @@ pub(crate) fn bitfield(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 pub(crate) fn bitfield_ro(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let all = parse(keyspace, &args[1..])?;
-    match needed(&all) {
+    let actions = parse(keyspace, &args[1..])?;
+    match required_len(&actions) {
         Some(_) => Err(Error::new("BITFIELD_RO only supports the GET subcommand")),
-        None => Ok(read(bytes(keyspace, &args[0])?, &all)),
+        None => Ok(read(bytes(keyspace, &args[0])?, &actions)),
     }
 }
 

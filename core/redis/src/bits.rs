@@ -1,7 +1,7 @@
 //! The bitmap commands, which treat a string as an array of bits. Bit 0 is the highest of the first
 //! byte.
 
-use crate::arguments::{Error, Outcome, integer, number, places};
+use crate::arguments::{Error, Outcome, index_range, integer, number};
 use crate::strings::{bytes, padded_len};
 use crate::value::Value;
 use bytes::Bytes;
@@ -67,19 +67,22 @@ fn range(value: &[u8], args: &[Bytes]) -> Result<Range<usize>, Error> {
         [_, _, unit] if unit.eq_ignore_ascii_case(b"BIT") => 1,
         _ => return Err(Error::syntax()),
     };
-    let place = |at: usize, default| args.get(at).map_or(Ok(default), |word| integer(word));
-    let places = places(place(0, 0)?, place(1, -1)?, value.len() * 8 / unit);
-    Ok(places.start * unit..places.end * unit)
+    let index_argument =
+        |at: usize, default| args.get(at).map_or(Ok(default), |word| integer(word));
+    let start = index_argument(0, 0)?;
+    let end = index_argument(1, -1)?;
+    let units = index_range(start, end, value.len() * 8 / unit);
+    Ok(units.start * unit..units.end * unit)
 }
 
 /// Yields each byte that overlaps the range: its index, its value, and a mask of the bits in range.
 fn masked(value: &[u8], bits: Range<usize>) -> impl Iterator<Item = (usize, u8, u8)> {
-    let places = bits.start / 8..if bits.is_empty() {
+    let end_byte = if bits.is_empty() {
         0
     } else {
         bits.end.div_ceil(8)
     };
-    places.map(move |at| {
+    (bits.start / 8..end_byte).map(move |at| {
         let before = bits.start.saturating_sub(at * 8);
         let after = (at * 8 + 8).saturating_sub(bits.end);
         (at, value[at], (0xff >> before) & (0xff << after))
@@ -118,8 +121,8 @@ pub(crate) fn bitpos(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         let wanted = mask & if is_set { byte } else { !byte };
         (wanted != 0).then(|| at * 8 + wanted.leading_zeros() as usize)
     });
-    let passed = found.map_or(bits.len(), |found| found - bits.start);
-    keyspace.count_part(passed / 4, bits.len() / 4);
+    let scanned = found.map_or(bits.len(), |found| found - bits.start);
+    keyspace.count_part(scanned / 4, bits.len() / 4);
 
     // If the command names no end, the string counts as padded with zeros, so a search for 0 finds
     // the first bit after it.

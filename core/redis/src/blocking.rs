@@ -41,10 +41,10 @@ pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
 
     let is_list = row.family == Family::List;
     let kind = if is_list { Kind::List } else { Kind::SortedSet };
-    let is_first = row.syntax.starts_with("timeout");
-    let timeout = timeout(&args[if is_first { 0 } else { args.len() - 1 }]);
+    let is_timeout_first = row.syntax.starts_with("timeout");
+    let timeout = timeout(&args[if is_timeout_first { 0 } else { args.len() - 1 }]);
     // BLMOVE and BRPOPLPUSH wait only for their first key, the source.
-    let awaited = if row.syntax.contains("destination") {
+    let max_keys = if row.syntax.contains("destination") {
         1
     } else {
         usize::MAX
@@ -52,7 +52,7 @@ pub fn blocking(words: &[Bytes]) -> Option<Result<Blocking, Error>> {
 
     Some(count(row.name, args).and_then(|count| {
         Ok(Blocking {
-            keys: row.keys(words).take(awaited).cloned().collect(),
+            keys: row.keys(words).take(max_keys).cloned().collect(),
             kind,
             timeout: Some(timeout?).filter(|timeout| *timeout > Duration::ZERO),
             pops: true,
@@ -79,8 +79,8 @@ fn for_streams(reading: Reading<'_>) -> Option<Blocking> {
 /// never waits.
 fn count(name: &str, args: &[Bytes]) -> Result<u64, Error> {
     match name {
-        "blmpop" => Ok(multiple_pop(&args[1..], ENDS)?.2),
-        "bzmpop" => Ok(multiple_pop(&args[1..], EXTREMES)?.2),
+        "blmpop" => multiple_pop(&args[1..], ENDS).map(|(_, _, count)| count),
+        "bzmpop" => multiple_pop(&args[1..], EXTREMES).map(|(_, _, count)| count),
         "blmove" => End::named(&args[2], ENDS)
             .and(End::named(&args[3], ENDS))
             .map(|_| 1),

@@ -33,7 +33,7 @@ const MAX: Aggregate = |one, other| if other > one { other } else { one };
 /// The sources with their weights.
 struct Sources<'a> {
     keyspace: &'a Keyspace<'a>,
-    all: Vec<(&'a Collection, f64)>,
+    weighted_sets: Vec<(&'a Collection, f64)>,
     /// The type of the result. A sorted set may be made of sets, too.
     kind: Kind,
     aggregate: Aggregate,
@@ -50,7 +50,7 @@ impl<'a> Sources<'a> {
         };
         Ok(Sources {
             keyspace,
-            all: keys.iter().map(source).collect::<Result<_, Refusal>>()?,
+            weighted_sets: keys.iter().map(source).collect::<Result<_, Refusal>>()?,
             kind,
             aggregate: SUM,
         })
@@ -72,7 +72,7 @@ impl<'a> Sources<'a> {
                 b"WITHSCORES" => with_scores = true,
                 _ if combination == Combination::Difference => return Err(Error::syntax()),
                 b"WEIGHTS" => {
-                    for (_, weight) in &mut sources.all {
+                    for (_, weight) in &mut sources.weighted_sets {
                         *weight = float(options.value()?)?;
                     }
                 }
@@ -88,6 +88,11 @@ impl<'a> Sources<'a> {
             }
         }
         Ok((sources, with_scores))
+    }
+
+    fn first(&self) -> &'a Collection {
+        let (set, _) = self.weighted_sets[0];
+        set
     }
 
     fn find(&self, set: &'a Collection, member: &Item) -> Result<Option<&'a Item>, Refusal> {
@@ -111,8 +116,9 @@ impl<'a> Sources<'a> {
 
     /// Returns the combined score of a member of the first source, if all others have it too.
     fn common(&self, member: &Item) -> Result<Option<f64>, Refusal> {
-        let mut score = or_zero(member.score() * self.all[0].1);
-        for (set, weight) in &self.all[1..] {
+        let (_, first_weight) = self.weighted_sets[0];
+        let mut score = or_zero(member.score() * first_weight);
+        for (set, weight) in &self.weighted_sets[1..] {
             let Some(found) = self.find(set, member)? else {
                 return Ok(None);
             };
@@ -123,7 +129,7 @@ impl<'a> Sources<'a> {
 
     /// Sorts the sources, smallest first. Redis adds scores in this order, too.
     fn sort(&mut self) {
-        self.all.sort_by_key(|(set, _)| set.len());
+        self.weighted_sets.sort_by_key(|(set, _)| set.len());
     }
 
     /// Tells whether the result is a set whose order follows Redis.
@@ -134,7 +140,7 @@ impl<'a> Sources<'a> {
     /// Creates an empty result that lists members of the first source in that source's order.
     fn empty_like_first(&self) -> Collection {
         match self.kind {
-            Kind::Set => Collection::with_encoding(Kind::Set, self.all[0].0.encoding()),
+            Kind::Set => Collection::with_encoding(Kind::Set, self.first().encoding()),
             kind => Collection::new(kind),
         }
     }
@@ -153,11 +159,12 @@ impl<'a> Sources<'a> {
         }
 
         let mut result = self.keyspace.new_collection(self.kind);
-        for (set, weight) in &self.all {
+        for (set, weight) in &self.weighted_sets {
             for member in set.iter() {
-                let own = or_zero(member.score() * weight);
-                let known = result.find(member.name()).map(Item::score);
-                let score = known.map_or(own, |known| (self.aggregate)(known, own));
+                let weighted = or_zero(member.score() * weight);
+                let previous = result.find(member.name()).map(Item::score);
+                let score =
+                    previous.map_or(weighted, |previous| (self.aggregate)(previous, weighted));
                 self.put(&mut result, member, score)?;
             }
         }
@@ -167,7 +174,7 @@ impl<'a> Sources<'a> {
     fn intersection(mut self) -> Result<Collection, Refusal> {
         self.sort();
         let mut result = self.empty_like_first();
-        for member in self.all[0].0.iter() {
+        for member in self.first().iter() {
             if let Some(score) = self.common(member)? {
                 self.put(&mut result, member, score)?;
             }
@@ -178,9 +185,9 @@ impl<'a> Sources<'a> {
     /// Tells whether Redis would build a difference from the remaining members alone. If the other
     /// sets are many and small, it copies the whole first set instead, and removes their members.
     fn redis_filters_first(&self) -> bool {
-        let lengths = self.all.iter().map(|(set, _)| set.len() as u64);
+        let lengths = self.weighted_sets.iter().map(|(set, _)| set.len() as u64);
         let existing = lengths.clone().filter(|len| *len > 0).count() as u64;
-        existing * self.all[0].0.len() as u64 / 2 <= lengths.sum()
+        existing * self.first().len() as u64 / 2 <= lengths.sum()
     }
 
     fn difference(self) -> Result<Collection, Refusal> {
@@ -190,11 +197,11 @@ impl<'a> Sources<'a> {
         } else {
             self.keyspace.new_collection(self.kind)
         };
-        for member in self.all[0].0.iter() {
+        for member in self.first().iter() {
             self.put(&mut result, member, member.score())?;
         }
 
-        for (set, _) in &self.all[1..] {
+        for (set, _) in &self.weighted_sets[1..] {
             let smaller = if set.len() < result.len() {
                 *set
             } else {
@@ -305,7 +312,7 @@ pub(crate) fn count_common(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) 
     let mut sources = sources?;
     let mut count = 0;
     sources.sort();
-    for member in sources.all[0].0.iter() {
+    for member in sources.first().iter() {
         sources.charge(member)?;
         count += usize::from(sources.common(member)?.is_some());
         if limit > 0 && count as u64 == limit {

@@ -76,7 +76,7 @@ pub(crate) enum Keys {
         last: i64,
         step: usize,
     },
-    /// The word at this place says how many follow it.
+    /// The word at this index says how many follow it.
     Counted {
         at: usize,
     },
@@ -232,12 +232,12 @@ impl Command {
     pub fn number(&self) -> usize {
         // A row within `COMMANDS` is found by its address. An older level's row is in another
         // table, and is found by its name.
-        let own = core::ptr::from_ref(self);
-        if COMMANDS.as_ptr_range().contains(&own) {
-            return (own.addr() - COMMANDS.as_ptr().addr()) / size_of::<Command>();
+        let pointer = core::ptr::from_ref(self);
+        if COMMANDS.as_ptr_range().contains(&pointer) {
+            return (pointer.addr() - COMMANDS.as_ptr().addr()) / size_of::<Command>();
         }
-        let place = COMMANDS.iter().position(|row| row.name == self.name);
-        place.expect("a replaced row has a successor")
+        let index = COMMANDS.iter().position(|row| row.name == self.name);
+        index.expect("a replaced row has a successor")
     }
 
     /// Returns the keys among a command's words. A script may use others, too.
@@ -252,7 +252,7 @@ impl Command {
             at + 1..count.unwrap_or(0).saturating_add(at + 1)
         };
 
-        let (places, step) = match self.keys {
+        let (indexes, step) = match self.keys {
             Keys::None => (0..0, 1),
             Keys::Range {
                 first,
@@ -276,8 +276,8 @@ impl Command {
             }
         };
 
-        let places = if places.end <= words.len() {
-            places
+        let indexes = if indexes.end <= words.len() {
+            indexes
         } else {
             0..0
         };
@@ -285,7 +285,7 @@ impl Command {
         // (word 1) in its place.
         let is_stored = self.keys == Keys::Stored;
         let word = move |at| &words[if is_stored && at == 2 { 1 } else { at }];
-        places.step_by(step).map(word)
+        indexes.step_by(step).map(word)
     }
 }
 

@@ -125,9 +125,9 @@ struct Parts {
     power: i32,
 }
 
-/// Parses a number whose exponent follows `mark`.
-fn parts(text: &str, radix: u32, mark: char) -> Option<Parts> {
-    let (mantissa, power) = text.split_once(mark).unwrap_or((text, "0"));
+/// Parses a number whose exponent follows `exponent_letter`.
+fn parts(text: &str, radix: u32, exponent_letter: char) -> Option<Parts> {
+    let (mantissa, power) = text.split_once(exponent_letter).unwrap_or((text, "0"));
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
     let mut digits = 0;
     let mut shift = -(fraction.len() as i32);

@@ -11,17 +11,17 @@ use flotilla_types::Level;
 const MAX_NAMES: usize = 1_000;
 
 pub(crate) fn command(level: Level, args: &[Bytes]) -> Outcome {
-    let all = commands_at(level);
+    let rows = commands_at(level);
     let Some((subcommand, rest)) = args.split_first() else {
-        return Ok(all.map(info).collect());
+        return Ok(rows.map(info).collect());
     };
 
     let documented = |row: &Command| (Value::text(row.name), docs(row));
     Ok(match (&subcommand.to_ascii_uppercase()[..], rest) {
-        (b"COUNT", []) => all.count().into(),
-        (b"LIST", []) => all.map(|row| Value::text(row.name)).collect(),
-        (b"INFO", []) => all.map(info).collect(),
-        (b"DOCS", []) => Value::Map(all.map(documented).collect()),
+        (b"COUNT", []) => rows.count().into(),
+        (b"LIST", []) => rows.map(|row| Value::text(row.name)).collect(),
+        (b"INFO", []) => rows.map(info).collect(),
+        (b"DOCS", []) => Value::Map(rows.map(documented).collect()),
         (b"INFO" | b"DOCS", names) if names.len() > MAX_NAMES => {
             return Err(Error::new(format_args!(
                 "at most {MAX_NAMES} names are accepted"
@@ -48,9 +48,10 @@ pub(crate) fn command(level: Level, args: &[Bytes]) -> Outcome {
     })
 }
 
-fn statuses(all: impl IntoIterator<Item = (bool, &'static str)>) -> Value {
+fn statuses(flags: impl IntoIterator<Item = (bool, &'static str)>) -> Value {
     Value::Set(
-        all.into_iter()
+        flags
+            .into_iter()
             .filter(|(has, _)| *has)
             .map(|(_, name)| Value::status(name))
             .collect(),

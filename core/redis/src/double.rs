@@ -1,13 +1,13 @@
 //! Floats as text.
 
-/// Up to here, Redis writes a whole number with all its digits.
-const WHOLE_MAX: f64 = (1_u64 << 62) as f64;
+/// Up to here, Redis writes an integer with all its digits.
+const MAX_PLAIN_INTEGER: f64 = (1_u64 << 62) as f64;
 
 /// Formats a float with the fewest digits that parse back to it, in the layout of Redis 7.2
 /// (`d2string` and `fpconv_dtoa`).
 #[must_use]
 pub fn double_text(number: f64) -> String {
-    if number.fract() == 0.0 && number != 0.0 && number.abs() <= WHOLE_MAX {
+    if number.fract() == 0.0 && number != 0.0 && number.abs() <= MAX_PLAIN_INTEGER {
         return itoa::Buffer::new().format(number as i64).into();
     }
     let Some((mantissa, exponent)) = scientific(number) else {

@@ -12,7 +12,7 @@ use flotilla_cache::{Keyspace, MIN_EXCESS, Refusal};
 use flotilla_types::Level;
 
 /// Tells whether a full cache refuses this command.
-fn denies(row: &Command, words: &[Bytes]) -> bool {
+fn is_denied_when_full(row: &Command, words: &[Bytes]) -> bool {
     // Of XGROUP, only CREATE and CREATECONSUMER add data.
     let creates = || words[1].to_ascii_uppercase().starts_with(b"CREATE");
     row.flags.contains(&Flag::DenyOom) && (row.name != "xgroup" || creates())
@@ -23,7 +23,7 @@ fn denies(row: &Command, words: &[Bytes]) -> bool {
 pub(crate) fn before_command(keyspace: &mut Keyspace<'_>, row: &Command, words: &[Bytes]) {
     if keyspace.level() >= Level::THREE
         && matches!(row.run, Run::Write(_))
-        && !denies(row, words)
+        && !is_denied_when_full(row, words)
         && keyspace.beyond_excess() == 0
     {
         keyspace.allow_excess();
@@ -44,22 +44,22 @@ pub(crate) enum Declared {
 pub(crate) struct Room {
     /// [`Keyspace::beyond_excess`] at the start. Only growth beyond it stops a script, so one that
     /// frees memory runs however full the cache is. `None` below level 3.
-    before: Option<u64>,
+    initial_excess: Option<u64>,
     may_exceed: bool,
 }
 
 impl Room {
     pub(crate) fn new(keyspace: &mut Keyspace<'_>, declared: Declared) -> Result<Room, Error> {
-        let before = (keyspace.level() >= Level::THREE).then(|| keyspace.beyond_excess());
-        if before.is_some() && declared == Declared::Writes && keyspace.is_over_limit() {
+        let initial_excess = (keyspace.level() >= Level::THREE).then(|| keyspace.beyond_excess());
+        if initial_excess.is_some() && declared == Declared::Writes && keyspace.is_over_limit() {
             return Err(keyspace.refuse(Refusal::OutOfMemory).into());
         }
-        if before.is_some() {
+        if initial_excess.is_some() {
             keyspace.defer_eviction();
         }
 
         let mut room = Room {
-            before,
+            initial_excess,
             may_exceed: false,
         };
         if declared == Declared::AllowOom {
@@ -69,7 +69,7 @@ impl Room {
     }
 
     fn allow_excess(&mut self, keyspace: &mut Keyspace<'_>) {
-        if self.before.is_some() {
+        if self.initial_excess.is_some() {
             self.may_exceed = true;
             keyspace.allow_excess();
         }
@@ -83,13 +83,13 @@ impl Room {
         words: &[Bytes],
         run: impl FnOnce(&mut Keyspace<'_>) -> Result<T, Error>,
     ) -> Result<T, Error> {
-        if !denies(row, words) {
+        if !is_denied_when_full(row, words) {
             self.allow_excess(keyspace);
         }
         // Refuse even a write that needs no room, such as INCR of a job counter. Its success would
         // let the rest of the script exceed the limits, so producers could use up the excess that
         // consumers need to drain the cache.
-        if self.before.is_some() && !self.may_exceed && keyspace.is_over_limit() {
+        if self.initial_excess.is_some() && !self.may_exceed && keyspace.is_over_limit() {
             return Err(keyspace.refuse(Refusal::OutOfMemory).into());
         }
         run(keyspace).inspect(|_| self.allow_excess(keyspace))
@@ -106,8 +106,8 @@ impl Room {
     }
 
     fn check(&self, keyspace: &Keyspace<'_>, more: u64) -> Result<(), Error> {
-        match self.before {
-            Some(before) if keyspace.beyond_excess() > before + more => Err(Error(
+        match self.initial_excess {
+            Some(initial_excess) if keyspace.beyond_excess() > initial_excess + more => Err(Error(
                 "OOM the script was stopped and undone: it would take the cache too far above its limits. \
                  Delete keys, or raise maxmemory and cache.capacity_bytes"
                     .into(),

@@ -245,9 +245,9 @@ fn delete_consumer(
     name: &[u8],
     consumer: &[u8],
 ) -> Outcome {
-    let known = group_in(existing(keyspace, key)?, key, name)?.consumer(consumer);
-    let event = known.and(Some("xgroup-delconsumer"));
-    let pending = known.map_or(0, |known| known.pending(StreamId::ALL).len());
+    let found = group_in(existing(keyspace, key)?, key, name)?.consumer(consumer);
+    let event = found.and(Some("xgroup-delconsumer"));
+    let pending = found.map_or(0, |found| found.pending(StreamId::ALL).len());
     keyspace.charge(2 * FIND_WORK * pending as u64)?;
     change_group(keyspace, key, name, 0, event, &mut |mut group| {
         group.remove_consumer(consumer)

@@ -80,14 +80,14 @@ fn estimate(registers: &[u8]) -> i64 {
     registers
         .iter()
         .for_each(|value| counts[usize::from(*value)] += 1);
-    let all = REGISTERS as f64;
+    let total = REGISTERS as f64;
     let counts = counts.map(f64::from);
-    let highest = all * tau((all - counts[RANK_BITS + 1]) / all);
+    let highest = total * tau((total - counts[RANK_BITS + 1]) / total);
     let middle = counts[1..=RANK_BITS]
         .iter()
         .rfold(highest, |sum, count| (sum + count) * 0.5);
-    let sum = middle + all * sigma(counts[0] / all);
-    (core::f64::consts::LOG2_E / 2.0 * all * all / sum).round() as i64
+    let sum = middle + total * sigma(counts[0] / total);
+    (core::f64::consts::LOG2_E / 2.0 * total * total / sum).round() as i64
 }
 
 fn decode(keyspace: &Keyspace<'_>, value: &[u8]) -> Result<Sketch, Error> {
@@ -138,10 +138,10 @@ fn add(
 }
 
 pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let known = keyspace.string(&args[0])?.map(Entry::value);
+    let existing = keyspace.string(&args[0])?.map(Entry::value);
     let elements = &args[1..];
 
-    if let Some(value) = known
+    if let Some(value) = existing
         && let Some(packed) = dense(value)
     {
         let len = value.len();
@@ -158,9 +158,9 @@ pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         return Ok(has_changed.into());
     }
 
-    let mut sketch = known.map_or(Ok(Sketch::default()), |value| decode(keyspace, value))?;
+    let mut sketch = existing.map_or(Ok(Sketch::default()), |value| decode(keyspace, value))?;
     let has_changed =
-        add(keyspace, elements, |index, rank| sketch.raise(index, rank))? || known.is_none();
+        add(keyspace, elements, |index, rank| sketch.raise(index, rank))? || existing.is_none();
     if has_changed {
         keyspace.set_value(&args[0], &sketch.encode())?;
         keyspace.notify(KeyEvent::string("pfadd"), &args[0]);
@@ -171,7 +171,8 @@ pub(crate) fn pfadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
 /// Runs PFCOUNT. Unlike Redis, it does not cache the estimate in the value, so it stays a read and
 /// needs no entry in the log.
 pub(crate) fn pfcount(keyspace: &Keyspace<'_>, keys: &[Bytes]) -> Outcome {
-    Ok(estimate(&union(keyspace, keys)?.0).into())
+    let (registers, _) = union(keyspace, keys)?;
+    Ok(estimate(&registers).into())
 }
 
 /// Runs PFMERGE, whose destination is also one of the sources.

@@ -106,7 +106,7 @@ fn run_read(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Outcome 
     // Two kinds of reply need no size check: a single value, which `value_bytes` limits, and that
     // of a command without keys, such as KEYS, which has its own limit.
     if !matches!(reply, Value::Bulk(_)) && row.keys != Keys::None {
-        check_found(keyspace, reply.size())?;
+        check_reply_size(keyspace, reply.size())?;
     }
     keyspace.count_bytes(reply.size());
     Ok(reply)
@@ -123,7 +123,7 @@ fn check_keys(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Result
 }
 
 /// Refuses a reply of more bytes than the setting `found_bytes` allows.
-pub(crate) fn check_found(keyspace: &Keyspace<'_>, bytes: usize) -> Result<(), Refusal> {
+pub(crate) fn check_reply_size(keyspace: &Keyspace<'_>, bytes: usize) -> Result<(), Refusal> {
     let found = bytes as u64;
     let limit = keyspace.limits().found_bytes;
     if found > limit {

@@ -1,7 +1,7 @@
 //! The commands that work on keys of any type, such as DEL, RENAME and SCAN.
 
 use crate::arguments::{Error, Options, Outcome, cursor, database, integer, number};
-use crate::interpreter::check_found;
+use crate::interpreter::check_reply_size;
 use crate::pattern::matches_with_work;
 use crate::value::Value;
 use bytes::Bytes;
@@ -328,27 +328,29 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let ScanOptions {
         pattern,
         count,
-        wanted,
+        type_filter,
         ..
     } = ScanOptions::read(keyspace, &args[1..], None)?;
 
     let mut found = Vec::new();
     let mut next = 0;
-    let mut room = count * MAX_VISITS_PER_KEY;
+    let mut visits_left = count * MAX_VISITS_PER_KEY;
     let mut bytes = 0;
     for (id, entry) in keyspace.entries(EntryId(from.unwrap_or(u64::MAX))) {
         let name = entry.map(name);
         bytes += name.as_ref().map_or(0, Value::size);
         // Keys may take only half of the size limit, which leaves room for the cursor.
-        if room == 0 || (!found.is_empty() && check_found(keyspace, 2 * bytes).is_err()) {
+        if visits_left == 0 || (!found.is_empty() && check_reply_size(keyspace, 2 * bytes).is_err())
+        {
             next = CURSOR_BASE + id.0;
             break;
         }
         // A visible key uses up one of `count`. One that has expired or is in another database uses
         // only `1 / MAX_VISITS_PER_KEY` of that.
-        room = room.saturating_sub(entry.map_or(1, |_| MAX_VISITS_PER_KEY));
+        visits_left = visits_left.saturating_sub(entry.map_or(1, |_| MAX_VISITS_PER_KEY));
         if let Some(entry) = entry
-            && wanted.is_none_or(|name| name.eq_ignore_ascii_case(entry.type_name().as_bytes()))
+            && type_filter
+                .is_none_or(|name| name.eq_ignore_ascii_case(entry.type_name().as_bytes()))
             && is_match(keyspace, pattern, entry.key())?
         {
             found.extend(name);
@@ -366,7 +368,7 @@ pub(crate) struct ScanOptions<'a> {
     pub(crate) count: u64,
     pub(crate) with_values: bool,
     /// The name of a type.
-    wanted: Option<&'a Bytes>,
+    type_filter: Option<&'a Bytes>,
 }
 
 impl<'a> ScanOptions<'a> {
@@ -382,7 +384,7 @@ impl<'a> ScanOptions<'a> {
             pattern: b"*",
             count: 10,
             with_values: true,
-            wanted: None,
+            type_filter: None,
         };
         while let Some(name) = options.name() {
             match (&name[..], kind) {
@@ -391,7 +393,7 @@ impl<'a> ScanOptions<'a> {
                     given @ 1.. => read.count = keyspace.limits().page_keys.min(given as u64),
                     _ => return Err(Error::syntax()),
                 },
-                (b"TYPE", None) => read.wanted = Some(options.value()?),
+                (b"TYPE", None) => read.type_filter = Some(options.value()?),
                 (b"NOVALUES", Some(Kind::Hash)) if keyspace.level() >= Level::THREE => {
                     read.with_values = false
                 }

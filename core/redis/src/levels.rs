@@ -1,38 +1,43 @@
-//! The level that a request needs for its Redis commands. The leader refuses one above the
-//! cluster's level before it reaches the log, so that the client learns what to do. In a script,
-//! such a command gets the older level's error.
+//! Computes the feature level that a request's Redis commands need.
+//!
+//! If the cluster's level is lower, the leader refuses the request before it reaches the log, with
+//! an error that says to raise the level. Commands inside a script are not checked here: they fail
+//! when they run, with the error of the cluster's level.
 
 use crate::command::find_at;
 use flotilla_cache::{Operation, Query, RedisCommand};
 use flotilla_types::Level;
 
-/// From this level on, no command needs a higher one.
+/// The lowest feature level that has every command.
 pub const ALL_COMMANDS: Level = Level::SIX;
 
-/// Returns the lowest level that has a row for these words. If none has, the command fails at every
-/// level, so it demands no higher one than its encoding does.
+/// Returns the lowest feature level whose command table accepts this name and number of arguments.
+/// A command that no level accepts fails anyway, so it needs only a level that can decode it.
 fn command_level(command: &RedisCommand) -> Level {
-    let least = if command.no_touch {
+    // Redis commands can be encoded from level 2 on, and their NO-TOUCH flag from level 3 on.
+    let encoding_level = if command.no_touch {
         Level::THREE
     } else {
         Level::TWO
     };
     if command.words.is_empty() {
-        return least;
+        return encoding_level;
     }
 
-    let mut levels = (least.number()..).map_while(Level::new);
+    let mut levels = (encoding_level.number()..).map_while(Level::new);
     let lowest = levels.find(|level| find_at(*level, &command.words).is_ok());
-    lowest.unwrap_or(least)
+    lowest.unwrap_or(encoding_level)
 }
 
 /// Returns [`Operation::level`], or the higher level of a Redis command in it.
 #[must_use]
 pub fn operation_level(operation: &Operation) -> Level {
     match operation {
-        Operation::Batch(all) | Operation::Series(all) => {
-            all.iter().map(operation_level).max().unwrap_or_default()
-        }
+        Operation::Batch(operations) | Operation::Series(operations) => operations
+            .iter()
+            .map(operation_level)
+            .max()
+            .unwrap_or_default(),
         Operation::Redis(command) => command_level(command),
         Operation::Read(query) => query_level(query),
         other => other.level(),
@@ -43,7 +48,7 @@ pub fn operation_level(operation: &Operation) -> Level {
 #[must_use]
 pub fn query_level(query: &Query) -> Level {
     match query {
-        Query::Redis(all) => all
+        Query::Redis(commands) => commands
             .iter()
             .map(command_level)
             .fold(query.level(), Level::max),

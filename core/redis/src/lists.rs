@@ -2,7 +2,7 @@
 
 use crate::arguments::{Error, Options, Outcome, at_least, integer};
 use crate::blocking::{first_with_items, multiple_pop};
-use crate::members::{PASS_WORK, bulk, growth, listed, ranks, remove_ranks};
+use crate::members::{VISIT_WORK, bulk, growth, listed, ranks, remove_ranks};
 use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
@@ -238,7 +238,7 @@ fn search(
     let mut found = Vec::new();
     for (item, rank) in end.first(list.read(ranks.clone()).zip(ranks)) {
         keyspace.count_bytes(element.len().min(item.name().len()));
-        keyspace.charge(PASS_WORK)?;
+        keyspace.charge(VISIT_WORK)?;
         found.extend((item.name() == element).then_some(rank));
         if found.len() as u64 == count {
             break;

@@ -1,7 +1,7 @@
 //! What the commands of all collections share: replies with many items, scans, and random members.
 
-use crate::arguments::{Error, Options, Outcome, WHOLE_CURSORS, cursor, integer};
-use crate::interpreter::check_found;
+use crate::arguments::{Error, Options, Outcome, VALID_CURSORS, cursor, integer};
+use crate::interpreter::check_reply_size;
 use crate::keys::{CURSOR_BASE, ScanOptions, is_match};
 use crate::value::Value;
 use bytes::Bytes;
@@ -12,10 +12,10 @@ use flotilla_types::{Level, NumberMap};
 /// The work charged for finding an item by its name or its rank.
 pub(crate) const FIND_WORK: u64 = 20;
 /// The work charged for iterating over an item.
-pub(crate) const PASS_WORK: u64 = 2;
+pub(crate) const VISIT_WORK: u64 = 2;
 
 /// As in Redis, a scan returns a collection of this size in one page.
-const SMALL: usize = 128;
+const SINGLE_PAGE_ITEMS: usize = 128;
 
 pub(crate) fn bulk(bytes: &[u8]) -> Value {
     Value::Bulk(Bytes::copy_from_slice(bytes))
@@ -43,15 +43,15 @@ pub(crate) fn listed(
     keyspace: &Keyspace<'_>,
     values: &mut dyn Iterator<Item = Value>,
 ) -> Result<Vec<Value>, Refusal> {
-    let mut all = Vec::new();
+    let mut elements = Vec::new();
     let mut bytes = 0;
     for value in values {
         bytes += value.size();
-        check_found(keyspace, bytes)?;
-        keyspace.charge(PASS_WORK)?;
-        all.push(value);
+        check_reply_size(keyspace, bytes)?;
+        keyspace.charge(VISIT_WORK)?;
+        elements.push(value);
     }
-    Ok(all)
+    Ok(elements)
 }
 
 /// Builds a reply of the items' names. With `second`, each is paired with that function's result.
@@ -61,10 +61,12 @@ pub(crate) fn reply(
     second: Option<fn(&Item) -> Value>,
 ) -> Outcome {
     let mut values = items.flat_map(|item| [Some(name(item)), second.map(|second| second(item))]);
-    let all = listed(keyspace, &mut values.by_ref().flatten())?;
-    Ok(second.map_or(Value::Array as fn(_) -> _, |_| Value::Pairs)(
-        all,
-    ))
+    let elements = listed(keyspace, &mut values.by_ref().flatten())?;
+    Ok(if second.is_some() {
+        Value::Pairs(elements)
+    } else {
+        Value::Array(elements)
+    })
 }
 
 /// Returns how many bytes a collection may grow if `args` are added as this many items.
@@ -91,10 +93,10 @@ pub(crate) fn find_all(
     kind: Kind,
     reply: impl Fn(Option<&Item>) -> Value,
 ) -> Outcome {
-    let all = keyspace.collection(&args[0], kind)?;
+    let collection = keyspace.collection(&args[0], kind)?;
     let names = &args[1..];
     keyspace.charge(FIND_WORK * names.len() as u64)?;
-    let mut replies = names.iter().map(|name| reply(all.find(name)));
+    let mut replies = names.iter().map(|name| reply(collection.find(name)));
     Ok(Value::Array(listed(keyspace, &mut replies)?))
 }
 
@@ -108,8 +110,8 @@ pub(crate) fn remove(
     let names = &args[1..];
     let mut removed = 0_usize;
     keyspace.charge(FIND_WORK * names.len() as u64)?;
-    keyspace.change_and_notify(&args[0], kind, 0, event, &mut |all| {
-        removed = names.iter().filter(|name| all.remove(name)).count();
+    keyspace.change_and_notify(&args[0], kind, 0, event, &mut |collection| {
+        removed = names.iter().filter(|name| collection.remove(name)).count();
     })?;
     Ok(removed.into())
 }
@@ -125,17 +127,20 @@ pub(crate) fn remove_ranks(
     let (_, most) = ranks.size_hint();
     keyspace.charge(FIND_WORK * most.unwrap_or(0) as u64)?;
     let mut removed = 0;
-    keyspace.change_and_notify(key, kind, 0, event, &mut |all| {
+    keyspace.change_and_notify(key, kind, 0, event, &mut |collection| {
         for rank in &mut *ranks {
-            all.remove_at(rank - removed);
+            collection.remove_at(rank - removed);
             removed += 1;
         }
     })?;
     Ok(removed.into())
 }
 
-pub(crate) fn random_item<'a>(keyspace: &Keyspace<'_>, all: &'a Collection) -> Option<&'a Item> {
-    all.get(keyspace.random().checked_rem(all.len() as u64)? as usize)
+pub(crate) fn random_item<'a>(
+    keyspace: &Keyspace<'_>,
+    collection: &'a Collection,
+) -> Option<&'a Item> {
+    collection.get(keyspace.random().checked_rem(collection.len() as u64)? as usize)
 }
 
 /// Draws at most `count` different ranks, ascending. Each choice is as likely as any other (Floyd's
@@ -150,10 +155,9 @@ pub(crate) fn random_ranks(
     let mut chosen = NumberMap::<u64>::default();
     keyspace.charge(2 * FIND_WORK * count.min(len))?;
     for highest in len.saturating_sub(count)..len {
-        if chosen
-            .insert(keyspace.random() % (highest + 1), 0)
-            .is_some()
-        {
+        let rank = keyspace.random() % (highest + 1);
+        let was_chosen = chosen.insert(rank, 0).is_some();
+        if was_chosen {
             chosen.insert(highest, 0);
         }
     }
@@ -163,8 +167,8 @@ pub(crate) fn random_ranks(
 /// Runs HRANDFIELD, SRANDMEMBER or ZRANDMEMBER. With a negative count, members may repeat.
 pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
     let Some(count) = args.get(1) else {
-        let all = keyspace.collection(&args[0], kind)?;
-        return Ok(random_item(keyspace, all).map_or(Value::Nil, name));
+        let collection = keyspace.collection(&args[0], kind)?;
+        return Ok(random_item(keyspace, collection).map_or(Value::Nil, name));
     };
 
     let count = integer(count)?;
@@ -180,18 +184,21 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
         return Err(Error::new("value is out of range"));
     }
 
-    let all = keyspace.collection(&args[0], kind)?;
+    let collection = keyspace.collection(&args[0], kind)?;
     if count < 0 {
-        let mut items = (count..0).map_while(|_| random_item(keyspace, all));
+        let mut items = (count..0).map_while(|_| random_item(keyspace, collection));
         return reply(keyspace, &mut items, second);
     }
 
-    let mut ranks = random_ranks(keyspace, count as u64, all.len())?;
+    let mut ranks = random_ranks(keyspace, count as u64, collection.len())?;
     // Redis lists a whole sorted set from its highest score down.
-    if kind == Kind::SortedSet && all.encoding().is_compact() && ranks.len() == all.len() {
+    if kind == Kind::SortedSet
+        && collection.encoding().is_compact()
+        && ranks.len() == collection.len()
+    {
         ranks.reverse();
     }
-    let mut items = ranks.into_iter().filter_map(|rank| all.get(rank));
+    let mut items = ranks.into_iter().filter_map(|rank| collection.get(rank));
     reply(keyspace, &mut items, second)
 }
 
@@ -206,15 +213,19 @@ fn page_bytes(item: &Item) -> usize {
 pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outcome {
     let from = cursor(keyspace.level(), &args[1])?;
     // A cursor below 2^32 would look truncated, so clients get it with `CURSOR_BASE` added.
-    let adds_to_low = keyspace.level() >= Level::SIX;
-    let from = if adds_to_low {
+    let offsets_low_cursors = keyspace.level() >= Level::SIX;
+    let from = if offsets_low_cursors {
         from % CURSOR_BASE
     } else {
         from
     };
-    let all = keyspace.collection(&args[0], kind)?;
+    let collection = keyspace.collection(&args[0], kind)?;
     // Redis reads the options only if the key exists.
-    let options = if all.is_empty() { &[] } else { &args[2..] };
+    let options = if collection.is_empty() {
+        &[]
+    } else {
+        &args[2..]
+    };
     let ScanOptions {
         pattern,
         count,
@@ -222,32 +233,33 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
         ..
     } = ScanOptions::read(keyspace, options, Some(kind))?;
 
-    let is_one_page = all.encoding().is_compact()
-        && all.iter().map(page_bytes).sum::<usize>() as u64 <= keyspace.limits().found_bytes;
+    let is_one_page = collection.encoding().is_compact()
+        && collection.iter().map(page_bytes).sum::<usize>() as u64 <= keyspace.limits().found_bytes;
     let items: &mut dyn Iterator<Item = &Item> = if is_one_page {
-        &mut all.iter()
+        &mut collection.iter()
     } else {
-        &mut all.scan(from)
+        &mut collection.scan(from)
     };
-    let obeys_count = !is_one_page && all.len() > SMALL;
+    let obeys_count = !is_one_page && collection.len() > SINGLE_PAGE_ITEMS;
 
     let mut found = Vec::new();
     let mut bytes = 0;
     let mut next = 0;
     let mut last = None;
-    for (item, passed) in items.zip(0..) {
+    for (item, visited) in items.zip(0..) {
         bytes += page_bytes(item);
-        let is_full = (obeys_count && passed >= count) || check_found(keyspace, bytes).is_err();
+        let is_full =
+            (obeys_count && visited >= count) || check_reply_size(keyspace, bytes).is_err();
         // Items with the same cursor must share a page, because no cursor points between them.
         if is_full && last.is_some_and(|last| last != item.cursor()) {
             next = item.cursor();
-            if adds_to_low && next < WHOLE_CURSORS.start {
+            if offsets_low_cursors && next < VALID_CURSORS.start {
                 next += CURSOR_BASE;
             }
             break;
         }
         last = Some(item.cursor());
-        keyspace.charge(PASS_WORK)?;
+        keyspace.charge(VISIT_WORK)?;
         if is_match(keyspace, pattern, item.name())? {
             found.push(name(item));
             found.extend(match kind {

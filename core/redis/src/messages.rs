@@ -1,7 +1,7 @@
 //! PUBLISH and PUBSUB. Subscribing is a matter of connections, so a server has those commands.
 
 use crate::arguments::{Error, Outcome};
-use crate::interpreter::check_found;
+use crate::interpreter::check_reply_size;
 use crate::keys::is_match;
 use crate::value::Value;
 use bytes::Bytes;
@@ -20,13 +20,13 @@ fn matches(keyspace: &Keyspace<'_>, pattern: &[u8], channel: &[u8]) -> Result<bo
 pub(crate) fn publish(keyspace: &mut Keyspace<'_>, args: &[Bytes], scope: Scope) -> Outcome {
     let channel = &args[0];
     let message = &args[1];
-    let all = keyspace.subscriptions();
+    let subscriptions = keyspace.subscriptions();
     keyspace.check_value(message.len() as u64)?;
 
-    let mut receivers = all.count(scope, channel);
+    let mut receivers = subscriptions.count(scope, channel);
     let mut patterns = Vec::new();
     if scope == Scope::Channel {
-        for (pattern, count) in all.names(Scope::Pattern) {
+        for (pattern, count) in subscriptions.names(Scope::Pattern) {
             if matches(keyspace, &pattern, channel)? {
                 receivers += count;
                 patterns.push(pattern);
@@ -49,7 +49,7 @@ pub(crate) fn publish(keyspace: &mut Keyspace<'_>, args: &[Bytes], scope: Scope)
 
 pub(crate) fn pubsub(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let name = args[0].to_ascii_uppercase();
-    let all = keyspace.subscriptions();
+    let subscriptions = keyspace.subscriptions();
     let (scope, name) = match name.strip_prefix(b"SHARD") {
         Some(rest) => (Scope::Shard, rest),
         None => (Scope::Channel, &name[..]),
@@ -59,7 +59,7 @@ pub(crate) fn pubsub(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     match (name, &args[1..]) {
         (b"CHANNELS", pattern @ ([] | [_])) => {
             let pattern = pattern.first().map_or(&b"*"[..], |pattern| pattern);
-            for (channel, _) in all.names(scope) {
+            for (channel, _) in subscriptions.names(scope) {
                 if matches(keyspace, pattern, &channel)? {
                     reply.push(Value::Bulk(channel));
                 }
@@ -68,15 +68,15 @@ pub(crate) fn pubsub(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         (b"NUMSUB", channels) => {
             for channel in channels {
                 keyspace.charge(DELIVERY_WORK)?;
-                let count = all.count(scope, channel) as i64;
+                let count = subscriptions.count(scope, channel) as i64;
                 reply.extend([Value::Bulk(channel.clone()), count.into()]);
             }
         }
-        (b"NUMPAT", []) if scope == Scope::Channel => return Ok(all.patterns().into()),
+        (b"NUMPAT", []) if scope == Scope::Channel => return Ok(subscriptions.patterns().into()),
         _ => return Err(Error::subcommand("pubsub", &args[0])),
     }
 
     let reply = Value::Array(reply);
-    check_found(keyspace, reply.size())?;
+    check_reply_size(keyspace, reply.size())?;
     Ok(reply)
 }

@@ -20,36 +20,35 @@ pub fn matches_with_work(pattern: &[u8], text: &[u8]) -> (bool, u64) {
         return (matches!(pattern, b"*" | b""), 0);
     }
 
-    // `place` is in the pattern, and `at` in the text. `star` has both positions after the last
-    // `*`.
-    let mut place = 0;
-    let mut at = 0;
+    // `star` has the positions in the pattern and the text after the last `*`.
+    let mut pattern_at = 0;
+    let mut text_at = 0;
     let mut star = None;
     let mut steps = 0;
-    while at < text.len() && steps < MAX_WORK * STEPS_PER_WORK {
-        let (is_match, len) = first_part(&pattern[place..], text[at]);
+    while text_at < text.len() && steps < MAX_WORK * STEPS_PER_WORK {
+        let (is_match, len) = first_part(&pattern[pattern_at..], text[text_at]);
         steps += 1 + len as u64;
-        if pattern.get(place) == Some(&b'*') {
-            place += 1;
-            star = Some((place, at));
+        if pattern.get(pattern_at) == Some(&b'*') {
+            pattern_at += 1;
+            star = Some((pattern_at, text_at));
         } else if is_match {
-            place += len;
-            at += 1;
+            pattern_at += len;
+            text_at += 1;
         } else if let Some((after, from)) = star {
             star = Some((after, from + 1));
-            place = after;
-            at = from + 1;
+            pattern_at = after;
+            text_at = from + 1;
         } else {
             break;
         }
     }
 
-    let stars = pattern[place..]
+    let stars = pattern[pattern_at..]
         .iter()
         .take_while(|byte| **byte == b'*')
         .count();
     (
-        at == text.len() && place + stars == pattern.len(),
+        text_at == text.len() && pattern_at + stars == pattern.len(),
         (steps + stars as u64) / STEPS_PER_WORK,
     )
 }
@@ -62,17 +61,17 @@ fn first_part(pattern: &[u8], byte: u8) -> (bool, usize) {
         [b'\\', escaped, ..] => return (*escaped == byte, 2),
         [b'[', b'^', members @ ..] => (members, true),
         [b'[', members @ ..] => (members, false),
-        [one, ..] => return (*one == byte, 1),
+        [literal, ..] => return (*literal == byte, 1),
     };
     let mut found = false;
     loop {
         let (low, high, rest) = match members {
-            [b'\\', one, rest @ ..] => (one, one, rest),
+            [b'\\', literal, rest @ ..] => (literal, literal, rest),
             [b']', rest @ ..] | rest @ [] => {
                 return (found != is_negated, pattern.len() - rest.len());
             }
             [low, b'-', high, rest @ ..] => (low.min(high), low.max(high), rest),
-            [one, rest @ ..] => (one, one, rest),
+            [literal, rest @ ..] => (literal, literal, rest),
         };
         found |= (*low..=*high).contains(&byte);
         members = rest;

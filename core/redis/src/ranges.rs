@@ -14,11 +14,11 @@ pub(crate) enum By {
     Name,
 }
 
-/// A place between two members. With `true`, it is behind those that are equal.
+/// A position between two members. With `is_behind`, it follows the members that equal it.
 #[derive(Clone, Copy)]
 enum Bound<'a> {
-    Score(f64, bool),
-    Name(&'a [u8], bool),
+    Score { score: f64, is_behind: bool },
+    Name { name: &'a [u8], is_behind: bool },
     First,
     Last,
 }
@@ -32,11 +32,11 @@ impl Bound<'_> {
         let is_behind = is_open == (end == End::Left);
         match (by, word) {
             (By::Score, _) => lenient_float(text)
-                .map(|score| Bound::Score(score, is_behind))
+                .map(|score| Bound::Score { score, is_behind })
                 .ok_or_else(|| Error::new("min or max is not a float")),
             (_, b"-") => Ok(Bound::First),
             (_, b"+") => Ok(Bound::Last),
-            (_, [b'(' | b'[', name @ ..]) => Ok(Bound::Name(name, is_behind)),
+            (_, [b'(' | b'[', name @ ..]) => Ok(Bound::Name { name, is_behind }),
             _ => Err(Error::new("min or max not valid string range item")),
         }
     }
@@ -46,8 +46,8 @@ impl Bound<'_> {
         match self {
             Bound::First => 0,
             Bound::Last => set.len(),
-            Bound::Score(score, is_behind) => set.below_score(score, is_behind),
-            Bound::Name(name, is_behind) => {
+            Bound::Score { score, is_behind } => set.below_score(score, is_behind),
+            Bound::Name { name, is_behind } => {
                 let mut low = 0_usize;
                 let mut high = set.len();
                 while low < high
@@ -95,11 +95,11 @@ fn select<'a>(
     Ok((set, min.rank(set).min(end)..end))
 }
 
-/// Returns the ranks of `whole` that lie at `places`, counted from one end.
-fn part(whole: Range<usize>, places: Range<usize>, from: End) -> Range<usize> {
+/// Returns the ranks of `whole` that lie at `offsets`, counted from one end.
+fn part(whole: Range<usize>, offsets: Range<usize>, from: End) -> Range<usize> {
     match from {
-        End::Left => whole.start + places.start..whole.start + places.end,
-        End::Right => whole.end - places.end..whole.end - places.start,
+        End::Left => whole.start + offsets.start..whole.start + offsets.end,
+        End::Right => whole.end - offsets.end..whole.end - offsets.start,
     }
 }
 
@@ -165,13 +165,13 @@ impl Query {
         keyspace: &'a Keyspace<'_>,
         args: &[Bytes],
     ) -> Result<(&'a Collection, Range<usize>), Error> {
-        let (set, all) = select(keyspace, args, self.by, self.from)?;
+        let (set, selected) = select(keyspace, args, self.by, self.from)?;
         // The cast makes a negative number huge. So, as in Redis, a negative offset selects
         // nothing, and a negative count all the rest.
         let at_most = |given: i64, most: usize| (given as u64).min(most as u64) as usize;
-        let start = at_most(self.limit.offset, all.len());
-        let places = start..start + at_most(self.limit.count, all.len() - start);
-        Ok((set, part(all, places, self.from)))
+        let start = at_most(self.limit.offset, selected.len());
+        let offsets = start..start + at_most(self.limit.count, selected.len() - start);
+        Ok((set, part(selected, offsets, self.from)))
     }
 }
 
@@ -203,7 +203,8 @@ pub(crate) fn zrangestore(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcom
 }
 
 pub(crate) fn count(keyspace: &Keyspace<'_>, args: &[Bytes], by: By) -> Outcome {
-    Ok(select(keyspace, args, by, End::Left)?.1.len().into())
+    let (_, ranks) = select(keyspace, args, by, End::Left)?;
+    Ok(ranks.len().into())
 }
 
 pub(crate) fn remove(keyspace: &mut Keyspace<'_>, args: &[Bytes], by: By) -> Outcome {

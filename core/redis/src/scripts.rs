@@ -4,7 +4,7 @@ use crate::arguments::{Error, Outcome, database, integer, quoted};
 use crate::command::{Command, Keys, Run, ServerCommand, find_at};
 use crate::engine::{Script, ScriptContext, ScriptEngine, ScriptError, Stopped};
 use crate::full_cache::{Declared, Room};
-use crate::interpreter::{check_found, reply, run};
+use crate::interpreter::{check_reply_size, reply, run};
 use crate::keys::flush_option;
 use crate::value::{Value, Version};
 use bytes::Bytes;
@@ -205,7 +205,7 @@ fn call(
         let reply = reply.map_err(|error| context.error(error))?;
         context.keyspace.note_compiled(name, source.len());
         context.room.check_ended(context.keyspace)?;
-        check_found(keyspace, reply.size())?;
+        check_reply_size(keyspace, reply.size())?;
         Ok(reply)
     })
 }

@@ -35,7 +35,7 @@ pub(crate) fn time(keyspace: &Keyspace<'_>, _: &[Bytes]) -> Outcome {
 }
 
 /// Answers INFO in a script. It has only what is the same on all servers, whatever their releases.
-pub(crate) fn replicated_info(keyspace: &Keyspace<'_>, asked: &[Bytes]) -> Value {
+pub(crate) fn replicated_info(keyspace: &Keyspace<'_>, requested: &[Bytes]) -> Value {
     let limits = keyspace.limits();
     let memory = format!(
         "used_memory:{}\r\nmaxmemory:{}\r\nmaxmemory_policy:{}\r\n",
@@ -61,11 +61,12 @@ pub(crate) fn replicated_info(keyspace: &Keyspace<'_>, asked: &[Bytes]) -> Value
     ];
 
     let is_named = |name: &str| {
-        asked
+        requested
             .iter()
             .any(|section| section.eq_ignore_ascii_case(name.as_bytes()))
     };
-    let wants_all = asked.is_empty() || ["all", "default", "everything"].into_iter().any(is_named);
+    let wants_all =
+        requested.is_empty() || ["all", "default", "everything"].into_iter().any(is_named);
     let shown = sections
         .iter()
         .filter(|(name, _)| wants_all || is_named(name));

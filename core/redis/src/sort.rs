@@ -2,9 +2,9 @@
 //! or of other keys'.
 
 use crate::arguments::{Error, Options, Outcome, float, integer};
-use crate::interpreter::check_found;
+use crate::interpreter::check_reply_size;
 use crate::lists::End;
-use crate::members::{FIND_WORK, PASS_WORK, bulk, listed};
+use crate::members::{FIND_WORK, VISIT_WORK, bulk, listed};
 use crate::value::Value;
 use bytes::Bytes;
 use core::cmp::Ordering;
@@ -85,7 +85,7 @@ struct Sorting<'a> {
     from: End,
     offset: usize,
     count: usize,
-    /// The place of STORE's key among the arguments.
+    /// The index of STORE's key among the arguments.
     destination: Option<usize>,
 }
 
@@ -153,19 +153,19 @@ impl<'a> Sorting<'a> {
     fn members<'k>(
         &self,
         keyspace: &'k Keyspace<'_>,
-        all: &'k Collection,
+        collection: &'k Collection,
     ) -> Result<Vec<&'k [u8]>, Error> {
-        let start = self.offset.min(all.len());
-        let end = start.saturating_add(self.count).min(all.len());
-        if matches!(self.by, Pattern::Nothing) && all.kind() != Kind::Set {
-            keyspace.charge(PASS_WORK * (end - start) as u64)?;
+        let start = self.offset.min(collection.len());
+        let end = start.saturating_add(self.count).min(collection.len());
+        if matches!(self.by, Pattern::Nothing) && collection.kind() != Kind::Set {
+            keyspace.charge(VISIT_WORK * (end - start) as u64)?;
             let ranks = match self.from {
                 End::Left => start..end,
-                End::Right => all.len() - end..all.len() - start,
+                End::Right => collection.len() - end..collection.len() - start,
             };
             return Ok(self
                 .from
-                .first(all.read(ranks))
+                .first(collection.read(ranks))
                 .map(ItemRef::name)
                 .collect());
         }
@@ -173,15 +173,18 @@ impl<'a> Sorting<'a> {
         // Redis leaves a set in its own order, whatever DESC says, unless the result could be
         // stored.
         let may_be_stored = self.destination.is_some() || keyspace.is_in_script;
-        if matches!(self.by, Pattern::Nothing) && all.encoding().is_compact() && !may_be_stored {
-            keyspace.charge(PASS_WORK * (end - start) as u64)?;
-            return Ok(all.read(start..end).map(ItemRef::name).collect());
+        if matches!(self.by, Pattern::Nothing)
+            && collection.encoding().is_compact()
+            && !may_be_stored
+        {
+            keyspace.charge(VISIT_WORK * (end - start) as u64)?;
+            return Ok(collection.read(start..end).map(ItemRef::name).collect());
         }
 
-        let rounds = all.len().max(1).ilog2() + 1;
-        keyspace.charge(COMPARE_WORK * u64::from(rounds) * all.len() as u64)?;
-        let mut weighted = Vec::with_capacity(all.len());
-        for member in all.read_all().map(ItemRef::name) {
+        let rounds = collection.len().max(1).ilog2() + 1;
+        keyspace.charge(COMPARE_WORK * u64::from(rounds) * collection.len() as u64)?;
+        let mut weighted = Vec::with_capacity(collection.len());
+        for member in collection.read_all().map(ItemRef::name) {
             let text = self.by.find(keyspace, member);
             let bytes = member.len().max(text.map_or(0, <[u8]>::len));
             keyspace.count_bytes(bytes.saturating_mul(rounds as usize));
@@ -213,8 +216,10 @@ impl<'a> Sorting<'a> {
     ) -> Result<impl Iterator<Item = Option<&'k [u8]>>, Error> {
         let members = match keyspace.get(key).map(|entry| entry.collection()) {
             None => Vec::new(),
-            Some(Some(all)) if matches!(all.kind(), Kind::List | Kind::Set | Kind::SortedSet) => {
-                self.members(keyspace, all)?
+            Some(Some(collection))
+                if matches!(collection.kind(), Kind::List | Kind::Set | Kind::SortedSet) =>
+            {
+                self.members(keyspace, collection)?
             }
             Some(_) => return Err(Refusal::WrongType.into()),
         };
@@ -234,7 +239,7 @@ impl<'a> Sorting<'a> {
     }
 }
 
-/// Returns the place of STORE's key among the arguments.
+/// Returns the index of STORE's key among the arguments.
 pub(crate) fn destination(args: &[Bytes]) -> Option<usize> {
     Sorting::read(args).ok()?.destination
 }
@@ -262,7 +267,7 @@ pub(crate) fn sort(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     {
         // GET can repeat a large value, so the list is limited like a reply.
         bytes += Value::Nil.size() + value.len();
-        check_found(keyspace, bytes)?;
+        check_reply_size(keyspace, bytes)?;
         keyspace.count_bytes(value.len());
         keyspace.charge(FIND_WORK)?;
         list.insert(list.len(), value);

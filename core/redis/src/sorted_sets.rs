@@ -12,29 +12,30 @@ pub(crate) const EXTREMES: [&str; 2] = ["MIN", "MAX"];
 
 /// The options of ZADD.
 #[derive(Default)]
-struct Adding {
+struct ZaddOptions {
     only_new: bool,
-    only_known: bool,
+    only_existing: bool,
     only_greater: bool,
     only_less: bool,
     counts_changed: bool,
     increments: bool,
 }
 
-impl Adding {
+impl ZaddOptions {
     /// Parses the options into `self`, and returns the scores and members after them.
     fn read<'a>(&mut self, mut args: &'a [Bytes]) -> Result<Vec<(f64, &'a Bytes)>, Error> {
         let mut options = Options(args);
         while let Some(name) = options.name() {
-            *match &name[..] {
+            let flag = match &name[..] {
                 b"NX" => &mut self.only_new,
-                b"XX" => &mut self.only_known,
+                b"XX" => &mut self.only_existing,
                 b"GT" => &mut self.only_greater,
                 b"LT" => &mut self.only_less,
                 b"CH" => &mut self.counts_changed,
                 b"INCR" => &mut self.increments,
                 _ => break,
-            } = true;
+            };
+            *flag = true;
             args = options.0;
         }
 
@@ -42,30 +43,32 @@ impl Adding {
             return Err(Error::syntax());
         };
         let compares = self.only_greater || self.only_less;
-        let problem = match () {
-            () if self.only_new && self.only_known => {
-                "XX and NX options at the same time are not compatible"
-            }
-            () if (self.only_new && compares) || (self.only_greater && self.only_less) => {
-                "GT, LT, and/or NX options at the same time are not compatible"
-            }
-            () if self.increments && pairs.len() > 1 => {
-                "INCR option supports a single increment-element pair"
-            }
-            () => {
-                return pairs
-                    .iter()
-                    .map(|[score, member]| Ok((float(score)?, member)))
-                    .collect();
-            }
-        };
-        Err(Error::new(problem))
+        if self.only_new && self.only_existing {
+            return Err(Error::new(
+                "XX and NX options at the same time are not compatible",
+            ));
+        }
+        if (self.only_new && compares) || (self.only_greater && self.only_less) {
+            return Err(Error::new(
+                "GT, LT, and/or NX options at the same time are not compatible",
+            ));
+        }
+        if self.increments && pairs.len() > 1 {
+            return Err(Error::new(
+                "INCR option supports a single increment-element pair",
+            ));
+        }
+
+        pairs
+            .iter()
+            .map(|[score, member]| Ok((float(score)?, member)))
+            .collect()
     }
 
     /// Returns the score that a member gets, unless an option forbids it. It may be NaN.
     fn score(&self, before: Option<f64>, given: f64) -> Option<f64> {
         let Some(before) = before else {
-            return (!self.only_known).then_some(given);
+            return (!self.only_existing).then_some(given);
         };
         let score = if self.increments {
             before + given
@@ -94,7 +97,8 @@ impl Adding {
                 last = self.score(before, *given);
                 if let Some(score) = last.filter(|score| !score.is_nan() && Some(*score) != before)
                 {
-                    counted += usize::from(set.put_score(member, score) || self.counts_changed);
+                    let is_new = set.put_score(member, score);
+                    counted += usize::from(is_new || self.counts_changed);
                 }
             }
         })?;
@@ -111,13 +115,13 @@ impl Adding {
 }
 
 pub(crate) fn zadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    Adding::default().run(keyspace, args)
+    ZaddOptions::default().run(keyspace, args)
 }
 
 pub(crate) fn zincrby(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let adding = Adding {
+    let adding = ZaddOptions {
         increments: true,
-        ..Adding::default()
+        ..ZaddOptions::default()
     };
     adding.run(keyspace, args)
 }

@@ -2,7 +2,7 @@
 
 use crate::arguments::{Error, Options, Outcome, at_least, integer};
 use crate::blocking::milliseconds;
-use crate::interpreter::check_found;
+use crate::interpreter::check_reply_size;
 use crate::lists::End;
 use crate::members::{FIND_WORK, bulk, growth, listed};
 use crate::value::Value;
@@ -121,7 +121,7 @@ enum Threshold {
 
 /// The options of XADD and XTRIM.
 #[derive(Default)]
-struct Trimming {
+struct TrimOptions {
     threshold: Option<Threshold>,
     /// Whether the threshold has `~`, so that only whole blocks are removed.
     is_approximate: bool,
@@ -129,11 +129,11 @@ struct Trimming {
     only_existing: bool,
 }
 
-impl Trimming {
+impl TrimOptions {
     /// Parses the options, and also returns the words after them.
-    fn read(mut args: &[Bytes]) -> Result<(Trimming, &[Bytes]), Error> {
+    fn read(mut args: &[Bytes]) -> Result<(TrimOptions, &[Bytes]), Error> {
         let mut options = Options(args);
-        let mut read = Trimming::default();
+        let mut read = TrimOptions::default();
         while let Some(name) = options.name() {
             match &name[..] {
                 b"MAXLEN" | b"MINID" if read.threshold.is_none() => {
@@ -193,7 +193,7 @@ fn trim(stream: &mut Collection, count: usize, level: Level) {
 }
 
 pub(crate) fn xtrim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    match Trimming::read(&args[1..])? {
+    match TrimOptions::read(&args[1..])? {
         (trimming, []) if trimming.threshold.is_some() && !trimming.only_existing => {
             let count = trimming.count(keyspace.collection(&args[0], Stream)?);
             let level = keyspace.level();
@@ -226,12 +226,12 @@ fn allowed_ids(keyspace: &Keyspace<'_>, word: &[u8]) -> Result<(StreamId, Stream
 }
 
 pub(crate) fn xadd(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let (trimming, rest) = Trimming::read(&args[1..])?;
-    let is_whole =
+    let (trimming, rest) = TrimOptions::read(&args[1..])?;
+    let has_field_pairs =
         |(_, fields): &(_, &[Bytes])| !fields.is_empty() && fields.len().is_multiple_of(2);
     let (word, fields) = rest
         .split_first()
-        .filter(is_whole)
+        .filter(has_field_pairs)
         .ok_or_else(|| Error::arity("xadd"))?;
     let (lowest, highest) = allowed_ids(keyspace, word)?;
 
@@ -409,7 +409,7 @@ pub(crate) fn xread(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         if !ranks.is_empty() {
             let entries = entries(keyspace, stream, ranks, End::Left, reading.count)?;
             bytes += entries.size();
-            check_found(keyspace, bytes)?;
+            check_reply_size(keyspace, bytes)?;
             found.push((bulk(key), entries));
         }
     }

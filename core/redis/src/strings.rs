@@ -1,6 +1,6 @@
 //! The string commands, such as GET, SET and APPEND.
 
-use crate::arguments::{Error, Options, Outcome, integer, places};
+use crate::arguments::{Error, Options, Outcome, index_range, integer};
 use crate::expiry::{self, Scale};
 use crate::value::Value;
 use bytes::Bytes;
@@ -52,13 +52,13 @@ pub(crate) fn getrange(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         Some(value) if start >= 0 || start <= end => value,
         _ => Bytes::new(),
     };
-    let places = places(start, end, value.len());
+    let range = index_range(start, end, value.len());
     // Copy a small part instead of sharing it. A reply that shares the value keeps all of it in
     // memory, and makes the next partial write copy it.
-    Ok(Value::Bulk(if places.len() < value.len() / 2 {
-        Bytes::copy_from_slice(&value[places])
+    Ok(Value::Bulk(if range.len() < value.len() / 2 {
+        Bytes::copy_from_slice(&value[range])
     } else {
-        value.slice(places)
+        value.slice(range)
     }))
 }
 
@@ -97,13 +97,13 @@ pub(crate) fn set(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let new = &args[1];
     let mut options = Options(&args[2..]);
     let mut condition = Condition::Always;
-    let mut gets = false;
+    let mut returns_previous = false;
     let mut lifetime = Lifetime::Unnamed;
     while let Some(name) = options.name() {
         match &name[..] {
             b"NX" if condition != Condition::IfPresent => condition = Condition::IfAbsent,
             b"XX" if condition != Condition::IfAbsent => condition = Condition::IfPresent,
-            b"GET" => gets = true,
+            b"GET" => returns_previous = true,
             name => lifetime = lifetime.with(name, b"KEEPTTL", &mut options)?,
         }
     }
@@ -113,7 +113,7 @@ pub(crate) fn set(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         Lifetime::Unnamed | Lifetime::Keyword => None,
     };
 
-    let before = if gets {
+    let before = if returns_previous {
         Some(Value::from(value(keyspace, key)?))
     } else {
         None

@@ -23,7 +23,7 @@ pub(crate) enum Kind {
 
 /// Parses arguments up to the end of the syntax, or of the current alternative.
 fn sequence(rest: &mut &'static str) -> Vec<Argument> {
-    let mut all: Vec<Argument> = Vec::new();
+    let mut arguments: Vec<Argument> = Vec::new();
     loop {
         *rest = rest.trim_start();
         let word = rest
@@ -43,16 +43,19 @@ fn sequence(rest: &mut &'static str) -> Vec<Argument> {
                 *rest = &rest[1..];
                 Kind::Choice(choices)
             }
-            "" => return all,
+            "" => return arguments,
             "..." => {
-                all.last_mut().expect("`...` follows an argument").repeats = true;
+                arguments
+                    .last_mut()
+                    .expect("`...` follows an argument")
+                    .repeats = true;
                 continue;
             }
             _ if word.starts_with(char::is_lowercase) => Kind::Name(word),
             _ => Kind::Token(word),
         };
 
-        all.push(Argument {
+        arguments.push(Argument {
             kind,
             is_optional,
             repeats: false,

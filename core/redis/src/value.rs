@@ -40,7 +40,7 @@ pub enum Value {
     Boolean(bool),
     /// An integer of any size, in decimal digits.
     BigNumber(Bytes),
-    /// A text with its format, like `txt`.
+    /// A string with its format, like `txt`.
     Verbatim([u8; 3], Bytes),
 }
 

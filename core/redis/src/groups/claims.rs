@@ -3,7 +3,7 @@
 use super::delivery::{Delivery, Page};
 use super::{find_group, now_ms};
 use crate::arguments::{Error, Options, Outcome, number, quoted};
-use crate::interpreter::check_found;
+use crate::interpreter::check_reply_size;
 use crate::lists::End;
 use crate::members::FIND_WORK;
 use crate::streams::{bound, entry, id, id_text};
@@ -12,7 +12,7 @@ use bytes::Bytes;
 use flotilla_cache::{ItemRef, Keyspace, Pending, StreamId};
 
 /// As in Redis, XAUTOCLAIM looks at so many pending entries for each that it may claim.
-const LOOKS_PER_CLAIM: u64 = 10;
+const SCANNED_PER_CLAIM: u64 = 10;
 
 /// The arguments that both commands have.
 struct Claim {
@@ -129,7 +129,7 @@ pub(crate) fn xclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
         };
         let reply = claim.reply(item);
         bytes += reply.size();
-        check_found(keyspace, bytes)?;
+        check_reply_size(keyspace, bytes)?;
         claimed.push(reply);
         delivery
             .given
@@ -150,7 +150,7 @@ fn autoclaim_options(words: &[Bytes], claim: &mut Claim) -> Result<u64, Error> {
         match &name[..] {
             b"JUSTID" => claim.only_ids = true,
             b"COUNT" => {
-                // The upper bound is that of Redis, and keeps `LOOKS_PER_CLAIM * count` from
+                // The upper bound is that of Redis, and keeps `SCANNED_PER_CLAIM * count` from
                 // overflowing.
                 let given =
                     number(options.value()?).filter(|given| (1..=i64::MAX / 16).contains(given));
@@ -173,8 +173,8 @@ pub(crate) fn xautoclaim(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome
     let mut dropped = Vec::new();
     let mut page = Page::default();
     let mut next = StreamId::MIN;
-    for (pending, looked) in group.pending(first..=StreamId::MAX).zip(0_u64..) {
-        if looked == LOOKS_PER_CLAIM * count || (claimed.len() + dropped.len()) as u64 == count {
+    for (pending, scanned) in group.pending(first..=StreamId::MAX).zip(0_u64..) {
+        if scanned == SCANNED_PER_CLAIM * count || (claimed.len() + dropped.len()) as u64 == count {
             next = pending.id;
             break;
         }

@@ -6,7 +6,7 @@ use super::{
     CONSUMER_CREATED, RECORD_WORK, change_group, check_name, find_group, now_ms, record_count,
 };
 use crate::arguments::{Error, Outcome};
-use crate::interpreter::check_found;
+use crate::interpreter::check_reply_size;
 use crate::members::{FIND_WORK, bulk};
 use crate::streams::{Reader, Reading, entry, id, id_text};
 use crate::value::Value;
@@ -51,10 +51,10 @@ impl<'a> Delivery<'a> {
         keyspace.count_bytes(consumer.len());
         keyspace.charge(2 * RECORD_WORK)?;
 
-        let known = group.consumer(consumer);
+        let existing = group.consumer(consumer);
         let mut delivery = Delivery {
             consumer,
-            active_ms: known.and_then(|known| known.active_ms),
+            active_ms: existing.and_then(|existing| existing.active_ms),
             delivered_ms: now_ms(keyspace),
             last_delivered: group.last_delivered,
             entries_read: group.entries_read,
@@ -65,7 +65,7 @@ impl<'a> Delivery<'a> {
             records: (keyspace.beyond_excess() > 0).then(|| record_count(group)),
         };
 
-        if known.is_none() {
+        if existing.is_none() {
             check_name(keyspace, consumer)?;
             delivery.add_record(Consumer::size(consumer));
             delivery.event = Some(CONSUMER_CREATED);
@@ -130,13 +130,11 @@ impl Page {
         keyspace.count_bytes(size);
         keyspace.charge(FIND_WORK)?;
         match self.entries {
-            1 => check_found(keyspace, size).map(|()| true),
+            1 => check_reply_size(keyspace, size).map(|()| true),
             // Entries may take only half of the size limit, which leaves room for the rest of the
             // reply.
-            count => {
-                Ok(count <= MAX_ENTRIES
-                    && check_found(keyspace, self.bytes.saturating_mul(2)).is_ok())
-            }
+            count => Ok(count <= MAX_ENTRIES
+                && check_reply_size(keyspace, self.bytes.saturating_mul(2)).is_ok()),
         }
     }
 }
@@ -220,10 +218,10 @@ impl GroupRead<'_> {
         let (stream, group) = find_group(keyspace, key, self.group)?;
         let mut delivery = Delivery::new(keyspace, group, self.consumer)?;
         let mut entries = Vec::new();
-        let own = group.consumer(self.consumer).zip(after.next()).into_iter();
-        let own = own.flat_map(|(consumer, first)| consumer.pending(first..=StreamId::MAX));
+        let owned = group.consumer(self.consumer).zip(after.next()).into_iter();
+        let owned = owned.flat_map(|(consumer, first)| consumer.pending(first..=StreamId::MAX));
 
-        for pending in own.take(self.count) {
+        for pending in owned.take(self.count) {
             let item = stream.read_entry(pending.id);
             let entry = item.map_or_else(
                 || Value::Array(vec![id_text(pending.id), Value::NilArray]),
@@ -235,7 +233,7 @@ impl GroupRead<'_> {
                 }
                 // Return at least one entry of this stream, or fail, because an empty list would
                 // tell the client that nothing is pending.
-                check_found(keyspace, self.page.bytes)?;
+                check_reply_size(keyspace, self.page.bytes)?;
             }
             entries.push(entry);
             if item.is_some() {

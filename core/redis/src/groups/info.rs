@@ -3,9 +3,9 @@
 use super::lag::History;
 use super::{find_group, group_in, now_ms};
 use crate::arguments::{Error, Outcome, integer};
-use crate::interpreter::check_found;
+use crate::interpreter::check_reply_size;
 use crate::lists::End;
-use crate::members::{FIND_WORK, PASS_WORK, bulk};
+use crate::members::{FIND_WORK, VISIT_WORK, bulk};
 use crate::streams::{BLOCK, bound, entry, existing, id_text};
 use crate::value::Value;
 use bytes::Bytes;
@@ -16,34 +16,35 @@ const FULL_COUNT: usize = 10;
 
 type Field = (&'static str, Value);
 
-fn whole(number: u64) -> Value {
+fn unsigned(number: u64) -> Value {
     Value::Integer(number as i64)
 }
 
 /// Builds an array by describing each item, and charges a few searches for each. Stops as soon as
 /// the reply is too large.
-fn each<T>(
+fn array_of<T>(
     keyspace: &Keyspace<'_>,
-    all: impl Iterator<Item = T>,
+    items: impl Iterator<Item = T>,
     describe: impl Fn(T) -> Outcome,
 ) -> Outcome {
     let mut bytes = 0;
-    all.map(|item| {
-        keyspace.charge(2 * FIND_WORK)?;
-        let value = describe(item)?;
-        bytes += value.size();
-        check_found(keyspace, bytes)?;
-        Ok(value)
-    })
-    .collect()
+    items
+        .map(|item| {
+            keyspace.charge(2 * FIND_WORK)?;
+            let value = describe(item)?;
+            bytes += value.size();
+            check_reply_size(keyspace, bytes)?;
+            Ok(value)
+        })
+        .collect()
 }
 
 fn pending_row(pending: Pending<'_>, time_ms: u64) -> Value {
     Value::Array(vec![
         id_text(pending.id),
         bulk(pending.consumer()),
-        whole(time_ms),
-        whole(pending.deliveries),
+        unsigned(time_ms),
+        unsigned(pending.deliveries),
     ])
 }
 
@@ -66,26 +67,26 @@ pub(crate) fn xpending(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let now = now_ms(keyspace);
     let (all, work): (&mut dyn Iterator<Item = Pending<'_>>, u64) =
         match consumer.first().map(|name| group.consumer(name)) {
-            None => (&mut group.pending(ids), PASS_WORK),
+            None => (&mut group.pending(ids), VISIT_WORK),
             Some(Some(consumer)) => (&mut consumer.pending(ids), FIND_WORK),
             Some(None) => return Ok(Value::Array(Vec::new())),
         };
 
     let idle_ms = |pending: &Pending<'_>| now.saturating_sub(pending.delivered_ms);
     // A filter can't return an error. So once the work is used up, it lets the entry pass, and the
-    // next charge in `each` fails.
+    // next charge in `array_of` fails.
     let due =
         all.filter(|pending| keyspace.charge(work).is_err() || idle_ms(pending) >= min_idle_ms);
-    each(keyspace, due.take(count), |pending| {
+    array_of(keyspace, due.take(count), |pending| {
         Ok(pending_row(pending, idle_ms(&pending)))
     })
 }
 
 fn summary(keyspace: &Keyspace<'_>, group: Group<'_>) -> Outcome {
-    let all = || group.pending(StreamId::ALL);
-    let Some((first, last)) = all().next().zip(all().next_back()) else {
+    let pending = || group.pending(StreamId::ALL);
+    let Some((first, last)) = pending().next().zip(pending().next_back()) else {
         return Ok(Value::Array(vec![
-            whole(0),
+            unsigned(0),
             Value::Nil,
             Value::Nil,
             Value::NilArray,
@@ -96,7 +97,7 @@ fn summary(keyspace: &Keyspace<'_>, group: Group<'_>) -> Outcome {
     let counts = group
         .consumers()
         .map(|consumer| (consumer.name, consumer.pending(StreamId::ALL).len()));
-    let counts = each(
+    let counts = array_of(
         keyspace,
         counts.filter(|(_, count)| *count > 0),
         |(name, count)| {
@@ -108,7 +109,7 @@ fn summary(keyspace: &Keyspace<'_>, group: Group<'_>) -> Outcome {
     )?;
 
     Ok(Value::Array(vec![
-        all().len().into(),
+        pending().len().into(),
         id_text(first.id),
         id_text(last.id),
         counts,
@@ -122,7 +123,7 @@ pub(crate) fn xinfo(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         }
         (b"GROUPS", [key]) => {
             let stream = existing(keyspace, key)?;
-            each(keyspace, stream.groups(), |group| {
+            array_of(keyspace, stream.groups(), |group| {
                 let counts = [
                     ("name", bulk(group.name)),
                     ("consumers", group.consumers().len().into()),
@@ -135,8 +136,8 @@ pub(crate) fn xinfo(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
         }
         (b"CONSUMERS", [key, name]) => {
             let group = group_in(existing(keyspace, key)?, key, name)?;
-            let since = |time_ms: u64| whole(now_ms(keyspace).saturating_sub(time_ms));
-            each(keyspace, group.consumers(), |consumer| {
+            let since = |time_ms: u64| unsigned(now_ms(keyspace).saturating_sub(time_ms));
+            array_of(keyspace, group.consumers(), |consumer| {
                 Ok(Value::fields([
                     ("name", bulk(consumer.name)),
                     ("pending", consumer.pending(StreamId::ALL).len().into()),
@@ -155,7 +156,10 @@ pub(crate) fn xinfo(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 fn position(stream: &Collection, group: Group<'_>) -> [Field; 3] {
     [
         ("last-delivered-id", id_text(group.last_delivered)),
-        ("entries-read", group.entries_read.map_or(Value::Nil, whole)),
+        (
+            "entries-read",
+            group.entries_read.map_or(Value::Nil, unsigned),
+        ),
         (
             "lag",
             History::of(stream)
@@ -192,7 +196,7 @@ fn stream_info(keyspace: &Keyspace<'_>, stream: &Collection, options: &[Bytes]) 
         ("radix-tree-nodes", (blocks + 1).into()),
         ("last-generated-id", id_text(stream.last_id())),
         ("max-deleted-entry-id", id_text(stream.max_deleted_id())),
-        ("entries-added", whole(stream.entries_added())),
+        ("entries-added", unsigned(stream.entries_added())),
         (
             "recorded-first-entry-id",
             id_text(History::of(stream).first),
@@ -209,10 +213,10 @@ fn stream_info(keyspace: &Keyspace<'_>, stream: &Collection, options: &[Bytes]) 
             ),
         ]),
         Some(count) => {
-            let entries = each(keyspace, stream.read_all().take(count), |item| {
+            let entries = array_of(keyspace, stream.read_all().take(count), |item| {
                 Ok(entry(item))
             })?;
-            let groups = each(keyspace, stream.groups(), |group| {
+            let groups = array_of(keyspace, stream.groups(), |group| {
                 full_group(keyspace, stream, group, count)
             })?;
             fields.extend([("entries", entries), ("groups", groups)]);
@@ -234,8 +238,11 @@ fn full_group(
     fields.extend(position(stream, group));
     fields.extend([
         ("pel-count", pending.len().into()),
-        ("pending", each(keyspace, pending.take(count), row)?),
-        ("consumers", each(keyspace, group.consumers(), consumer)?),
+        ("pending", array_of(keyspace, pending.take(count), row)?),
+        (
+            "consumers",
+            array_of(keyspace, group.consumers(), consumer)?,
+        ),
     ]);
     Ok(Value::fields(fields))
 }
@@ -245,18 +252,18 @@ fn full_consumer(keyspace: &Keyspace<'_>, consumer: Consumer<'_>, count: usize) 
     let row = |pending: Pending<'_>| {
         Ok(Value::Array(vec![
             id_text(pending.id),
-            whole(pending.delivered_ms),
-            whole(pending.deliveries),
+            unsigned(pending.delivered_ms),
+            unsigned(pending.deliveries),
         ]))
     };
     Ok(Value::fields([
         ("name", bulk(consumer.name)),
-        ("seen-time", whole(consumer.seen_ms)),
+        ("seen-time", unsigned(consumer.seen_ms)),
         (
             "active-time",
-            consumer.active_ms.map_or(Value::Integer(-1), whole),
+            consumer.active_ms.map_or(Value::Integer(-1), unsigned),
         ),
         ("pel-count", pending.len().into()),
-        ("pending", each(keyspace, pending.take(count), row)?),
+        ("pending", array_of(keyspace, pending.take(count), row)?),
     ]))
 }

@@ -24,7 +24,7 @@ impl History {
     }
 
     /// Tells whether neither this id nor a later one was deleted.
-    fn is_whole_from(&self, id: StreamId) -> bool {
+    fn has_no_deletions_from(&self, id: StreamId) -> bool {
         self.max_deleted == StreamId::MIN || self.max_deleted < id
     }
 
@@ -34,7 +34,7 @@ impl History {
         if id == self.last {
             return Some(self.added);
         }
-        if id == self.first && self.is_whole_from(id) {
+        if id == self.first && self.has_no_deletions_from(id) {
             return Some(self.added.saturating_sub(self.len) + 1);
         }
         None
@@ -50,7 +50,7 @@ impl History {
     ) -> Option<u64> {
         if let Some(read) = read
             && last >= self.first
-            && self.is_whole_from(last)
+            && self.has_no_deletions_from(last)
         {
             return Some(read.saturating_add(1));
         }
@@ -61,11 +61,11 @@ impl History {
     /// ENTRIESREAD was too high.
     pub(super) fn lag(&self, group: Group<'_>) -> Option<i64> {
         let id = group.last_delivered;
-        if self.len == 0 || (id < self.first && self.is_whole_from(self.first)) {
+        if self.len == 0 || (id < self.first && self.has_no_deletions_from(self.first)) {
             return Some(self.len as i64);
         }
         let read = match group.entries_read {
-            Some(read) if self.is_whole_from(id) => read,
+            Some(read) if self.has_no_deletions_from(id) => read,
             _ => self.added_up_to(id)?,
         };
         Some(self.added.wrapping_sub(read) as i64)

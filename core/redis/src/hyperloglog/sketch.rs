@@ -212,7 +212,7 @@ fn encode_runs(set: &[(u16, u8)], out: &mut Vec<u8>) {
         1..=64 => out.push(count as u8 - 1),
         _ => out.extend((0x4000 | (count - 1)).to_be_bytes()),
     };
-    let runs = set.chunk_by(|one, other| (one.0 + 1, one.1) == *other);
+    let runs = set.chunk_by(|&(index, value), next| (index + 1, value) == *next);
     let mut next = 0;
     for run in runs.flat_map(|run| run.chunks(4)) {
         let (first, value) = run[0];
