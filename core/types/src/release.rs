@@ -139,6 +139,9 @@ pub enum FormerBehavior {
     WindowOfSlowestReply,
     /// A follower's report of a stall stays in force after the stall has ended.
     StallReportsLinger,
+    /// A server whose own vote is on hold ignores its peers' reports of theirs, so a cluster in
+    /// which all servers have lost data raises no `too-many-votes-on-hold`.
+    ReportedVotesOnHoldIgnored,
 }
 
 impl Release {
@@ -195,9 +198,9 @@ impl Release {
             | FormerBehavior::TransfersIgnoreQueue
             | FormerBehavior::SimplerConnections
             | FormerBehavior::WorkTakesNoTime => Release::V0_5,
-            FormerBehavior::WindowOfSlowestReply | FormerBehavior::StallReportsLinger => {
-                Release::V0_6
-            }
+            FormerBehavior::WindowOfSlowestReply
+            | FormerBehavior::StallReportsLinger
+            | FormerBehavior::ReportedVotesOnHoldIgnored => Release::V0_6,
         };
         self <= last
     }
@@ -269,7 +272,7 @@ mod tests {
         let new = Release::NEWEST;
         assert_eq!(of, [old, old, old, Release::V0_4, new, new]);
         assert_eq!(
-            Release::ALL.map(|it| Release::of_version(it.name())),
+            Release::ALL.map(|release| Release::of_version(release.name())),
             Release::ALL
         );
         assert_eq!(Release::NEWEST.name(), env!("CARGO_PKG_VERSION"));
