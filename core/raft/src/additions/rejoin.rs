@@ -280,7 +280,11 @@ impl Raft {
             return;
         };
         self.flow.links.forget(node);
-        if let Some(known) = leader.progress.iter_mut().find(|p| p.node == node) {
+        if let Some(known) = leader
+            .progress
+            .iter_mut()
+            .find(|progress| progress.node == node)
+        {
             let removed_at = known.removed_at;
             *known = Progress {
                 removed_at,
@@ -333,8 +337,8 @@ impl Raft {
         let voters = membership.voters.iter().chain(&membership.outgoing);
         let lost = voters.copied().filter_map(|node| {
             let incarnation = self.incarnation_of(node);
-            let again = incarnation > membership.incarnation(node);
-            again.then_some(Address { node, incarnation })
+            let is_new = incarnation > membership.incarnation(node);
+            is_new.then_some(Address { node, incarnation })
         });
         if let Some(address) = lost.min_by_key(|address| address.node) {
             return Some(membership.with_vote_on_hold(address));
