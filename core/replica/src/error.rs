@@ -30,27 +30,30 @@ pub enum StopError {
     UnknownCommand { index: Index },
     /// Two clusters have the same id.
     #[error(
-        "the leader {leader} belongs to another founding of this cluster, so the two have different data. This \
-         server keeps its own, and can't know which is right. Copy the folders of all servers before anything \
-         else. The cause may be `--bootstrap` or `init` after the loss of a disk, on either side, or servers \
-         that were restored from different backups"
+        "the leader {leader} has the same cluster id but was bootstrapped separately, so the two \
+         servers have different data. This server keeps its data, and can't tell which side is \
+         right. Copy the data directories of all servers before anything else. Likely causes: \
+         `--bootstrap` or `init` after a disk loss on either side, or servers restored from \
+         different backups"
     )]
     OtherFounding { leader: NodeId },
     #[error(
-        "the leader's snapshot has another entry {index} than the one that is committed here, so a majority \
-         of the servers has lost entries from its disks. This disk has everything up to entry {commit}, and \
-         may be the only one that does. Copy the disks of all servers before anything else"
+        "the leader's snapshot conflicts with committed entry {index} on this server, so a \
+         majority of the servers has lost entries from its disks. This disk has everything up to \
+         entry {commit}, and may be the only one that does. Copy the disks of all servers before \
+         anything else"
     )]
     SnapshotConflict { index: Index, commit: Index },
     #[error(
-        "up to index {index}, this server has applied other entries than a majority. Each side may have \
-         writes that the other lacks. Copy the disks of all servers before anything else"
+        "up to index {index}, this server has applied different entries from the majority. Each \
+         side may have writes that the other lacks. Copy the disks of all servers before anything \
+         else"
     )]
     OtherEntries { index: Index },
     #[error(
-        "the servers differ at index {index}, and no majority agrees, so it is not known which is right. Copy \
-         the disks of all servers before anything else. Then start all that are down together with this one: \
-         they may complete a majority"
+        "the servers differ at index {index}, and no majority agrees, so it is not known which \
+         is right. Copy the disks of all servers before anything else. Then start all stopped \
+         servers together with this one: they may complete a majority"
     )]
     NoMajorityAgrees { index: Index },
 }

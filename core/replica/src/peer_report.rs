@@ -23,6 +23,10 @@ pub struct PeerReport {
     pub has_removed_receiver: bool,
     /// Whether its own log makes it a voter whose vote is not on hold.
     pub has_vote: bool,
+    /// Whether it is a voter that may have lost data. A learner, or a server that is still
+    /// bootstrapping, has neither this nor `has_vote`.
+    #[doc(hidden)]
+    pub is_vote_on_hold: bool,
 }
 
 impl PeerReport {

@@ -87,15 +87,18 @@ alerts! {
         "quorum-at-risk", Warning, "one failure from stopping",
         "One more failure would stop the cluster. A voter counts as down if the leader has not heard from it within \
             `alerts.follower_silence`, or if it can't write to its disk, makes no progress or can't reach the others.",
-        "Bring back or [replace](../operate/members.md) the missing server, and stop no other.";
+        "Restart or [replace](../operate/members.md) the unavailable server. Don't stop any \
+         other server.";
     QuorumLost(QuorumCount):
         "quorum-lost", Critical, "no majority",
-        "The leader has heard from no majority within `alerts.follower_silence`, and is about to step down.",
+        "The leader has not heard from a quorum within `alerts.follower_silence`, and is about \
+         to step down.",
         "Do the same as for `no-leader`.";
     FollowerSilent { follower: NodeId, silence: Duration, limit: Duration }:
         "follower-silent", Warning, "follower silent",
         "The leader has not heard from a follower for `alerts.follower_silence`.",
-        "Read that server's output. Start or replace it. If its process exists, check the network, and resume or restart it.";
+        "Check that server's log. If it is down, start or replace it. If it is running, check \
+         the network, and resume or restart it.";
     FollowerBehind {
         follower: NodeId,
         /// How many entries it lacks.
@@ -104,17 +107,21 @@ alerts! {
         lasting: Duration,
     }:
         "follower-behind", Warning, "follower behind",
-        "A follower has lacked more entries than `alerts.follower_lag` for `alerts.follower_lag_for`.",
-        "This is normal after a start. If it lasts, the follower's disk or network is too slow for the writes.";
+        "A follower has lagged by more than `alerts.follower_lag` entries for \
+         `alerts.follower_lag_for`.",
+        "This is normal after a restart. If it persists, the follower's disk or network is too \
+         slow for the write load.";
     ApplyStalled { applied: Index, commit: Index, lasting: Duration }:
         "apply-stalled", Critical, "not applying entries",
         "The server has committed entries, but has applied none for `alerts.apply_stall`.",
-        "Look for a long script in `SLOWLOG`, and for a lack of memory or CPU time.";
+        "Check `SLOWLOG` for a long-running script, and check whether the server is short of \
+         memory or CPU time.";
     DiskNearlyFull { usage: DiskUsage, limit: u64 }:
         "disk-nearly-full", Warning, "disk almost full",
-        "The file system is fuller than `alerts.disk_percent`. A server stops when it is full.",
-        "Provide [the planned space](../operate/memory.md). Delete nothing in the data directory. [Files \
-            that were set aside](../reference/recovery.md#files-that-were-set-aside) can move to another disk.";
+        "File system usage is above `alerts.disk_percent`. A server stops when its disk is \
+         full.",
+        "Add [disk space](../operate/memory.md). Don't delete anything in the data directory. \
+         You can move [quarantined files](../reference/recovery.md) to another disk.";
     ClockBeyondBound {
         follower: NodeId,
         /// Relative to the leader's clock.
@@ -123,19 +130,22 @@ alerts! {
         bound_ppm: u64,
     }:
         "clock-beyond-bound", Critical, "clock too far off",
-        "The clocks of a follower and the leader drift apart faster than leases allow, by `raft.clock_drift_ppm`.",
-        "Repair the clock. Until then, use `reads = \"quorum\"`.";
+        "The clock drift between a follower and the leader exceeds `raft.clock_drift_ppm`, so \
+         lease reads are unsafe.",
+        "Fix the clock. Until then, use `reads = \"quorum\"`.";
     ClockJumped { jump: ClockJump, ago: Duration }:
         "clock-jumped", Warning, "clock jumped",
-        "The machine was suspended, or did not run the server for `raft.clock_jump_bound`. The alert lasts for \
-            `alerts.clock_jump`.",
-        "Do nothing if it is rare. Otherwise the server may be throttled, which delays elections and replies: reserve CPU \
-            time for it.";
+        "The machine was suspended, or the process was paused, for longer than \
+         `raft.clock_jump_bound`. The alert lasts for `alerts.clock_jump`.",
+        "An occasional jump is harmless. Frequent jumps suggest CPU throttling, which delays \
+         elections and replies: reserve CPU time for the server.";
     VoteOnHold { incarnation: Incarnation }:
         "vote-on-hold", Warning, "vote on hold",
-        "The server [may have lost data](../how/snapshots.md), so it does not vote until it has caught \
-            up.",
-        "Wait, and stop no other server.";
+        "The server is new or [may have lost data](../how/snapshots.md), so it does not vote \
+         until it has caught up with a leader.",
+        "If the cluster has a leader, wait, and don't stop any other server. The startup log \
+         says what recovery found. Without a leader, see `too-many-votes-on-hold` and \
+         `no-leader`.";
     TooManyVotesOnHold {
         /// The voters whose votes are on hold.
         on_hold: Vec<NodeId>,
@@ -143,9 +153,12 @@ alerts! {
         needed: u64,
     }:
         "too-many-votes-on-hold", Critical, "too many votes on hold",
-        "So many servers have lost data that no leader can be elected.",
-        "Keep and copy every data directory. If the lost disks can't be brought back, [rescue](../operate/backup.md#rescue) the most \
-            complete one.";
+        "So many servers have lost data that the rest can't form a quorum. The cluster can't \
+         elect a leader, and will not recover by itself. An unreachable server does not count as \
+         having lost data.",
+        "Stop all servers, and copy every data directory. If the lost data can't be brought \
+         back, [rescue](../operate/backup.md#rescue) the most complete directory, or [restore a \
+         backup](../operate/backup.md).";
     [later]
     Removed:
         "removed", Warning, "removed",
@@ -153,29 +166,32 @@ alerts! {
         "Point its clients to a member, and stop it.";
     OtherFounding { server: NodeId }:
         "other-founding", Critical, "another history",
-        "A server has the same cluster id, but another history.",
+        "A server has the same cluster id, but was bootstrapped separately and has different \
+         data.",
         "Copy all data directories, and then [choose one history](../operate/troubleshooting.md#two-histories).";
     BootstrapUnsafe { server: NodeId, unlisted: Vec<NodeId> }:
         "bootstrap-unsafe", Warning, "could found a second cluster",
-        "A member has `--bootstrap`, and its `servers` lacks other members. After the loss of its disk, it could \
-            start a second cluster.",
+        "A member runs with `--bootstrap`, but its `servers` does not list all members. If it \
+         loses its disk, it could bootstrap a second cluster.",
         "Restart it with all members in `servers`, or without `--bootstrap`.";
     WallClockDiffers { server: NodeId, by: Duration, is_ahead: bool }:
         "wall-clock-differs", Warning, "wall clock differs",
-        "A member's wall clock is more than a second from the time by which keys expire. The leader reports it.",
+        "A member's wall clock differs by more than a second from the cluster time, which drives \
+         key expiry. The leader raises this alert.",
         "Compare the clocks of all servers, and correct the one that is wrong.";
     CertificateEndsSoon { end: CalendarTime }:
         "certificate-ends-soon", Warning, "certificate ends soon",
-        "The server's certificate or its authority ends within {CERTIFICATE_DAYS} days.",
+        "The server's certificate or its CA certificate expires within {CERTIFICATE_DAYS} days.",
         "[Renew it](../operate/security.md#renew-certificates).";
     CertificateEnded { end: CalendarTime }:
         "certificate-ended", Critical, "certificate ended",
-        "The certificate has ended. Open connections go on, and new ones fail.",
-        "[Renew it](../operate/security.md#renew-certificates), and restart no server before that.";
+        "The certificate has expired. Established connections keep working, but new ones fail.",
+        "[Renew it](../operate/security.md#renew-certificates) before you restart any server.";
     RenewalFailed { why: String }:
         "renewal-failed", Warning, "renewal failed",
-        "The files with certificates or passwords can't be used, so the server keeps the former ones.",
-        "Correct what the alert names, before the server's next start.";
+        "Reloading the certificate or password files failed, so the server keeps using the \
+         previous ones.",
+        "Fix the file that the alert names before the server restarts.";
     QueueEvicted { keys: u64 }:
         "queue-evicted", Warning, "queue evicted",
         "The full cache has evicted a list or a stream without an expiry, within the last {EVICTION_MINUTES} \
@@ -189,13 +205,16 @@ alerts! {
     DiskStalled { lasting: Duration }:
         "disk-stalled", Warning, "disk stalled",
         "The server's disk has not finished a write for {STALL_SECONDS} seconds.",
-        "Look at the disk and its file system. If [only this disk hangs](../operate/monitoring.md#a-leader-without-progress), the others go on \
-            without the server: repair or [replace](../operate/members.md) it.";
+        "Check the disk and its file system. If [only this disk \
+         hangs](../operate/monitoring.md#a-leader-without-progress), the others continue without \
+         the server: repair or [replace](../operate/members.md) it.";
     NoProgress { work: Work, lasting: Duration, cause: Option<StallCause> }:
         "no-progress", Critical, "no progress",
-        "Work has waited at this server for {NO_PROGRESS_SECONDS} seconds without [progress](../operate/monitoring.md#a-leader-without-progress), \
-            so the server is not ready.",
-        "The alert names the cause if it is known. Otherwise look at the network, also at whether it passes large packets.";
+        "Pending work on this server has made no \
+         [progress](../operate/monitoring.md#a-leader-without-progress) for {NO_PROGRESS_SECONDS} \
+         seconds, so the server is not ready.",
+        "The alert names the cause if it is known. Otherwise check the network, including \
+         whether it drops large packets (MTU).";
     TooFar {
         server: NodeId,
         round_trip: Duration,
@@ -205,7 +224,7 @@ alerts! {
         advised: Duration,
     }:
         "too-far", Warning, "server too far",
-        "The round trip to a member takes more than three quarters of `raft.election_timeout_max`.",
+        "The round-trip time to a member exceeds three quarters of `raft.election_timeout_max`.",
         "Restart all servers with the timeouts that the alert names. Until then, elections that need both \
             servers may fail.";
     DuplicateServer { server: NodeId, addresses: [String; 2] }:
@@ -215,10 +234,10 @@ alerts! {
     [since V0_6]
     WritesStalled { lasting: Duration }:
         "writes-stalled", Critical, "no write succeeds",
-        "Writes wait at this server, and none has succeeded for {STALLED_WRITES_SECONDS} seconds. Bytes may still move, so \
-            the server may be ready.",
-        "Follow any other alert first. Otherwise a link is probably too slow for a large value. If only the leader's links \
-            are slow, use `flotilla transfer`.";
+        "Writes are pending on this server, and none has succeeded for {STALLED_WRITES_SECONDS} \
+         seconds. The server may still be ready if data is being transferred.",
+        "Resolve any other alert first. Otherwise a link is probably too slow for a large value. \
+         If only the leader's links are slow, use `flotilla transfer`.";
     [since V0_7]
 }
 

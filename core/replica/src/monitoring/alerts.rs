@@ -141,9 +141,9 @@ impl Monitoring {
         let membership = shared.raft.membership();
         let on_hold = shared.raft.votes_on_hold();
         let is_reachable = |node: NodeId| {
-            let known = leader.progress.iter().find(|p| p.node == node);
-            let known = known.filter(|_| !on_hold.contains(&node));
-            node == shared.member.node || known.is_some_and(|p| silence(p) < limit)
+            let answers = |progress: &Progress| progress.node == node && silence(progress) < limit;
+            node == shared.member.node
+                || (!on_hold.contains(&node) && leader.progress.iter().any(answers))
         };
 
         let quorum = membership.quorum();
@@ -203,7 +203,10 @@ impl Monitoring {
         }
 
         let bound_ppm = shared.config.raft.clock_drift_ppm;
-        let beyond = progress.clock.rate().filter(|r| !r.is_within(bound_ppm));
+        let beyond = progress
+            .clock
+            .rate()
+            .filter(|rate| !rate.is_within(bound_ppm));
         if let Some(rate) = beyond {
             alerts.push(Alert::ClockBeyondBound {
                 follower,

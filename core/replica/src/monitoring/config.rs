@@ -3,27 +3,28 @@
 use flotilla_types::{Duration, settings};
 
 settings! {
-    /// When a server raises an alert. Alerts never change what it does.
+    /// Alert thresholds. Alerts never change a server's behavior.
     pub struct AlertsConfig {
-        /// How long a member may have no leader. An election takes a few election timeouts, so a
-        /// much lower value raises false alerts.
+        /// How long a member may have no leader before `no-leader` is raised. An election takes a
+        /// few election timeouts, so a much lower value causes false alerts.
         leaderless: Duration = Duration::secs(1),
             in Duration::millis(1)..=Duration::secs(3_600);
-        /// How long a follower may send nothing before its leader counts it as unreachable.
+        /// How long a follower may be silent before the leader considers it unreachable.
         follower_silence: Duration = Duration::millis(500),
             in Duration::millis(1)..=Duration::secs(3_600);
-        /// How many entries a follower may lack. Once it lacks more, it counts as behind until it
-        /// lacks at most half as many.
+        /// The replication lag above which a follower counts as behind. It has caught up once its
+        /// lag falls to half of this.
         follower_lag: u64 = 100, in 1..=100_000_000, "entries";
-        /// How long a follower may lack too many entries.
+        /// How long a follower may be behind before `follower-behind` is raised.
         follower_lag_for: Duration = Duration::secs(1),
             in Duration::millis(1)..=Duration::secs(3_600);
-        /// How long a server may apply nothing although there are committed entries.
+        /// How long committed entries may wait without any being applied before `apply-stalled` is
+        /// raised.
         apply_stall: Duration = Duration::secs(1),
             in Duration::millis(1)..=Duration::secs(3_600);
-        /// How full the disk may be.
+        /// The disk usage above which `disk-nearly-full` is raised.
         disk_percent: u64 = 90, in 1..=100, "percent";
-        /// How long the alert about a jump of the server's own clock lasts.
+        /// How long `clock-jumped` stays raised after the server's clock jumps.
         clock_jump: Duration = Duration::secs(10),
             in Duration::millis(1)..=Duration::secs(3_600);
     }
@@ -41,6 +42,7 @@ mod tests {
             change(&mut config);
             config.check_ranges().is_ok()
         };
+
         assert!(accepts(|_| {}));
         assert!(accepts(|config| config.disk_percent = 100));
         assert!(!accepts(|config| config.disk_percent = 101));

@@ -35,7 +35,8 @@ impl Duplicates {
     #[must_use]
     pub fn found(&self, now: Instant) -> Vec<(NodeId, [String; 2])> {
         let is_recent = |at| now.since(at) < PeerReport::LIFE;
-        let recent = (self.0.iter()).filter(|(_, it)| it.returned_at.is_some_and(is_recent));
+        let recent =
+            (self.0.iter()).filter(|(_, server)| server.returned_at.is_some_and(is_recent));
         Vec::from_iter(recent.map(|(node, server)| {
             let mut both = server.addresses.clone();
             both.sort();

@@ -150,12 +150,12 @@ impl Health {
         let earlier = self
             .peers
             .get(&from)
-            .filter(|it| now.since(it.at) <= RECENT);
+            .filter(|peer| now.since(peer.at) <= RECENT);
         let peer = Peer {
             report,
             commit,
             at: now,
-            since: earlier.map_or(now, |it| it.since),
+            since: earlier.map_or(now, |peer| peer.since),
         };
         self.peers.insert(from, peer);
     }
@@ -206,9 +206,13 @@ impl Health {
         let of_leader = leader.and_then(|leader| self.recent_report(leader));
         let is_leader_working = leader.is_some_and(|leader| seen.working.contains(&leader));
         let is_sending = leader.is_some_and(|leader| self.may_receive(leader, id));
-        let is_leader_busy = replica.waits.is_busy() || of_leader.is_some_and(|it| it.is_busy);
+        let is_leader_busy =
+            replica.waits.is_busy() || of_leader.is_some_and(|report| report.is_busy);
 
-        let commit = (self.peers_within(PeerReport::LIFE).map(|(_, it)| it.commit)).max();
+        let commit = (self
+            .peers_within(PeerReport::LIFE)
+            .map(|(_, peer)| peer.commit))
+        .max();
         let is_member = raft.standing() != Standing::NonMember && !replica.shared.has_stopped();
         let is_behind = is_member && !leads && commit > Some(applied);
         self.catching_up
@@ -234,14 +238,21 @@ impl Health {
             self.writes.lasting = Duration::ZERO;
         }
 
-        let storing = replica.disk_stall.log.in_progress().filter(|_| is_member);
+        let storing = if is_member {
+            replica.disk_stall.log.in_progress()
+        } else {
+            None
+        };
         let waits = [
             Some((Work::ClientWrites, self.writes.lasting)),
             Some((Work::CatchingUp, self.catching_up.lasting)),
             storing.map(|lasting| (Work::Storing, lasting)),
             replica.waits.stall(),
         ];
-        let longest = waits.into_iter().flatten().max_by_key(|(_, it)| *it);
+        let longest = waits
+            .into_iter()
+            .flatten()
+            .max_by_key(|(_, lasting)| *lasting);
         self.limit = replica.patience() + BEYOND_PATIENCE;
         self.stall = longest.filter(|(_, lasting)| *lasting >= self.limit);
         self.applies_nothing = self.catching_up.lasting >= self.limit;
@@ -260,13 +271,15 @@ impl Health {
     /// Returns what the replica must know of another server's progress, if anything.
     fn input_about(&self, from: NodeId, replica: &Replica) -> Option<Input> {
         let report = self.recent_report(from);
-        let at_least = |least, time: Option<Duration>| time.filter(|it| *it >= least);
+        let at_least = |least, time: Option<Duration>| time.filter(|time| *time >= least);
         let receives = self.may_receive(from, replica.id());
         let progress = PeerProgress {
             is_working: replica.shared.leads_in().is_some()
                 && (receives || self.own.working.contains(&from)),
-            slow_write: at_least(SLOW_WRITE, report.map(|it| it.longest_write)).unwrap_or_default(),
-            stalled_for: at_least(STALL, report.map(|it| it.stalled_for)).unwrap_or_default(),
+            slow_write: at_least(SLOW_WRITE, report.map(|report| report.longest_write))
+                .unwrap_or_default(),
+            stalled_for: at_least(STALL, report.map(|report| report.stalled_for))
+                .unwrap_or_default(),
         };
 
         let may_end_stall = report.is_some() && replica.awaits_end_of_stall(from);
@@ -291,10 +304,10 @@ impl Health {
     pub fn not_ready(&self, replica: &Replica) -> Option<NotReady> {
         let leader = replica.raft().leader();
         let is_cut_off = leader.is_some_and(|leader| self.own.unreachable.contains(&leader));
-        let stalled = self.stall.map(|_| NotReady::NoProgress);
-        is_cut_off
-            .then_some(NotReady::LeaderUnreachable)
-            .or(stalled)
+        if is_cut_off {
+            return Some(NotReady::LeaderUnreachable);
+        }
+        self.stall.map(|_| NotReady::NoProgress)
     }
 
     /// Tells whether the server is behind, and has not caught up at all for too long. Clients that
@@ -322,11 +335,15 @@ impl Health {
             advised: Duration::millis(round_trip.times(2).0.div_ceil(100_000) * 100),
         }));
 
-        let has_no_leader = |it: Duration| it >= replica.config().alerts.leaderless;
+        let has_no_leader = |lasting: Duration| lasting >= replica.config().alerts.leaderless;
         // Stalls are not reported beside the alert `no-leader`, which names their cause.
         let is_leaderless =
             (replica.metrics(self.updated_at).leaderless_for).is_some_and(has_no_leader);
-        if let Some((work, lasting)) = self.stall.filter(|_| !is_leaderless) {
+        if is_leaderless {
+            return alerts;
+        }
+
+        if let Some((work, lasting)) = self.stall {
             let cause = self.cause(replica, !alerts.is_empty());
             alerts.push(Alert::NoProgress {
                 work,
@@ -334,7 +351,7 @@ impl Health {
                 cause,
             });
         }
-        alerts.extend(self.stalled_writes.alert().filter(|_| !is_leaderless));
+        alerts.extend(self.stalled_writes.alert());
         alerts
     }
 
@@ -348,14 +365,14 @@ impl Health {
         let leader = replica.raft().leader();
         let is_stalled = |node: &NodeId| {
             self.recent_report(*node)
-                .is_some_and(|it| it.stalled_for >= STALL)
+                .is_some_and(|report| report.stalled_for >= STALL)
         };
 
         let causes = [
             (self.own.longest_write >= STALL).then_some(StallCause::OwnDisk),
             was_paused.then_some(StallCause::Pauses),
             leader
-                .filter(|it| self.own.unreachable.contains(it))
+                .filter(|leader| self.own.unreachable.contains(leader))
                 .map(StallCause::LeaderUnreachable),
             (!hanging.is_empty()).then_some(StallCause::Disks(hanging)),
             is_far.then_some(StallCause::Distance),
@@ -369,14 +386,15 @@ impl Health {
     #[must_use]
     pub fn impaired(&self, own: NodeId) -> Impaired {
         let reports = Vec::from_iter(self.reports_within(PeerReport::LIFE));
-        let is_impaired =
-            |it: &HealthReport| it.longest_write >= STALL || it.stalled_for > self.limit;
+        let is_impaired = |report: &HealthReport| {
+            report.longest_write >= STALL || report.stalled_for > self.limit
+        };
         let all = reports.iter().copied().chain([(own, &self.own)]);
 
         // The others may not have connected yet to a server that has just started, so links to it
         // don't count as cut.
         let has_run = |node: &&NodeId| {
-            (self.peers.get(node)).is_some_and(|it| it.at.since(it.since) >= PeerReport::LIFE)
+            (self.peers.get(node)).is_some_and(|peer| peer.at.since(peer.since) >= PeerReport::LIFE)
         };
         let cuts = reports.iter().flat_map(|(from, report)| {
             report
@@ -388,7 +406,7 @@ impl Health {
 
         Impaired {
             servers: all
-                .filter_map(|(node, it)| is_impaired(it).then_some(node))
+                .filter_map(|(node, report)| is_impaired(report).then_some(node))
                 .collect(),
             cuts: cuts.collect(),
         }
@@ -402,7 +420,7 @@ fn catch_up_mark(replica: &Replica) -> u64 {
         replica.applied(),
         raft.log().last(),
         raft.durable_last(),
-        raft.incoming().map(|it| it.data.len()),
+        raft.incoming().map(|snapshot| snapshot.data.len()),
         replica.snapshots.write_in_progress(),
     ))
 }

@@ -31,7 +31,7 @@ impl Impaired {
                 return voters
                     .iter()
                     .copied()
-                    .filter(|it| !able.contains(it))
+                    .filter(|voter| !able.contains(voter))
                     .collect();
             };
             able.retain(|node| node != worst);
@@ -55,7 +55,12 @@ mod tests {
                     .collect(),
             };
             let voters = Vec::from_iter(voters.iter().copied().map(NodeId));
-            Vec::from_iter(impaired.missing(&voters, |_| false).iter().map(|it| it.0))
+            Vec::from_iter(
+                impaired
+                    .missing(&voters, |_| false)
+                    .iter()
+                    .map(|node| node.0),
+            )
         };
         assert_eq!(missing(&[1, 2, 3], &[(2, 3)]), [2]);
         assert_eq!(missing(&[1, 3], &[(2, 3)]), [0; 0]);

@@ -1,5 +1,5 @@
-//! The name, unit and meaning of each number of a server. The page, the comparison of servers, the
-//! charts and the documents read these tables.
+//! The name, unit and meaning of each number of a server. The playground, the comparison of
+//! servers, the charts and the documents read these tables.
 
 use super::metrics::{FollowerMetrics, Metrics, RoleKind, Sent};
 use flotilla_raft::Standing;
@@ -10,7 +10,7 @@ pub struct Metric<T> {
     pub name: &'static str,
     /// Empty for words, indexes and plain counts.
     pub unit: &'static str,
-    /// An explanation that continues the name.
+    /// A description that is clear without the name.
     pub help: &'static str,
     pub value: fn(&T) -> Value,
 }
@@ -50,62 +50,87 @@ macro_rules! metrics {
 }
 
 metrics! { Metrics;
-    TERM: "Term", "", "the number of the latest election that it knows of", |of| Value::Number(of.term.0);
-    ROLE: "Role", "", "follower, pre-candidate, candidate or leader", |of| Value::Word(of.role.name());
-    STANDING: "Member as", "", "according to its own log", |of| Value::Word(standing(of.standing));
-    LEADER: "Leader", "", "according to what it has heard recently", |of| match of.leader {
-        Some(leader) => Value::Text(leader.to_string()),
-        None => Value::Word("none"),
-    };
-    ELECTIONS_STARTED: "Elections started", "", "since it started", |of| Value::Number(of.elections_started);
-    ELECTIONS_WON: "Elections won", "", "since it started", |of| Value::Number(of.elections_won);
-    LEADERS_SEEN: "Leaders seen", "", "one for each term, since it started", |of| Value::Number(of.leaders_seen);
-    WITHOUT_LEADER: "Without a leader", "ms", "how long it has known of none", |of| of.leaderless_for.map_or(Value::None, Value::Span);
-    LEASE_LEFT: "Lease left", "ms", "how long it may answer reads alone", |of| {
-        of.lease_left.map_or(Value::None, Value::Span)
-    };
+    TERM: "Term", "", "the latest election term that the server knows of",
+        |of| Value::Number(of.term.0);
+    ROLE: "Role", "", "the server's role: follower, pre-candidate, candidate or leader",
+        |of| Value::Word(of.role.name());
+    STANDING: "Member as", "", "the server's membership according to its own log, such as voter or learner",
+        |of| Value::Word(standing(of.standing));
+    LEADER: "Leader", "", "the leader that the server has recently heard from",
+        |of| match of.leader {
+            Some(leader) => Value::Text(leader.to_string()),
+            None => Value::Word("none"),
+        };
+    ELECTIONS_STARTED: "Elections started", "", "elections that the server has begun since it started",
+        |of| Value::Number(of.elections_started);
+    ELECTIONS_WON: "Elections won", "", "elections that the server has won since it started",
+        |of| Value::Number(of.elections_won);
+    LEADERS_SEEN: "Leaders seen", "", "leaders that the server has seen since it started, one per term",
+        |of| Value::Number(of.leaders_seen);
+    WITHOUT_LEADER: "Without a leader", "ms", "how long the server has had no leader",
+        |of| of.leaderless_for.map_or(Value::None, Value::Span);
+    LEASE_LEFT: "Lease left", "ms", "time left on the leader's lease, during which it may serve reads alone",
+        |of| of.lease_left.map_or(Value::None, Value::Span);
 
-    LAST: "Last entry", "", "where its log ends, stored or not", |of| Value::Number(of.last.0);
-    STORED: "Stored", "", "up to this entry, its log is on disk", |of| Value::Number(of.durable.0);
-    COMMITTED: "Committed", "", "up to this entry, it knows that a majority has stored the log", |of| {
-        Value::Number(of.commit.0)
-    };
-    APPLIED: "Applied", "", "up to this entry, its cache has carried out the log", |of| Value::Number(of.applied.0);
-    NOT_APPLIED: "Not applied yet", "entries", "committed ones", |of| Value::Number(of.apply_lag);
-    LOG_ENTRIES: "Entries in the log", "entries", "without those that a snapshot has replaced", |of| {
-        Value::Number(of.log_entries)
-    };
-    LOG_BYTES: "Log in memory", "bytes", "the data of its newest entries", |of| Value::Number(of.log_bytes);
-    UNCOMMITTED: "Not committed yet", "bytes", "the data of a leader's entries that wait for a majority", |of| Value::maybe(of.uncommitted_bytes);
-    PROPOSALS: "Writes waiting", "", "to be committed and applied", |of| {
-        Value::maybe(of.uncommitted_bytes.map(|_| of.proposals))
-    };
-    READS: "Reads waiting", "", "to be confirmed and answered", |of| Value::Number(of.reads);
-    RECEIVING: "Snapshot received", "bytes", "the part that has arrived from the leader", |of| Value::part(of.receiving);
+    LAST: "Last entry", "", "index of the last log entry, whether or not it is on disk",
+        |of| Value::Number(of.last.0);
+    STORED: "Stored", "", "index of the last log entry that is safely on disk",
+        |of| Value::Number(of.durable.0);
+    COMMITTED: "Committed", "", "index of the last log entry known to be committed",
+        |of| Value::Number(of.commit.0);
+    APPLIED: "Applied", "", "index of the last log entry applied to the cache",
+        |of| Value::Number(of.applied.0);
+    NOT_APPLIED: "Not applied yet", "entries", "committed entries that are not applied yet",
+        |of| Value::Number(of.apply_lag);
+    LOG_ENTRIES: "Entries in the log", "entries", "log entries that no snapshot has replaced yet",
+        |of| Value::Number(of.log_entries);
+    LOG_BYTES: "Log in memory", "bytes", "size of the log entries held in memory",
+        |of| Value::Number(of.log_bytes);
+    UNCOMMITTED: "Not committed yet", "bytes", "size of the leader's uncommitted entries",
+        |of| Value::maybe(of.uncommitted_bytes);
+    PROPOSALS: "Writes waiting", "", "writes waiting to be committed and applied",
+        |of| Value::maybe(of.uncommitted_bytes.map(|_| of.proposals));
+    READS: "Reads waiting", "", "reads waiting to be confirmed and served",
+        |of| Value::Number(of.reads);
+    RECEIVING: "Snapshot received", "bytes", "bytes received so far of the leader's snapshot",
+        |of| Value::part(of.receiving);
 
-    CACHE_KEYS: "Keys", "", "in its cache", |of| Value::Number(of.cache_keys);
-    CACHE_BYTES: "Cache size", "bytes", "all keys and values", |of| Value::Number(of.cache_bytes);
-    SESSIONS: "Sessions", "", "clients whose answers it remembers", |of| Value::Number(of.sessions);
+    CACHE_KEYS: "Keys", "", "number of keys in the cache",
+        |of| Value::Number(of.cache_keys);
+    CACHE_BYTES: "Cache size", "bytes", "total size of all keys and values",
+        |of| Value::Number(of.cache_bytes);
+    SESSIONS: "Sessions", "", "client sessions, which remember replies so that a retry is applied only once",
+        |of| Value::Number(of.sessions);
 
-    WAL_BYTES: "Write-ahead log", "bytes", "the size of the log's files", |of| Value::Number(of.wal_bytes);
-    WAL_SEGMENTS: "Segments", "", "files of the write-ahead log", |of| Value::Number(of.wal_segments);
-    LOG_WRITES: "Log writes", "", "not stored yet", |of| Value::Number(of.log_writes);
-    LOG_RECORDS: "Records waiting", "", "for the write in progress", |of| Value::Number(of.log_records);
-    SNAPSHOT_WRITES: "Snapshot writes", "", "not stored yet", |of| Value::Number(of.snapshot_writes);
+    WAL_BYTES: "Write-ahead log", "bytes", "total size of the write-ahead log's files",
+        |of| Value::Number(of.wal_bytes);
+    WAL_SEGMENTS: "Segments", "", "number of files in the write-ahead log",
+        |of| Value::Number(of.wal_segments);
+    LOG_WRITES: "Log writes", "", "log writes that are not safely on disk yet",
+        |of| Value::Number(of.log_writes);
+    LOG_RECORDS: "Records waiting", "", "log records queued behind the write in progress",
+        |of| Value::Number(of.log_records);
+    SNAPSHOT_WRITES: "Snapshot writes", "", "snapshot writes that are not safely on disk yet",
+        |of| Value::Number(of.snapshot_writes);
 }
 
 metrics! { FollowerMetrics;
-    MATCHED: "Has stored", "", "up to this entry", |of| Value::maybe(of.matched.map(|at| at.0));
-    BEHIND: "Behind", "entries", "the leader's entries that it has not confirmed", |of| Value::maybe(of.lag);
-    HEARD: "Last heard", "ms ago", "the time since its last message to the leader", |of| Value::Span(of.silence);
-    APPENDS: "Appends in flight", "", "sent to it, and not answered yet", |of| Value::Number(of.inflight_appends);
-    APPEND_BYTES: "Bytes in flight", "bytes", "the data of its unanswered appends", |of| Value::Number(of.inflight_bytes);
-    CLOCK_RATE: "Clock rate", "ppm", "how much faster than the leader's clock it runs", |of| {
-        of.clock_rate.map_or(Value::None, |rate| {
+    MATCHED: "Has stored", "", "index of the last entry that the follower has confirmed (its match index)",
+        |of| Value::maybe(of.matched.map(|at| at.0));
+    BEHIND: "Behind", "entries", "the leader's entries that the follower has not confirmed (its replication lag)",
+        |of| Value::maybe(of.lag);
+    HEARD: "Last heard", "ms ago", "time since the leader last heard from the follower",
+        |of| Value::Span(of.silence);
+    APPENDS: "Appends in flight", "", "appends sent to the follower and not acknowledged yet",
+        |of| Value::Number(of.inflight_appends);
+    APPEND_BYTES: "Bytes in flight", "bytes", "bytes sent to the follower and not acknowledged yet",
+        |of| Value::Number(of.inflight_bytes);
+    CLOCK_RATE: "Clock rate", "ppm", "how much faster the follower's clock runs than the leader's, in parts per million",
+        |of| of.clock_rate.map_or(Value::None, |rate| {
             Value::Text(format!("{} to {}", rate.low_ppm, rate.high_ppm))
-        })
-    };
-    SENDING: "Snapshot", "bytes", "how far the transfer to it has come", |of| Value::part(of.sending);
+        });
+    SENDING: "Snapshot", "bytes", "bytes of the snapshot that the follower has received so far",
+        |of| Value::part(of.sending);
 }
 
 /// A server's metrics, under the headings with which they are shown.

@@ -12,6 +12,7 @@ use crate::peer_report::PeerReport;
 use crate::server::Replica;
 use flotilla_cache::PolicyKind;
 use flotilla_raft::{ClockJump, Progress, Role};
+use flotilla_types::internal::FormerBehavior;
 use flotilla_types::{CalendarTime, Duration, Index, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -173,8 +174,10 @@ impl Monitor {
         if now > end {
             return Some(Alert::CertificateEnded { end });
         }
-        (end.since(now) <= Monitor::CERTIFICATE_NOTICE)
-            .then_some(Alert::CertificateEndsSoon { end })
+        if end.since(now) <= Monitor::CERTIFICATE_NOTICE {
+            return Some(Alert::CertificateEndsSoon { end });
+        }
+        None
     }
 
     /// Returns [`Replica::present_alerts`], corrected for starts, for pauses, and by the reports of
@@ -190,7 +193,7 @@ impl Monitor {
             self.replay.start = replica.shared.applied.index;
         }
 
-        self.follow_contacts(replica);
+        self.update_contacts(replica);
         let answered = |progress: &Progress| self.contacts[&progress.node].answered;
         let impaired = self.health.impaired(replica.id());
         let mut alerts = replica.alerts_by(now, disk, &answered, &impaired);
@@ -209,7 +212,48 @@ impl Monitor {
                     .raft
                     .too_many_votes_on_hold_besides(&has_vote)
         });
+
+        let is_raised = |kind| alerts.iter().any(|alert| alert.kind() == kind);
+        if is_raised(AlertKind::NoLeader) && !is_raised(AlertKind::TooManyVotesOnHold) {
+            alerts.extend(self.reported_data_loss(replica, now));
+        }
         alerts
+    }
+
+    /// Returns an alert if so many voters report their own votes as on hold that the rest are no
+    /// quorum. Raft can't detect this if all servers have lost data: none of them starts an
+    /// election, so they exchange no Raft messages. A silent server is assumed to have its vote.
+    fn reported_data_loss(&self, replica: &Replica, now: Instant) -> Option<Alert> {
+        let release = replica.shared.release;
+        if release.has(FormerBehavior::ReportedVotesOnHoldIgnored)
+            || !replica.raft().is_vote_on_hold()
+        {
+            return None;
+        }
+
+        let membership = replica.raft().membership();
+        let mut on_hold = vec![replica.id()];
+        for (&peer, (at, report)) in &self.reports {
+            if now.since(*at) >= PeerReport::LIFE || report.has_other_founding(replica) {
+                continue;
+            }
+            // A server that still has its log knows the membership better. It starts elections,
+            // and raises the alert itself if they can't succeed.
+            if report.has_vote || report.leads {
+                return None;
+            }
+            if report.is_vote_on_hold && membership.is_voter(peer) {
+                on_hold.push(peer);
+            }
+        }
+        on_hold.sort();
+
+        let quorum = membership.quorum();
+        if quorum.is_quorum(|node| !on_hold.contains(&node)) {
+            return None;
+        }
+        let needed = quorum.min_size() as u64;
+        Some(Alert::TooManyVotesOnHold { on_hold, needed })
     }
 
     fn of_kind(&self, kind: AlertKind) -> impl Iterator<Item = &Alert> {
@@ -219,7 +263,7 @@ impl Monitor {
     }
 
     /// Updates when each follower last answered.
-    fn follow_contacts(&mut self, replica: &Replica) {
+    fn update_contacts(&mut self, replica: &Replica) {
         let Role::Leader(leader) = replica.shared.raft.role() else {
             return self.contacts.clear();
         };

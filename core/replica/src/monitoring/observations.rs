@@ -176,13 +176,16 @@ mod tests {
             observations.observe_followers(Instant(at), &[progress], Index(200), 100);
             observations.behind.first().map(|(_, since)| since.0)
         };
+
         assert_eq!(behind(1, 100), None);
         assert_eq!(behind(2, 99), Some(2));
         assert_eq!(behind(3, 149), Some(2));
         assert_eq!(behind(4, 150), None);
         assert_eq!(behind(5, 90), Some(5));
+
         observations.observe_followers(Instant(6), &[], Index(200), 100);
         assert!(observations.behind.is_empty());
+
         let unknown = Progress::new(NodeId(2), Index(201), Instant::ZERO);
         observations.observe_followers(Instant(7), &[unknown], Index(200), 100);
         assert!(observations.behind.is_empty(), "it has not answered yet");

@@ -55,7 +55,7 @@ impl RoundTrips {
         let peer = self.0.entry(from).or_default();
         peer.sent_at = times.sent_at;
         peer.arrived_at = now;
-        if let Some(returned) = times.returned.get(&own.0).filter(|_| !is_link_full) {
+        if !is_link_full && let Some(returned) = times.returned.get(&own.0) {
             peer.samples.push_front(now.since(Instant(*returned)));
             peer.samples.truncate(SAMPLES);
         }
@@ -65,8 +65,10 @@ impl RoundTrips {
     pub fn measured(&self, now: Instant) -> Vec<(NodeId, Duration)> {
         let complete = self
             .recent(now)
-            .filter(|(_, it)| it.samples.len() == SAMPLES);
-        Vec::from_iter(complete.filter_map(|(node, it)| Some((node, *it.samples.iter().min()?))))
+            .filter(|(_, peer)| peer.samples.len() == SAMPLES);
+        Vec::from_iter(
+            complete.filter_map(|(node, peer)| Some((node, *peer.samples.iter().min()?))),
+        )
     }
 
     fn recent(&self, now: Instant) -> impl Iterator<Item = (NodeId, &Peer)> {
@@ -87,6 +89,7 @@ mod tests {
         let mut other = RoundTrips::default();
         let mut now = Instant::ZERO;
         let ahead = |now: Instant| now + Duration::secs(1_000);
+
         for back in [110, 900, 110, 110, 110, 110, 110, 400] {
             assert_eq!(one.measured(now), []);
             let there = one.times(now);
@@ -95,6 +98,7 @@ mod tests {
             now = now + Duration::millis(300 + back);
             one.on_report(now, n1, n2, &answer, false);
         }
+
         assert_eq!(one.measured(now), [(n2, Duration::millis(230))]);
     }
 }

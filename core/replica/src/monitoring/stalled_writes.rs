@@ -47,23 +47,28 @@ impl StalledWrites {
 
     pub(super) fn alert(&self) -> Option<Alert> {
         let stalls = self.of_clients.iter().chain(&self.in_log);
-        let lasting = stalls.map(|it| it.lasting).max()?;
-        (lasting >= Duration::secs(STALLED_WRITES_SECONDS))
-            .then_some(Alert::WritesStalled { lasting })
+        let lasting = stalls.map(|stall| stall.lasting).max()?;
+        if lasting < Duration::secs(STALLED_WRITES_SECONDS) {
+            return None;
+        }
+        Some(Alert::WritesStalled { lasting })
     }
 }
 
 /// Begins or prolongs a stall while writes wait. A success or a long gap ends it.
 fn advance(stall: &mut Option<Stall>, span: Duration, are_waiting: bool, successes: u64) {
-    stall.take_if(|it| it.successes != successes || it.gap >= LONGEST_GAP);
+    stall.take_if(|stall| stall.successes != successes || stall.gap >= LONGEST_GAP);
     match stall {
-        Some(it) if are_waiting => it.lasting = it.lasting + std::mem::take(&mut it.gap) + span,
-        Some(it) => it.gap = it.gap + span,
-        None => {
-            *stall = are_waiting.then_some(Stall {
+        Some(stall) if are_waiting => {
+            stall.lasting = stall.lasting + std::mem::take(&mut stall.gap) + span;
+        }
+        Some(stall) => stall.gap = stall.gap + span,
+        None if are_waiting => {
+            *stall = Some(Stall {
                 successes,
                 ..Stall::default()
-            })
+            });
         }
+        None => {}
     }
 }

@@ -38,7 +38,10 @@ impl Replica {
 
     /// Returns the request, unless this server leads and must raise the level for it first.
     pub(super) fn hold_raise(&mut self, now: Instant, mut request: Request) -> Option<Request> {
-        let Some(level) = wanted(&request).filter(|_| self.status.leads.is_some()) else {
+        if self.status.leads.is_none() {
+            return Some(request);
+        }
+        let Some(level) = wanted(&request) else {
             return Some(request);
         };
         if level <= self.level() {
@@ -65,13 +68,13 @@ impl Replica {
     /// requests that fail at `until`. An earlier answer does not count: its server may run an older
     /// release by now.
     fn members_below(&self, level: Level, until: Instant) -> Vec<NodeId> {
-        let can = |node: &NodeId| {
+        let supports_level = |node: &NodeId| {
             self.status.heard.get(node).is_some_and(|heard| {
                 heard.highest_level >= level && heard.at + self.raise_timeout() >= until
             })
         };
         let mut members = self.shared.raft.membership().members();
-        members.retain(|node| *node != self.shared.member.node && !can(node));
+        members.retain(|node| *node != self.shared.member.node && !supports_level(node));
         members
     }
 
@@ -114,8 +117,10 @@ impl Replica {
     fn raise_level(&mut self, now: Instant, level: Level) {
         // Wait until all entries of earlier terms are applied: they may change log time or the
         // level.
-        if !matches!(self.shared.raft.role(), Role::Leader(it) if self.shared.applied.index >= it.first_of_term)
-        {
+        let Role::Leader(leader) = self.shared.raft.role() else {
+            return;
+        };
+        if self.shared.applied.index < leader.first_of_term {
             return;
         }
 
@@ -157,9 +162,9 @@ impl Replica {
             self.shared
                 .draw_founding(level, CalendarTime(epoch), self.shared.cache.config());
 
-        let said = self.status.settings(self.shared.member.node);
-        let said = said.filter(|(_, settings)| **settings != founding.settings);
-        let servers: Vec<_> = said
+        let reported = self.status.settings(self.shared.member.node);
+        let differing = reported.filter(|(_, settings)| **settings != founding.settings);
+        let servers: Vec<_> = differing
             .map(|(node, settings)| (node, settings.clone()))
             .collect();
 

@@ -21,7 +21,8 @@ impl Replica {
             self.comparison.hear_results(from, digest);
         }
 
-        let Some(answer) = (report.answer).filter(|it| it.asked.period == self.status.period)
+        let Some(answer) =
+            (report.answer).filter(|answer| answer.asked.period == self.status.period)
         else {
             return;
         };
@@ -30,7 +31,7 @@ impl Replica {
         let was_slow = now.since(answer.asked.at) > self.shared.config.raft.election_timeout_max;
         if was_slow {
             let known = self.status.heard.get(&from);
-            if known.is_some_and(|it| it.tells_time(now))
+            if known.is_some_and(|heard| heard.tells_time(now))
                 || self.shared.release.has(FormerBehavior::SlowStatusesIgnored)
             {
                 return;

@@ -34,8 +34,10 @@ fn a_member_without_a_leader_raises_an_alert() {
     let mut bench = TestBench::new(3, |_| {});
     bench.only_these_respond(&[]);
     assert_eq!(bench.changes_as_announced(), [AlertKind::NoLeader]);
+
     bench.wait(MS(999));
     assert_eq!(bench.kinds(), []);
+
     bench.wait(MS(1));
     let lasting = Duration::secs(1);
     let limit = Duration::secs(1);
@@ -45,6 +47,7 @@ fn a_member_without_a_leader_raises_an_alert() {
         bench.replica.metrics(bench.now).leaderless_for,
         Some(bench.now.since(Instant::ZERO))
     );
+
     bench.only_these_respond(&[2, 3]);
     bench.wait(MS(700));
     assert_eq!(bench.kinds(), []);
@@ -56,9 +59,11 @@ fn a_leader_warns_if_one_more_failure_stops_writes() {
     let mut bench = TestBench::new(3, |_| {});
     bench.wait(MS(1_000));
     assert_eq!(bench.kinds(), []);
+
     bench.only_these_respond(&[2]);
     bench.wait(MS(400));
     assert_eq!(bench.kinds(), []);
+
     bench.wait(MS(200));
     let first = bench.replica.present_alerts(bench.now, None).remove(0);
     let count = QuorumCount {
@@ -72,6 +77,7 @@ fn a_leader_warns_if_one_more_failure_stops_writes() {
         bench.kinds(),
         [AlertKind::QuorumAtRisk, AlertKind::FollowerSilent]
     );
+
     bench.only_these_respond(&[2, 3]);
     bench.wait(MS(100));
     assert_eq!(bench.kinds(), []);
@@ -106,6 +112,7 @@ fn a_leader_without_a_quorum_raises_an_alert() {
     bench.wait(MS(1_000));
     bench.only_these_respond(&[]);
     assert_eq!(bench.changes_as_announced()[0], AlertKind::QuorumLost);
+
     bench.wait(MS(600));
     assert_eq!(bench.kinds()[0], AlertKind::QuorumLost);
     assert_eq!(bench.kinds()[0].severity(), Severity::Critical);
@@ -122,6 +129,7 @@ fn a_leader_raises_an_alert_when_too_many_votes_are_on_hold() {
         [],
         "two of three can still catch the third up"
     );
+
     let mut bench = TestBench::new(3, |_| {});
     bench.wait(MS(1_000));
     bench.with_lost_data = vec![NodeId(2), NodeId(3)];
@@ -145,8 +153,10 @@ fn a_follower_that_stays_behind_raises_an_alert() {
     bench.write(10);
     bench.wait(MS(1_500));
     assert_eq!(bench.kinds(), []);
+
     bench.write(1);
     assert_eq!(bench.changes_as_announced(), [AlertKind::FollowerBehind]);
+
     bench.wait(MS(1_000));
     let alert = Alert::FollowerBehind {
         follower: NodeId(3),
@@ -157,6 +167,7 @@ fn a_follower_that_stays_behind_raises_an_alert() {
     assert_eq!(bench.replica.present_alerts(bench.now, None), [alert]);
     let followers = bench.replica.metrics(bench.now).followers;
     assert_eq!((followers[0].lag, followers[1].lag), (Some(0), Some(11)));
+
     bench.only_these_respond(&[2, 3]);
     bench.wait(MS(200));
     assert_eq!(bench.kinds(), []);
@@ -172,6 +183,7 @@ fn a_stalled_state_machine_raises_an_alert() {
     assert_eq!(bench.kinds(), []);
     let stalled = kinds(&bench.replica, now + Duration::secs(1));
     assert!(stalled.contains(&AlertKind::ApplyStalled), "{stalled:?}");
+
     bench.wait(MS(100));
     let later = kinds(&bench.replica, now + Duration::secs(1));
     assert!(!later.contains(&AlertKind::ApplyStalled), "{later:?}");
@@ -218,9 +230,11 @@ fn a_clock_jump_raises_an_alert_for_ten_seconds() {
     let ago = Duration::ZERO;
     let alert = Alert::ClockJumped { jump, ago };
     assert_eq!(bench.replica.present_alerts(bench.now, None), [alert]);
+
     bench.wait(MS(9_999));
     assert_eq!(bench.kinds(), [AlertKind::ClockJumped]);
     assert_eq!(bench.changes_as_announced(), []);
+
     bench.wait(MS(1));
     assert_eq!(bench.kinds(), []);
 }
@@ -241,6 +255,7 @@ fn metrics_count_what_happened_at_a_leader() {
     assert!(metrics.wal_bytes > metrics.log_bytes && metrics.log_bytes > 0);
     assert!(metrics.lease_left.is_some());
     assert_eq!(metrics.followers.len(), 2);
+
     bench.only_these_respond(&[]);
     bench.write(1);
     let metrics = bench.replica.metrics(bench.now);
@@ -253,6 +268,7 @@ fn metrics_count_what_happened_at_a_leader() {
         metrics.followers[0].inflight_bytes,
         metrics.uncommitted_bytes.unwrap_or(0)
     );
+
     bench.wait(MS(2_000));
     let metrics = bench.replica.metrics(bench.now);
     assert_eq!(

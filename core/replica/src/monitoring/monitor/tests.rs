@@ -28,8 +28,10 @@ fn a_slow_start_raises_nothing_until_a_leader_is_really_missing() {
     let mut monitor = Monitor::new(&bench.replica, bench.now);
     assert_eq!(names(&mut monitor, &bench), NONE);
     assert_eq!(names(&mut monitor, &bench), NONE);
+
     bench.step(Input::Deadline);
     assert_eq!(names(&mut monitor, &bench), NONE);
+
     bench.wait(MS(1_000));
     assert_eq!(names(&mut monitor, &bench), ["no-leader"]);
 }
@@ -41,6 +43,7 @@ fn a_dead_follower_stays_silent_across_pauses_of_the_leader() {
     bench.wait(MS(600));
     let expected = ["quorum-at-risk", "follower-silent", "clock-jumped"];
     assert_eq!(names(&mut monitor, &bench), expected[..2]);
+
     for pause in [70, 5_000] {
         bench.now = bench.replica.deadline().unwrap() + MS(pause);
         bench.step(Input::Deadline);
@@ -49,6 +52,7 @@ fn a_dead_follower_stays_silent_across_pauses_of_the_leader() {
             bench.wait(MS(100));
         }
     }
+
     bench.only_these_respond(&[2, 3]);
     bench.wait(MS(100));
     assert_eq!(names(&mut monitor, &bench), ["clock-jumped"]);
@@ -58,8 +62,10 @@ fn a_dead_follower_stays_silent_across_pauses_of_the_leader() {
 fn a_pause_of_the_leader_is_no_silence_of_its_followers() {
     let (mut bench, mut monitor) = leader();
     assert_eq!(names(&mut monitor, &bench), NONE);
+
     bench.now = bench.now + MS(5_000);
     assert_eq!(names(&mut monitor, &bench), NONE);
+
     bench.only_these_respond(&[]);
     bench.step(Input::Deadline);
     assert_eq!(names(&mut monitor, &bench), ["clock-jumped"]);
@@ -81,6 +87,7 @@ fn a_clock_that_restarts_is_not_beyond_its_bound_but_a_fast_one_is() {
         assert_eq!(names(&mut monitor, &bench), NONE);
     }
     assert!(was_measured);
+
     bench.peers_fast_percent = 10;
     bench.wait(MS(11_000));
     assert_eq!(names(&mut monitor, &bench), ["clock-beyond-bound"]);
