@@ -41,7 +41,7 @@ export function layoutChart(
   const most = Math.max(0, ...visible.map((value) => value ?? 0));
   // Leave 6% of room above the highest value. If all values are 0, divide by 1.
   const heightOf = (value: number): number => height - (height * value) / (most * 1.06 || 1);
-  const x = (place: number): number => (((until[place] ?? 0) - from) / (to - from)) * width;
+  const x = (place: number): number => (((until[place] ?? 0) - from) / (to - from || 1)) * width;
 
   const lines = values.map((row, at): ChartLine => {
     let path = '';

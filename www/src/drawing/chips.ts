@@ -49,6 +49,7 @@ export interface Rest {
 
 /** Returns how far a message that rests for a step has come. It never falls as time passes. */
 export function restingProgress(message: MessageView, rest: Rest, time: number): number {
+  if (time < rest.from && time <= message.sentAt) return 0;
   if (time < rest.from) return (MID_LINK * (time - message.sentAt)) / (rest.from - message.sentAt);
   if (time <= rest.until) return MID_LINK;
   const share = (time - rest.until) / Math.max(1, message.arrivesAt - rest.until);

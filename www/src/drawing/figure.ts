@@ -46,6 +46,8 @@ const MAX_CLIENT_LINES = 2;
 /** The rows that fit into a strip. More rows stand side by side, in a higher strip. */
 export const STRIP_ROWS = 3;
 const MARGIN = 8;
+/** The gap between a server and the line to its figure. */
+const POINTER_GAP = 4;
 /** The least room that the cluster keeps, in pixels. `wide` is its width on a wide stage. */
 const MIN_CLUSTER = { width: 400, wide: 760, height: 130 };
 
@@ -178,8 +180,13 @@ export function pointerTo(
   const { left, right, top, bottom } = grow(box, -MARGIN);
   const x = Math.max(left, Math.min(right, server.x)) - server.x;
   const y = Math.max(top, Math.min(bottom, server.y)) - server.y;
+  const length = Math.hypot(x, y);
+  const start = radius + POINTER_GAP;
+  // A figure takes its place at once, while the servers glide to theirs and may pass underneath it.
+  if (length <= start) return undefined;
+
   const along = (part: number): Point => ({ x: server.x + x * part, y: server.y + y * part });
-  const line = [along((radius + 4) / Math.hypot(x, y)), along(1)] as const;
+  const line = [along(start / length), along(1)] as const;
 
   const others = nodes
     .filter((node) => node !== server)

@@ -177,7 +177,9 @@ export function cutOnRoute({ from, to }: Route, line: Line | undefined): number 
   if (line === undefined) return 0.5;
   const [a, b] = line;
   const side = ({ x, y }: Point): number => (b.x - a.x) * (y - a.y) - (b.y - a.y) * (x - a.x);
-  return side(from) / (side(from) - side(to));
+  const across = side(from) - side(to);
+  // A route that is parallel to the line, or has no length, never meets it.
+  return across === 0 ? 0.5 : side(from) / across;
 }
 
 export const grow = ({ left, right, top, bottom }: Box, by: number): Box => ({
