@@ -109,8 +109,8 @@ test('sizes until the first cluster runs', async ({ page }) => {
     (end) =>
       performance
         .getEntriesByType('resource')
-        .filter((one) => one.startTime < end)
-        .map((one) => one.name),
+        .filter((resource) => resource.startTime < end)
+        .map((resource) => resource.name),
     alive,
   );
   const size = (ending: string): number =>
@@ -120,7 +120,8 @@ test('sizes until the first cluster runs', async ({ page }) => {
       // The font is compressed already.
       .map((file) => (ending === '.js' ? gzipSync(file, { level: 9 }) : file).length)
       .reduce((sum, length) => sum + length, 0);
-  const [js, font] = [size('.js'), size('.woff2')];
+  const js = size('.js');
+  const font = size('.woff2');
   row('JavaScript until the first cluster runs, gzip', kb(js), '120 kB', js <= 120_000);
   row('font', kb(font), '50 kB', font <= 50_000);
 });
@@ -176,13 +177,13 @@ test('cold start at 10 Mbit/s', async ({ browser }) => {
     await context.close();
   }
   host.close();
-  for (const [what, times, aim] of [
+  for (const [measure, times, aim] of [
     ['drawing', visits.map(({ drawn }) => drawn), 1_000],
     ['end of the download', visits.map(({ arrived }) => arrived), 2_000],
     ['first moving message', visits.map(({ moved }) => moved), 2_500],
   ] as const) {
     const found = `${ms(median(times))} (slowest of 5: ${ms(most(times))})`;
-    row(`${what}, cold, 10 Mbit/s`, found, `${aim} ms`, median(times) <= aim);
+    row(`${measure}, cold, 10 Mbit/s`, found, `${aim} ms`, median(times) <= aim);
   }
 });
 
@@ -344,7 +345,8 @@ test('the sequence of a hundred thousand events', async ({ browser }) => {
 
 test('recording', async ({ page }) => {
   test.setTimeout(600_000);
-  const [seconds, rate] = [60, 1_000];
+  const seconds = 60;
+  const rate = 1_000;
   const cluster = await RealCluster.start(2);
   const file = join(cluster.dir, 'minute.flotilla');
   try {
@@ -414,7 +416,8 @@ test('as fast as possible, under load', async ({ browser }) => {
     // The first seconds compile what the rest uses.
     await page.waitForTimeout(3_000);
     return page.evaluate(async (wait) => {
-      const [begun, from] = [performance.now(), flotilla.time];
+      const begun = performance.now();
+      const from = flotilla.time;
       await new Promise((done) => setTimeout(done, wait));
       return (flotilla.time - from) / 1e3 / (performance.now() - begun);
     }, seconds * 1_000);
@@ -445,14 +448,17 @@ test('as fast as possible, under load', async ({ browser }) => {
 });
 
 test.afterAll(() => {
-  const wide = (pick: (one: Row) => string): number => most(rows.map((one) => pick(one).length));
-  const [what, found, aim] = [wide((r) => r.what), wide((r) => r.found), wide((r) => r.aim)];
-  const lines = rows.map((one) =>
+  const wide = (pick: (one: Row) => string): number =>
+    most(rows.map((result) => pick(result).length));
+  const what = wide((r) => r.what);
+  const found = wide((r) => r.found);
+  const aim = wide((r) => r.aim);
+  const lines = rows.map((result) =>
     [
-      one.what.padEnd(what),
-      one.found.padEnd(found),
-      one.aim.padStart(aim),
-      one.met ? 'met' : 'NOT MET',
+      result.what.padEnd(what),
+      result.found.padEnd(found),
+      result.aim.padStart(aim),
+      result.met ? 'met' : 'NOT MET',
     ].join('  '),
   );
   const head = ['measured'.padEnd(what), 'found'.padEnd(found), 'aim'.padStart(aim)].join('  ');

@@ -97,7 +97,7 @@ test('checks are read by keyboard', async ({ page }) => {
   await page.keyboard.press('Enter');
   const election = check(page, 'Election Safety');
   for (let presses = 0; presses < 30; presses += 1) {
-    if (await election.evaluate((one) => one === document.activeElement)) break;
+    if (await election.evaluate((element) => element === document.activeElement)) break;
     await page.keyboard.press('Tab');
   }
   await page.keyboard.press('Enter');

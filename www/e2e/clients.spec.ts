@@ -103,7 +103,8 @@ test('a click between requests goes to that moment', async ({ page }) => {
   await openRequests(page);
   await page.keyboard.press('End');
   await expect(bars(page)).toHaveCount(4);
-  const [before, after] = [bars(page).nth(1), bars(page).nth(2)];
+  const before = bars(page).nth(1);
+  const after = bars(page).nth(2);
   const x = ((await edge(before, 'right')) + (await edge(after, 'left'))) / 2;
   const { y } = await boxOf(before);
   await page.mouse.click(x, y - 60);
@@ -117,7 +118,8 @@ test('dragging and keys show earlier requests', async ({ page }) => {
   const from = async (): Promise<number> => Number(await drawing.getAttribute('data-from'));
   const newest = await from();
   const box = await boxOf(drawing);
-  const [x, y] = [box.x + 300, box.y + 40];
+  const x = box.x + 300;
+  const y = box.y + 40;
   const end = await time(page);
   await page.mouse.move(x, y);
   await page.mouse.down();
@@ -191,12 +193,15 @@ count = 64
   await page.getByRole('slider', { name: 'Timeline' }).fill('900000');
   const names = requests(page).locator('.name');
   await expect(names).toHaveCount(64);
-  const tops = await names.evaluateAll((all) => all.map((one) => one.getBoundingClientRect().top));
+  const tops = await names.evaluateAll((all) =>
+    all.map((element) => element.getBoundingClientRect().top),
+  );
   const gaps = tops.slice(1).map((top, at) => Math.round(top - (tops[at] ?? 0)));
   expect(new Set(gaps)).toEqual(new Set([14]));
   // Only what is scrolled into view is drawn.
   const rows = async (): Promise<number> =>
-    new Set(await bars(page).evaluateAll((all) => all.map((one) => one.getAttribute('y')))).size;
+    new Set(await bars(page).evaluateAll((all) => all.map((element) => element.getAttribute('y'))))
+      .size;
   expect(await rows()).toBeLessThan(40);
   const last = bars(page).and(page.locator('[data-tip^="c64 "]'));
   await expect(last).toHaveCount(0);

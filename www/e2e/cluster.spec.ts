@@ -48,7 +48,9 @@ test('a leader is elected while time runs', async ({ page }) => {
 test('one event back returns to the same picture', async ({ page }) => {
   await open(page);
   await stepUntil(page, '[data-message]');
-  const [before, at, drawn] = [await step(page), await time(page), await picture(page)];
+  const before = await step(page);
+  const at = await time(page);
+  const drawn = await picture(page);
   for (let steps = 0; steps < 5; steps += 1) await page.keyboard.press('ArrowRight');
   expect(await step(page)).toBe(before + 5);
   expect(await time(page)).toBeGreaterThan(at);
@@ -273,8 +275,11 @@ test('on a phone, what each side of a partition can do covers no server', async 
       const covered = (): Promise<string[]> =>
         page.evaluate(() => {
           const boxes = (selector: string) =>
-            [...document.querySelectorAll(selector)].map((one) => one.getBoundingClientRect());
-          const [labels, nodes] = [boxes('[data-part]'), boxes('[data-node] .focus')];
+            [...document.querySelectorAll(selector)].map((element) =>
+              element.getBoundingClientRect(),
+            );
+          const labels = boxes('[data-part]');
+          const nodes = boxes('[data-node] .focus');
           return labels.flatMap((label) => {
             const out = label.left < 0 || label.right > innerWidth ? ['the edge'] : [];
             const over = nodes.flatMap((node, at) => {

@@ -177,7 +177,7 @@ export async function accessible(
         resultTypes: ['violations'],
         ...(only && { runOnly: [only] }),
       });
-      return violations.map((one) => `${one.id}: ${one.nodes[0]?.html}`);
+      return violations.map((violation) => `${violation.id}: ${violation.nodes[0]?.html}`);
     },
     [part, rule] as const,
   );

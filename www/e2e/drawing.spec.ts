@@ -78,7 +78,7 @@ test('a message begins and ends outside of the badge and the crown of its server
     const stage = layoutStage(area, 3, 2);
     const { scale, width } = badgeOf(stage.radius);
     for (const from of stage.nodes) {
-      for (const to of stage.nodes.filter((one) => one.y > from.y)) {
+      for (const to of stage.nodes.filter((node) => node.y > from.y)) {
         const start = routeBetween(stage, from, to).from;
         const beside = Math.abs(start.x - from.x) - (width / 2) * scale;
         const below = start.y - from.y - stage.radius - 10 * scale;
@@ -147,11 +147,11 @@ test('the route of a request passes no other server, and stays on the stage', ()
   const { nodes, clients, radius } = stage;
   for (const from of clients) {
     for (const to of nodes) {
-      const others = nodes.filter((one) => one !== to);
+      const others = nodes.filter((node) => node !== to);
       const route = routeAround({ at: from, radius: 34 }, serverPlace(to, radius), others, stage);
       for (let part = 0; part <= 1; part += 0.05) {
         const at = pointOnRoute(route, part);
-        const distances = others.map((one) => Math.hypot(one.x - at.x, one.y - at.y));
+        const distances = others.map((node) => Math.hypot(node.x - at.x, node.y - at.y));
         expect(Math.min(...distances)).toBeGreaterThan(radius);
         expect(at.y, 'below the top of the stage').toBeGreaterThan(0);
       }
@@ -165,7 +165,7 @@ test('above a sheet on a phone, requests and answers stay in sight', () => {
     const stage = layoutStage(area, servers, 2);
     for (const at of stage.clients) {
       for (const to of stage.nodes) {
-        const others = stage.nodes.filter((one) => one !== to);
+        const others = stage.nodes.filter((node) => node !== to);
         const place = serverPlace(to, stage.radius);
         const route = routeAround({ at, radius: 34 }, place, others, stage);
         const heights = [0, 0.2, 0.4, 0.6, 0.8, 1].map((part) => pointOnRoute(route, part).y);
@@ -301,10 +301,8 @@ test('what a side of a partition can do covers no server and no link of a side',
 });
 
 test('a message ends where its link is cut', () => {
-  const [from, to] = [
-    { x: 0, y: 0 },
-    { x: 100, y: 0 },
-  ];
+  const from = { x: 0, y: 0 };
+  const to = { x: 100, y: 0 };
   const route = { from, to, direction: { x: 1, y: 0 } };
   const line = [
     { x: 30, y: -50 },

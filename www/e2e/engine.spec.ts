@@ -88,7 +88,8 @@ loud(
     await page.keyboard.press('2');
     await page.keyboard.press('c');
     await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
-    const [at, shown] = [await time(page), await step(page)];
+    const at = await time(page);
+    const shown = await step(page);
     await page.keyboard.press('3');
     await page.keyboard.press('i');
 

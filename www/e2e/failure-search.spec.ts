@@ -74,7 +74,9 @@ test('a scenario does not trigger a bug, and its prepared run shows the harm', a
   await expect(failsHere(page)).toHaveAttribute('data-rule', 'Election Safety');
 });
 
-test('a search finds a run that shows an injected bug, shrinks it and opens it', async ({ page }) => {
+test('a search finds a run that shows an injected bug, shrinks it and opens it', async ({
+  page,
+}) => {
   await openBugs(page);
   await page.getByRole('button', { name: 'Find a run that shows expiry-on-local-clock' }).click();
   await found(page);

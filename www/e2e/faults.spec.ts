@@ -60,7 +60,8 @@ async function drag(page: Page, from: Point, ...to: Point[]): Promise<void> {
 
 /** The two ends of a line across the link of two servers. */
 async function across(page: Page, a: number, b: number): Promise<[Point, Point]> {
-  const [from, to] = [await center(page, a), await center(page, b)];
+  const from = await center(page, a);
+  const to = await center(page, b);
   const at = part(from, to, 0.4);
   const length = Math.hypot(to.x - from.x, to.y - from.y);
   const beside = { x: (-(to.y - from.y) / length) * 34, y: ((to.x - from.x) / length) * 34 };
@@ -75,7 +76,8 @@ async function moving(page: Page): Promise<{ message: Locator; at: Point; along:
   const message = await inFlight(page);
   const says = (await message.getAttribute('aria-label')) ?? '';
   const [, from, to] = /from n(\d+) to n(\d+)/.exec(says) ?? [];
-  const [a, b] = [await center(page, Number(from)), await center(page, Number(to))];
+  const a = await center(page, Number(from));
+  const b = await center(page, Number(to));
   const length = Math.hypot(b.x - a.x, b.y - a.y);
   return {
     message,
@@ -255,9 +257,12 @@ test.describe('a line', () => {
   });
 
   test('around servers partitions them', async ({ page }) => {
-    const [two, three] = [await center(page, 2), await center(page, 3)];
-    const [left, right] = [Math.min(two.x, three.x) - 90, Math.max(two.x, three.x) + 90];
-    const [top, bottom] = [two.y - 100, two.y + 85];
+    const two = await center(page, 2);
+    const three = await center(page, 3);
+    const left = Math.min(two.x, three.x) - 90;
+    const right = Math.max(two.x, three.x) + 90;
+    const top = two.y - 100;
+    const bottom = two.y + 85;
     const start = { x: left, y: top };
     const round = [
       { x: right, y: top },

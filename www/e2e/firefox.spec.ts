@@ -71,7 +71,8 @@ test('a link opens the moment at which it was made', async () => {
   await press('Share');
   await press('Copy link');
   await expect.poll(() => page.evaluate(() => location.hash)).toMatch(/^#s\d+=/);
-  const [link, shown] = [await page.evaluate(() => location.href), await moment()];
+  const link = await page.evaluate(() => location.href);
+  const shown = await moment();
   await page.browserContext().close();
   const other = await firefox.createBrowserContext();
   page = await other.newPage();
@@ -95,7 +96,8 @@ test('a message that is dragged aside is dropped', async () => {
   await message?.evaluate(stopsMoving);
   const box = await message?.boundingBox();
   if (!box) throw new Error('the message has no place');
-  const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
+  const x = box.x + box.width / 2;
+  const y = box.y + box.height / 2;
   await page.mouse.move(x, y);
   await page.mouse.down();
   await page.mouse.move(x, y + 100, { steps: 6 });

@@ -159,11 +159,16 @@ test('a leader on the smaller side, with the mouse', async ({ page }) => {
     for (const node of side) await page.locator(`[data-node="${node}"]`).click();
     await page.getByRole('button', { name: 'Partition', exact: true }).click();
   };
-  const ask = async (client: number, what: string, name: string, value: string): Promise<void> => {
+  const ask = async (
+    client: number,
+    operation: string,
+    name: string,
+    value: string,
+  ): Promise<void> => {
     await page.locator(`[data-client="${client}"]`).click();
-    await page.getByRole('combobox', { name: 'Operation' }).selectOption(what);
+    await page.getByRole('combobox', { name: 'Operation' }).selectOption(operation);
     await page.getByRole('textbox', { name: 'Key' }).fill('color');
-    if (what === 'SET') await page.getByRole('textbox', { name }).fill(value);
+    if (operation === 'SET') await page.getByRole('textbox', { name }).fill(value);
     else {
       // The form shows the options that the lesson asks for.
       await page.getByRole('combobox', { name }).selectOption(value);

@@ -45,7 +45,7 @@ async function beginAt(
   at: number,
   goal: number,
 ): Promise<void> {
-  const opener = steps.slice(0, at + 1).findLast((one) => one.open !== undefined);
+  const opener = steps.slice(0, at + 1).findLast((earlier) => earlier.open !== undefined);
   const { scenario, at: time = 0 } = opener?.open ?? opening;
   const file = new URL(`../src/state/lessons/stages/${scenario}.toml`, import.meta.url);
   const toml = await readFile(file, 'utf8');

@@ -241,10 +241,8 @@ test('on a phone, a lesson points at the button in the open card, and scrolls to
     await expect(page.locator(selector)).toBeInViewport();
     await expect
       .poll(async () => {
-        const [[x = 0, y = 0], [toX = 0, toY = 0]] = [
-          await middle('[data-rings] i'),
-          await middle(selector),
-        ];
+        const [x = 0, y = 0] = await middle('[data-rings] i');
+        const [toX = 0, toY = 0] = await middle(selector);
         return Math.hypot(x - toX, y - toY);
       })
       .toBeLessThan(3);

@@ -62,7 +62,7 @@ class Run {
     const merge = <T extends { id: number }>(old: readonly T[] | undefined, news: T[]) =>
       old === undefined || old.length === 0
         ? news
-        : old.map((one) => news.find((fresh) => fresh.id === one.id) ?? one);
+        : old.map((known) => news.find((fresh) => fresh.id === known.id) ?? known);
     const nodes = merge(known?.nodes, frame.nodes);
     this.#history = updateHistory(this.#history, frame);
     return {
@@ -128,8 +128,8 @@ class Run {
       const client = 'client' in action && action.client;
       this.#core.act(line && client ? { do: 'send', client, lines: [line] } : action);
     },
-    select: (what: NonNullable<RunState['selected']>) => {
-      this.#selected = what;
+    select: (selection: NonNullable<RunState['selected']>) => {
+      this.#selected = selection;
     },
     stepBack: () => {
       this.#core.stepBack();
@@ -213,7 +213,9 @@ function walkThrough(lesson: Lesson, habit?: (typeof HABITS)[string], types = fa
     }
     run.still();
     if (step.endsOn && !habit) {
-      const told = run.state.past.findLast(({ kind }) => step.endsOn?.some((it) => it === kind));
+      const told = run.state.past.findLast(({ kind }) =>
+        step.endsOn?.some((ending) => ending === kind),
+      );
       expect(told?.step, `${step.title}: its last caption is of this step`).toBeGreaterThan(begin);
     }
   }
@@ -237,7 +239,8 @@ for (const entry of [...LESSONS, ...TURNS]) {
 
   test(`the lesson ${entry.id} is not completed by itself`, async () => {
     const { lesson } = await entry.load();
-    const [first, last] = [lesson.steps[0], lesson.steps.at(-1)];
+    const first = lesson.steps[0];
+    const last = lesson.steps.at(-1);
     for (const step of [first, last]) {
       if (step === undefined) throw new Error('a lesson has steps');
       const lessonState = new LessonState({ ...lesson, steps: [step] });

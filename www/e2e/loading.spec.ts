@@ -30,8 +30,8 @@ async function isAboutHalfDone(page: Page): Promise<void> {
 /** The middle of each server or client, in pixels of the window. */
 const places = (drawn: Locator): Promise<number[][]> =>
   drawn.evaluateAll((all: SVGGElement[]) =>
-    all.map((one) => {
-      const { e, f } = one.getScreenCTM() ?? new DOMMatrix();
+    all.map((element) => {
+      const { e, f } = element.getScreenCTM() ?? new DOMMatrix();
       return [Math.round(e), Math.round(f)];
     }),
   );
@@ -130,12 +130,12 @@ for (const query of ['', '?embed']) {
   });
 }
 
-for (const [what, file, says] of [
+for (const [part, file, says] of [
   ['the core', /\.wasm$/, /The host answered 404 for http.*\.wasm/],
   ['the worker', /^worker-/, "Its worker didn't load"],
   ["the page's script", /^page-.*\.js$/, "Flotilla didn't load"],
 ] as const) {
-  loud(`the page says that ${what} is missing`, async ({ page, host }) => {
+  loud(`the page says that ${part} is missing`, async ({ page, host }) => {
     const assets = join(host.folder, 'assets');
     for (const name of readdirSync(assets)) if (file.test(name)) rmSync(join(assets, name));
     await page.goto(host.address);

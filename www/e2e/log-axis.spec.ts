@@ -42,7 +42,8 @@ const snapshot = (last: number): LogRow['bars'] => [
 
 test('a bar ends where its snapshot ends, below the entries that the log still has', () => {
   const { bars, cells } = place({ bars: snapshot(42), entries: entries(39, 48) }, {});
-  const [bar, cell] = [bars[0], cells.find(({ last }) => last === 42)];
+  const bar = bars[0];
+  const cell = cells.find(({ last }) => last === 42);
   expect((bar?.x ?? 0) + (bar?.width ?? 0)).toBe((cell?.x ?? -1) + (cell?.width ?? 0));
   expect([bar?.text, bar?.free, cells[0]?.text]).toEqual(['snapshot to 42', cells[0]?.x, '39']);
 });

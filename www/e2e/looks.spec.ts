@@ -107,11 +107,11 @@ const controls = (page: Page) =>
   page.evaluate(() => {
     const known =
       'a[href], button, input, select, textarea, summary, [role=button], [role=switch], [role=tab]';
-    const seen = [...document.querySelectorAll(known)].filter((one) => {
-      const { width, height } = one.getBoundingClientRect();
-      return width > 3 && height > 3 && one.checkVisibility() && !one.closest('svg');
+    const seen = [...document.querySelectorAll(known)].filter((element) => {
+      const { width, height } = element.getBoundingClientRect();
+      return width > 3 && height > 3 && element.checkVisibility() && !element.closest('svg');
     });
-    const beside = seen.filter((one) => one.closest('main') === null).length;
+    const beside = seen.filter((element) => element.closest('main') === null).length;
     return { beside, on: seen.length - beside };
   });
 
@@ -131,35 +131,37 @@ test.describe('a first visit', () => {
 /** Finds text below 12 px, and what is too small to be hit. */
 const tooSmall = (page: Page, target: number) =>
   page.evaluate((least) => {
-    const shown = [...document.querySelectorAll('body *')].filter((one) => one.checkVisibility());
+    const shown = [...document.querySelectorAll('body *')].filter((element) =>
+      element.checkVisibility(),
+    );
     const texts = shown
-      .filter((one) =>
-        [...one.childNodes].some((child) => child instanceof Text && child.data.trim()),
+      .filter((element) =>
+        [...element.childNodes].some((child) => child instanceof Text && child.data.trim()),
       )
-      .filter((one) => Number.parseFloat(getComputedStyle(one).fontSize) < 12);
+      .filter((element) => Number.parseFloat(getComputedStyle(element).fontSize) < 12);
     const known =
       'a[href], button, input, select, textarea, summary, [role=button], [role=menuitem]';
     const targets = shown
       // Messages and links are drawn to scale.
-      .filter((one) => one.matches(known) && !one.closest('svg'))
+      .filter((element) => element.matches(known) && !element.closest('svg'))
       // A label can be clicked in place of its field, and a rail in place of the timeline.
       .map(
-        (one) =>
-          one.closest('label') ??
-          (one.matches('[data-timeline]') ? one.nextElementSibling : one) ??
-          one,
+        (element) =>
+          element.closest('label') ??
+          (element.matches('[data-timeline]') ? element.nextElementSibling : element) ??
+          element,
       )
-      .filter((one) => {
-        const { width, height } = one.getBoundingClientRect();
+      .filter((element) => {
+        const { width, height } = element.getBoundingClientRect();
         return Math.min(width, height) < least - 0.5;
       });
-    return [...texts, ...targets].map((one) => one.outerHTML.slice(0, 200));
+    return [...texts, ...targets].map((element) => element.outerHTML.slice(0, 200));
   }, target);
 
 /** Goes through the surfaces with the most text and controls. */
 async function sizes(page: Page, target: number): Promise<void> {
-  const check = async (what: string) => {
-    expect(await tooSmall(page, target), what).toEqual([]);
+  const check = async (state: string) => {
+    expect(await tooSmall(page, target), state).toEqual([]);
     await page.keyboard.press('Escape');
   };
   await open(page);
@@ -172,10 +174,14 @@ async function sizes(page: Page, target: number): Promise<void> {
   await page.keyboard.press('Shift+1');
   await page.getByRole('button', { name: 'Workload', exact: true }).click();
   await check('a workload');
-  for (const [key, what] of Object.entries({ ',': 'Settings', e: 'Events', f: 'Find a failure' })) {
+  for (const [key, heading] of Object.entries({
+    ',': 'Settings',
+    e: 'Events',
+    f: 'Find a failure',
+  })) {
     await page.keyboard.press(key);
-    await expect(panel(page).getByRole('heading', { name: what })).toBeVisible();
-    await check(what);
+    await expect(panel(page).getByRole('heading', { name: heading })).toBeVisible();
+    await check(heading);
   }
   await page.locator('[data-break]').click();
   await expect(page.getByRole('menu')).toBeVisible();
@@ -205,25 +211,30 @@ interface Shape {
 /** What must not cover each other on the stage. */
 const shapes = (page: Page): Promise<Shape[]> =>
   page.evaluate(() => {
-    const box = (name: string, one: Element | null, round = false) => {
-      if (one === null) return [];
-      const { x, y, width, height } = one.getBoundingClientRect();
+    const box = (name: string, element: Element | null, round = false) => {
+      if (element === null) return [];
+      const { x, y, width, height } = element.getBoundingClientRect();
       return [{ name, x: x + width / 2, y: y + height / 2, w: width / 2, h: height / 2, round }];
     };
     const all = (selector: string) => [...document.querySelectorAll(selector)];
     return [
-      ...all('[data-node]').flatMap((one) =>
-        box(`n${one.getAttribute('data-node')}`, one.querySelector('.leader, .body, .gone'), true),
+      ...all('[data-node]').flatMap((element) =>
+        box(
+          `n${element.getAttribute('data-node')}`,
+          element.querySelector('.leader, .body, .gone'),
+          true,
+        ),
       ),
-      ...all('[data-client] .box').flatMap((one) => box('the client', one)),
+      ...all('[data-client] .box').flatMap((element) => box('the client', element)),
       ...box('the lesson', document.querySelector('[data-lesson]')),
       ...box('the panel', document.querySelector('[data-panel]')),
-      ...all('.caption > *').flatMap((one) => box(`"${one.textContent?.trim()}"`, one)),
+      ...all('.caption > *').flatMap((element) => box(`"${element.textContent?.trim()}"`, element)),
     ];
   });
 
 function overlap(one: Shape, other: Shape): boolean {
-  const [x, y] = [Math.abs(one.x - other.x), Math.abs(one.y - other.y)];
+  const x = Math.abs(one.x - other.x);
+  const y = Math.abs(one.y - other.y);
   if (one.round && other.round) return Math.hypot(x, y) < one.w + other.w - 1;
   if (other.round) return overlap(other, one);
   if (!one.round) return x < one.w + other.w - 1 && y < one.h + other.h - 1;
@@ -234,10 +245,10 @@ function overlap(one: Shape, other: Shape): boolean {
 async function nothingOverlaps(page: Page, leastShapes: number): Promise<void> {
   const found = await shapes(page);
   expect(found.length).toBeGreaterThanOrEqual(leastShapes);
-  const overlaps = found.flatMap((one, at) =>
+  const overlaps = found.flatMap((shape, at) =>
     found
       .slice(at + 1)
-      .flatMap((other) => (overlap(one, other) ? `${one.name}, ${other.name}` : [])),
+      .flatMap((other) => (overlap(shape, other) ? `${shape.name}, ${other.name}` : [])),
   );
   expect(overlaps).toEqual([]);
 }

@@ -34,8 +34,8 @@ test('ten charts fit the stage, and show the numbers of the moment shown', async
   await expect(page.locator('[data-chart]')).toHaveCount(10);
   const stage = await page.locator('main').boundingBox();
   const caption = await page.locator('[data-present]').boundingBox();
-  for (const one of await page.locator('[data-chart]').all()) {
-    const box = await one.boundingBox();
+  for (const chart of await page.locator('[data-chart]').all()) {
+    const box = await chart.boundingBox();
     expect(box?.height).toBeGreaterThan(120);
     expect((box?.y ?? 0) + (box?.height ?? 0)).toBeLessThanOrEqual(caption?.y ?? 0);
     expect((box?.x ?? 0) + (box?.width ?? 0)).toBeLessThan((stage?.x ?? 0) + (stage?.width ?? 0));

@@ -23,13 +23,13 @@ const packed = (text: string): string =>
   Buffer.from(deflateSync(strToU8(text))).toString('base64url');
 
 /** Asserts that the problem is explained, and that the run can go on once it is closed. */
-async function explains(page: Page, why: RegExp, what: string): Promise<void> {
-  await expect(alertOf(page).locator('pre'), what).toHaveText(why);
+async function explains(page: Page, why: RegExp, description: string): Promise<void> {
+  await expect(alertOf(page).locator('pre'), description).toHaveText(why);
   await alertOf(page).getByRole('button', { name: 'Close' }).click();
   await expect(alertOf(page)).toHaveCount(0);
   const before = await step(page);
   await page.keyboard.press('ArrowRight');
-  await expect.poll(() => step(page), what).toBe(before + 1);
+  await expect.poll(() => step(page), description).toBe(before + 1);
 }
 
 alone(
@@ -77,11 +77,11 @@ const LINKS: [what: string, hash: string, why: RegExp][] = [
 ];
 test('an invalid link is explained', async ({ page }) => {
   await open(page, LINKS[0]?.[1]);
-  for (const [what, hash, why] of LINKS) {
+  for (const [description, hash, why] of LINKS) {
     await page.evaluate((wrong) => {
       location.hash = wrong;
     }, hash);
-    await explains(page, why, `a link ${what}`);
+    await explains(page, why, `a link ${description}`);
   }
 });
 
@@ -94,9 +94,9 @@ const FILES: [what: string, text: string, why: RegExp][] = [
 test('an invalid file is explained, and what was open stays open', async ({ page }) => {
   await open(page);
   const before = (await title(page).textContent()) ?? '';
-  for (const [what, text, why] of FILES) {
+  for (const [description, text, why] of FILES) {
     await drop(page, 'wrong.toml', text);
-    await explains(page, why, `a file ${what}`);
+    await explains(page, why, `a file ${description}`);
     await expect(title(page)).toHaveText(before);
   }
 });

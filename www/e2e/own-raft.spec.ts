@@ -59,7 +59,8 @@ test("Home's example is a story that ends with the rule, and Back and a reload k
   await panel(page).getByRole('button', { name: 'Copy command to repeat' }).click();
   await expect(notice(page)).toContainText('--again failures/raft-7.jsonl -- python3 raft.py');
 
-  const [name, last] = [(await title(page).textContent()) ?? '', await step(page)];
+  const name = (await title(page).textContent()) ?? '';
+  const last = await step(page);
   await command(page, 'The leader crashes');
   await expect(title(page)).not.toHaveText(name);
   await page.goBack();

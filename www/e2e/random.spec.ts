@@ -152,7 +152,8 @@ for (const [place, [name, start]] of Object.entries(STARTS).entries()) {
     await holdTime(page);
     const all = await page.evaluate(() => [...flotillaCommands.keys()]);
     const ids = all.filter((id) => !LEFT_OUT.test(id));
-    const [draw, done] = [generator(SEED * 1_000 + place), [] as string[]];
+    const draw = generator(SEED * 1_000 + place);
+    const done = [] as string[];
     while (done.length < ACTIONS) {
       // Why? reads the most of a run, so it is asked more often.
       const choices = [

@@ -99,7 +99,7 @@ test('a real cluster whose leader is killed under load opens as it was', async (
       }),
     );
     await expect
-      .poll(() => new Set(cluster.status(other).map((one) => String(progress(one)))).size)
+      .poll(() => new Set(cluster.status(other).map((status) => String(progress(status)))).size)
       .toBe(1);
     const before = cluster.status(other);
     const file = join(cluster.dir, 'incident.flotilla');
@@ -284,7 +284,7 @@ test('a recording opens on its summary, tells an incident in steps, and estimate
       const took = (await page.locator('td.took:not(.soft)').allTextContents()).map(
         Number.parseFloat,
       );
-      return took.length > 30 && took.every((one, at) => one >= (took[at + 1] ?? 0));
+      return took.length > 30 && took.every((latency, at) => latency >= (took[at + 1] ?? 0));
     })
     .toBe(true);
 

@@ -61,7 +61,8 @@ async function findOn(page: Page, tip: string, says = /^/): Promise<{ x: number;
             // The tip is drawn after the event.
             await Promise.resolve();
             const found = [...document.querySelectorAll(selector)];
-            if (found.some((one) => text.test(one.textContent?.trim() ?? ''))) return { x, y };
+            if (found.some((element) => text.test(element.textContent?.trim() ?? '')))
+              return { x, y };
           }
         }
         throw new Error(`nothing shows ${selector}`);

@@ -101,7 +101,8 @@ test('a link or a scenario can be pasted, and a problem with it is explained', a
   await stepUntil(page, '[data-state="leader"]');
   await share(page);
   const link = await copyLink(page);
-  const [at, drawn] = [await step(page), await picture(page)];
+  const at = await step(page);
+  const drawn = await picture(page);
   const field = page.getByRole('textbox', { name: 'A link or a scenario' });
   const go = page.getByRole('button', { name: 'Open', exact: true });
 
@@ -155,7 +156,7 @@ function colors(page: Page, picture: Buffer, part: Box): Promise<string[]> {
 const style = (page: Page, selector: string, name: string) =>
   page
     .locator(selector)
-    .evaluate((one, wanted) => getComputedStyle(one).getPropertyValue(wanted), name);
+    .evaluate((element, wanted) => getComputedStyle(element).getPropertyValue(wanted), name);
 
 /** The size of a PNG, from its header. */
 const sizeOf = (png: Buffer): Box => {
@@ -187,7 +188,8 @@ for (const theme of ['light', 'dark'] as const) {
     // The name of the leader stands before its disk.
     const label = await page.locator('[data-state="leader"] .name').boundingBox();
     if (stage === null || label === null) throw new Error('the leader has no name');
-    const [x, y] = [Math.round((label.x - stage.x) * 2), Math.round((label.y - stage.y) * 2)];
+    const x = Math.round((label.x - stage.x) * 2);
+    const y = Math.round((label.y - stage.y) * 2);
     const inLabel = await colors(page, content, { x, y, ...twice(label) });
     expect(inLabel).toContain(await style(page, '[data-state="leader"] .name', 'fill'));
   });

@@ -40,10 +40,8 @@ test('a new server catches up over the connection between two sites, whose card 
   await goTo(page, 2_000_000);
   await command(page, 'Split into two sites');
   await expect(page.locator('[data-site]')).toHaveText(['West', 'East']);
-  const [pipe, bandwidth] = [
-    page.locator('[data-pipe]'),
-    panel(page).getByRole('textbox', { name: 'Bandwidth' }),
-  ];
+  const pipe = page.locator('[data-pipe]');
+  const bandwidth = panel(page).getByRole('textbox', { name: 'Bandwidth' });
   await bandwidth.fill('1 MB/s');
   await bandwidth.press('Enter');
   await expect(panel(page)).toContainText('such as "8 Mbit/s"');
@@ -131,7 +129,7 @@ test('servers stand in their sites, and apart', () => {
       }));
       const stage = arrangeStage(area, servers, 2, sites);
       const faults = stage.nodes.filter((node, at) => {
-        const site = stage.sites[sites.findIndex((one) => one.servers.includes(at + 1))];
+        const site = stage.sites[sites.findIndex((group) => group.servers.includes(at + 1))];
         const box = around(node, stage.radius, stage.radius, stage.radius);
         return (
           site === undefined ||

@@ -93,7 +93,7 @@ test('on a phone the lines wrap, and a skip without harm leads to a search', asy
   await showRule(page, SMALL.replace('60s', '1s') + change, 'membership', 500_100);
   await expect(numbers(page)).toBeInViewport();
   const body = page.getByRole('region', { name: 'The rule' });
-  expect(await body.evaluate((it) => it.scrollWidth - it.clientWidth)).toBe(0);
+  expect(await body.evaluate((element) => element.scrollWidth - element.clientWidth)).toBe(0);
   await button(page, 'What if it skipped this?').click();
   await expect(panel(page)).toContainText('Nothing goes wrong in this run.');
   await button(page, 'Find a failure').click();

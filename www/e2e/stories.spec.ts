@@ -104,7 +104,7 @@ test('what a server compared is drawn for a step and for Why?, and covers nothin
     return [
       ...document.querySelectorAll('[data-node] .name, [data-cache], [data-client], [data-log]'),
     ]
-      .map((one) => one.getBoundingClientRect())
+      .map((element) => element.getBoundingClientRect())
       .filter((b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom)
       .length;
   };

@@ -25,9 +25,9 @@ async function count(page: Page): Promise<(what: string) => Promise<Record<strin
     addEventListener('keydown', () => (counts.keys += 1), { capture: true });
   });
   const begun = Date.now();
-  return async (what) => {
+  return async (task) => {
     const counts = await page.evaluate(() => Reflect.get(window, 'counts'));
-    console.log(`${what}: ${counts.clicks} clicks, ${counts.keys} keys, ${Date.now() - begun} ms`);
+    console.log(`${task}: ${counts.clicks} clicks, ${counts.keys} keys, ${Date.now() - begun} ms`);
     return counts;
   };
 }

@@ -108,7 +108,8 @@ test('keys go to messages and to events on a server, in both directions', async 
   await stepUntil(page, '[data-state="leader"]');
   await page.keyboard.press('m');
   await settled(page);
-  const [first, moment] = [await step(page), await time(page)];
+  const first = await step(page);
+  const moment = await time(page);
   await page.keyboard.press('m');
   await settled(page);
   expect(await step(page)).toBeGreaterThan(first);
@@ -445,7 +446,8 @@ test('a notice goes with the next change', async ({ page }) => {
 test('the caption offers to go back to the old branch', async ({ page }) => {
   await begin(page);
   await stepUntil(page, '[data-state="leader"]');
-  const [before, moment] = [await step(page), await time(page)];
+  const before = await step(page);
+  const moment = await time(page);
   await page.keyboard.press('ArrowLeft');
   await page.keyboard.press('1');
   await page.keyboard.press('i');

@@ -2,22 +2,22 @@
 import { expect, test } from '@playwright/test';
 import {
   type Acted,
+  type ActionWalkthrough,
   type Input,
   type Outcome,
-  type Sequel,
   STORY,
   type TellingState,
   transition,
   type Walkthrough,
 } from '../src/state/telling/transition';
 
-const own = (ids: number[], before?: Walkthrough): Sequel => ({
+const own = (ids: number[], before?: Walkthrough): ActionWalkthrough => ({
   of: 'actions',
   ids,
   areOwn: true,
   before,
 });
-const RECOVERY: Sequel = { of: 'actions', ids: [], areOwn: false, from: 5 };
+const RECOVERY: ActionWalkthrough = { of: 'actions', ids: [], areOwn: false, from: 5 };
 const INCIDENT: Walkthrough = { of: 'incident', title: 'An outage', steps: [] };
 
 const acted = (changes: Partial<Acted> = {}): Acted => ({

@@ -15,7 +15,8 @@ function translate(): void {
     for (const node of nodes) {
       const parent = node.parentElement;
       if (!parent?.translate || parent.closest('svg, font') || !node.nodeValue?.trim()) continue;
-      const [outer, inner] = [document.createElement('font'), document.createElement('font')];
+      const outer = document.createElement('font');
+      const inner = document.createElement('font');
       inner.textContent = `«${node.nodeValue}»`;
       outer.append(inner);
       parent.insertBefore(outer, node);
@@ -52,13 +53,13 @@ async function expectSameTexts(
   address: string,
   actions: ((page: Page) => Promise<unknown>)[],
 ): Promise<void> {
-  for (const one of [original, page]) await open(one, address);
+  for (const tab of [original, page]) await open(tab, address);
   await page.evaluate(translate);
   for (const action of actions) {
     const before = await textOf(original);
-    for (const one of [original, page]) {
-      await action(one);
-      await settled(one);
+    for (const tab of [original, page]) {
+      await action(tab);
+      await settled(tab);
     }
     await expect.poll(() => textOf(original)).not.toBe(before);
     await expect(async () => expect(await textOf(page)).toBe(await textOf(original))).toPass({
@@ -85,15 +86,15 @@ const test = alone.extend<{ original: Page }>({
 test('a translated story stays true, and so does the next one', async ({ page, original }) => {
   await expectSameTexts([page, original], '?scenario=story-crash', [
     nextStep,
-    (one) => one.keyboard.press('End'),
-    async (one) => {
-      await one.keyboard.press('Control+k');
-      await one.getByRole('combobox').fill('A lock is lost');
-      await expect(one.getByRole('option').first()).toContainText('A lock is lost');
-      await one.keyboard.press('Enter');
-      await expect(title(one)).toContainText('A lock is lost');
+    (tab) => tab.keyboard.press('End'),
+    async (tab) => {
+      await tab.keyboard.press('Control+k');
+      await tab.getByRole('combobox').fill('A lock is lost');
+      await expect(tab.getByRole('option').first()).toContainText('A lock is lost');
+      await tab.keyboard.press('Enter');
+      await expect(title(tab)).toContainText('A lock is lost');
     },
-    (one) => one.keyboard.press('End'),
+    (tab) => tab.keyboard.press('End'),
   ]);
   await expect(page.locator('[data-status]')).toHaveText('«Check failed»');
   await page.evaluate(() => document.dispatchEvent(new Event('show-original')));
@@ -103,20 +104,20 @@ test('a translated story stays true, and so does the next one', async ({ page, o
 
 test('a translated lesson stays true, and its sentences are whole', async ({ page, original }) => {
   await expectSameTexts([page, original], '?lesson=election', [
-    async (one) => {
-      await click(one, 'Show me');
-      await nextStep(one);
+    async (tab) => {
+      await click(tab, 'Show me');
+      await nextStep(tab);
     },
-    (one) => click(one, 'Hint'),
+    (tab) => click(tab, 'Hint'),
   ]);
   await expect(page.locator('font font', { hasText: /says "pre-candidate"/ })).toBeVisible();
 });
 
 test('a translated summary stays true', async ({ page, original }) => {
   await expectSameTexts([page, original], '?scenario=leader-failure-under-load', [
-    (one) => one.keyboard.press('End'),
-    (one) => command(one, 'Summary'),
-    (one) => click(one, 'Show the steps'),
+    (tab) => tab.keyboard.press('End'),
+    (tab) => command(tab, 'Summary'),
+    (tab) => click(tab, 'Show the steps'),
     nextStep,
   ]);
 });

@@ -57,7 +57,7 @@ test('an election leads back to the votes and to the crash, each a moment to go 
   // The newest stands first, and each one leads to its moment.
   const steps = await why(page)
     .locator('[data-cause]')
-    .evaluateAll((all) => all.map((one) => Number(one.getAttribute('data-cause'))));
+    .evaluateAll((all) => all.map((element) => Number(element.getAttribute('data-cause'))));
   expect(steps).toEqual([...steps].sort((a, b) => b - a));
   await crash.click();
   await expect.poll(() => step(page)).toBe(crashedAt);
@@ -124,7 +124,8 @@ test('while time runs, the list of events stands still under the pointer', async
   const last = (): Promise<string | null> => rows.last().getAttribute('data-event');
   const list = await boxOf(panel(page).getByRole('list', { name: 'Events' }));
   await page.mouse.move(list.x + list.width / 2, list.y + list.height / 2);
-  const [aimedAt, moment] = [await last(), await time(page)];
+  const aimedAt = await last();
+  const moment = await time(page);
   await expect.poll(() => time(page)).toBeGreaterThan(moment + 10_000);
   expect(await last()).toBe(aimedAt);
   await page.mouse.move(10, 10);

@@ -93,9 +93,9 @@ markdown.renderer.rules.heading_open = (tokens, at, options, _, renderer) => {
   const tag = renderer.renderToken(tokens, at, options);
   const sections = tokens.filter(({ tag, nesting }) => tag === 'h2' && nesting === 1);
   if (sections.length < MANY_SECTIONS || sections[0] !== tokens[at]) return tag;
-  const links = sections.map((one) => {
-    const title = textOf(tokens[tokens.indexOf(one) + 1]?.children ?? []);
-    return `<a href="#${one.attrGet('id')}">${escapeHtml(title)}</a>`;
+  const links = sections.map((section) => {
+    const title = textOf(tokens[tokens.indexOf(section) + 1]?.children ?? []);
+    return `<a href="#${section.attrGet('id')}">${escapeHtml(title)}</a>`;
   });
   return `<aside aria-label="On this page">${links.join('')}</aside>${tag}`;
 };

@@ -56,7 +56,7 @@ function element<Tag extends keyof HTMLElementTagNameMap>(tag: Tag, ...content: 
 /** Returns the words around the first of `terms` that the text has. */
 function excerpt(text: string, terms: string[]): HTMLElement {
   const lower = text.toLowerCase();
-  const term = terms.find((one) => lower.includes(one)) ?? '';
+  const term = terms.find((candidate) => lower.includes(candidate)) ?? '';
   const start = lower.indexOf(term);
   const end = start + term.length;
   const before = text.slice(text.lastIndexOf(' ', start - 20) + 1, start);
@@ -93,7 +93,7 @@ export function offerSearch(menu: HTMLElement): void {
       const index = await loading;
       const query = field.value.trim().toLowerCase();
       const found = find(index, query).slice(0, MAX_RESULTS);
-      list.replaceChildren(...found.map((one) => row(one, query)));
+      list.replaceChildren(...found.map((result) => row(result, query)));
       status.textContent = query && found.length === 0 ? `Nothing found for "${field.value}".` : '';
     } catch {
       loading = undefined;

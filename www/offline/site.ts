@@ -36,8 +36,8 @@ const PAGE = 'src/page.ts';
 
 /** Lists the scripts that the first screen needs. */
 function scriptsOfPage(bundle: Rolldown.OutputBundle): Rolldown.OutputChunk[] {
-  const chunks = Object.values(bundle).filter((one) => one.type === 'chunk');
-  const page = chunks.find((one) => one.facadeModuleId?.replaceAll('\\', '/').endsWith(PAGE));
+  const chunks = Object.values(bundle).filter((output) => output.type === 'chunk');
+  const page = chunks.find((chunk) => chunk.facadeModuleId?.replaceAll('\\', '/').endsWith(PAGE));
   if (page === undefined) throw new Error(`the build has no ${PAGE}`);
   return [page, ...chunks.filter(({ fileName }) => page.imports.includes(fileName))];
 }

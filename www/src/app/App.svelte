@@ -91,7 +91,7 @@ $effect(() => {
 $effect(() => {
   if (!tool.fault || !sheets.current) return;
   // The steps of an action stay, so that they continue after the fault.
-  untrack(() => (page.telling.sequel ? panel.clear() : panel.close()));
+  untrack(() => (page.telling.actionWalkthrough ? panel.clear() : panel.close()));
 });
 /** Whether the lesson is shown in brief, because another panel has taken its place. */
 const brief = $derived(inLesson && open);
@@ -165,7 +165,8 @@ const covered = $derived.by(() => {
     const top = brief ? lessonHeight : aboveLesson || (phone.current && asks) ? captionHeight : 0;
     return { left: 0, right: 0, top, bottom };
   }
-  const [left, right] = [offersLesson, open || inLesson];
+  const left = offersLesson;
+  const right = open || inLesson;
   if (flat.current) return { left: left ? 308 : 0, right: right ? 308 : 0, top: 0, bottom: logs };
   return {
     left: left ? 392 : 0,

@@ -26,7 +26,7 @@ const runOfEntry = (): number | undefined =>
 /** Returns the current address, changed to name `name` (such as `lesson=election`) and to end in `fragment`. */
 function addressOf(name: string, fragment: string): string {
   const others = new URLSearchParams(location.search);
-  for (const one of [...NAMES, 'step']) others.delete(one);
+  for (const parameter of [...NAMES, 'step']) others.delete(parameter);
   const query = [name, others.toString()].filter(Boolean).join('&');
   return `${location.pathname}${query && `?${query}`}${fragment}`;
 }
@@ -118,7 +118,9 @@ export class Address {
 
   /** Adds a history entry if the page now shows something with another name. */
   #write(): void {
-    const [before, name, isHome] = [this.#written, this.#name, this.#isHome];
+    const before = this.#written;
+    const name = this.#name;
+    const isHome = this.#isHome;
     const { opened } = this.#page.session.shown;
     if (isHome && before.isHome) return;
     if (!isHome && !before.isHome && name === before.name) {
@@ -178,7 +180,8 @@ export class Address {
 
   /** Opens the scenario, exercise or table of logs that `query` names, and returns whether it names one. */
   async #openNamed(query: URLSearchParams): Promise<boolean> {
-    const [exercise, scenario] = [query.get('exercise'), query.get('scenario')];
+    const exercise = query.get('exercise');
+    const scenario = query.get('scenario');
     const logs = query.get('logs');
     if (exercise !== null) await this.#page.scenarios.openExercise(exercise);
     else if (scenario !== null)
@@ -195,14 +198,16 @@ export class Address {
     const { session, scenarios, lessons, locator, panel, views } = this.#page;
     // A later entry is waiting.
     if (this.#arriving > 1 || session.shown.scenario === undefined) return;
-    const [query, run] = [new URLSearchParams(location.search), runOfEntry()];
+    const query = new URLSearchParams(location.search);
+    const run = runOfEntry();
     if (query.has(HOME) && run !== undefined) return panel.open('home');
     const isShown = run === this.#written.run && session.shown.opened === this.#written.opened;
     if (isShown || run === undefined) panel.drop('home');
     else panel.close();
     views.followAddress();
     if (isShown) return;
-    const [left, lesson] = [this.#left.get(run ?? 0), query.get('lesson')];
+    const left = this.#left.get(run ?? 0);
+    const lesson = query.get('lesson');
     if (left) await locator.open(left);
     else if (location.hash !== '') await scenarios.openLink();
     else if (lesson !== null) await lessons.begin(lesson);

@@ -95,7 +95,7 @@ export class Page {
   readonly figure = new Figure(this.session, this.panel, this.focus, this.story);
   readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);
-  readonly prompt = new Prompt(this.session, () => this.telling.sequel !== undefined);
+  readonly prompt = new Prompt(this.session, () => this.telling.actionWalkthrough !== undefined);
   readonly presenting = new Presenting(this.panel);
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
@@ -248,7 +248,7 @@ export class Page {
 
   #resume(): void {
     const { playback } = this.session;
-    if (this.telling.playsOnLater && !playback.playing && !this.telling.sequel)
+    if (this.telling.playsOnLater && !playback.playing && !this.telling.actionWalkthrough)
       playback.togglePlay();
     this.telling.playsOnLater = false;
   }

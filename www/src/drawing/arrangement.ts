@@ -115,7 +115,8 @@ function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Pla
   ];
   for (const [kinds, tried] of rounds)
     for (const size of sizes) {
-      const [wide, tall] = [size.width, cacheHeight(size.rows, size.hasTitle)];
+      const wide = size.width;
+      const tall = cacheHeight(size.rows, size.hasTitle);
       for (const radius of tried)
         for (const clients of kinds)
           for (const below of [0, narrow ? tall : tall - GAP])
@@ -160,7 +161,8 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
     };
   }
 
-  const [side, half] = [CARD.width / 2, CARD.height / 2];
+  const side = CARD.width / 2;
+  const half = CARD.height / 2;
   const first = Math.min(...stage.nodes.map(({ x }) => x)) - stage.radius;
   const before = plan.clients === 'column' ? plan.size.width + 2 * GAP : 2 * GAP;
   const x = Math.max(room.left + (area.narrow ? 2 : GAP) + side, first - before - side);
@@ -183,8 +185,8 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
 function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[] | undefined {
   const { nodes, radius, clientRoom, clientSize } = stage;
   const room = roomOf(area);
-  const links = nodes.flatMap((one, at) =>
-    nodes.slice(at + 1).map((other) => [one, other] as const),
+  const links = nodes.flatMap((node, at) =>
+    nodes.slice(at + 1).map((other) => [node, other] as const),
   );
   const shortest = Math.min(...links.map(([a, b]) => Math.hypot(a.x - b.x, a.y - b.y)));
   // Links must be long enough to show their messages.
@@ -229,7 +231,9 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
       nodes.every(
         (other) => distanceToBox(other, box) >= distanceToBox(node, box) - stage.noteRoom,
       );
-    const box = placesAround(node, stage, size, room).find((one) => isFree(one, 6) && isOwn(one));
+    const box = placesAround(node, stage, size, room).find(
+      (candidate) => isFree(candidate, 6) && isOwn(candidate),
+    );
     if (box === undefined) return undefined;
     caches.push(box);
     taken.push({ ...box, left: box.left - 4, right: box.right + 4 });
@@ -240,7 +244,8 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
 /** Returns the candidate boxes for a server's cache, best first: at the server's outer side, below it, above it. */
 function placesAround({ x, y }: Point, stage: StageLayout, size: CacheSize, room: Box): Box[] {
   const { radius, middle, noteRoom } = stage;
-  const [side, half] = [size.width / 2, cacheHeight(size.rows, size.hasTitle) / 2];
+  const side = size.width / 2;
+  const half = cacheHeight(size.rows, size.hasTitle) / 2;
   const outward = x < middle - 1 ? -1 : 1;
   const beside = x + outward * (radius + (radius > 40 ? 20 : 10) + side);
   const columns = [x, x + outward * (side - radius)].map((at) =>

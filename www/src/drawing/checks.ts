@@ -24,8 +24,10 @@ export function checkResults(
   return infos.flatMap((info, place) => {
     const state = states[place];
     if (state === undefined) return [];
-    const broken = violations.filter((one) => one.check === info.name);
-    const [first, last, times] = [broken[0], broken.at(-1), broken.length];
+    const broken = violations.filter((violation) => violation.check === info.name);
+    const first = broken[0];
+    const last = broken.at(-1);
+    const times = broken.length;
     return [{ info, standing: state.standing, compared: state.compared, first, last, times }];
   });
 }
@@ -34,7 +36,8 @@ export function checkResults(
 export const unmetExpectations = (run: {
   changedByHand: boolean;
   shown: { expectations: readonly Expectation[] };
-}): Expectation[] => (run.changedByHand ? [] : run.shown.expectations.filter((one) => !one.met));
+}): Expectation[] =>
+  run.changedByHand ? [] : run.shown.expectations.filter((expectation) => !expectation.met);
 
 const STANDING_TEXTS: Record<Standing, string> = {
   nothing: 'nothing to check yet',

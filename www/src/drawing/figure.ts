@@ -146,7 +146,7 @@ function placeNear(size: FigureSize, area: StageArea, stage: StageLayout): Figur
   ];
   const crowns = nodes.map((at) => around(at, 28, radius * 1.4, radius + 12));
   const taken = [...cards, ...crowns, ...stage.sites, ...viewSwitchOf(area)];
-  const links = nodes.flatMap((one, at) => nodes.slice(at + 1).map((to) => [one, to] as const));
+  const links = nodes.flatMap((node, at) => nodes.slice(at + 1).map((to) => [node, to] as const));
   const isFree = (box: Box): boolean =>
     nodes.every((node) => distanceToBox(node, box) > radius + 20 + stage.noteRoom) &&
     !taken.some((other) => overlap(other, grow(box, MARGIN))) &&

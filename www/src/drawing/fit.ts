@@ -13,7 +13,8 @@ export const widthOf = (text: string, size: number): number =>
 
 export function cutTo(text: string, room: number, size: number): string {
   if (widthOf(text, size) <= room) return text;
-  let [kept, left] = ['', room - widthOf('…', size)];
+  let kept = '';
+  let left = room - widthOf('…', size);
   for (const letter of text) {
     left -= letterWidth(letter) * size;
     if (left < 0) break;

@@ -128,9 +128,10 @@ export function overlaps({
   noteRoom,
 }: Pick<StageLayout, 'nodes' | 'radius' | 'noteRoom'>): boolean {
   const tall = 2 * radius + CROWN_AND_BADGE + noteRoom;
-  return nodes.some((one, at) =>
+  return nodes.some((node, at) =>
     nodes.slice(at + 1).some((other) => {
-      const [x, y] = [Math.abs(one.x - other.x), Math.abs(one.y - other.y)];
+      const x = Math.abs(node.x - other.x);
+      const y = Math.abs(node.y - other.y);
       return Math.hypot(x, y) < 2 * radius + 12 || (x < 2 * radius && y < tall);
     }),
   );
@@ -175,7 +176,8 @@ export function layoutWithRadius(
   // On a tall stage, the servers stay in the middle.
   const tallest = Math.max(2.2 * widest, 5 * radius);
   const unused = Math.max(0, low - top - tallest) / 2;
-  const [highest, lowest] = [top + unused, Math.max(top, low) - unused];
+  const highest = top + unused;
+  const lowest = Math.max(top, low) - unused;
   const nodes = ellipse(servers, middle, highest, lowest, (sine, tall) => {
     const flat =
       servers > 5
@@ -224,11 +226,11 @@ export function layoutWithRadius(
 }
 
 /** Returns the point, or the one at another height, if that is farther from all servers. */
-function farthestFrom(nodes: readonly Point[], one: Point, otherHeight: number): Point {
+function farthestFrom(nodes: readonly Point[], preferred: Point, otherHeight: number): Point {
   const room = ({ x, y }: Point): number =>
     Math.min(...nodes.map((node) => Math.hypot(node.x - x, node.y - y)));
-  const other = { x: one.x, y: otherHeight };
-  return room(other) > room(one) ? other : one;
+  const other = { x: preferred.x, y: otherHeight };
+  return room(other) > room(preferred) ? other : preferred;
 }
 
 /**
@@ -319,7 +321,8 @@ export function cardPlace(at: Point, { width, height }: { width: number; height:
 
 /** Returns where a line leaves a place. A badge or crown takes no more than the share `most` of the line. */
 function edge({ at, radius, badge, crown }: Place, toward: Point, most = 0.45): Point {
-  const [x, y] = [toward.x - at.x, toward.y - at.y];
+  const x = toward.x - at.x;
+  const y = toward.y - at.y;
   const length = Math.hypot(x, y) || 1;
   const part = y > 0 ? badge : crown;
   const outside = part ? Math.min(part.side / Math.abs(x), part.far / Math.abs(y)) : 0;
@@ -394,7 +397,8 @@ export function routeAround(
   { radius, top, bottom }: Pick<StageLayout, 'radius' | 'top' | 'bottom'>,
   boxes: readonly Box[] = [],
 ): Route {
-  const [a, b] = [from.at, to.at];
+  const a = from.at;
+  const b = to.at;
   const direction = directionTo(a, b);
   const length = Math.hypot(b.x - a.x, b.y - a.y);
   // Both directions between two places bend upwards.
@@ -422,7 +426,7 @@ export function routeAround(
     });
     return { route, room: Math.min(CLEARANCE, ...distances) };
   });
-  return routes.reduce((best, one) => (one.room > best.room ? one : best)).route;
+  return routes.reduce((best, candidate) => (candidate.room > best.room ? candidate : best)).route;
 }
 
 export const interpolate = (a: Point, b: Point, part: number): Point => ({

@@ -36,8 +36,9 @@ export function hitRateCurve(found: HitsView, width: number, height: number): Hi
 }
 
 export function hitRate(hits: readonly number[], misses: readonly number[]) {
-  const sum = (of: readonly number[]): number => of.reduce((total, one) => total + one, 0);
-  const [found, missed] = [sum(hits), sum(misses)];
+  const sum = (of: readonly number[]): number => of.reduce((total, count) => total + count, 0);
+  const found = sum(hits);
+  const missed = sum(misses);
   const reads = found + missed;
   return { reads, percent: reads === 0 ? 0 : Math.round((found / reads) * 100) };
 }

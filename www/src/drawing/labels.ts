@@ -68,7 +68,8 @@ function labelPlaces(
 ): readonly [Label, ...Label[]] {
   const { width, height } = sizeOf(text);
   const below = 11 + height;
-  const [first, last] = [left + width / 2 + EDGE, end - width / 2 - EDGE];
+  const first = left + width / 2 + EDGE;
+  const last = end - width / 2 - EDGE;
   const x = Math.max(first, Math.min(last, at.x)) - at.x;
   const above: Label = { text, x, y: -19, anchor: 'middle' };
   if (Math.abs(direction.y) < 0.3) {
@@ -121,7 +122,7 @@ export function readableLabels(
     ...nodes.map((at) => around(at, radius * 0.4, radius * 1.4, radius + 12)),
   ];
   const isFree = (box: Box): boolean =>
-    !taken.some((one) => overlap(one, box)) &&
+    !taken.some((obstacle) => overlap(obstacle, box)) &&
     nodes.every(
       ({ x, y }) =>
         Math.hypot(

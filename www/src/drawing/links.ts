@@ -84,9 +84,10 @@ export function placePipes(
     const [a, b] = span.ends;
     // Move a diagonal pipe off the middle, where it would hide the one that crosses it.
     const shift = isBetweenSites(link.ends) && a.x !== b.x && a.y !== b.y ? spare * 0.7 : 0;
-    const [from, to] = [interpolate(a, b, spare - shift), interpolate(a, b, 1 - spare - shift)];
+    const from = interpolate(a, b, spare - shift);
+    const to = interpolate(a, b, 1 - spare - shift);
 
-    const cut = directionsOf(link.ends, network).every((one) => isCut(cuts, one));
+    const cut = directionsOf(link.ends, network).every((direction) => isCut(cuts, direction));
     const isLarge = isBetweenSites(link.ends) && links.length <= MAX_WORDED;
     const thickness = isLarge ? 22 : 12;
     const isFull = link.filledBy != null && !cut;
@@ -170,7 +171,8 @@ function pipeOf(
     );
     return one && other && [gateOf(one, other, stage.sites), gateOf(other, one, stage.sites)];
   }
-  const [a, b] = [stage.nodes[ends.from - 1], stage.nodes[ends.to - 1]];
+  const a = stage.nodes[ends.from - 1];
+  const b = stage.nodes[ends.to - 1];
   if (a === undefined || b === undefined) return undefined;
   const margin = Math.min(0.4, (stage.radius + 22) / Math.hypot(b.x - a.x, b.y - a.y));
   return [interpolate(a, b, margin), interpolate(a, b, 1 - margin)];

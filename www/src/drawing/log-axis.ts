@@ -7,7 +7,7 @@ import type { BarView, EntriesView, LogRow } from '../engine/core';
 /** The gap between two cells, in pixels. */
 export const GAP = 5;
 /** The height that the strip adds during a walkthrough, for the rows that some steps add. */
-export const STEPS_SPARE_HEIGHT = 32;
+export const WALKTHROUGH_SPARE_HEIGHT = 32;
 const COLUMNS = 15;
 /** The columns for the folded older entries, which are enough for `snapshot to 1119`. */
 const OLDER_COLUMNS = 3;
@@ -146,7 +146,7 @@ function markedAxis(
   // A marked entry gets twice the width of a fold.
   const foldWidth = Math.min(COMMAND_PITCH.most / 2, width / (folds.length + 2 * indexes.length));
   const end = (index: number): number => {
-    const cells = indexes.filter((own) => own <= index).length;
+    const cells = indexes.filter((markedIndex) => markedIndex <= index).length;
     const begun = folds.filter(([first]) => first <= index).length;
     const ended = folds.filter(([, last]) => last <= index).length;
     return left + foldWidth * (2 * cells + (begun + ended) / 2);
@@ -217,19 +217,21 @@ export interface Cell extends EntriesView {
 
 export function placeCells(row: LogRow, axis: LogAxis): Cell[] {
   const covered = Math.max(0, ...row.bars.map(({ last }) => last));
-  const place = (one: EntriesView): Cell => {
-    const x = axis.end(one.first - 1);
-    const text = one.look === 'unreadable' ? '?' : String(one.last);
-    return { ...one, x, width: widthTo(one.last, x, axis), text, folded: false };
+  const place = (group: EntriesView): Cell => {
+    const x = axis.end(group.first - 1);
+    const text = group.look === 'unreadable' ? '?' : String(group.last);
+    return { ...group, x, width: widthTo(group.last, x, axis), text, folded: false };
   };
 
   const fold = (from: number, to: number): Cell[] => {
     const those = row.entries.filter(({ first, last }) => last >= from && first <= to);
-    const [oldest, newest] = [those[0], those.at(-1)];
+    const oldest = those[0];
+    const newest = those.at(-1);
     if (oldest === undefined || newest === undefined || from > to) return [];
-    const [first, last] = [Math.max(from, oldest.first), Math.min(to, newest.last)];
-    const look = those.every((one) => one.look === oldest.look) ? oldest.look : 'stored';
-    const differs = those.some((one) => one.differs);
+    const first = Math.max(from, oldest.first);
+    const last = Math.min(to, newest.last);
+    const look = those.every((group) => group.look === oldest.look) ? oldest.look : 'stored';
+    const differs = those.some((group) => group.differs);
     const cell = place({ first, last, term: 0, look, differs });
     // A few entries after a long snapshot take the room for their label from its bar.
     if (covered > 0 && first === covered + 1 && last <= axis.older) {

@@ -64,10 +64,10 @@ export function placeGroupLabels(
   const placesOf = ({ servers }: StageSide): Point[] =>
     servers.flatMap((id) => nodes[id - 1] ?? []);
   const areas = groups.map(placesOf);
-  const links = nodes.flatMap((one, at) =>
+  const links = nodes.flatMap((node, at) =>
     nodes.slice(at + 1).map((other) => ({
-      line: [one, other] as const,
-      cost: areas.some((area) => area.includes(one) && area.includes(other))
+      line: [node, other] as const,
+      cost: areas.some((area) => area.includes(node) && area.includes(other))
         ? COSTS.link
         : COSTS.cutLink,
     })),
@@ -93,7 +93,8 @@ export function placeGroupLabels(
     for (const [shortened, lines] of texts.entries()) {
       const half = (Math.max(...lines.map(({ length }) => length)) * letter) / 2 + PADDING;
       const tall = lines.length * LINE_HEIGHT;
-      const [first, last] = [room.left + half, room.right - half];
+      const first = room.left + half;
+      const last = room.right - half;
       const highest = room.top + tall;
       // Besides the grid's rows, try the one just above the crown, which suits a group of one server.
       const rows = [...steps(highest, room.bottom), Math.max(highest, middle.y - crown - 1)];
@@ -111,7 +112,7 @@ export function placeGroupLabels(
           const box = { left: x - half, right: x + half, top: y - tall, bottom: y };
           if (
             nodes.some((at) => distanceToBox(at, box) < radius + AROUND_SERVER) ||
-            taken.some((one) => overlap(one, box)) ||
+            taken.some((obstacle) => overlap(obstacle, box)) ||
             (between && sideOf(between, center) !== sideOf(between, middle))
           )
             continue;
@@ -157,7 +158,8 @@ const sideOf = ([from, to]: Line, { x, y }: Point): boolean =>
 
 /** Tells whether a part of the line lies in the box, by clipping it on each axis (Liang–Barsky). */
 export function crosses([from, to]: Line, { left, right, top, bottom }: Box): boolean {
-  let [first, last] = [0, 1];
+  let first = 0;
+  let last = 1;
   for (const [start, end, low, high] of [
     [from.x, to.x, left, right],
     [from.y, to.y, top, bottom],
@@ -165,7 +167,8 @@ export function crosses([from, to]: Line, { left, right, top, bottom }: Box): bo
     const length = end - start;
     if (length === 0 && (start < low || start > high)) return false;
     if (length === 0) continue;
-    const [a, b] = [(low - start) / length, (high - start) / length];
+    const a = (low - start) / length;
+    const b = (high - start) / length;
     first = Math.max(first, Math.min(a, b));
     last = Math.min(last, Math.max(a, b));
   }
@@ -194,16 +197,20 @@ export const AREA_MARGIN = 24;
 /** Returns a test of whether a point is in the area around these servers, which stand in a ring. */
 function areaTest(places: readonly Point[], reach: number): (point: Point) => boolean {
   const edges = places.map((from, at): Line => [from, places[(at + 1) % places.length] ?? from]);
-  const [xs, ys] = [places.map(({ x }) => x), places.map(({ y }) => y)];
-  const [left, right] = [Math.min(...xs) - reach, Math.max(...xs) + reach];
-  const [top, bottom] = [Math.min(...ys) - reach, Math.max(...ys) + reach];
+  const xs = places.map(({ x }) => x);
+  const ys = places.map(({ y }) => y);
+  const left = Math.min(...xs) - reach;
+  const right = Math.max(...xs) + reach;
+  const top = Math.min(...ys) - reach;
+  const bottom = Math.max(...ys) + reach;
   return (point) =>
     !(point.x < left || point.x > right || point.y < top || point.y > bottom) &&
     ((places.length > 2 && edges.every((edge) => sideOf(edge, point))) ||
       edges.some((edge) => distanceToLine(edge, point) < reach));
 }
 export function distanceToLine([from, to]: Line, { x, y }: Point): number {
-  const [dx, dy] = [to.x - from.x, to.y - from.y];
+  const dx = to.x - from.x;
+  const dy = to.y - from.y;
   const part = ((x - from.x) * dx + (y - from.y) * dy) / (dx * dx + dy * dy || 1);
   const along = Math.max(0, Math.min(1, part));
   return Math.hypot(x - from.x - dx * along, y - from.y - dy * along);
@@ -222,7 +229,8 @@ export function dividingLine(
   const gaps = [...one.servers, ...other.servers]
     .filter((id) => one.servers.includes(id) !== one.servers.includes(next(id)))
     .map((id) => {
-      const [a, b] = [at(id), at(next(id))];
+      const a = at(id);
+      const b = at(next(id));
       return { x: (a.x + b.x) / 2, y: (a.y + b.y) / 2 };
     });
   const [p, q] = gaps;

@@ -104,7 +104,8 @@ export function layoutRequests(
   const lanes = stack(operations);
   const counts = clients.map((client) =>
     operations.reduce(
-      (most, one) => (one.client === client ? Math.max(most, (lanes.get(one) ?? 0) + 1) : most),
+      (most, operation) =>
+        operation.client === client ? Math.max(most, (lanes.get(operation) ?? 0) + 1) : most,
       1,
     ),
   );
@@ -162,13 +163,13 @@ export function layoutRequests(
 function stack(operations: readonly LabeledRequest[]): Map<LabeledRequest, number> {
   const lanes = new Map<LabeledRequest, number>();
   const busy = new Map<number, number[]>();
-  for (const one of operations) {
-    const until = busy.get(one.client) ?? [];
-    busy.set(one.client, until);
-    const free = until.findIndex((end) => end <= one.began);
+  for (const operation of operations) {
+    const until = busy.get(operation.client) ?? [];
+    busy.set(operation.client, until);
+    const free = until.findIndex((end) => end <= operation.began);
     const lane = free === -1 ? until.length : free;
-    until[lane] = one.ended ?? Number.POSITIVE_INFINITY;
-    lanes.set(one, lane);
+    until[lane] = operation.ended ?? Number.POSITIVE_INFINITY;
+    lanes.set(operation, lane);
   }
   return lanes;
 }
@@ -290,10 +291,10 @@ const OUTCOMES: Record<LabeledRequest['fate'], string> = {
 export const outcomeText = (operation: LabeledRequest): string => OUTCOMES[operation.fate];
 
 /** Describes a request for tips: `c1 asked at 0.350 s: SET color red. Answered after 21 ms: OK. …` */
-export function requestText(one: LabeledRequest): string {
+export function requestText(request: LabeledRequest): string {
   const answer =
-    one.ended === undefined
+    request.ended === undefined
       ? ''
-      : ` Answered after ${formatDuration(one.ended - one.began)}: ${one.answer ?? 'unknown'}.`;
-  return `c${one.client} asked at ${formatTime(one.began)}: ${one.text}.${answer} ${outcomeText(one)}.`;
+      : ` Answered after ${formatDuration(request.ended - request.began)}: ${request.answer ?? 'unknown'}.`;
+  return `c${request.client} asked at ${formatTime(request.began)}: ${request.text}.${answer} ${outcomeText(request)}.`;
 }

@@ -37,7 +37,8 @@ function place(address: string, { stage, narrow, showsNotes }: Drawn): Place | u
 
 function findRoute(from: string, to: string, drawn: Drawn): Route | undefined {
   const { stage, cutLinks, divider, betweenSites } = drawn;
-  const [a, b] = [place(from, drawn), place(to, drawn)];
+  const a = place(from, drawn);
+  const b = place(to, drawn);
   // A message to its own sender, which a trace can have, gets no route.
   if (a === undefined || b === undefined || from === to) return undefined;
   if (from.startsWith('n') && to.startsWith('n')) {

@@ -234,7 +234,9 @@ function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
     } else {
       ctx.textAlign = 'left';
       const short = `term ${band.term}`;
-      const fitting = [text, short].find((one) => ctx.measureText(one).width + 16 < long);
+      const fitting = [text, short].find(
+        (candidate) => ctx.measureText(candidate).width + 16 < long,
+      );
       if (fitting === undefined) continue;
       ctx.fillText(fitting, from + 10, across + 0.5);
       texts.push({ lane: band.lane, from, to: from + 10 + ctx.measureText(fitting).width });
@@ -281,7 +283,8 @@ function sortArrows(
   for (let at = 0; at < arrows.id.length; at += 1) {
     const ends = arrowEnds(layout, view, at);
     if (ends === undefined) continue;
-    const [from, to] = [arrows.from[at] ?? 0, arrows.to[at] ?? 0];
+    const from = arrows.from[at] ?? 0;
+    const to = arrows.to[at] ?? 0;
     // An arrow has the color of the sender's term.
     const sent = arrows.sentAt[at] ?? 0;
     const term = bands[from]?.find((band) => band.from <= sent && sent <= band.to)?.term ?? 0;
@@ -334,8 +337,10 @@ function drawHeads(ctx: Context, lines: readonly Line[], size: number): void {
   for (const { from, to } of lines) {
     const length = Math.hypot(to.x - from.x, to.y - from.y);
     if (length < 2 * size) continue;
-    const [ux, uy] = [(to.x - from.x) / length, (to.y - from.y) / length];
-    const [bx, by] = [to.x - ux * size, to.y - uy * size];
+    const ux = (to.x - from.x) / length;
+    const uy = (to.y - from.y) / length;
+    const bx = to.x - ux * size;
+    const by = to.y - uy * size;
     ctx.moveTo(to.x, to.y);
     ctx.lineTo(bx - uy * size * 0.47, by + ux * size * 0.47);
     ctx.lineTo(bx + uy * size * 0.47, by - ux * size * 0.47);
@@ -391,8 +396,10 @@ function drawLabels(
     }));
     const free = places.find(({ x, y }) => {
       const across = layout.vertical ? x : y;
-      const covers = (one: (typeof taken)[number]): boolean =>
-        Math.abs(one.y - y) < 2 * half && one.left < x + wide && x - wide < one.right;
+      const covers = (obstacle: (typeof taken)[number]): boolean =>
+        Math.abs(obstacle.y - y) < 2 * half &&
+        obstacle.left < x + wide &&
+        x - wide < obstacle.right;
       return !servers.some((at) => Math.abs(at - across) < reach - 2) && !taken.some(covers);
     });
     if (free === undefined) continue;
@@ -421,7 +428,8 @@ function drawMarks(
   ctx.lineWidth = 1.5;
   ctx.beginPath();
   marks.id.forEach((_, place) => {
-    const [lane, time] = [marks.lane[place] ?? -1, marks.time[place] ?? 0];
+    const lane = marks.lane[place] ?? -1;
+    const time = marks.time[place] ?? 0;
     const across = layout.lanes[lane];
     if (across === undefined) return;
     // The index is 0 unless the event is a commit. A weight of 0 marks a minor event.
@@ -447,7 +455,9 @@ function drawMarks(
   ctx.fillStyle = palette.onTerm;
   const ticks = commits.map(({ lane, time }) => ({ lane, at: pixelAt(layout, time) }));
   for (const { lane, time, index } of visible) {
-    const band = bands.find((one) => one.lane === lane && one.from <= time && time <= one.to);
+    const band = bands.find(
+      (candidate) => candidate.lane === lane && candidate.from <= time && time <= candidate.to,
+    );
     if (band?.role !== 'leader') continue;
     const text = `commits ${index}`;
     const at = pixelAt(layout, time);
@@ -456,11 +466,13 @@ function drawMarks(
     const from = [at + 8, at - 8 - wide].find((left) => {
       const right = left + wide;
       const inBand = left > pixelAt(layout, band.from) && right < pixelAt(layout, band.to);
-      const free = texts.every((one) => one.lane !== lane || right < one.from || one.to + 8 < left);
+      const free = texts.every(
+        (label) => label.lane !== lane || right < label.from || label.to + 8 < left,
+      );
       return (
         inBand &&
         free &&
-        !ticks.some((one) => one.lane === lane && left < one.at && one.at < right + 4)
+        !ticks.some((tick) => tick.lane === lane && left < tick.at && tick.at < right + 4)
       );
     });
     if (from === undefined) continue;
@@ -507,7 +519,8 @@ function fadeFuture(ctx: Context, layout: DiagramLayout, { now }: Scene, palette
   if (long <= 0) return;
   ctx.globalAlpha = 0.6;
   ctx.fillStyle = palette.stage;
-  const [first, across] = [layout.first - 8, layout.last - layout.first + 16];
+  const first = layout.first - 8;
+  const across = layout.last - layout.first + 16;
   if (layout.vertical) ctx.fillRect(first, from, across, long);
   else ctx.fillRect(from, first, long, across);
   ctx.globalAlpha = 1;

@@ -121,13 +121,16 @@ export function arrowEnds(
   { arrows }: WindowView,
   at: number,
 ): { from: Point; to: Point } | undefined {
-  const [sender, receiver] = [arrows.from[at] ?? -1, arrows.to[at] ?? -1];
-  const [from, to] = [layout.lanes[sender], layout.lanes[receiver]];
+  const sender = arrows.from[at] ?? -1;
+  const receiver = arrows.to[at] ?? -1;
+  const from = layout.lanes[sender];
+  const to = layout.lanes[receiver];
   if (from === undefined || to === undefined) return undefined;
   const way = Math.sign(to - from);
   // The core encodes a message's fate as a number, in which 1 means lost.
   const lost = arrows.fate[at] === 1;
-  const [sentAt, endedAt] = [arrows.sentAt[at] ?? 0, arrows.endedAt[at] ?? 0];
+  const sentAt = arrows.sentAt[at] ?? 0;
+  const endedAt = arrows.endedAt[at] ?? 0;
   // A message that is lost as soon as it is sent ends on its way.
   const end = lost
     ? sentAt === endedAt
@@ -149,7 +152,8 @@ export function reasonEnds(
   const last = view.lanes.indexOf(reason.to);
   const own = view.lanes.indexOf(reason.from);
   const first = layout.lanes[own] === undefined ? last : own;
-  const [from, to] = [layout.lanes[first], layout.lanes[last]];
+  const from = layout.lanes[first];
+  const to = layout.lanes[last];
   if (from === undefined || to === undefined) return undefined;
   const way = Math.sign(to - from);
   return {
@@ -162,7 +166,8 @@ const halfBand = (layout: DiagramLayout, lane: number): number =>
   lane < layout.servers ? layout.band / 2 : 0;
 
 function distanceToLine(at: Point, from: Point, to: Point): number {
-  const [dx, dy] = [to.x - from.x, to.y - from.y];
+  const dx = to.x - from.x;
+  const dy = to.y - from.y;
   const length = dx * dx + dy * dy || 1;
   const part = Math.max(0, Math.min(1, ((at.x - from.x) * dx + (at.y - from.y) * dy) / length));
   return Math.hypot(from.x + dx * part - at.x, from.y + dy * part - at.y);

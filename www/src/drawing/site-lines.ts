@@ -15,17 +15,22 @@ export const middleOf = ({ left, right, top, bottom }: Box): Point => ({
 });
 
 export const linksOf = (servers: readonly Point[]): [Point, Point][] =>
-  servers.flatMap((one, at) => servers.slice(at + 1).map((other): [Point, Point] => [one, other]));
+  servers.flatMap((server, at) =>
+    servers.slice(at + 1).map((other): [Point, Point] => [server, other]),
+  );
 
 /** Returns the gate, where the pipe to another area leaves this one. Between neighbors, pipes are level or upright. */
 export function gateOf(area: Box, toward: Box, areas: readonly Box[]): Point {
-  const [left, right] = [Math.max(area.left, toward.left), Math.min(area.right, toward.right)];
-  const [top, bottom] = [Math.max(area.top, toward.top), Math.min(area.bottom, toward.bottom)];
+  const left = Math.max(area.left, toward.left);
+  const right = Math.min(area.right, toward.right);
+  const top = Math.max(area.top, toward.top);
+  const bottom = Math.min(area.bottom, toward.bottom);
   const x = toward.left > area.left ? area.right : area.left;
   const y = toward.top > area.top ? area.bottom : area.top;
   if (left < right) return { x: (left + right) / 2, y };
   if (top >= bottom) return { x, y };
-  const isBypass = areas.length === 3 && areas.some((one) => one.left > right && one.right < left);
+  const isBypass =
+    areas.length === 3 && areas.some((site) => site.left > right && site.right < left);
   return { x, y: isBypass ? bottom - 28 : (top + bottom) / 2 + LOWERED };
 }
 

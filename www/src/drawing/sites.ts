@@ -148,8 +148,8 @@ const CLIENT_ROOMS = {
 type Clients = Pick<StageLayout, 'clients' | 'clientSize'>;
 
 /** Places up to two clients midway between two sites: the first above their pipe, and the second below it. */
-function clientsBetween([one]: readonly Box[], count: number, gap: number): Clients {
-  const { right = 0, top = 0, bottom = 0 } = one ?? {};
+function clientsBetween([leftSite]: readonly Box[], count: number, gap: number): Clients {
+  const { right = 0, top = 0, bottom = 0 } = leftSite ?? {};
   const tall = bottom - top;
   const clientSize = tall < 270 ? 'name' : gap > CARD.width + 16 && tall > 330 ? 'card' : 'full';
   const { above, below } = CLIENT_ROOMS[clientSize];
@@ -179,7 +179,7 @@ function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
     const between = count === 2 ? gap : Math.max(44, gap / 2, Math.min(84, wide / 8));
     // A site's width grows with its servers. Two need no more than one, because they stand one above the other.
     const weights = groups.map(({ servers }) => Math.sqrt(Math.max(2, servers.length) - 1));
-    const unit = (wide - between * (count - 1)) / weights.reduce((sum, one) => sum + one);
+    const unit = (wide - between * (count - 1)) / weights.reduce((sum, weight) => sum + weight);
     let right = room.left - between;
     return weights.map((weight, at) => {
       const left = right + between;
@@ -191,14 +191,16 @@ function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
 
   const columns = count === 1 ? 1 : count < 5 ? 2 : 3;
   const rows = count === 1 ? 1 : count < 6 ? 2 : 3;
-  const [beside, below] = [gap / (columns - 1 || 1), Math.min(60, (tall * 0.16) / (rows - 1 || 1))];
+  const beside = gap / (columns - 1 || 1);
+  const below = Math.min(60, (tall * 0.16) / (rows - 1 || 1));
   const width = (wide - beside * (columns - 1)) / columns;
   const height = (tall - below * (rows - 1)) / rows;
   const cells = (CELLS[count] ?? RING.slice(0, count)).toSorted(
     (a, b) => a[0] - b[0] || b[1] - a[1],
   );
   return cells.map(([column, row]) => {
-    const [left, top] = [room.left + column * (wide - width), room.top + row * (tall - height)];
+    const left = room.left + column * (wide - width);
+    const top = room.top + row * (tall - height);
     return { left, right: left + width, top, bottom: top + height };
   });
 }
@@ -292,8 +294,10 @@ function placeCaches(
   lines: readonly [Point, Point][],
   { radius, cacheWidth }: Sizes,
 ): Box[] | undefined {
-  const [half, crown] = [cacheWidth / 2, radius + 25 * crownScale(radius)];
-  const [first, last] = [area.left + half + 4, area.right - half - 4];
+  const half = cacheWidth / 2;
+  const crown = radius + 25 * crownScale(radius);
+  const first = area.left + half + 4;
+  const last = area.right - half - 4;
   const caches: Box[] = [];
   const isFree = (box: Box): boolean =>
     box.top >= area.top + 2 * LOWERED &&
@@ -313,7 +317,7 @@ function placeCaches(
       ring.every((at) => distanceToBox(at, box) >= distanceToBox({ x, y }, box));
     const box = [y + radius + BADGE, y - crown - CACHE_HEIGHT - 1]
       .flatMap((top) => columns.map((at) => around({ x: at, y: top }, half, 0, CACHE_HEIGHT)))
-      .find((one) => isFree(one) && (one.top > y || isOwn(one)));
+      .find((candidate) => isFree(candidate) && (candidate.top > y || isOwn(candidate)));
     if (box === undefined || first > last) return undefined;
     caches.push(box);
   }
@@ -327,7 +331,8 @@ function ringIn(box: Box, count: number, turn: number, outward: number, radius: 
     (_, at) => ((at + 0.5) / count + turn) * 2 * Math.PI,
   );
   const spread = (values: readonly number[], low: number, high: number): number[] => {
-    const [least, most] = [Math.min(...values), Math.max(...values)];
+    const least = Math.min(...values);
+    const most = Math.max(...values);
     const length = Math.min(high - low, MAX_SPREAD * radius * Math.sqrt(count / 3));
     const part = (value: number): number =>
       most - least < 0.01 ? 0 : (value - least) / (most - least) - 0.5;

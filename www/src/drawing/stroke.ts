@@ -23,8 +23,8 @@ function crossedLinks(path: readonly Point[], servers: readonly Point[], bends?:
     servers.slice(a + 1).forEach((to, b) => {
       // `b` counts from the server after `a`, so the two servers' numbers are `a + 1` and `a + b + 2`.
       const pieces = piecesOf([from, ...(bends?.(a + 1, a + b + 2) ?? []), to]);
-      const meets = piecesOf(path).some((one) =>
-        pieces.some((other) => intersect(...one, ...other)),
+      const meets = piecesOf(path).some((segment) =>
+        pieces.some((other) => intersect(...segment, ...other)),
       );
       if (meets) pairs.push([a + 1, a + b + 2]);
     });
@@ -37,7 +37,8 @@ const CLOSING_DISTANCE = 56;
 
 /** Returns the servers inside a closed stroke, by the even-odd rule. */
 function enclosedServers(path: readonly Point[], servers: readonly Point[]): number[] {
-  const [first, last] = [path[0], path.at(-1)];
+  const first = path[0];
+  const last = path.at(-1);
   if (path.length < 8 || !first || !last) return [];
   if (Math.hypot(first.x - last.x, first.y - last.y) > CLOSING_DISTANCE) return [];
   return servers.flatMap(({ x, y }, at) => {

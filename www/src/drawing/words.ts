@@ -32,8 +32,8 @@ export function speedText(speed: number): string {
 
 export const CANVAS_FONT = '"Inter Variable", system-ui, sans-serif';
 
-export const formatCount = (many: number, one: string, more = `${one}s`): string =>
-  `${many} ${many === 1 ? one : more}`;
+export const formatCount = (many: number, singular: string, more = `${singular}s`): string =>
+  `${many} ${many === 1 ? singular : more}`;
 
 export const capitalize = (text: string): string =>
   `${text.charAt(0).toUpperCase()}${text.slice(1)}`;

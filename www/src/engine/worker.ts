@@ -157,7 +157,8 @@ function updateWithFile(on: OpenRun, result: unknown, options: UpdateOptions): R
   if (changes === sentChanges) return next;
   sentChanges = changes;
   if (on instanceof TracePlayground) {
-    const [scenario, trace] = [on.scenario(), on.trace()];
+    const scenario = on.scenario();
+    const trace = on.trace();
     const hasStory = trace.failure != null;
     return {
       ...next,
@@ -166,7 +167,9 @@ function updateWithFile(on: OpenRun, result: unknown, options: UpdateOptions): R
   }
   const toml = on.toml();
   const recording = on.recording() ?? undefined;
-  const [scenario, settings, exercise] = [on.scenario(), on.settings(), on.exercise() ?? undefined];
+  const scenario = on.scenario();
+  const settings = on.settings();
+  const exercise = on.exercise() ?? undefined;
   const actionFacts = on.actionFacts();
   const hasStory = on.hasStory();
   return {

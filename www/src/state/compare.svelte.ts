@@ -159,7 +159,7 @@ export class Compare {
   }
 
   #fillForm(changes: readonly SettingChange[], paths: readonly string[]): void {
-    const changed = changes.map((it) => it.path.slice(isOfA(it) ? BOTH.length : 0));
+    const changed = changes.map((change) => change.path.slice(isOfA(change) ? BOTH.length : 0));
     this.paths = [...new Set([...paths, ...changed])];
     this.drafts = Object.fromEntries(changes.map(({ path, value }) => [path, value]));
   }
@@ -191,7 +191,8 @@ export class Compare {
       const subject = await session.queue.ask('compareSubject', this.incident);
       if (asked !== this.#asked) return;
       if (subject === REPLACED) return this.#read();
-      const isKnown = (path: string): boolean => subject.fields.some((it) => it.path === path);
+      const isKnown = (path: string): boolean =>
+        subject.fields.some((field) => field.path === path);
       if (!this.paths.some(isKnown)) this.paths = [...subject.offered, ...this.paths];
       if (subject.toml == null) this.focused = this.paths[0];
       this.branch = this.#shownBranch();
@@ -245,7 +246,9 @@ export class Compare {
     this.stop();
     if (this.subject === undefined) return;
     [this.isRunning, this.refusal] = [true, ''];
-    const [subject, changes, count] = [this.subject.encoded, this.#changes, workerCount()];
+    const subject = this.subject.encoded;
+    const changes = this.#changes;
+    const count = workerCount();
     const done = this.#outcomes;
     for (let index = 0; index < count; index += 1)
       this.#workers.start({ do: 'compare', subject, changes, done, index, count });
@@ -292,7 +295,8 @@ export class Compare {
   /** Opens a dot's run on a branch, at the moment at which its measurement begins. */
   watch(side: number, { seed, moment }: RunDot): void {
     const { session, views } = this;
-    const [name, subject] = [`${'AB'[side]}, seed ${seed}`, this.subject?.encoded ?? ''];
+    const name = `${'AB'[side]}, seed ${seed}`;
+    const subject = this.subject?.encoded ?? '';
     const show = async (report: Report): Promise<void> => {
       this.#opener?.stop();
       if (!('encodedRun' in report)) throw new Error('error' in report ? report.error : '');

@@ -85,7 +85,8 @@ export class OwnRules {
 
   start(): void {
     this.stop();
-    const [name, text] = [this.shown, this.drafts[this.shown]];
+    const name = this.shown;
+    const text = this.drafts[this.shown];
     this.test = { name, text, runs: 0 };
     this.#workers.start({ do: 'rule', name, text, maxRuns: TEST_RUNS });
   }
@@ -113,7 +114,8 @@ export class OwnRules {
 
   /** Returns to the reader's own run, so that an earlier rule's failure is not shown beside a rule that has survived. */
   async #leaveFailure({ name, text }: Test): Promise<void> {
-    const [draft, wasShown] = [this.drafts[name], this.#panel.shown === 'rule'];
+    const draft = this.drafts[name];
+    const wasShown = this.#panel.shown === 'rule';
     await this.use(name, text);
     // Restore the field and the panel, because reopening an exercise shows its task and its earlier rule.
     this.drafts[name] = draft;

@@ -35,7 +35,7 @@ function leave(event: Event): void {
   known = null;
 }
 const SIDES = ['bottom', 'left'] as const;
-const side = $derived(SIDES.find((one) => one === at?.dataset.tipSide) ?? 'top');
+const side = $derived(SIDES.find((candidate) => candidate === at?.dataset.tipSide) ?? 'top');
 const anchor = $derived(
   at && { getBoundingClientRect: () => at?.getBoundingClientRect() ?? new DOMRect() },
 );

@@ -87,7 +87,7 @@ function takeBack(element: Element, changes: MutationRecord[]): void {
     before.splice(previousSibling ? before.indexOf(previousSibling) + 1 : 0, 0, ...removedNodes);
   }
   let next: Node | null = null;
-  for (const node of before.filter((one) => !isForeign(one)).toReversed()) {
+  for (const node of before.filter((child) => !isForeign(child)).toReversed()) {
     const isTaken = node.parentNode !== element;
     if (isTaken && !(node instanceof Text)) continue;
     if (isTaken && node instanceof Text) hide(node);

@@ -31,13 +31,13 @@ $effect(() => {
 
 $effect(() => document.getElementById(`${base}-${at}`)?.scrollIntoView({ block: 'nearest' }));
 
-function choose(one: SearchResult | undefined): void {
-  if (one === undefined) return;
+function choose(result: SearchResult | undefined): void {
+  if (result === undefined) return;
   page.finding = false;
   page.panel.byKey = true;
   // Close Home, because it covers the stage, where the result takes effect.
   if (page.panel.shown === 'home') page.panel.close();
-  void one.run();
+  void result.run();
 }
 
 function onkeydown(event: KeyboardEvent): void {
@@ -79,24 +79,24 @@ function ready(field: HTMLInputElement): void {
         <p class="soft" role="status">Nothing found for "{text}" in the page</p>
       {/if}
       <div class="results" role="listbox" id="{base}-results" aria-label="Results">
-        {#each found as one, place (`${one.name} ${place}`)}
-          {@const Icon = one.icon}
+        {#each found as result, place (`${result.name} ${place}`)}
+          {@const Icon = result.icon}
           <!-- The field keeps the focus and handles the keyboard. -->
           <button
             role="option"
             tabindex="-1"
             id="{base}-{place}"
             aria-selected={place === at}
-            onclick={() => choose(one)}
+            onclick={() => choose(result)}
             onpointermove={() => (at = place)}
           >
             <Icon />
-            <span class="grow">{one.name}</span>
-            {#if one.about}
-              <span class="about soft small">{one.about}</span>
+            <span class="grow">{result.name}</span>
+            {#if result.about}
+              <span class="about soft small">{result.about}</span>
             {/if}
-            {#if one.key}
-              <kbd>{one.key}</kbd>
+            {#if result.key}
+              <kbd>{result.key}</kbd>
             {/if}
           </button>
         {/each}

@@ -145,7 +145,7 @@ function allResults(page: Page): SearchResult[] {
             0,
             recentCommands.length,
             id,
-            ...recentCommands.filter((one) => one !== id).slice(0, MAX_RECENT - 1),
+            ...recentCommands.filter((recent) => recent !== id).slice(0, MAX_RECENT - 1),
           );
           return run(page);
         },
@@ -183,13 +183,13 @@ function allResults(page: Page): SearchResult[] {
   }));
 
   const settings = session.shown.settings.flatMap((table) =>
-    table.settings.map((one) => ({
-      name: `Setting: ${settingName(one.name)}`,
+    table.settings.map((setting) => ({
+      name: `Setting: ${settingName(setting.name)}`,
       icon: Sliders,
-      about: one.path,
-      keywords: `${one.path} ${one.about}`,
+      about: setting.path,
+      keywords: `${setting.path} ${setting.about}`,
       run: () => {
-        page.wantedSetting = one.path;
+        page.wantedSetting = setting.path;
         panel.open('settings');
       },
     })),
@@ -219,10 +219,10 @@ function allResults(page: Page): SearchResult[] {
     run: () => page.scenarios.openExercise(id),
   }));
 
-  const bugs = session.catalogue.mutants.map((one) => ({
-    name: `Injected bug: ${one.name.replaceAll('-', ' ')}`,
+  const bugs = session.catalogue.mutants.map((bug) => ({
+    name: `Injected bug: ${bug.name.replaceAll('-', ' ')}`,
     icon: Bug,
-    keywords: one.description,
+    keywords: bug.description,
     run: () => panel.open('bugs'),
   }));
   const model = {

@@ -64,7 +64,9 @@ const MAX_WORDINGS = 12;
 export function wordingsOf(text: string): string[] {
   let wordings = [text];
   for (const [theirs, ...ours] of SYNONYMS) {
-    const reworded = wordings.flatMap((known) => ours.map((one) => known.replace(theirs, one)));
+    const reworded = wordings.flatMap((known) =>
+      ours.map((synonym) => known.replace(theirs, synonym)),
+    );
     wordings = [...new Set([...wordings, ...reworded])].slice(0, MAX_WORDINGS);
   }
   return wordings;

@@ -59,7 +59,8 @@ function run({ toml }: Task & { do: 'run' }): void {
 
 function testRule({ name, text, maxRuns }: Task & { do: 'rule' }): void {
   const ruleSearch = new RuleSearch(name, text, maxRuns);
-  let [ruleRuns, reportedAt] = [0, 0];
+  let ruleRuns = 0;
+  let reportedAt = 0;
   while (ruleSearch.runNext()) {
     ruleRuns += 1;
     if (performance.now() - reportedAt < REPORT_EVERY) continue;

@@ -26,10 +26,12 @@ const lostText = ({ lostBytes, lostFiles }: CrashView): string =>
   ]
     .filter(Boolean)
     .join(' and ');
-function storedText(one: FileView): string {
-  const left = one.bytes - one.synced;
-  if (left > 0) return `${formatBytes(one.bytes)}, ${formatBytes(left)} not stored`;
-  return one.named ? formatBytes(one.bytes) : `${formatBytes(one.bytes)}, its name is not stored`;
+function storedText(file: FileView): string {
+  const left = file.bytes - file.synced;
+  if (left > 0) return `${formatBytes(file.bytes)}, ${formatBytes(left)} not stored`;
+  return file.named
+    ? formatBytes(file.bytes)
+    : `${formatBytes(file.bytes)}, its name is not stored`;
 }
 </script>
 
@@ -60,21 +62,21 @@ function storedText(one: FileView): string {
 {#each groups as group (group.name)}
   <section>
     <h3>{group.name}</h3>
-    {#each group.files as one (one.name)}
-      {@const range = indexRange(one)}
+    {#each group.files as file (file.name)}
+      {@const range = indexRange(file)}
       <button
         class="file"
-        class:unused={!one.inUse}
-        aria-pressed={selected === one.name}
-        data-file={one.name}
-        data-kind={one.kind}
-        onclick={() => (selected = selected === one.name ? undefined : one.name)}
+        class:unused={!file.inUse}
+        aria-pressed={selected === file.name}
+        data-file={file.name}
+        data-kind={file.kind}
+        onclick={() => (selected = selected === file.name ? undefined : file.name)}
       >
-        <span class="mono name">{one.name}</span>
-        {#if one.damaged}
+        <span class="mono name">{file.name}</span>
+        {#if file.damaged}
           <span class="bad small">damaged</span>
         {:else}
-          <span class="soft small">{one.content}</span>
+          <span class="soft small">{file.content}</span>
         {/if}
         <span class="bar" aria-hidden="true">
           {#if range}
@@ -84,7 +86,7 @@ function storedText(one: FileView): string {
             ></i>
           {/if}
         </span>
-        <span class="soft small">{storedText(one)}</span>
+        <span class="soft small">{storedText(file)}</span>
       </button>
     {/each}
   </section>
@@ -104,15 +106,16 @@ function storedText(one: FileView): string {
       {crash.keptBytes > 0 ? `By chance, ${formatBytes(crash.keptBytes)} survived.` : ''}
     </p>
     <ul class="soft small">
-      {#each crash.files as one (one.file)}
+      {#each crash.files as crashed (crashed.file)}
         <li>
-          {one.file}: {formatBytes(one.lost)} lost, {formatBytes(one.kept)} kept{one.zeros > 0
-            ? `, ${formatBytes(one.zeros)} read as zeros`
+          {crashed.file}: {formatBytes(crashed.lost)} lost,
+          {formatBytes(crashed.kept)} kept{crashed.zeros > 0
+            ? `, ${formatBytes(crashed.zeros)} read as zeros`
             : ''}
         </li>
       {/each}
-      {#each crash.names as one (one.number)}
-        <li>{one.change}: {one.kept ? 'kept' : 'lost'}</li>
+      {#each crash.names as renaming (renaming.number)}
+        <li>{renaming.change}: {renaming.kept ? 'kept' : 'lost'}</li>
       {/each}
     </ul>
   </section>

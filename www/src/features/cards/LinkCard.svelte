@@ -42,9 +42,10 @@ const connection = $derived.by(() => {
 /** Returns the value in effect: the link's own, or else its connection's, or else the network's default. */
 const used = <K extends keyof LinkValues>(name: K): LinkValues[K] =>
   link?.own[name] ?? connection?.own[name] ?? network.usual[name];
-const [bandwidth, loss] = $derived([used('bandwidth') ?? UNLIMITED, used('lossPpm') ?? 0]);
+const bandwidth = $derived(used('bandwidth') ?? UNLIMITED);
+const loss = $derived(used('lossPpm') ?? 0);
 const directions = $derived(directionsOf(ends, network));
-const cuts = $derived(directions.filter((one) => isCut(shown.cuts, one)).length);
+const cuts = $derived(directions.filter((direction) => isCut(shown.cuts, direction)).length);
 const about = $derived(
   !isBetweenSites(ends)
     ? connection && `What you leave empty is as between ${linkName(connection.ends)}.`

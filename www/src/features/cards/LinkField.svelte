@@ -21,7 +21,7 @@ let refusal: string | undefined = $state();
 const step = $derived(
   Math.max(
     0,
-    steps.findLastIndex((one) => one <= value),
+    steps.findLastIndex((step) => step <= value),
   ),
 );
 

@@ -33,14 +33,14 @@ const leaderText = $derived.by(() => {
   </p>
   <p data-says>Now it {service.description}.</p>
   <div class="row" role="group" aria-label="Behavior">
-    {#each service.modes as one (one.mode)}
+    {#each service.modes as behavior (behavior.mode)}
       <button
         class="quiet"
-        aria-pressed={one.mode === service.mode}
-        data-tip="It {one.description}"
-        onclick={() => session.actions.act({ do: 'model_service', mode: one.mode })}
+        aria-pressed={behavior.mode === service.mode}
+        data-tip="It {behavior.description}"
+        onclick={() => session.actions.act({ do: 'model_service', mode: behavior.mode })}
       >
-        {one.mode.replaceAll('-', ' ')}
+        {behavior.mode.replaceAll('-', ' ')}
       </button>
     {/each}
   </div>

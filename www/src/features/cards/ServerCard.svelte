@@ -72,7 +72,7 @@ const numbers = $derived(
 
 /** A short text for each section. */
 const values = $derived.by((): Partial<Record<Section, string>> => {
-  const behind = node.progress.filter((one) => one.matched < node.last);
+  const behind = node.progress.filter((follower) => follower.matched < node.last);
   const [other] = behind;
   const voters = (up ? node : shown.leader)?.membership.voters.length;
   const disk = detail?.disk;

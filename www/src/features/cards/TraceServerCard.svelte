@@ -42,7 +42,12 @@ $effect(() => {
       ['Last entry', reported('log', node.last)],
       ['Committed', reported('commit', node.commit)],
       ['Applied', reported('apply', node.applied)],
-      ['Match', node.progress.map((one) => `${shown.nameOf(one.node)}: ${one.matched}`).join(', ')],
+      [
+        'Match',
+        node.progress
+          .map((follower) => `${shown.nameOf(follower.node)}: ${follower.matched}`)
+          .join(', '),
+      ],
     ]}
   />
   {#if detail && node.last > 0}

@@ -12,7 +12,7 @@ const { compare, incidents, session } = getPage();
 
 const SWITCH: Readonly<Record<string, string>> = { true: 'On', false: 'Off' };
 const shown = $derived(
-  compare.paths.flatMap((path) => subject.fields.find((it) => it.path === path) ?? []),
+  compare.paths.flatMap((path) => subject.fields.find((field) => field.path === path) ?? []),
 );
 const others = $derived(subject.fields.filter(({ path }) => !compare.paths.includes(path)));
 const groupOf = (path: string): string => /^(.*?)\./.exec(path)?.[1] ?? 'general';

@@ -67,7 +67,9 @@ async function run(): Promise<void> {
 }
 
 async function addStep(): Promise<void> {
-  const [text = '', time, caption] = [editor.text, shown.time, page.event?.caption];
+  const text = editor.text ?? '';
+  const time = shown.time;
+  const caption = page.event?.caption;
   if (!(await checkOrShowError())) return;
   try {
     const added = await queue.library(

@@ -66,7 +66,7 @@ const markLine = StateEffect.define<number | undefined>();
 const markedLine = StateField.define<DecorationSet>({
   create: () => Decoration.none,
   update(marks, { effects, changes, newDoc }) {
-    const effect = effects.find((one) => one.is(markLine));
+    const effect = effects.find((candidate) => candidate.is(markLine));
     if (effect === undefined) return marks.map(changes);
     if (effect.value === undefined) return Decoration.none;
     const line = newDoc.lineAt(Math.min(effect.value, newDoc.length));
@@ -148,7 +148,8 @@ export class Field {
     const old = this.#view.state.doc.toString();
     if (old === text) return;
     const shorter = Math.min(old.length, text.length);
-    let [from, kept] = [0, 0];
+    let from = 0;
+    let kept = 0;
     while (from < shorter && old[from] === text[from]) from += 1;
     while (from + kept < shorter && old.at(-1 - kept) === text.at(-1 - kept)) kept += 1;
     const insert = text.slice(from, text.length - kept);
@@ -173,9 +174,9 @@ export class Field {
 
   markProblems({ error, warnings }: CheckedText): void {
     const severity: 'error' | 'warning' = error ? 'error' : 'warning';
-    const marks = (error ? [error] : warnings).map((one) => ({
-      ...one,
-      message: one.text,
+    const marks = (error ? [error] : warnings).map((diagnostic) => ({
+      ...diagnostic,
+      message: diagnostic.text,
       severity,
     }));
     this.#view.dispatch(setDiagnostics(this.#view.state, marks));

@@ -35,7 +35,7 @@ const { draft } = getPage();
         </button>
       </div>
       {#each choices.includes(question.right)
-        ? choices.filter((one) => one !== question.right)
+        ? choices.filter((option) => option !== question.right)
         : [] as choice (choice)}
         <label class="labeled">
           Why "{choice}" is wrong

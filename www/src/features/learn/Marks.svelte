@@ -14,7 +14,7 @@ const MARGIN = 4;
 const frames: (HTMLElement | null)[] = $state([]);
 
 function place(frame: HTMLElement, selector: string): void {
-  const all = [...document.querySelectorAll(selector)].flatMap((one) => boxOf(one) ?? []);
+  const all = [...document.querySelectorAll(selector)].flatMap((element) => boxOf(element) ?? []);
   frame.toggleAttribute('hidden', all.length === 0);
   if (frame.hidden) return;
   const left = Math.min(...all.map((box) => box.left)) - MARGIN;

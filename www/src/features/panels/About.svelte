@@ -33,7 +33,9 @@ const paragraphs = $derived(session.shown.scenario?.about.split('\n\n') ?? []);
   {/if}
   {#if session.shown.scenario?.mutants.length}
     <p>
-      <button class="quiet" onclick={() => session.setMutants([])}>Turn the injected bug off</button>
+      <button class="quiet" onclick={() => session.setMutants([])}>
+        Turn the injected bug off
+      </button>
     </p>
   {/if}
 </PanelBody>

@@ -23,9 +23,9 @@ const { session, lessons, panel, rules, views } = getPage();
 const all = $derived(
   checkResults(session.catalogue.checks, session.shown.rules, session.shown.violations),
 );
-const failed = $derived(all.filter((one) => isFailed(one.standing)));
-const passed = $derived(all.filter((one) => one.standing === 'holds'));
-const idle = $derived(all.filter((one) => one.standing === 'nothing'));
+const failed = $derived(all.filter((check) => isFailed(check.standing)));
+const passed = $derived(all.filter((check) => check.standing === 'holds'));
+const idle = $derived(all.filter((check) => check.standing === 'nothing'));
 const alerts = $derived(
   session.shown.nodes
     .flatMap((node) => node.alerts.map((alert) => ({ ...alert, node: node.id })))
@@ -36,12 +36,12 @@ const bugs = $derived(
     ? []
     : (session.shown.scenario?.mutants ?? []).map(
         (name) =>
-          session.catalogue.mutants.find((one) => one.name === name) ?? { name, description: name },
+          session.catalogue.mutants.find((bug) => bug.name === name) ?? { name, description: name },
       ),
 );
 const unmet = $derived(unmetExpectations(session));
 const otherExpectations = $derived(
-  session.shown.expectations.filter((one) => !unmet.includes(one)),
+  session.shown.expectations.filter((expectation) => !unmet.includes(expectation)),
 );
 /** The subtitle. It has the same priorities as the header's button that opens this panel. */
 const about = $derived.by(() => {
@@ -121,11 +121,11 @@ function showRequests({ time, step }: ViolationView): void {
   {:else}
     {@render knownBugs()}
   {/each}
-  {#each unmet as one (one.what)}
+  {#each unmet as expectation (expectation.what)}
     <section class="note failed" data-met="false">
       <b>Expectation not met</b>
-      <p>Expected: {one.what}</p>
-      <p>Found: {one.found}</p>
+      <p>Expected: {expectation.what}</p>
+      <p>Found: {expectation.found}</p>
     </section>
   {/each}
   {#if session.shown.isReplay && session.shown.connections?.hasRedisCommands}
@@ -184,14 +184,14 @@ function showRequests({ time, step }: ViolationView): void {
           ? ' (you have changed the run, so it may end differently)'
           : ''}:
       </p>
-      {#each otherExpectations as one (one.what)}
-        <p class="expected" class:bad={!one.met} data-met={one.met}>
-          {#if one.met}
+      {#each otherExpectations as expectation (expectation.what)}
+        <p class="expected" class:bad={!expectation.met} data-met={expectation.met}>
+          {#if expectation.met}
             <Check />
           {:else}
             <X />
           {/if}
-          <span>{one.what}{one.met ? '' : `: ${one.found}`}</span>
+          <span>{expectation.what}{expectation.met ? '' : `: ${expectation.found}`}</span>
         </p>
       {/each}
     </section>

@@ -19,7 +19,7 @@ let progress: HTMLElement | undefined = $state();
 // Tells whether a kind of fault is checked. Faults that Raft can't survive are off at first.
 const isOn = (name: string, survivable: boolean): boolean => survivable !== toggled.has(name);
 const selectedModes = $derived(
-  modes.filter((one) => isOn(one.name, one.survivable)).map((one) => one.name),
+  modes.filter((mode) => isOn(mode.name, mode.survivable)).map((mode) => mode.name),
 );
 const seedError = $derived(
   seed !== '' && !/^\d{1,15}$/.test(seed) ? 'A seed is a whole number of up to 15 digits.' : '',
@@ -48,17 +48,17 @@ $effect(() => {
   </p>
   <fieldset>
     <legend>Faults</legend>
-    {#each modes as one (one.name)}
+    {#each modes as mode (mode.name)}
       <label>
         <input
           type="checkbox"
-          checked={isOn(one.name, one.survivable)}
-          data-mode={one.name}
-          onchange={() => toggle(one.name)}
+          checked={isOn(mode.name, mode.survivable)}
+          data-mode={mode.name}
+          onchange={() => toggle(mode.name)}
         >
         <span>
-          {FAULT_NAMES[one.name] ?? one.name}
-          <span class="soft small">{one.description}</span>
+          {FAULT_NAMES[mode.name] ?? mode.name}
+          <span class="soft small">{mode.description}</span>
         </span>
       </label>
     {/each}
@@ -67,7 +67,7 @@ $effect(() => {
     <legend>Injected bugs</legend>
     {#each [...bugs] as name (name)}
       <p class="row">
-        <span class="grow">{mutants.find((one) => one.name === name)?.description ?? name}</span>
+        <span class="grow">{mutants.find((bug) => bug.name === name)?.description ?? name}</span>
         <button class="quiet" aria-label="Without {name}" onclick={() => bugs.delete(name)}>
           Remove
         </button>
@@ -84,8 +84,8 @@ $effect(() => {
       <option value="">{bugs.size === 0 ? 'None' : 'Add a bug…'}</option>
       {#each subjects as subject (subject.name)}
         <optgroup label={subject.name}>
-          {#each subject.mutants.filter((one) => !bugs.has(one.name)) as one (one.name)}
-            <option value={one.name}>{one.name.replaceAll('-', ' ')}</option>
+          {#each subject.mutants.filter((bug) => !bugs.has(bug.name)) as bug (bug.name)}
+            <option value={bug.name}>{bug.name.replaceAll('-', ' ')}</option>
           {/each}
         </optgroup>
       {/each}

@@ -27,9 +27,9 @@ const shown = $derived(
   subjects
     .map((subject) => ({
       ...subject,
-      mutants: subject.mutants.filter((one) => {
-        const text = `${one.name} ${one.description} ${one.source}`.toLowerCase();
-        return on.includes(one.name) || wanted.every((word) => text.includes(word));
+      mutants: subject.mutants.filter((bug) => {
+        const text = `${bug.name} ${bug.description} ${bug.source}`.toLowerCase();
+        return on.includes(bug.name) || wanted.every((word) => text.includes(word));
       }),
     }))
     .filter((subject) => subject.mutants.length > 0),
@@ -43,7 +43,9 @@ $effect(() => {
 });
 
 async function toggle(name: string): Promise<void> {
-  await session.setMutants(on.includes(name) ? on.filter((one) => one !== name) : [...on, name]);
+  await session.setMutants(
+    on.includes(name) ? on.filter((enabled) => enabled !== name) : [...on, name],
+  );
 }
 const open = (found: FailureView): void => {
   void session.open(found.toml, { time: found.time, step: found.step });
@@ -87,26 +89,26 @@ const findRun = (name: string): void => search.start(session.catalogue.searchFor
   {#each shown as subject (subject.name)}
     <section aria-label={subject.name}>
       <h2>{subject.name}</h2>
-      {#each subject.mutants as one (one.name)}
-        <div class="bug" data-mutant={one.name}>
+      {#each subject.mutants as bug (bug.name)}
+        <div class="bug" data-mutant={bug.name}>
           <label>
             <input
               type="checkbox"
-              checked={on.includes(one.name)}
-              onchange={() => void toggle(one.name)}
+              checked={on.includes(bug.name)}
+              onchange={() => void toggle(bug.name)}
             >
-            <span>{one.description}</span>
+            <span>{bug.description}</span>
           </label>
-          <p class="soft small">{one.source}</p>
+          <p class="soft small">{bug.source}</p>
           <button
             class="quiet"
-            aria-label="Find a run that shows {one.name}"
+            aria-label="Find a run that shows {bug.name}"
             onclick={() =>
-              search.busy && search.bug === one.name ? search.stop() : findRun(one.name)}
+              search.busy && search.bug === bug.name ? search.stop() : findRun(bug.name)}
           >
-            {search.busy && search.bug === one.name ? 'Stop' : 'Find a run that shows it'}
+            {search.busy && search.bug === bug.name ? 'Stop' : 'Find a run that shows it'}
           </button>
-          {#if search.bug === one.name}
+          {#if search.bug === bug.name}
             <SearchProgress {coverage} onopen={() => search.found && open(search.found)} />
           {/if}
         </div>

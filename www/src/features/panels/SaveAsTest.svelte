@@ -57,8 +57,8 @@ const file = $derived(stem(name));
     {/if}
     <p>After {formatTime(made.end)} and {formatCount(made.steps, 'event')}, it expects:</p>
     <ul>
-      {#each made.expectations as one (one.what)}
-        <li>{one.what}</li>
+      {#each made.expectations as expectation (expectation.what)}
+        <li>{expectation.what}</li>
       {:else}
         <li>no failed check</li>
       {/each}

@@ -46,7 +46,7 @@ const covered = $derived(
     .map((name, place) => ({ name, count: search.tally.coverage[place] ?? 0 }))
     .sort((a, b) => b.count - a.count),
 );
-const unseen = $derived(covered.filter((one) => one.count === 0).length);
+const unseen = $derived(covered.filter((situation) => situation.count === 0).length);
 /** Whether the run was prepared for an injected bug instead of found by a search. It then has no kind of faults. */
 const isPrepared: boolean = $derived(search.found?.mode === '');
 const statusText = $derived.by(() => {
@@ -133,10 +133,10 @@ const statusText = $derived.by(() => {
         <summary>Situations covered{unseen > 0 ? ` (${unseen} missing)` : ''}</summary>
         <table>
           <tbody>
-            {#each covered as one (one.name)}
-              <tr class:soft={one.count === 0}>
-                <td>{one.name}</td>
-                <td class="many">{format(one.count)}</td>
+            {#each covered as situation (situation.name)}
+              <tr class:soft={situation.count === 0}>
+                <td>{situation.name}</td>
+                <td class="many">{format(situation.count)}</td>
               </tr>
             {/each}
           </tbody>

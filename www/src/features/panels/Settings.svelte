@@ -43,8 +43,8 @@ const showsPaper = $derived(
 );
 /** The tables to show: first the settings that match the search, then any with a draft or a refusal. */
 const tables = $derived.by(() => {
-  const matches = (one: SettingView): boolean => {
-    const text = `${one.path} ${settingName(one.name)} ${one.about}`.toLowerCase();
+  const matches = (setting: SettingView): boolean => {
+    const text = `${setting.path} ${settingName(setting.name)} ${setting.about}`.toLowerCase();
     return wanted.every((word) => text.includes(word));
   };
   const attention = ({ path }: SettingView): boolean =>
@@ -53,14 +53,14 @@ const tables = $derived.by(() => {
     { name: 'not_at_default', about: '', settings: settings.all.filter(isFirst) },
     ...session.shown.settings.map((table) => ({
       ...table,
-      settings: table.settings.filter((one) => !isFirst(one)),
+      settings: table.settings.filter((setting) => !isFirst(setting)),
     })),
   ];
   const passes = sorted.map((table) => ({
     ...table,
     settings: [
       ...table.settings.filter(matches),
-      ...table.settings.filter((one) => !matches(one) && attention(one)),
+      ...table.settings.filter((setting) => !matches(setting) && attention(setting)),
     ],
   }));
   return passes.filter((table) => table.settings.length > 0);

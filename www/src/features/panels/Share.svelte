@@ -23,7 +23,9 @@ let fingerprint = $state('');
 $effect(() => {
   void [session.shown.opened, session.shown.step];
   if (!session.playback.moving)
-    session.queue.ask('fingerprint').then((one) => (fingerprint = one === REPLACED ? '' : one));
+    session.queue
+      .ask('fingerprint')
+      .then((result) => (fingerprint = result === REPLACED ? '' : result));
 });
 
 async function showResult(row: string, action: () => Promise<string>): Promise<void> {

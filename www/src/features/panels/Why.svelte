@@ -41,9 +41,9 @@ const commit = $derived(chosen ? undefined : answer?.commit);
 const action = $derived.by(() => {
   const { time, weight, kind, place } = event ?? {};
   if (time === undefined || (weight !== 'story' && kind !== 'asks')) return undefined;
-  return shown.scenario?.actions.findLast((one) => {
-    const isNow = one.time <= time && one.time + ACTION_WAITS >= time;
-    return isNow && (place === 'world' || shown.actionFacts.get(one.id)?.place === place);
+  return shown.scenario?.actions.findLast((action) => {
+    const isNow = action.time <= time && action.time + ACTION_WAITS >= time;
+    return isNow && (place === 'world' || shown.actionFacts.get(action.id)?.place === place);
   });
 });
 const question = $derived(answer ? (focus.question ?? answer.event.caption) : 'Why?');
@@ -56,15 +56,15 @@ const others = $derived(
     .slice(-KEY_EVENTS)
     .flatMap(({ time, node, label }) => {
       const found = shown.history.past.findLast(
-        (one) =>
-          one.time === time &&
-          one.weight === 'story' &&
-          (node === undefined || one.place === `n${node}`),
+        (earlier) =>
+          earlier.time === time &&
+          earlier.weight === 'story' &&
+          (node === undefined || earlier.place === `n${node}`),
       );
       return found && found.id !== event?.id ? [{ id: found.id, label }] : [];
     })
     // List each event once, even if it has several markers.
-    .filter(({ id }, place, all) => all.findIndex((one) => one.id === id) === place),
+    .filter(({ id }, place, all) => all.findIndex((other) => other.id === id) === place),
 );
 
 /** Takes the action back and closes the panel, which then has nothing left to explain. */

@@ -30,7 +30,8 @@ let error: RuleError | undefined = $state.raw();
 
 /** Shows the error of the field, and returns whether it holds a rule. */
 async function check(): Promise<boolean> {
-  const [name, checked] = [rules.shown, text];
+  const name = rules.shown;
+  const checked = text;
   const found = await session.queue.library('ruleError', name, checked);
   if (name !== rules.shown || checked !== text) return false;
   error = found ?? undefined;
@@ -72,7 +73,8 @@ const start = (): Promise<void> =>
   });
 
 async function insert(name: string): Promise<void> {
-  const [from, to] = [field?.selectionStart ?? text.length, field?.selectionEnd ?? text.length];
+  const from = field?.selectionStart ?? text.length;
+  const to = field?.selectionEnd ?? text.length;
   const before = text.slice(0, from);
   const typed = `${before}${/[^\s(]$/.test(before) ? ' ' : ''}${name} `;
   rules.drafts[rules.shown] = typed + text.slice(to);

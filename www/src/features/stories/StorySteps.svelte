@@ -24,7 +24,7 @@ const whatIf = $derived(story.isOver && run === 'told' ? story.view?.whatIf : un
 const own = $derived(
   story.generated ? undefined : STORY_ORDER.find((id) => id === scenarios.basis),
 );
-const isSequel = $derived(story.generated?.of === 'actions');
+const isActionWalkthrough = $derived(story.generated?.of === 'actions');
 const next = $derived(scenarios.builtIn.find(({ id }) => id === storyAfter(own)));
 /** The short lesson "Your turn" that is offered at the story's end. */
 const turn = $derived(story.isOver && !whatIf ? TURNS.find(({ id }) => id === own) : undefined);
@@ -37,7 +37,7 @@ $effect(() => {
   if (own && story.isOver && run === 'told') untrack(() => lessons.complete(own));
 });
 
-const hasEnded = $derived(isSequel && story.isOver);
+const hasEnded = $derived(isActionWalkthrough && story.isOver);
 const repeat = $derived(session.shown.trace?.failure?.repeat);
 
 /** Copies a command, and shows it in the notice because it comes from an untrusted file. */
@@ -61,7 +61,7 @@ function done(): void {
     session.shown.trace?.failure?.title ??
     session.shown.scenario?.name ??
     ''}
-  label={isSequel ? 'Steps after the action' : 'Steps of the story'}
+  label={isActionWalkthrough ? 'Steps after the action' : 'Steps of the story'}
   list={story}
   repeatsTitle={story.isTold}
 >
@@ -140,7 +140,7 @@ function done(): void {
     {/if}
   {/snippet}
   {#snippet forward()}
-    {#if isSequel}
+    {#if isActionWalkthrough}
       <span class="row">
         {#if !(isSmall && offersTrust)}
           <button class="quiet" onclick={() => telling.playOn()}>Play on</button>

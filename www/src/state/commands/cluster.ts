@@ -81,9 +81,11 @@ export function setCut(
     const both = sites.filter(({ name }) => name === ends.from || name === ends.to);
     return actions.act({ do: 'partition', groups: both.map(({ servers }) => servers) });
   }
-  const changed = all.filter((one) => isCut(shown.cuts, one) !== cut);
+  const changed = all.filter((direction) => isCut(shown.cuts, direction) !== cut);
   if (!cut && changed.length === shown.cuts.length) return actions.act({ do: 'heal' });
-  return actions.act(...changed.map((one) => ({ do: cut ? 'cut' : 'mend', ...one }) as const));
+  return actions.act(
+    ...changed.map((direction) => ({ do: cut ? 'cut' : 'mend', ...direction }) as const),
+  );
 }
 
 export const CLUSTER_COMMANDS: readonly Command[] = [
@@ -137,7 +139,8 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
 /** Returns the entries of a server's menu that replace, remove or move it. Their names leave out the server. */
 export function memberItems({ session }: Page, node: NodeView): Item[] {
   const { leader, stage } = session.shown;
-  const [sites, own] = [sitesOf(session), siteOf(stage?.network, node.id)];
+  const sites = sitesOf(session);
+  const own = siteOf(stage?.network, node.id);
   const unused = SITE_NAMES.find((name) => sites.every((site) => site.name !== name));
   const targets = [...sites, ...(unused ? [{ name: unused, servers: [] }] : [])];
   const moves = targets

@@ -80,8 +80,8 @@ export const runMenu = (page: Page): MenuEntry[] => [
     ? [{ text: aboutRecording(page.session.shown.recording) }]
     : [
         { text: page.session.shown.scenario?.about ?? '' },
-        ...items(page, 'reseed').map((one) => ({
-          ...one,
+        ...items(page, 'reseed').map((item) => ({
+          ...item,
           before: `Seed ${page.session.shown.scenario?.seed ?? ''}`,
         })),
       ]),
@@ -238,22 +238,22 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
   const context = session.shown.placeOf(node);
   const act = (action: Action) => () => session.actions.act(action);
   const up = node.status === 'up';
-  const fault = (one: ServerFault): Item => {
-    const choices = faultChoices(one, context);
+  const fault = (serverFault: ServerFault): Item => {
+    const choices = faultChoices(serverFault, context);
     return {
-      name: faultName(one, context),
-      icon: one.icon,
-      key: one.key,
-      tip: up ? one.tip : undefined,
-      disabled: !up && needsRunning(one),
+      name: faultName(serverFault, context),
+      icon: serverFault.icon,
+      key: serverFault.key,
+      tip: up ? serverFault.tip : undefined,
+      disabled: !up && needsRunning(serverFault),
       ...(choices
         ? {
             entries: choices.map(({ id, name }) => ({
               name,
-              run: () => tool.useOnServer(one, node, id),
+              run: () => tool.useOnServer(serverFault, node, id),
             })),
           }
-        : { run: () => tool.useOnServer(one, node, '') }),
+        : { run: () => tool.useOnServer(serverFault, node, '') }),
     };
   };
 
@@ -306,7 +306,7 @@ export function linkMenu(page: Page, link: LinkEnds): MenuEntry[] {
   const { cuts, stage, isReplay } = session.shown;
   if (isReplay) return simulationItems(page);
   const directions = directionsOf(link, stage?.network);
-  const cut = directions.filter((one) => isCut(cuts, one)).length;
+  const cut = directions.filter((direction) => isCut(cuts, direction)).length;
   return [
     { heading: linkName(link) },
     {
@@ -316,9 +316,9 @@ export function linkMenu(page: Page, link: LinkEnds): MenuEntry[] {
     },
     { name: 'Heal both ways', disabled: cut === 0, run: () => setCut(session, link, false) },
     'line',
-    ...(isBetweenSites(link) ? [] : directions).map((one) => ({
-      name: `${isCut(cuts, one) ? 'Heal' : 'Cut'} n${one.from} to n${one.to}`,
-      run: () => session.actions.act({ do: isCut(cuts, one) ? 'mend' : 'cut', ...one }),
+    ...(isBetweenSites(link) ? [] : directions).map((direction) => ({
+      name: `${isCut(cuts, direction) ? 'Heal' : 'Cut'} n${direction.from} to n${direction.to}`,
+      run: () => session.actions.act({ do: isCut(cuts, direction) ? 'mend' : 'cut', ...direction }),
     })),
     { name: 'Delay, bandwidth and loss', run: () => session.select({ link }) },
   ];

@@ -35,4 +35,4 @@ export const EXERCISES: readonly ExerciseEntry[] = [
 ];
 
 export const isExercise = (id: string | undefined): boolean =>
-  EXERCISES.some((one) => one.id === id);
+  EXERCISES.some((exercise) => exercise.id === id);

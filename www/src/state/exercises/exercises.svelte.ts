@@ -63,7 +63,8 @@ export class Exercises {
     const { session, panel, rules } = this;
     if (session.shown.exercise !== undefined) return panel.toggle('task');
     rules.shown = this.rule ?? rules.shown;
-    const [name, text] = [rules.shown, rules.drafts[rules.shown]];
+    const name = rules.shown;
+    const text = rules.drafts[rules.shown];
     await rules.use();
     // Restore the student's text: reopening the exercise has filled the field with its rule from before the test.
     rules.drafts[name] = text;

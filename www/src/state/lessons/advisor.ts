@@ -21,7 +21,8 @@ const hitRate = (
   minReads: number,
   context: { before: RunState } & RunState,
 ): number | undefined => {
-  const [now, then] = [countReads(context), countReads(context.before)];
+  const now = countReads(context);
+  const then = countReads(context.before);
   const reads = now.all - then.all;
   return reads >= minReads ? (now.hits - then.hits) / reads : undefined;
 };
@@ -128,7 +129,8 @@ export const lesson: Lesson = {
           choices: [
             {
               text: 'Make the servers disagree',
-              right: (context) => context.violations.some((one) => one.check === 'Replicas agree'),
+              right: (context) =>
+                context.violations.some((violation) => violation.check === 'Replicas agree'),
               because: 'Evictions go through the log, and all servers have the same log.',
             },
             {

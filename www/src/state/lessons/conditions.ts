@@ -139,7 +139,8 @@ export const newLeaderElected: Condition = (context) =>
 
 /** Holds if another server leads than before. */
 export const leaderChanged: Condition = (context) => {
-  const [now, before] = [leader(context), leader(context.before)];
+  const now = leader(context);
+  const before = leader(context.before);
   return (
     now !== undefined && before !== undefined && now.id !== before.id && now.term > before.term
   );
@@ -187,7 +188,7 @@ export const checkFailed =
   (name: string): Condition =>
   (context) =>
     context.violations.length > context.before.violations.length &&
-    context.violations.some((one) => one.check === name);
+    context.violations.some((violation) => violation.check === name);
 
 export const inFlight =
   (...kinds: readonly MessageKind[]): Condition =>
@@ -245,7 +246,7 @@ export const stepUntil = (until: Condition): DemoStep => ({ until, byEvent: true
 /** Drops the first message of this kind whose receiver's address starts with `to`. */
 export const dropMessage = (kind: MessageKind, to: string): DemoStep =>
   act((run) => {
-    const message = run.messages.find((one) => one.kind === kind && one.to.startsWith(to));
+    const message = run.messages.find((sent) => sent.kind === kind && sent.to.startsWith(to));
     return message && { do: 'drop', message: message.id };
   });
 
@@ -288,7 +289,7 @@ export const OPEN_ENTRY = entryElement((run) => {
 export const messageElement =
   (...kinds: readonly MessageKind[]): FindElement =>
   (run) => {
-    const message = run.messages.find((one) => kinds.includes(one.kind));
+    const message = run.messages.find((sent) => kinds.includes(sent.kind));
     return message && `[data-message="${message.id}"]`;
   };
 
@@ -302,7 +303,7 @@ const clientElement =
     if (selected === undefined || !('client' in selected) || selected.client !== id) {
       return `[data-client="${id}"]`;
     }
-    const waits = run.clients.some((one) => one.id === id && one.current != null);
+    const waits = run.clients.some((client) => client.id === id && client.current != null);
     return waits ? PLAY(run) : '[data-send]';
   };
 export const CLIENT = clientElement(1);

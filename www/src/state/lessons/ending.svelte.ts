@@ -29,7 +29,8 @@ export class StepEnding {
   }
 
   get event(): EventView | undefined {
-    const [ended, { run, step, history }] = [this.#ended, this.shown];
+    const ended = this.#ended;
+    const { run, step, history } = this.shown;
     if (ended?.run !== run || ended.step !== step) return undefined;
     // Look the event up again, because the run may now be on another branch, with other events at this step.
     return history.past.findLast(

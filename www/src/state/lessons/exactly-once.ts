@@ -23,7 +23,7 @@ import type { DemoStep, Lesson, RunState } from './lesson';
 const increment: DemoStep = request(1, { do: 'increment', key: 'visits' });
 const answered = (run: RunState): boolean => run.clients[0]?.current == null;
 const answerInFlight = (run: RunState): boolean =>
-  run.messages.some((one) => one.kind === 'response' && one.to === 'c1');
+  run.messages.some((message) => message.kind === 'response' && message.to === 'c1');
 /** The entry of an increment, counted from the end of the leader's log. */
 const incrementAt = (place: number) =>
   entryElement((run) => {

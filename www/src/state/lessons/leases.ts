@@ -236,13 +236,13 @@ export const lesson: Lesson = {
             {
               text: 'Every read sees all writes that were acknowledged before it began',
               right: (context) =>
-                !context.violations.some((one) => one.check === 'Reads are fresh'),
+                !context.violations.some((violation) => violation.check === 'Reads are fresh'),
               because: 'Your read has just broken this.',
             },
             {
               text: 'A term has at most one leader',
               right: (context) =>
-                !context.violations.some((one) => one.check === 'Election Safety'),
+                !context.violations.some((violation) => violation.check === 'Election Safety'),
               because: "Elections count votes, so wrong clocks can't break them.",
             },
           ],

@@ -181,7 +181,9 @@ export class Lessons implements StepList {
 
   /** Where the learner is, for a link; undefined outside a lesson and while its run is opened. */
   get place(): LessonPlace | undefined {
-    const [state, runs, start] = [this.#state, this.#runs, this.#goalStart];
+    const state = this.#state;
+    const runs = this.#runs;
+    const start = this.#goalStart;
     if (state === undefined || runs === undefined || start === undefined) return undefined;
     const { at, met, answers } = state.progress;
     return {
@@ -269,7 +271,9 @@ export class Lessons implements StepList {
    * has run on meanwhile, what the step waits for may have passed.
    */
   async go(by: number): Promise<void> {
-    const [session, state, runs] = [this.#session, this.#state, this.#runs];
+    const session = this.#session;
+    const state = this.#state;
+    const runs = this.#runs;
     if (state === undefined || runs === undefined) return;
     const from = { at: state.progress.at, time: session.shown.time };
     state.openStep(from.at + by);
@@ -339,7 +343,8 @@ export class Lessons implements StepList {
   /** Returns to the moment at which the current goal was set, and takes back what was done since. */
   tryAgain(): void {
     this.#stopShowing();
-    const [state, start] = [this.#state, this.#goalStart];
+    const state = this.#state;
+    const start = this.#goalStart;
     if (state === undefined || start === undefined) return;
     state.restartGoal();
     void this.#runs?.show(state.progress.at, start, start.toml);
@@ -361,7 +366,7 @@ export class Lessons implements StepList {
         if (session.playback.playing) session.playback.togglePlay();
         void session.actions.act(action);
       },
-      select: (what) => session.select(what),
+      select: (selection) => session.select(selection),
       stepBack: () => void session.playback.stepBack(),
       stepForward: () => void session.playback.stepForward(),
       play: () => {
@@ -427,7 +432,8 @@ export class Lessons implements StepList {
 
   /** Checks the goals against the moment shown, and updates the demo and the highlights. */
   #update(run: RunState): void {
-    const [state, runs] = [this.#state, this.#runs];
+    const state = this.#state;
+    const runs = this.#runs;
     const acted = this.#session.actions.lastByHand !== undefined;
     if (this.offered && (acted || this.#session.shown.opened !== this.#offeredWith)) this.decline();
     if (state === undefined || runs === undefined || runs.moving) return;
@@ -451,7 +457,7 @@ export class Lessons implements StepList {
       const goal = state.progress.met[at] ?? 0;
       if (!state.update(run)) break;
       const before = this.#goalStart?.actions ?? actions;
-      const done = actions.filter((one) => !before.includes(one));
+      const done = actions.filter((action) => !before.includes(action));
       this.#done = [...this.#done, { step: at, goal, actions: done }];
       met = true;
     }
@@ -489,9 +495,10 @@ export class Lessons implements StepList {
       return;
     }
     // After a change in the past, actions are missing and there is a new one: then the lesson goes on.
-    if (actions.length >= before.length || !actions.every((one) => before.includes(one))) return;
-    const at = this.#done.findIndex((one) =>
-      one.actions.some((action) => !actions.includes(action)),
+    if (actions.length >= before.length || !actions.every((action) => before.includes(action)))
+      return;
+    const at = this.#done.findIndex((record) =>
+      record.actions.some((action) => !actions.includes(action)),
     );
     const undone = this.#done[at];
     if (undone === undefined) return;

@@ -36,7 +36,8 @@ function noChange(run: RunState): boolean {
 function listNote({ id }: NodeView, run: RunState): Note | undefined {
   const members = leader(run)?.membership;
   if (members === undefined || members.outgoing.length === 0) return undefined;
-  const [old, next] = [members.outgoing.includes(id), members.voters.includes(id)];
+  const old = members.outgoing.includes(id);
+  const next = members.voters.includes(id);
   if (old && next) return { text: 'old and new list' };
   return old || next ? { text: `${old ? 'old' : 'new'} list only` } : undefined;
 }

@@ -110,24 +110,27 @@ export const lesson: Lesson = {
             {
               text: 'They vote twice in a term',
               right: (context) =>
-                context.violations.some((one) => one.check === 'One vote per term'),
+                context.violations.some((violation) => violation.check === 'One vote per term'),
               because: 'Then one term could have two leaders. You saw two terms.',
             },
             {
               text: 'They commit entries of older terms by counting copies',
               right: (context) =>
-                context.violations.some((one) => one.check === 'State Machine Safety'),
+                context.violations.some((violation) => violation.check === 'State Machine Safety'),
               because: 'Then a committed entry could disappear. None did.',
             },
             {
               text: 'A leader answers reads without checking that it still leads',
-              right: (context) => context.violations.some((one) => one.check === 'Reads are fresh'),
+              right: (context) =>
+                context.violations.some((violation) => violation.check === 'Reads are fresh'),
               because: 'It may have been replaced. It has to ask a majority first.',
             },
             {
               text: 'They report entries that their disks have not stored',
               right: (context) =>
-                context.violations.some((one) => one.check === 'Acknowledged is committed'),
+                context.violations.some(
+                  (violation) => violation.check === 'Acknowledged is committed',
+                ),
               because: 'No server crashed, so no disk lost anything.',
             },
           ],

@@ -132,7 +132,7 @@ export const lesson: Lesson = {
           when: readSent,
           show: [
             act((run) => {
-              const side = groups(run).find((one) => one.length === 2);
+              const side = groups(run).find((group) => group.length === 2);
               // If time has run, the old leader has stepped down, so ask the first server of the smaller side.
               const node = oldLeader(run)?.id ?? side?.toSorted()[0];
               return node === undefined ? undefined : { do: 'get', client: 1, key: 'color', node };

@@ -44,7 +44,7 @@ function withAddedStep(place: LessonPlace): LessonPlace {
   if (place.id !== 'advisor' || place.met.length !== 5) return place;
   const movedKey = (key: string): string => key.replace(/^\d+/, (step) => `${Number(step) + 1}`);
   const byStep = <T>(all: Readonly<Record<string, T>>): Record<string, T> =>
-    Object.fromEntries(Object.entries(all).map(([key, one]) => [movedKey(key), one]));
+    Object.fromEntries(Object.entries(all).map(([key, entry]) => [movedKey(key), entry]));
   return {
     ...place,
     at: place.at + 1,
@@ -81,4 +81,4 @@ function answer(value: unknown): Answer {
 }
 
 const each = <T>(value: unknown, parse: (one: unknown) => T): Record<string, T> =>
-  Object.fromEntries(Object.entries(fields(value)).map(([key, one]) => [key, parse(one)]));
+  Object.fromEntries(Object.entries(fields(value)).map(([key, entry]) => [key, parse(entry)]));

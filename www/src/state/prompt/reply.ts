@@ -22,7 +22,8 @@ export function replyText(reply: string): string {
   /** Parses the value at `at`, moves past it, and returns its lines. An array calls this for each element. */
   function lines(): string[] {
     const end = reply.indexOf('\r\n', at);
-    const [kind, text] = [reply[at], reply.slice(at + 1, end)];
+    const kind = reply[at];
+    const text = reply.slice(at + 1, end);
     at = end + 2;
     if (kind === '+') return [utf8(text)];
     if (kind === '-') return [`(error) ${utf8(text)}`];

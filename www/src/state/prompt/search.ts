@@ -14,7 +14,9 @@ export function openPrompt({ session, panel }: Page, client = promptClient(sessi
 
 function promptClient({ selected, clients }: ShownRun): number | undefined {
   if (selected && 'client' in selected) return selected.client;
-  const idle = clients.find((one) => one.current == null && !one.hasWorkload && !one.paused);
+  const idle = clients.find(
+    (client) => client.current == null && !client.hasWorkload && !client.paused,
+  );
   return (idle ?? clients[0])?.id;
 }
 

@@ -93,8 +93,8 @@ export class Terminal {
     this.ahead = later;
     this.#own = this.#own.filter((line) => line.step <= step);
     this.#clearedAt = Math.min(this.#clearedAt, step);
-    const print = (what: Partial<Line>): void => {
-      const line: Line = { step, label, input, waits: false, isError: false, ...what };
+    const print = (content: Partial<Line>): void => {
+      const line: Line = { step, label, input, waits: false, isError: false, ...content };
       this.#own = [...this.#own, line].slice(-MAX_OWN_LINES);
     };
     const help = /^(?:help|\?)(?:\s+(.*))?$/i.exec(input);

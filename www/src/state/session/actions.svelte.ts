@@ -124,14 +124,16 @@ export class Actions {
         this.playback.show(update);
         if (left !== undefined) {
           this.feedback.left = left;
-          const dropped = before.filter(({ id }) => this.#byHand.every((one) => one.id !== id));
+          const dropped = before.filter(({ id }) =>
+            this.#byHand.every((action) => action.id !== id),
+          );
           this.feedback.notice = branchNotice(left, dropped);
           void this.branches.refresh();
         }
         return true;
       })
       .finally(() => {
-        this.pending = this.pending.filter((one) => one !== copy);
+        this.pending = this.pending.filter((other) => other !== copy);
       });
     return done ?? false;
   }
@@ -170,7 +172,8 @@ export class Actions {
     ...args: Args<M>
   ): Promise<void> {
     const wanted = moment ?? this.playback.target ?? this.shown.time;
-    const [{ playing }, { opened }] = [this.playback, this.shown];
+    const { playing } = this.playback;
+    const { opened } = this.shown;
     const changed = this.playback.go(method, ...args);
     // Both commands are queued at once, so that no query reaches the run before it has come this far again.
     const shown = this.playback.goTo(wanted);

@@ -14,9 +14,9 @@ export class Catalogue {
 
   /** Injected bugs by subject, in the order of the core. */
   readonly subjects = $derived(
-    [...new Set(this.mutants.map((one) => one.subject))].map((name) => ({
+    [...new Set(this.mutants.map((bug) => bug.subject))].map((name) => ({
       name,
-      mutants: this.mutants.filter((one) => one.subject === name),
+      mutants: this.mutants.filter((bug) => bug.subject === name),
     })),
   );
 
@@ -39,7 +39,7 @@ export class Catalogue {
 
   /** Returns options to search for `bug` under all faults that Raft survives, because few bugs show without faults. */
   searchFor(bug: string): SearchOptions {
-    const faults = this.modes.filter((one) => one.survivable && one.name !== 'calm');
-    return { modes: faults.map((one) => one.name), mutants: [bug], firstSeed: 0 };
+    const faults = this.modes.filter((mode) => mode.survivable && mode.name !== 'calm');
+    return { modes: faults.map((mode) => mode.name), mutants: [bug], firstSeed: 0 };
   }
 }

@@ -131,10 +131,10 @@ export class Gesture {
 
   /** Cuts or heals the crossed links. A partition is one action; links within a group are cut one by one. */
   async #applyStroke({ crossed, heals, groups }: StrokeEffect): Promise<void> {
-    const group = (server: number): number => groups.findIndex((one) => one.includes(server));
+    const group = (server: number): number => groups.findIndex((group) => group.includes(server));
     const partitions = !heals && groups.length > 1;
     const isCut = (from: number, to: number): boolean =>
-      this.#session.shown.cuts.some((one) => one.from === from && one.to === to);
+      this.#session.shown.cuts.some((cut) => cut.from === from && cut.to === to);
     const links = crossed
       .filter(([a, b]) => !partitions || group(a) === group(b))
       .flatMap(([a, b]) => [
@@ -143,7 +143,9 @@ export class Gesture {
       ])
       .filter(({ from, to }) => isCut(from, to) === heals);
     await this.#session.actions.act(
-      ...(partitions ? [{ do: 'partition' as const, groups: groups.map((one) => [...one]) }] : []),
+      ...(partitions
+        ? [{ do: 'partition' as const, groups: groups.map((group) => [...group]) }]
+        : []),
       ...links.map((link) => ({ do: heals ? ('mend' as const) : ('cut' as const), ...link })),
     );
   }
@@ -176,5 +178,5 @@ function strokeText({ crossed, heals, groups }: StrokeEffect): string {
   const links = crossed.map(([a, b]) => `n${a}–n${b}`).join(', ');
   if (heals) return `Heal ${links}`;
   if (groups.length === 1) return `Cut ${links}`;
-  return `Partition ${groups.map((one) => one.map((id) => `n${id}`).join(' ')).join(' | ')}`;
+  return `Partition ${groups.map((group) => group.map((id) => `n${id}`).join(' ')).join(' | ')}`;
 }

@@ -109,11 +109,11 @@ export class RequestHistory extends VisiblePart {
     // Only the answer to the last question is shown.
     if (answer === REPLACED || asked !== this.#asked) return;
     const { history: view, labels } = answer;
-    const labeled = view.operations.flatMap((one, at) =>
-      labels[at] ? [{ ...one, label: labels[at] }] : [],
+    const labeled = view.operations.flatMap((operation, at) =>
+      labels[at] ? [{ ...operation, label: labels[at] }] : [],
     );
     const basis = [session.shown.run, session.shown.scenario?.actions, key, contradiction];
-    const isSame = basis.every((one, place) => one === this.#basis[place]);
+    const isSame = basis.every((input, place) => input === this.#basis[place]);
     const later = isSame ? this.#laterThan(session.shown.time) : [];
     this.#basis = basis;
     this.view = view;

@@ -308,7 +308,8 @@ export class Session {
       ]);
       const former = branches.find(({ shown }) => shown);
       if (first.result !== undefined) return { refusal: first.result };
-      const [{ playing }, { selected }] = [this.playback, this.shown];
+      const { playing } = this.playback;
+      const { selected } = this.shown;
       await this.#showNewRun(first, selected && 'node' in selected ? undefined : selected);
       void this.playback.goTo(wanted);
       this.playback.playing = playing;

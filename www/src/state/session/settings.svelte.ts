@@ -22,7 +22,9 @@ export class Settings {
   }
 
   readonly all = $derived.by(() => this.#session.shown.settings.flatMap((table) => table.settings));
-  readonly changed = $derived.by(() => this.all.filter((one) => one.given !== one.default));
+  readonly changed = $derived.by(() =>
+    this.all.filter((setting) => setting.given !== setting.default),
+  );
 
   /** Returns the text in the field. */
   textOf = (setting: SettingView): string => this.drafts.get(setting.path) ?? setting.given;

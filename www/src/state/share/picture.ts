@@ -71,7 +71,7 @@ const marginOf = (element: Element): number =>
 /** Returns the visible elements with `data-picture`: drawings, and texts beside them. */
 export const findPicture = (): Element[] =>
   [...document.querySelectorAll('[data-picture]')].filter(
-    (one) => one.getBoundingClientRect().width > 0,
+    (element) => element.getBoundingClientRect().width > 0,
   );
 
 function svgText(element: SVGSVGElement, margin: number): string {
@@ -90,8 +90,10 @@ function svgText(element: SVGSVGElement, margin: number): string {
 function visibleBox(element: Element): DOMRect {
   const box = element.getBoundingClientRect();
   const frame = element.parentElement?.getBoundingClientRect() ?? box;
-  const [left, top] = [Math.max(box.left, frame.left), Math.max(box.top, frame.top)];
-  const [right, bottom] = [Math.min(box.right, frame.right), Math.min(box.bottom, frame.bottom)];
+  const left = Math.max(box.left, frame.left);
+  const top = Math.max(box.top, frame.top);
+  const right = Math.min(box.right, frame.right);
+  const bottom = Math.min(box.bottom, frame.bottom);
   const margin = marginOf(element);
   return new DOMRect(
     left - margin,
@@ -129,10 +131,8 @@ export async function toPng(elements: readonly Element[]): Promise<Blob> {
   const left = Math.min(...boxes.map((box) => box.left));
   const top = Math.min(...boxes.map((box) => box.top));
   const canvas = document.createElement('canvas');
-  const [width, height] = [
-    Math.max(...boxes.map((box) => box.right)) - left,
-    Math.max(...boxes.map((box) => box.bottom)) - top,
-  ];
+  const width = Math.max(...boxes.map((box) => box.right)) - left;
+  const height = Math.max(...boxes.map((box) => box.bottom)) - top;
   canvas.width = Math.round(width * PIXELS_PER_UNIT);
   canvas.height = Math.round(height * PIXELS_PER_UNIT);
   const ctx = canvas.getContext('2d');

@@ -17,7 +17,8 @@ interface EventLog {
 export async function traceJsonLines(session: Session): Promise<EventLog> {
   const parts: string[] = [];
   const upto = session.shown.step;
-  let [after, length] = [0, 0];
+  let after = 0;
+  let length = 0;
   for (;;) {
     const part: ExportView = ofOpenRun(await session.queue.ask('traceJsonLines', after, upto));
     parts.push(part.text);

@@ -25,7 +25,7 @@ export class OwnWrites {
   /** Whether no client is sending anything. */
   readonly isIdle: boolean = $derived.by(() =>
     this.session.shown.clients.every(
-      (one) => !one.hasWorkload && one.current == null && one.queued === 0,
+      (client) => !client.hasWorkload && client.current == null && client.queued === 0,
     ),
   );
 

@@ -9,7 +9,9 @@ import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
 import type { Telling } from './telling.svelte';
 
-const [READ, COMPARE, DECIDE] = [0, 1, 2];
+const READ = 0;
+const COMPARE = 1;
+const DECIDE = 2;
 
 export class Recovery {
   readonly #present = $derived.by(() => this.story.present?.subject?.recovery ?? undefined);
@@ -55,7 +57,7 @@ export class Recovery {
   follow(stops: () => boolean): void {
     const { shown, playback } = this.session;
     $effect(() => {
-      playback.stops = { recovery: stops() && this.telling.sequel === undefined };
+      playback.stops = { recovery: stops() && this.telling.actionWalkthrough === undefined };
     });
 
     let before = shown.step;

@@ -61,7 +61,7 @@ export class Steps {
     return this.#inTurn(() => {
       const open = this.#open;
       if (open) this.panel.clear();
-      if (open === undefined || (open === this.story && this.telling.sequel))
+      if (open === undefined || (open === this.story && this.telling.actionWalkthrough))
         return this.#go(forward, false);
       return forward ? open.forward() : open.back();
     });
@@ -102,7 +102,7 @@ export class Steps {
     if (telling.walkthrough && forward && !story.isOver) return story.forward();
     if (telling.walkthrough && !forward && story.canGoBack) return story.back();
     const position = story.present?.position;
-    if (telling.sequel) telling.close();
+    if (telling.actionWalkthrough) telling.close();
     await this.#seek(forward, withWrites, position);
   }
 

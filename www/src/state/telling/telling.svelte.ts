@@ -15,8 +15,8 @@ import type { Story } from '../stories/story.svelte';
 import type { Views } from '../views.svelte';
 import {
   type Acted,
+  type ActionWalkthrough,
   type Input,
-  type Sequel,
   type Task,
   type TellingState,
   transition,
@@ -39,7 +39,7 @@ export class Telling implements ActionListener {
 
   readonly task: Task = $derived(this.#state.task);
   readonly walkthrough: Walkthrough | undefined = $derived(this.#state.walkthrough);
-  readonly sequel: Sequel | undefined = $derived(
+  readonly actionWalkthrough: ActionWalkthrough | undefined = $derived(
     this.walkthrough?.of === 'actions' ? this.walkthrough : undefined,
   );
   /** Whether an action in a paused run opens its steps. */
@@ -139,12 +139,12 @@ export class Telling implements ActionListener {
 
   /** Puts the panel of the steps on top. */
   #raise(): void {
-    const { panel, sequel } = this;
-    if (sequel) {
+    const { panel, actionWalkthrough } = this;
+    if (actionWalkthrough) {
       // Close the card, or the next fault would hit its server while the steps hide it. Only the sender's card stays,
       // for its next command.
       const { selected, actionFacts } = this.session.shown;
-      const actor = actionFacts.get(sequel.ids.at(-1) ?? 0)?.place;
+      const actor = actionFacts.get(actionWalkthrough.ids.at(-1) ?? 0)?.place;
       const isSender = selected && 'client' in selected && actor === `c${selected.client}`;
       if (!isSender || phone.current) panel.drop('card');
       panel.drop('about');
@@ -184,7 +184,8 @@ export class Telling implements ActionListener {
     // After a command that is answered at once, such as MULTI, the visitor goes on typing.
     const prompts = this.session.shown.connections?.prompts ?? [];
     const isAnswered = (action: Action): boolean =>
-      action.do === 'send' && !prompts.some((one) => one.client === action.client && one.open);
+      action.do === 'send' &&
+      !prompts.some((prompt) => prompt.client === action.client && prompt.open);
     if (actions.every(isAnswered)) return 'never';
     if (this.#setting === null) return 'always';
     return this.opensItself ? 'paused' : 'continued';
@@ -196,7 +197,7 @@ export class Telling implements ActionListener {
 
   /** Taking an action back returns to the step at which it was done. */
   momentWithout(action: ActionView): number | undefined {
-    const { ids = [], from, before } = this.sequel ?? {};
+    const { ids = [], from, before } = this.actionWalkthrough ?? {};
     const isFirst = ids[0] === action.id && from === undefined && before === undefined;
     if (!ids.includes(action.id) || isFirst) return undefined;
     return Math.min(action.time, this.session.shown.time);
@@ -241,7 +242,7 @@ export class Telling implements ActionListener {
 
   playOn(): void {
     const { playback } = this.session;
-    if (this.sequel) this.close();
+    if (this.actionWalkthrough) this.close();
     playback.halt();
     playback.togglePlay();
   }

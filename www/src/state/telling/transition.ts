@@ -4,7 +4,7 @@ import type { StoryStepView } from '../../engine/core';
 export type Task = 'free' | 'lesson' | 'exercise';
 
 /** The steps that the core generates for what follows some actions, or a server's recovery. */
-export interface Sequel {
+export interface ActionWalkthrough {
   of: 'actions';
   ids: readonly number[];
   /** Whether the steps address the visitor as the one who acted. */
@@ -18,7 +18,7 @@ export interface Sequel {
 export type Walkthrough =
   | { of: 'story' }
   | { of: 'incident'; title: string; steps: StoryStepView[] }
-  | Sequel;
+  | ActionWalkthrough;
 
 export interface TellingState {
   task: Task;
@@ -119,7 +119,7 @@ function afterAction({ task, walkthrough }: TellingState, acted: Acted): Outcome
     return { task, walkthrough: storyBelow(walkthrough), offered, pauses: false };
   }
 
-  const next: Sequel =
+  const next: ActionWalkthrough =
     earlier && acted.isUnfinished
       ? { ...earlier, ids: [...earlier.ids, ...ids] }
       : { of: 'actions', ids, areOwn: true, before: walkthrough };

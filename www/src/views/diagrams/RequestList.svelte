@@ -38,16 +38,18 @@ const rows = $derived(slowestFirst ? operations.toSorted((a, b) => took(b) - too
       </tr>
     </thead>
     <tbody>
-      {#each rows as one (one.id)}
-        <tr class:member={members.has(one.id)}>
-          <td>c{one.client}</td>
+      {#each rows as request (request.id)}
+        <tr class:member={members.has(request.id)}>
+          <td>c{request.client}</td>
           <td translate="no">
-            <button class="link" onclick={() => onpick(one)}>{one.text}</button>
+            <button class="link" onclick={() => onpick(request)}>{request.text}</button>
           </td>
-          <td class="num">{formatTime(one.began)}</td>
-          <td class="num">{one.ended == null ? '–' : formatDuration(took(one))}</td>
-          <td translate={one.answer == null ? 'yes' : 'no'}>{one.answer ?? outcomeText(one)}</td>
-          <td>{one.place ?? '–'}</td>
+          <td class="num">{formatTime(request.began)}</td>
+          <td class="num">{request.ended == null ? '–' : formatDuration(took(request))}</td>
+          <td translate={request.answer == null ? 'yes' : 'no'}>
+            {request.answer ?? outcomeText(request)}
+          </td>
+          <td>{request.place ?? '–'}</td>
         </tr>
       {/each}
     </tbody>

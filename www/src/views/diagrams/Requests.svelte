@@ -167,8 +167,8 @@ const box = (begin: number, end: number, across: number, thickness: number) => (
 const moment = (along: number): string =>
   `M${point(along, vertical ? 26 : 12)}L${point(along, breadth - (vertical ? 60 : 22))}`;
 
-const show = (one: LabeledRequest): void => {
-  void session.playback.goTo(one.ended ?? one.began);
+const show = (request: LabeledRequest): void => {
+  void session.playback.goTo(request.ended ?? request.began);
 };
 /** Goes to the answer of a request, or else to the moment under the pointer. */
 function onclick(event: MouseEvent & { currentTarget: HTMLElement }): void {

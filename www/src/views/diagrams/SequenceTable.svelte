@@ -36,8 +36,10 @@ const rows = $derived.by(() => {
   const { arrows, marks } = view;
   const all: Row[] = [];
   arrows.id.forEach((id, at) => {
-    const [from, to] = [arrows.from[at] ?? 0, arrows.to[at] ?? 0];
-    const [sentAt, endedAt] = [arrows.sentAt[at] ?? 0, arrows.endedAt[at] ?? 0];
+    const from = arrows.from[at] ?? 0;
+    const to = arrows.to[at] ?? 0;
+    const sentAt = arrows.sentAt[at] ?? 0;
+    const endedAt = arrows.endedAt[at] ?? 0;
     if (hidden.has(from) || hidden.has(to) || sentAt > span.to || endedAt < span.from) return;
     const step = arrows.endedStep[at] ?? 0;
     const kind = view.kinds[arrows.kind[at] ?? 0] ?? 'other';
@@ -53,7 +55,8 @@ const rows = $derived.by(() => {
     });
   });
   marks.id.forEach((id, at) => {
-    const [time, lane] = [marks.time[at] ?? 0, marks.lane[at] ?? -1];
+    const time = marks.time[at] ?? 0;
+    const lane = marks.lane[at] ?? -1;
     if (hidden.has(lane) || time > span.to || time < span.from) return;
     const count = marks.count[at] ?? 1;
     const kind = (marks.kind[at] ?? '').replaceAll('-', ' ');

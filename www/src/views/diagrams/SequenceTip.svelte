@@ -33,8 +33,10 @@ const tip: Tip = $derived('arrow' in hovered ? arrowTip(hovered.arrow) : markTip
 function arrowTip(place: number): Tip {
   const { arrows } = view;
   const kind = view.kinds[arrows.kind[place] ?? 0] ?? 'other';
-  const [from, to] = [view.lanes[arrows.from[place] ?? 0], view.lanes[arrows.to[place] ?? 0]];
-  const [sentAt, endedAt] = [arrows.sentAt[place] ?? 0, arrows.endedAt[place] ?? 0];
+  const from = view.lanes[arrows.from[place] ?? 0];
+  const to = view.lanes[arrows.to[place] ?? 0];
+  const sentAt = arrows.sentAt[place] ?? 0;
+  const endedAt = arrows.endedAt[place] ?? 0;
   const count = arrows.count[place] ?? 1;
   const end = ['arrived', 'lost', 'expected'][arrows.fate[place] ?? 0];
   const title = `${KIND_NAMES[kind]}, ${from} to ${to}`;
@@ -43,7 +45,7 @@ function arrowTip(place: number): Tip {
     `${end} ${formatTime(endedAt)}, after ${formatDuration(endedAt - sentAt)}`,
     count > 1 ? `and ${formatCount(count - 1, 'more', 'more')} drawn as one` : '',
   ];
-  return { title, lines: lines.filter((one) => one !== ''), event: undefined };
+  return { title, lines: lines.filter((line) => line !== ''), event: undefined };
 }
 
 function markTip(place: number): Tip {
@@ -67,7 +69,7 @@ $effect(() => {
   let wanted = true;
   const timer = setTimeout(async () => {
     const events = await session.queue.ask('stepEvents', stepOf(id));
-    if (wanted && events !== REPLACED) event = events.find((one) => one.id === id);
+    if (wanted && events !== REPLACED) event = events.find((candidate) => candidate.id === id);
   }, 80);
   return () => {
     wanted = false;

@@ -110,7 +110,7 @@ const summary = $derived.by(() => {
  * in the current event, or else one that may have lost data and so can't vote yet.
  */
 const offered = $derived.by(() => {
-  if (page.telling.sequel && recovery.view) return undefined;
+  if (page.telling.actionWalkthrough && recovery.view) return undefined;
   const all = shown.nodes.flatMap((node) => {
     const steps = recovery.of(node.id);
     return steps ? [{ node, steps }] : [];

@@ -19,13 +19,15 @@ const LINE_HEIGHT = 14;
 const past = $derived(lag.points.filter(({ time }) => time <= now));
 const last = $derived(past.at(-1));
 const end = $derived(Math.max(1, lag.points.at(-1)?.time ?? 0));
-const most = $derived(Math.max(1, ...lag.points.flatMap((one) => [one.committed, one.stored])));
+const most = $derived(
+  Math.max(1, ...lag.points.flatMap((point) => [point.committed, point.stored])),
+);
 const floor = $derived(height - MARGIN.bottom);
 const x = (time: number): number =>
   MARGIN.left + ((width - MARGIN.left - MARGIN.right) * time) / end;
 const y = (index: number): number => floor - ((floor - MARGIN.top) * index) / most;
 const along = (points: readonly LagPoint[], line: Line): string =>
-  points.map((one) => `${x(one.time)},${y(one[line])}`).join(' ');
+  points.map((point) => `${x(point.time)},${y(point[line])}`).join(' ');
 </script>
 
 {#if last}

@@ -38,7 +38,8 @@ const anyLeads = $derived(session.shown.nodes.some(leads));
 const links = $derived(
   servers.flatMap((a, at) =>
     servers.slice(at + 1).map((b, next) => {
-      const [one, other] = [at + 1, at + next + 2];
+      const one = at + 1;
+      const other = at + next + 2;
       const directions: [Direction, Direction] = [
         { from: one, to: other, cut: cuts.has(`${one}>${other}`), a, b },
         { from: other, to: one, cut: cuts.has(`${other}>${one}`), a: b, b: a },
@@ -61,7 +62,8 @@ const isCrossed = (one: number, other: number): boolean =>
 /** Returns a point on the line from `a` to `b`: `along` is measured from its start, or from its end if negative. */
 function pointOn({ a, b }: { a: Point; b: Point }, along: number, aside: number): string {
   const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
-  const [x, y] = [(b.x - a.x) / length, (b.y - a.y) / length];
+  const x = (b.x - a.x) / length;
+  const y = (b.y - a.y) / length;
   const far = along < 0 ? length + along : along;
   return `${(a.x + x * far - y * aside).toFixed(1)} ${(a.y + y * far + x * aside).toFixed(1)}`;
 }

@@ -33,7 +33,8 @@ const painter = $derived(palette && new MessagePainter(palette, ratio));
 $effect(() => {
   const ctx = canvas?.getContext('2d');
   if (!canvas || !ctx || !painter || !palette) return;
-  const [shown, colors] = [messages, palette];
+  const shown = messages;
+  const colors = palette;
   ctx.setTransform(ratio, 0, 0, ratio, 0, 0);
   ctx.clearRect(0, 0, width, height);
   painter.paint(ctx, shown);

@@ -8,8 +8,9 @@ const { session, story, telling, ownWrites } = getPage();
 let closed: number | undefined = $state();
 
 const last = (kind: 'network' | 'request'): number =>
-  session.shown.markers.findLast((one) => one.kind === kind && one.time <= session.shown.time)
-    ?.time ?? 0;
+  session.shown.markers.findLast(
+    (marker) => marker.kind === kind && marker.time <= session.shown.time,
+  )?.time ?? 0;
 const cutAt = $derived(last('network'));
 /** The client to write with, if no request has shown yet what a cut means for clients. */
 const client = $derived(
@@ -25,7 +26,7 @@ const client = $derived(
 
 async function write(id: number): Promise<void> {
   await session.actions.act({ do: 'put', client: id, key: 'color', value: 'blue' });
-  if (!session.playback.playing && !telling.sequel) session.playback.togglePlay();
+  if (!session.playback.playing && !telling.actionWalkthrough) session.playback.togglePlay();
 }
 </script>
 

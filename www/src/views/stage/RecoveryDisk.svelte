@@ -14,7 +14,8 @@ interface Props {
 let { at, room, rows }: Props = $props();
 const hatch = $props.id();
 
-const [WIDTH, HEIGHT] = [140, 68];
+const WIDTH = 140;
+const HEIGHT = 68;
 
 const bars = $derived(rows.flatMap((row) => row.bars).filter(({ last }) => last > 0));
 const hasLog = $derived(rows.some(({ entries }) => entries.length > 0));

@@ -247,7 +247,7 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
       transform="translate({rim * 0.76} {-rim * 0.76})"
       data-badge={alert.name}
     >
-      <title>{node.alerts.map((one) => one.caption).join('\n')}</title>
+      <title>{node.alerts.map((active) => active.caption).join('\n')}</title>
       <path d="M0-11L12 9.5H-12Z" />
       <path class="sign" d="M0-3.5v5M0 5.4v.1" />
     </g>

@@ -28,7 +28,8 @@ const rows = $derived(
     const value = cache.values[at];
     if (value === undefined || rank >= maxRows) return [];
     const text = withoutPadding(value.text);
-    const [name, free] = [keyText(key), width - 2 * inset - 6];
+    const name = keyText(key);
+    const free = width - 2 * inset - 6;
     const short = cutTo(name, Math.max(free * 0.55, free - widthOf(text, size)), size);
     const shown = cutTo(text, free - widthOf(short, size) + 1, size);
     const ttlAt = inset + widthOf(short, size) + 6;
@@ -36,7 +37,7 @@ const rows = $derived(
     const ttl =
       value.timeLeft &&
       value.state !== 'uncommitted' &&
-      [`TTL ${value.timeLeft}`, 'TTL'].find((one) => widthOf(one, 12) <= ttlRoom);
+      [`TTL ${value.timeLeft}`, 'TTL'].find((text) => widthOf(text, 12) <= ttlRoom);
     return [{ ...value, place: at, key, name, short, shown, ttl, ttlAt }];
   }),
 );

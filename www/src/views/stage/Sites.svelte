@@ -20,7 +20,7 @@ const lineHeight = $derived(size + (narrow ? 4 : 5));
 /** Returns a site's title in one line if it fits. Otherwise the shortest label goes below the name, if there is room. */
 function title(name: string, labels: readonly string[], width: number, height: number): string[] {
   const titles = labels.map((label) => `${name}: ${label}`);
-  const whole = titles.find((one) => widthOf(one, size) <= width);
+  const whole = titles.find((title) => widthOf(title, size) <= width);
   if (whole) return [whole];
   const below = labels.slice(-1).flatMap((label) => wrapTo(label, width, size));
   return [cutTo(name, width, size), ...((below.length + 1) * lineHeight < height ? below : [])];
@@ -35,7 +35,9 @@ function topOf(id: number): number {
 
 {#each groups as { name, servers }, at (name)}
   {@const area = stage.sites[at]}
-  {@const side = network?.sides.find((one) => servers.every((id) => one.servers.includes(id)))}
+  {@const side = network?.sides.find((candidate) =>
+    servers.every((id) => candidate.servers.includes(id)),
+  )}
   {#if area && name !== undefined}
     {@const width = Math.max(0, area.right - area.left)}
     {@const labels = network?.sites.find((site) => site.name === name)?.labels ?? []}

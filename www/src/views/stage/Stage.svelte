@@ -26,7 +26,7 @@ import {
   placePipes,
   siteOf,
 } from '../../drawing/links';
-import { STEPS_SPARE_HEIGHT } from '../../drawing/log-axis';
+import { WALKTHROUGH_SPARE_HEIGHT } from '../../drawing/log-axis';
 import { nearestMessage, placeMessages } from '../../drawing/message-positions';
 import { noteBoxes, placeMajorities } from '../../drawing/notes';
 import { dividingLine, placeGroupLabels } from '../../drawing/partition';
@@ -138,7 +138,7 @@ const service = $derived(
 );
 const hasModel = $derived(service !== undefined);
 /** The steps replace the caption, whose room makes up for what the logs reserve for them. */
-const openHeight = $derived(height + (story.isOpen && !narrow ? STEPS_SPARE_HEIGHT : 0));
+const openHeight = $derived(height + (story.isOpen && !narrow ? WALKTHROUGH_SPARE_HEIGHT : 0));
 const area = $derived({ width, height: openHeight, narrow, large: page.presenting.isOn, ...inset });
 const network = $derived(shown.stage?.network);
 /** The sites as JSON, so that only a real change causes a new layout. */
@@ -204,13 +204,13 @@ const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 46, 3
 const majorities = $derived(placeMajorities(lessons.picture.majorities, stage));
 /** What the clients were told. An answer at which a check has failed is marked as bad. */
 const told = $derived(
-  shown.stage?.clients.map((one): StageClient => {
+  shown.stage?.clients.map((client): StageClient => {
     const isAnswer = ({ kind, place }: EventView): boolean =>
-      kind === 'answered' && place === `c${one.id}`;
+      kind === 'answered' && place === `c${client.id}`;
     const isWrong = shown.violations.some(
       ({ time }) => time === shown.history.past.findLast(isAnswer)?.time,
     );
-    return isWrong ? { ...one, tone: 'bad' } : one;
+    return isWrong ? { ...client, tone: 'bad' } : client;
   }) ?? [],
 );
 const holders = $derived(shown.stage?.clients.filter(({ lock }) => lock).map(({ id }) => id) ?? []);
@@ -227,7 +227,8 @@ const explanation = $derived.by(() => {
   });
   const [here] = followers.toSorted((a, b) => b.x - a.x);
   if (here === undefined) return undefined;
-  const [x, y] = [here.x + stage.radius * 0.45, here.y - stage.radius * 0.98];
+  const x = here.x + stage.radius * 0.45;
+  const y = here.y - stage.radius * 0.98;
   return { x: Math.min(x + 4, width - 98), y: y - 15, pointer: `M${x} ${y}l6-10` };
 });
 const cutNames = $derived(shown.cuts.map(({ from, to }) => `n${from}>n${to}`).join());
@@ -240,14 +241,17 @@ const routeBetween = $derived(
 );
 
 /** The real ends of the messages that a server exchanges on a client's behalf, by message id. */
-const forwarded = $derived(new Map(shown.connections?.forwarded.map((one) => [one.id, one])));
+const forwarded = $derived(
+  new Map(shown.connections?.forwarded.map((message) => [message.id, message])),
+);
 const routeOf = (message: MessageView): Route | undefined =>
   routeBetween(forwarded.get(message.id) ?? message);
 const promptOf = (id: number): PromptState | undefined =>
   shown.connections?.prompts.find(({ client }) => client === id);
 /** Returns the route from a client to the server of its connection, or else the route of its request. */
 function clientRoute({ id, current, lastAnswer, target }: ClientView): Route | undefined {
-  const [name, prompt] = [`c${id}`, promptOf(id)];
+  const name = `c${id}`;
+  const prompt = promptOf(id);
   if (prompt?.server) return routeBetween({ from: name, to: `n${prompt.server}` });
   if (!(current ?? (!prompt && lastAnswer))) return undefined;
   const sent = shown.messages.find(({ from, to }) => from === name || to === name);
@@ -523,7 +527,9 @@ function onkeydown(event: KeyboardEvent): void {
       <!-- The caches are drawn after the messages, so that none covers a value. -->
       {#each shown.stage?.caches ?? [] as cache (cache.server)}
         {@const at = cache.server - 1}
-        {@const [node, server, room] = [shown.nodes[at], stage.nodes[at], stage.caches[at]]}
+        {@const node = shown.nodes[at]}
+        {@const server = stage.nodes[at]}
+        {@const room = stage.caches[at]}
         {#if node && server && room && !recovery.checks(node)}
           <ServerCache
             {cache}

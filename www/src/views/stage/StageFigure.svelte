@@ -21,7 +21,8 @@ const box = $derived(
 const pointer = $derived(
   isStrip ? undefined : pointerTo(box, (evidence ?? lag)?.server ?? 0, stage),
 );
-const [width, height] = $derived([box.right - box.left, box.bottom - box.top]);
+const width = $derived(box.right - box.left);
+const height = $derived(box.bottom - box.top);
 </script>
 
 {#if pointer}

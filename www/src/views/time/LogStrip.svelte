@@ -14,8 +14,8 @@ import {
   type LogAxis,
   lastOf,
   logAxis,
-  STEPS_SPARE_HEIGHT,
   textWidth,
+  WALKTHROUGH_SPARE_HEIGHT,
   wholeAxis,
 } from '../../drawing/log-axis';
 import { formatCount, roleText, withoutPadding } from '../../drawing/words';
@@ -97,7 +97,7 @@ function withTerm(row: Row): Row {
  */
 function ofTable(row: Row, node: NodeView): Row {
   if (session.shown.leader) return row;
-  const entries = row.entries.map((one) => ({ ...one, differs: false }));
+  const entries = row.entries.map((entry) => ({ ...entry, differs: false }));
   return { ...row, entries, note: givenLogs.atRest?.rows[node.id - 1]?.election ?? '' };
 }
 
@@ -122,7 +122,7 @@ function rowsOf(node: NodeView): LabeledRow[] {
     const row = table ? ofTable(given, node) : namesTerm ? withTerm(given) : given;
     const name = row.kind === 'own' ? state.text : ROW_NAMES[row.kind];
     // Without a column for notes, those that matter stand below their row.
-    const differs = story.isTold && row.entries.some((one) => one.differs);
+    const differs = story.isTold && row.entries.some((entry) => entry.differs);
     const matters = differs || all.length > 1 || row.tone !== 'plain' || state.tone !== 'plain';
     const below =
       hasNotes || table || !matters ? [] : [narrow ? name : '', row.note].filter(Boolean);
@@ -150,7 +150,7 @@ const textHeight = ({ row, below }: LabeledRow): number =>
 const labeled = $derived(session.shown.nodes.map((node) => ({ node, rows: rowsOf(node) })));
 /** The strip's height throughout a walkthrough. More rows move closer together, and then scroll. */
 const fixedHeight = $derived(
-  story.isOpen ? RULER + count * usualPitch + STEPS_SPARE_HEIGHT : undefined,
+  story.isOpen ? RULER + count * usualPitch + WALKTHROUGH_SPARE_HEIGHT : undefined,
 );
 const pitch = $derived.by(() => {
   if (fixedHeight === undefined) return usualPitch;
@@ -205,7 +205,7 @@ const housekeeping = $derived.by(() => {
   return [...new Set(entries.map(({ index }) => index))].filter(
     (index) =>
       !subject.entries.includes(index) &&
-      entries.every((one) => one.index !== index || one.isHousekeeping),
+      entries.every((entry) => entry.index !== index || entry.isHousekeeping),
   );
 });
 /** The entries that need a cell: those of the step, or else the start of a recent conflict. */
@@ -213,7 +213,7 @@ const marked = $derived.by((): number[] => {
   const lastHeld = (subject.named?.needed ?? []).flatMap(({ index }) => index - 1 || []);
   const ofStep = [...subject.entries, ...lastHeld, ...lessons.picture.markedEntries];
   if (ofStep.length > 0) return ofStep;
-  const conflicts = current.flatMap(({ entries }) => entries.find((one) => one.differs) ?? []);
+  const conflicts = current.flatMap(({ entries }) => entries.find((entry) => entry.differs) ?? []);
   return conflicts.map(({ first }) => first).filter((first) => first > extent.head - RECENT);
 });
 /** The axis whose cells show commands. It is not used for given logs or compared files, whose commands are unknown. */
@@ -250,7 +250,7 @@ const notesLeft = $derived(
   Math.min(width - notesWidth, termAxis?.end(extent.far + 1) ?? width) + 24,
 );
 const carried = (index: number, term: number): StageEntry | undefined =>
-  session.shown.stage?.entries.find((one) => one.index === index && one.term === term);
+  session.shown.stage?.entries.find((entry) => entry.index === index && entry.term === term);
 
 /** Returns the entry that a step says a server needs, if it would come next in this row. */
 function neededIn(row: Row, { id }: NodeView): number | undefined {
@@ -268,10 +268,10 @@ function linesOf(note: string): string[] {
 /** Describes the keys in a snapshot's bar, the longest text first. */
 function heldIn(server: number, { isSnapshot, last, look }: BarView): string[] {
   const snapshot = session.shown.stage?.snapshots.find(
-    (one) =>
-      (one.server === server || !one.isForeign) &&
-      one.last === last &&
-      one.isForeign === (look === 'foreign'),
+    (candidate) =>
+      (candidate.server === server || !candidate.isForeign) &&
+      candidate.last === last &&
+      candidate.isForeign === (look === 'foreign'),
   );
   const held = keys.shown.flatMap(({ key, rank }, at) => {
     const value = snapshot?.values[at];
@@ -489,7 +489,9 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
     {/each}
     {#if axis.breakAt !== undefined}
       {#each servers.flatMap(({ rows }) => rows) as { y, row } (y)}
-        {@const [x, from, long] = [axis.breakAt, y - 2.5, pitch]}
+        {@const x = axis.breakAt}
+        {@const from = y - 2.5}
+        {@const long = pitch}
         {#if (hasNotes && !wideAxis) || lastOf(row) > axis.newest}
           <g data-axis-break>
             <path class="gap" d="M{x} {from}v{long}h6v{-long}z" />

@@ -57,7 +57,8 @@ const recoveries = $derived.by(() => {
   return untrack(() => session.shown.logs?.keyRecoveries ?? []);
 });
 const isRecovery = ({ kind, node, time }: Marker): boolean =>
-  kind === 'disk' && recoveries.some((one) => one.server === node && one.time === time);
+  kind === 'disk' &&
+  recoveries.some((recovery) => recovery.server === node && recovery.time === time);
 
 /** Tells whether an action caused a marker: it has the same kind and place, and came at most a moment earlier. */
 function leadsTo(
@@ -141,10 +142,12 @@ const names = $derived.by(() => {
     : [];
   const newest = marks.filter(({ actions }) => !again || !actions.includes(again)).toReversed();
   for (const mark of newest.sort((a, b) => b.weight - a.weight)) {
-    const [at, half] = [pixelAt(mark.time), halfWidth(mark)];
-    const before = placed.filter((one) => one.at <= at).map(({ to }) => to + NAME_GAP);
-    const after = placed.filter((one) => one.at > at).map(({ from }) => from - NAME_GAP);
-    const [first, last] = [Math.max(0, ...before), Math.min(end, ...after)];
+    const at = pixelAt(mark.time);
+    const half = halfWidth(mark);
+    const before = placed.filter((label) => label.at <= at).map(({ to }) => to + NAME_GAP);
+    const after = placed.filter((label) => label.at > at).map(({ from }) => from - NAME_GAP);
+    const first = Math.max(0, ...before);
+    const last = Math.min(end, ...after);
     const from = Math.max(first, Math.min(at - half, last - 2 * half));
     const moved = from - (at - half);
     // The mark stays below the middle of its name, except at the ends.
@@ -179,7 +182,8 @@ const pixelAt = (time: number): number => share(time) * width;
 const halfWidth = ({ name }: Mark): number => (name.length * LETTER_WIDTH) / 2;
 /** Returns the marks at the pointer, or whose names are there, the nearest first. */
 function marksAt(event: PointerEvent, reach = MARK_HIT_DISTANCE): Mark[] {
-  const [at, rail] = [pointerX(event), zoom.timeline?.getBoundingClientRect()];
+  const at = pointerX(event);
+  const rail = zoom.timeline?.getBoundingClientRect();
   const onNames = event.clientY < (rail?.top ?? 0) + NAME_HEIGHT;
   const distance = (mark: Mark): number => {
     const moved = names.get(mark);
@@ -209,7 +213,8 @@ function onpointermove(event: PointerEvent): void {
   if (drag === 'position') void session.playback.goTo(timeAt(at));
   else if (drag !== undefined && 'action' in drag) drag = { ...drag, to: at };
   else if (drag !== undefined) {
-    const [from, to] = [Math.min(drag.from, at), Math.max(drag.from, at)];
+    const from = Math.min(drag.from, at);
+    const to = Math.max(drag.from, at);
     selection = to - from < CLICK_DISTANCE ? undefined : { from: timeAt(from), to: timeAt(to) };
   }
   tip = { at: share(timeAt(at)), text: tipText(event) };
