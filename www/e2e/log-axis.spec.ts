@@ -11,7 +11,13 @@ import {
 import type { LogRow } from '../src/engine/core';
 
 function place(row: Pick<LogRow, 'bars' | 'entries'>, extent: Partial<Extent>, width = 714) {
-  const all = { head: 48, far: 48, focus: undefined, shortestBar: row.bars[0]?.last, ...extent };
+  const all = {
+    head: 48,
+    maxIndex: 48,
+    focus: undefined,
+    shortestBar: row.bars[0]?.last,
+    ...extent,
+  };
   const whole: LogRow = {
     kind: 'own',
     commit: undefined,
@@ -51,57 +57,66 @@ test('a bar ends where its snapshot ends, below the entries that the log still h
 test('a few entries in a folded part have their label', () => {
   const { bars, cells } = place(
     { bars: snapshot(100), entries: entries(101, 102) },
-    { head: 900, far: 900 },
+    { head: 900, maxIndex: 900 },
   );
   expect([...bars, ...cells].map(({ text }) => text)).toEqual(['to 100', 'to 102']);
 });
 
 test('on a phone, folded entries after the commit index say where they begin', () => {
-  const axis = commandAxis(0, 330, { head: 9, far: 9, focus: undefined, shortestBar: undefined });
+  const axis = commandAxis(0, 330, {
+    head: 9,
+    maxIndex: 9,
+    focus: undefined,
+    shortestBar: undefined,
+  });
   const row: Partial<LogRow> = { bars: [], entries: entries(1, 9), commit: 3 };
   const cells = placeCells(row as LogRow, axis);
   expect(cells.map(({ text }) => text)).toEqual(['3', '4–7', '8', '9']);
 });
 
 test('narrow entries leave their room to commands', () => {
-  const extent = { head: 7, far: 7, focus: undefined, shortestBar: undefined };
-  expect(commandAxis(0, 714, extent).older).toBe(2);
+  const extent = { head: 7, maxIndex: 7, focus: undefined, shortestBar: undefined };
+  expect(commandAxis(0, 714, extent).lastFolded).toBe(2);
   const axis = commandAxis(0, 714, extent, [], [1, 2, 5]);
   expect([0, 1, 2, 3, 7].map((index) => axis.end(index))).toEqual([0, 28, 56, 199, 656]);
 });
 
 test('the axis holds every index in order, and has a cell for what differs', () => {
   for (const width of [330, 714, 2000]) {
-    for (const [head, far, focus] of [
+    for (const [head, maxIndex, focus] of [
       [3, 3],
       [3, 1119],
       [287, 1119],
       [287, 289],
       [287, 287, 40],
     ]) {
-      const extent = { head: head ?? 0, far: far ?? 0, focus };
-      const { axis, cells } = place({ bars: [], entries: entries(1, extent.far) }, extent, width);
+      const extent = { head: head ?? 0, maxIndex: maxIndex ?? 0, focus };
+      const { axis, cells } = place(
+        { bars: [], entries: entries(1, extent.maxIndex) },
+        extent,
+        width,
+      );
       const told = `${width} px, ${JSON.stringify(extent)}`;
       cells.forEach((cell, at) => {
         expect(cell.first, told).toBe((cells[at - 1]?.last ?? 0) + 1);
         expect(cell.width, told).toBeGreaterThan(GAP);
       });
-      expect(cells.at(-1)?.last, told).toBe(far);
-      expect(axis.end(extent.far), told).toBeLessThanOrEqual(width);
+      expect(cells.at(-1)?.last, told).toBe(maxIndex);
+      expect(axis.end(extent.maxIndex), told).toBeLessThanOrEqual(width);
       const single = cells.filter(({ folded }) => !folded).map(({ last }) => last);
       expect(single, told).toContain(focus ?? head);
-      expect(axis.breakAt !== undefined, told).toBe(far === 1119 || focus !== undefined);
+      expect(axis.breakAt !== undefined, told).toBe(maxIndex === 1119 || focus !== undefined);
     }
   }
 });
 
 test('a snapshot of another cluster leaves the cells their commands, and shows its value', () => {
-  const extent = { head: 4, far: 19, focus: undefined, shortestBar: undefined };
+  const extent = { head: 4, maxIndex: 19, focus: undefined, shortestBar: undefined };
   const bars = snapshot(19).map((bar) => ({ ...bar, look: 'foreign' as const }));
   for (const width of [330, 818]) {
     const axis = commandAxis(0, width, extent);
     const [bar] = placeBars({ bars } as LogRow, [], axis, () => ['17 keys']);
-    expect([axis.newest >= 4, bar?.width, bar?.text]).toEqual([
+    expect([axis.lastCell >= 4, bar?.width, bar?.text]).toEqual([
       true,
       width - GAP,
       'snapshot to 19: 17 keys',
@@ -112,7 +127,7 @@ test('a snapshot of another cluster leaves the cells their commands, and shows i
 test('marked entries have room for their commands, however far apart the logs are', () => {
   for (const width of [300, 330, 818]) {
     for (const marked of [[1], [13, 14], [59, 60]]) {
-      const extent: Extent = { head: 60, far: 60, focus: undefined, shortestBar: 8 };
+      const extent: Extent = { head: 60, maxIndex: 60, focus: undefined, shortestBar: 8 };
       const axis = commandAxis(0, width, extent, marked);
       const row: Partial<LogRow> = { bars: [], entries: entries(1, 60), commit: 60 };
       const cells = placeCells(row as LogRow, axis);
@@ -127,7 +142,7 @@ test('marked entries have room for their commands, however far apart the logs ar
 });
 
 test('marked entries that lie far apart each have a cell, and the rest is folded', () => {
-  const extent: Extent = { head: 99, far: 99, focus: undefined, shortestBar: undefined };
+  const extent: Extent = { head: 99, maxIndex: 99, focus: undefined, shortestBar: undefined };
   const row: Partial<LogRow> = { bars: [], entries: entries(1, 99), commit: 99 };
 
   const cells = placeCells(row as LogRow, commandAxis(0, 818, extent, [95, 11, 12]));

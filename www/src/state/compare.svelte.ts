@@ -305,7 +305,7 @@ export class Compare {
       views.show('cluster');
       await session.openComparedRun(report.encodedRun, name);
       this.#files = [this.#files[0] ?? '', session.toml()];
-      await session.playback.goTo(moment);
+      await session.playback.seek(moment);
       session.feedback.notice = `This is run ${name}, on a branch. The view Compare leads back.`;
     };
     this.#opener?.stop();

@@ -109,7 +109,7 @@ export class Incidents {
   /** Goes to a command's moment and gives it a caption, because no event stands for a single command. */
   async showCommand(sender: string, row: { time: number; command: string }): Promise<void> {
     const { session } = this;
-    await session.playback.goTo(row.time);
+    await session.playback.seek(row.time);
     this.#told = {
       time: row.time,
       text: `${shorten(sender, 24)} sends ${shorten(row.command, 48)}`,

@@ -65,7 +65,7 @@ export class ScenarioText {
     // Keep the draft if the reader has changed it meanwhile.
     if (this.#draft === text) this.discard();
     this.#draftOf = this.#ofRun?.written;
-    if (time > STARTED_AT) await session.playback.goTo(time);
+    if (time > STARTED_AT) await session.playback.seek(time);
     else if (!session.playback.playing) session.playback.togglePlay();
   }
 }

@@ -287,14 +287,14 @@ const COMMANDS: readonly Command[] = [
     name: 'Go to the start',
     icon: SkipBack,
     key: 'Home',
-    run: ({ session }) => session.playback.goTo(0),
+    run: ({ session }) => session.playback.seek(0),
   },
   {
     id: 'end',
     name: 'Go to the end',
     icon: SkipForward,
     key: 'End',
-    run: ({ session }) => session.playback.goTo(session.shown.endTime),
+    run: ({ session }) => session.playback.seek(session.shown.endTime),
   },
   ...seekCommands,
   {

@@ -179,7 +179,7 @@ function allResults(page: Page): SearchResult[] {
   const events = session.shown.markers.map(({ time, label }) => ({
     name: `Timeline: ${label}, ${formatTime(time)}`,
     icon: Clock,
-    run: () => session.playback.goTo(time),
+    run: () => session.playback.seek(time),
   }));
 
   const settings = session.shown.settings.flatMap((table) =>

@@ -55,7 +55,7 @@ function onkeydown(event: KeyboardEvent): void {
     value={shown.time}
     aria-label="Timeline"
     aria-valuetext={formatTime(shown.time)}
-    oninput={(event) => playback.goTo(event.currentTarget.valueAsNumber)}
+    oninput={(event) => playback.seek(event.currentTarget.valueAsNumber)}
   >
   <output class="visually-hidden" data-time={shown.time} data-step={shown.step}></output>
   <FullPageLink />

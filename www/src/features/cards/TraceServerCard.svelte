@@ -59,7 +59,7 @@ $effect(() => {
   <h3>Printed</h3>
   {#each printed as { step, time, text } (step)}
     <div>
-      <button class="link small num" onclick={() => session.playback.goTo(time, step)}>
+      <button class="link small num" onclick={() => session.playback.seek(time, step)}>
         {formatTime(time)}
       </button>
       <pre>{text}</pre>

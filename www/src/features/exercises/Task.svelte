@@ -48,7 +48,7 @@ const met = $derived(goals.filter((goal) => goal.met).length);
 
 let results: HTMLElement | undefined = $state();
 async function check(): Promise<void> {
-  await playback.goTo(shown.endTime);
+  await playback.seek(shown.endTime);
   results?.scrollIntoView({ block: 'start' });
 }
 
@@ -172,7 +172,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
       {#if exercises.rule && goals.length === 0}
         <button class="solid" onclick={() => exercises.writeRule()}>Write the rule</button>
       {:else if atEnd}
-        <button class="quiet" onclick={() => playback.goTo(exercise.start)}>
+        <button class="quiet" onclick={() => playback.seek(exercise.start)}>
           Back to the start
         </button>
       {:else}

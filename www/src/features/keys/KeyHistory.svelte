@@ -70,7 +70,7 @@ const reveal = (row: HTMLElement): void => row.scrollIntoView({ block: 'nearest'
           {#if time == null}
             <p class="server soft">{text}</p>
           {:else}
-            <button class="server" onclick={() => session.playback.goTo(time)}>{text}</button>
+            <button class="server" onclick={() => session.playback.seek(time)}>{text}</button>
           {/if}
         {/each}
       </li>

@@ -66,7 +66,7 @@ const failed = ({ violations }: SideView): string =>
   {:else}
     <p data-parted={split}>
       They split at {formatTime(split)}.
-      <button class="link" onclick={() => void session.playback.goTo(split - 1)}>Go there</button>
+      <button class="link" onclick={() => void session.playback.seek(split - 1)}>Go there</button>
     </p>
     {#each sides as { side, current } (current)}
       <div data-side={current ? 'ours' : 'theirs'}>
@@ -119,7 +119,7 @@ const failed = ({ violations }: SideView): string =>
               {#if current}
                 <button
                   class="link num"
-                  onclick={() => void session.playback.goTo(event.time, event.step)}
+                  onclick={() => void session.playback.seek(event.time, event.step)}
                 >
                   {formatTime(event.time)}
                 </button>

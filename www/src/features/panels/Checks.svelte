@@ -56,7 +56,7 @@ let opened = $state<string>();
 const OF_REQUESTS = ['Linearizable', 'Replies are right'];
 
 function showRequests({ time, step }: ViolationView): void {
-  void session.playback.goTo(time, step);
+  void session.playback.seek(time, step);
   views.show('requests');
 }
 </script>
@@ -98,7 +98,7 @@ function showRequests({ time, step }: ViolationView): void {
         {#if first}
           <button
             class={place === 0 ? 'solid' : 'quiet'}
-            onclick={() => session.playback.goTo(first.time, first.step)}
+            onclick={() => session.playback.seek(first.time, first.step)}
           >
             Show
           </button>

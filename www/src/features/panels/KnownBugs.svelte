@@ -76,7 +76,7 @@ const findRun = (name: string): void => search.start(session.catalogue.searchFor
         <p>
           <b class="bad">{broken.check}</b> fails at {formatTime(broken.time)}: {broken.sentence}
         </p>
-        <button class="quiet" onclick={() => void session.playback.goTo(broken.time, broken.step)}>
+        <button class="quiet" onclick={() => void session.playback.seek(broken.time, broken.step)}>
           Show the failure
         </button>
       {:else if trial.report?.over}

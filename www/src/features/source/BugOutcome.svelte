@@ -15,7 +15,7 @@ $effect(() => {
 });
 
 async function showFailure(time: number, step: number): Promise<void> {
-  await session.playback.goTo(time, step);
+  await session.playback.seek(time, step);
   panel.open('checks');
 }
 

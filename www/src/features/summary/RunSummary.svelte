@@ -12,7 +12,7 @@ incidents.follow(incidents.readSummary);
 const summary = $derived(incidents.summary);
 
 async function listAt(time: number): Promise<void> {
-  await session.playback.goTo(time);
+  await session.playback.seek(time);
   incidents.list({});
 }
 </script>
@@ -26,7 +26,7 @@ async function listAt(time: number): Promise<void> {
       <p class="soft">
         {summary.about}
         {#if summary.end < session.shown.endTime && !session.shown.recording?.isLive}
-          <button class="link" onclick={() => session.playback.goTo(session.shown.endTime)}>
+          <button class="link" onclick={() => session.playback.seek(session.shown.endTime)}>
             Include the rest of the run
           </button>
         {/if}

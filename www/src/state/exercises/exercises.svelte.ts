@@ -97,7 +97,7 @@ export class Exercises {
     const { session } = this;
     const file = session.shown.exercise?.file;
     if (file === undefined) return;
-    await session.playback.go('answerExercise', {
+    await session.playback.execute('answerExercise', {
       ...file,
       answer: { ...file.answer, ...changes },
     });

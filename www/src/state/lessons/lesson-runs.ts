@@ -74,7 +74,7 @@ export class LessonRuns {
       const shown = this.#shown?.opener;
       if (opener === shown && (toml === undefined || toml === session.toml())) {
         if (moment && moment.step !== session.shown.step)
-          await session.playback.goTo(moment.time, moment.step);
+          await session.playback.seek(moment.time, moment.step);
         return true;
       }
       if (shown !== undefined) this.left.set(shown, session.toml());
@@ -110,6 +110,6 @@ export class LessonRuns {
     const { session } = this;
     const isBehind = (): boolean => this.#hasSession() && session.shown.time < time;
     for (let tries = 0; tries <= MAX_INTERRUPTIONS && isBehind(); tries += 1)
-      await session.playback.goTo(time, step);
+      await session.playback.seek(time, step);
   }
 }

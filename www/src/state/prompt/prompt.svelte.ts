@@ -88,7 +88,7 @@ export class Prompt {
   /** Goes to the next change at the client's prompt at once. */
   async skip(client: number): Promise<void> {
     const stops = { message: false, recovery: false, reply: client };
-    await this.session.playback.way('runUntilStop', this.session.shown.time + MAX_WAIT, stops);
+    await this.session.playback.search('runUntilStop', this.session.shown.time + MAX_WAIT, stops);
   }
 
   #nextToSend(): Terminal | undefined {

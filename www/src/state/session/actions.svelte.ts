@@ -174,9 +174,9 @@ export class Actions {
     const wanted = moment ?? this.playback.target ?? this.shown.time;
     const { playing } = this.playback;
     const { opened } = this.shown;
-    const changed = this.playback.go(method, ...args);
+    const changed = this.playback.execute(method, ...args);
     // Both commands are queued at once, so that no query reaches the run before it has come this far again.
-    const shown = this.playback.goTo(wanted);
+    const shown = this.playback.seek(wanted);
     const left = await changed;
     await shown;
     if (opened !== this.shown.opened) return;

@@ -63,12 +63,12 @@ export class Branches {
     if (branch === undefined) return;
     this.comparison = undefined;
     await this.refresh();
-    // Run to the branch's newest moment, and then back to where it was left. `seeks` counts the calls of `goTo`, so
+    // Run to the branch's newest moment, and then back to where it was left. `seeks` counts the calls of `seek`, so
     // any extra call means that the reader has chosen another moment, which then stays.
     if (playback.seeks !== seeks) return;
-    await playback.goTo(branch.head);
+    await playback.seek(branch.head);
     if (playback.seeks !== seeks + 1 || this.shown.time !== branch.head) return;
-    await playback.goTo(branch.left, branch.leftStep);
+    await playback.seek(branch.left, branch.leftStep);
     this.feedback.notice = `This is "${branch.name}", where it was left.`;
   }
 
@@ -90,7 +90,7 @@ export class Branches {
 
   async compare(id: number): Promise<void> {
     this.comparison = undefined;
-    if (!(await this.playback.way('compare', id))) return;
+    if (!(await this.playback.search('compare', id))) return;
     const comparison = await this.queue.ask('branchComparison');
     const settings = await this.queue.ask('settingsOfBranch', id);
     if (comparison === REPLACED || settings === REPLACED) return;

@@ -62,7 +62,7 @@ export class Focus {
   /** Selects an event and shows its moment. */
   select(event: number, time: number): void {
     this.#selected = event;
-    void this.session.playback.goTo(time, stepOf(event));
+    void this.session.playback.seek(time, stepOf(event));
   }
 
   /** Reads what led to an event. */

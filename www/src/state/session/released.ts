@@ -5,17 +5,19 @@ import type { Session } from './session.svelte';
 export function publish(session: Session): void {
   // A script's action opens no steps, which would pause its run.
   const flotilla = { act: session.actions.carryOut.bind(session.actions) };
-  function add<Part extends object>(part: Part, ...names: (keyof Part)[]): void {
-    for (const name of names) {
-      Object.defineProperty(flotilla, name, {
-        enumerable: true,
-        get: () => (typeof part[name] === 'function' ? part[name].bind(part) : part[name]),
-        set: (value: Part[keyof Part]) => {
-          part[name] = value;
-        },
-      });
-    }
+  function addAs<Part extends object>(name: PropertyKey, part: Part, member: keyof Part): void {
+    Object.defineProperty(flotilla, name, {
+      enumerable: true,
+      get: () => (typeof part[member] === 'function' ? part[member].bind(part) : part[member]),
+      set: (value: Part[keyof Part]) => {
+        part[member] = value;
+      },
+    });
   }
+  function add<Part extends object>(part: Part, ...names: (keyof Part)[]): void {
+    for (const name of names) addAs(name, part, name);
+  }
+
   const { shown, feedback, queue, playback, actions } = session;
   add(session, 'origin', 'former', 'changedByHand', 'panic', 'catalogue', 'branches', 'select');
   add(session, 'open', 'reopen', 'startAgain', 'reseed', 'configure', 'setMutants', 'setRule');
@@ -29,8 +31,11 @@ export function publish(session: Session): void {
   add(queue, 'busy', 'library', 'ask');
   add(playback, 'playing', 'playsTo', 'underway', 'moving', 'target', 'reached', 'progress');
   add(playback, 'heldAt', 'timesHeld', 'seeks', 'speed', 'hurry', 'stops', 'awaitedClient');
-  add(playback, 'slowUntil', 'go', 'way', 'cancel', 'togglePlay', 'playTo', 'tick', 'resume');
-  add(playback, 'stepForward', 'stepBack', 'jump', 'goTo');
+  add(playback, 'slowUntil', 'cancel', 'togglePlay', 'playTo', 'tick', 'resume');
+  add(playback, 'stepForward', 'stepBack', 'jump');
+  addAs('go', playback, 'execute');
+  addAs('way', playback, 'search');
+  addAs('goTo', playback, 'seek');
   add(actions, 'actOnCluster', 'pending', 'lastByHand', 'comesAgain');
   add(actions, 'removeAction', 'moveAction', 'undo');
   Object.assign(globalThis, { flotilla });

@@ -7,14 +7,14 @@ import type { Session } from './session.svelte';
 const SEARCHING = 'Looking …';
 
 export const seekNext = (session: Session, filter: EventFilter): Promise<void> =>
-  showResult(session, session.playback.way('seekNext', filter));
+  showResult(session, session.playback.search('seekNext', filter));
 
 export const seekPrevious = (session: Session, filter: EventFilter): Promise<void> =>
-  showResult(session, session.playback.way('seekPrevious', filter));
+  showResult(session, session.playback.search('seekPrevious', filter));
 
 /** Runs until no message is in flight and no client waits. */
 export const runUntilIdle = (session: Session): Promise<void> =>
-  showResult(session, session.playback.way('runUntilIdle'));
+  showResult(session, session.playback.search('runUntilIdle'));
 
 /** Shows the result as a notice, unless the caption says it or another command has halted the search. */
 async function showResult(session: Session, search: Promise<boolean>): Promise<void> {

@@ -237,10 +237,10 @@ export class Session {
 
     this.former = former;
     if (at?.time !== undefined && !at.isNear)
-      await this.playback.goTo(Math.min(at.time, this.playback.heldAt ?? at.time), at.step);
+      await this.playback.seek(Math.min(at.time, this.playback.heldAt ?? at.time), at.step);
     else if (this.shown.exercise && this.shown.exercise.start > this.shown.time)
-      await this.playback.goTo(this.shown.exercise.start);
-    // The notice is set last, because `goTo` clears it.
+      await this.playback.seek(this.shown.exercise.start);
+    // The notice is set last, because `seek` clears it.
     if (opened === this.shown.opened)
       this.feedback.notice = this.shown.scenario?.notice || (former ? RUN_CLOSED : '');
     return true;
@@ -311,7 +311,7 @@ export class Session {
       const { playing } = this.playback;
       const { selected } = this.shown;
       await this.#showNewRun(first, selected && 'node' in selected ? undefined : selected);
-      void this.playback.goTo(wanted);
+      void this.playback.seek(wanted);
       this.playback.playing = playing;
       this.feedback.notice = 'The scenario ran again with the new settings.';
       await this.#offerWayBack(former?.name);
@@ -368,7 +368,7 @@ export class Session {
         await this.queue.engine.go({ servers: 0 }, 'setMutants', copy),
         selected,
       );
-      void this.playback.goTo(wanted);
+      void this.playback.seek(wanted);
       this.feedback.notice =
         copy.length === 0
           ? 'The injected bug is off, and the scenario ran again.'
@@ -385,7 +385,7 @@ export class Session {
         await this.queue.engine.go({ servers: 0 }, 'setRule', name, text),
         selected,
       );
-      void this.playback.goTo(wanted);
+      void this.playback.seek(wanted);
       this.feedback.notice = `The scenario ran again with ${text === '' ? "Raft's" : 'your'} rule.`;
     });
   }

@@ -66,7 +66,7 @@ export async function openAnyFile(
     return trace === undefined ? readFile(file) : { trace };
   });
   if (!(await session.open(source, undefined, undefined, title))) return false;
-  if (session.shown.recording) await session.playback.goTo(session.shown.endTime);
+  if (session.shown.recording) await session.playback.seek(session.shown.endTime);
   return true;
 }
 
@@ -80,7 +80,7 @@ export async function fetchExample(): Promise<RunSource> {
 
 export async function openExample(session: Session): Promise<void> {
   if (await session.open(fetchExample(), { basis: EXAMPLE }, undefined, "Can't open the recording"))
-    await session.playback.goTo(session.shown.endTime);
+    await session.playback.seek(session.shown.endTime);
 }
 
 /** Returns the token, if this is the address that `flotilla dev` has printed. */

@@ -138,7 +138,7 @@ export class Scenarios {
     this.dismiss();
     // An exercise's link is not opened again, because that would continue the student's saved work.
     if (!this.#session.shown.exercise && (await this.openLink())) return;
-    if (this.#session.recordingOrTrace) return this.#session.playback.goTo(0);
+    if (this.#session.recordingOrTrace) return this.#session.playback.seek(0);
     const { origin = '' } = this.#session;
     if (this.builtIn.some(({ id }) => id === origin)) await this.openBuiltIn(origin);
     else if (isExercise(origin)) await this.#beginExercise(origin);
@@ -187,7 +187,7 @@ count = 2
     const time = OPENS_AT[id];
     if (time !== undefined) {
       this.#session.playback.speed = LONG_STORY_SPEED;
-      void this.#session.playback.goTo(time);
+      void this.#session.playback.seek(time);
     }
     return true;
   }

@@ -57,8 +57,8 @@ export class RuleSource {
 
       // Both at once, so that nothing is asked of the run before it has come this far again.
       const [left] = await Promise.all([
-        playback.go('branchWithBug', decision.bug),
-        playback.goTo(event.time),
+        playback.execute('branchWithBug', decision.bug),
+        playback.seek(event.time),
       ]);
       if (left === undefined || opened !== shown.opened) return;
 
@@ -81,7 +81,7 @@ export class RuleSource {
   async #committedBy(event: EventView): Promise<StageEntry | undefined> {
     if (!hasKind(event, 'committed')) return undefined;
     const { queue, playback, shown } = this.session;
-    await playback.goTo(event.time, event.step);
+    await playback.seek(event.time, event.step);
     const why = await queue.ask('why', event.id, 0);
     const commit = why === REPLACED ? undefined : why?.commit;
     return shown.stage?.entries.findLast(({ index }) => index === commit?.index);
@@ -96,7 +96,7 @@ export class RuleSource {
     if (event === REPLACED || event === undefined) return false;
     const decision = await queue.ask('decision', event.id);
     if (decision === REPLACED || decision === undefined) return false;
-    await playback.goTo(event.time, event.step);
+    await playback.seek(event.time, event.step);
     this.focus.why(event.id);
     this.#show({ rule: decision.rule, decision, event });
     return true;

@@ -215,7 +215,7 @@ export class Story implements StepList {
     const time = this.steps[at]?.time;
     this.#chosen = this.steps[at];
     this.#stopped = undefined;
-    if (time != null) await this.session.playback.goTo(time);
+    if (time != null) await this.session.playback.seek(time);
   }
 
   async goTo(place: number): Promise<void> {
@@ -251,7 +251,7 @@ export class Story implements StepList {
     const next = this.steps[at];
     if (next === undefined) return this.view?.run === 'whatIf' ? undefined : this.openWhatIf();
     if (next.time == null || (next.step.ask && this.#place < at)) {
-      if (session.playback.playing) await session.playback.goTo(session.shown.time);
+      if (session.playback.playing) await session.playback.seek(session.shown.time);
       this.#stopped = { at, time: session.shown.time };
     } else if (prefersReducedMotion.current || next.time === session.shown.time) {
       await this.show(at);

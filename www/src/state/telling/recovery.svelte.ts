@@ -83,7 +83,7 @@ export class Recovery {
 
   /** Goes to a server's start and opens its steps. */
   async show(server: number, time: number): Promise<void> {
-    await this.session.playback.goTo(time);
+    await this.session.playback.seek(time);
     this.#hideOutcome();
     await this.openAt(server, READ);
   }
@@ -114,7 +114,7 @@ export class Recovery {
     const { shown, playback } = this.session;
     const first = (): KeyRecovery | undefined => shown.logs?.keyRecoveries[0];
     const stops = { message: false, recovery: true };
-    if (!first()) await playback.way('runUntilStop', shown.endTime, stops);
+    if (!first()) await playback.search('runUntilStop', shown.endTime, stops);
     const found = first();
     if (found) await this.show(found.server, found.time);
   }
@@ -128,8 +128,8 @@ export class Recovery {
 
     // Both commands are queued at once, so that no query reaches the run before it has come this far again.
     const [left] = await Promise.all([
-      playback.go('trustSnapshots', !view.trusted),
-      playback.goTo(view.time),
+      playback.execute('trustSnapshots', !view.trusted),
+      playback.seek(view.time),
     ]);
     if (left === undefined) return;
     const isThere = this.of(server)?.time === view.time && (await this.openAt(server, DECIDE));

@@ -112,12 +112,12 @@ export class Steps {
     if (forward && playback.isHeld()) return;
 
     playback.halt();
-    await playback.go('beginStepSearch', {
+    await playback.execute('beginStepSearch', {
       forward,
       withWrites,
       ...(position !== undefined && { position }),
     });
-    if (!(await playback.way('seekStep'))) return;
+    if (!(await playback.search('seekStep'))) return;
     const found = await queue.ask('foundStep');
     if (found === REPLACED) return;
 

@@ -229,7 +229,7 @@ export class Telling implements ActionListener {
     const { offered } = this.#state;
     const ids = offered.includes(action.id) ? offered : [action.id];
     this.views.show('cluster');
-    await playback.goTo(action.time);
+    await playback.seek(action.time);
     if (await this.open({ of: 'actions', ids, areOwn: action.byHand })) await this.story.show(0);
   }
 

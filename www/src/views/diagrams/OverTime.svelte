@@ -69,7 +69,7 @@ $effect(() => {
         {faults}
         {isDown}
         overall={chart.id === 'hits' && found.reads > 0 ? found.percent : undefined}
-        ontime={(time) => void session.playback.goTo(Math.min(time, session.shown.headTime))}
+        ontime={(time) => void session.playback.seek(Math.min(time, session.shown.headTime))}
         ontable={() => (table = chart.id)}
       />
     {/each}

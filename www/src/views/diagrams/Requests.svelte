@@ -168,7 +168,7 @@ const moment = (along: number): string =>
   `M${point(along, vertical ? 26 : 12)}L${point(along, breadth - (vertical ? 60 : 22))}`;
 
 const show = (request: LabeledRequest): void => {
-  void session.playback.goTo(request.ended ?? request.began);
+  void session.playback.seek(request.ended ?? request.began);
 };
 /** Goes to the answer of a request, or else to the moment under the pointer. */
 function onclick(event: MouseEvent & { currentTarget: HTMLElement }): void {
@@ -177,7 +177,7 @@ function onclick(event: MouseEvent & { currentTarget: HTMLElement }): void {
   const one = requests.operations.find((known) => known.id === id);
   const along = pointIn(event.currentTarget, event)[vertical ? 'y' : 'x'];
   if (one) show(one);
-  else void session.playback.goTo(timeAt(axis, along));
+  else void session.playback.seek(timeAt(axis, along));
 }
 
 function menu(): MenuEntry[] {

@@ -108,7 +108,7 @@ function onclick(event: MouseEvent): void {
   const point = at(event);
   const found = view && hitTest(layout, view, point);
   if (view && found) pick(view, found, point);
-  else void session.playback.goTo(timeAt(layout, alongTime(point)));
+  else void session.playback.seek(timeAt(layout, alongTime(point)));
 }
 
 /** Shows the event of a mark or an arrow. If it stands for several, zooms in. */

@@ -63,7 +63,7 @@ const arrow = $derived.by((): string => {
 async function open(): Promise<void> {
   const message = view;
   if (chip.state === 'lost') return;
-  if (chip.state === 'unsent') await playback.goTo(message.sentAt);
+  if (chip.state === 'unsent') await playback.seek(message.sentAt);
   if (!page.tool.clickMessage(message)) page.openMessage(message.id);
 }
 </script>

@@ -5,7 +5,7 @@ import { GAP, type LogAxis } from '../../drawing/log-axis';
 let { axis, hasSafe }: { axis: LogAxis; hasSafe: boolean } = $props();
 
 const indexes = $derived(
-  Array.from({ length: axis.newest - axis.older }, (_, at) => axis.older + at + 1),
+  Array.from({ length: axis.lastCell - axis.lastFolded }, (_, at) => axis.lastFolded + at + 1),
 );
 const hasNames = $derived(axis.left > 80);
 </script>

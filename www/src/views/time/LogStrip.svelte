@@ -195,7 +195,7 @@ const current = $derived.by(() => {
 const barEnds = $derived(allRows.flatMap(({ bars }) => bars.flatMap(({ last }) => last || [])));
 const extent: Extent = $derived({
   head: Math.max(0, ...current.map(lastOf)),
-  far: Math.max(0, ...allRows.map(lastOf)),
+  maxIndex: Math.max(0, ...allRows.map(lastOf)),
   focus: recovery.focus,
   shortestBar: barEnds.length > 0 ? Math.min(...barEnds) : undefined,
 });
@@ -247,7 +247,7 @@ const axis = $derived(
 );
 /** The notes follow a short table closely. */
 const notesLeft = $derived(
-  Math.min(width - notesWidth, termAxis?.end(extent.far + 1) ?? width) + 24,
+  Math.min(width - notesWidth, termAxis?.end(extent.maxIndex + 1) ?? width) + 24,
 );
 const carried = (index: number, term: number): StageEntry | undefined =>
   session.shown.stage?.entries.find((entry) => entry.index === index && entry.term === term);
@@ -300,12 +300,12 @@ const ruler = $derived.by(() => {
   const leader = servers.find(({ node }) => node.id === session.shown.leader?.id)?.rows[0]?.row;
   const log = leader ?? current.toSorted((a, b) => lastOf(b) - lastOf(a))[0];
   const shown = (log?.entries ?? []).filter(
-    ({ first, last, term }) => term > 0 && last > axis.older && first <= axis.newest,
+    ({ first, last, term }) => term > 0 && last > axis.lastFolded && first <= axis.lastCell,
   );
   const terms = shown
     .filter(({ term }, at) => term !== shown[at - 1]?.term)
     .map(({ first, term }) => ({
-      x: axis.end(Math.max(first - 1, axis.older)),
+      x: axis.end(Math.max(first - 1, axis.lastFolded)),
       text: `term ${term}${leaders.has(term) ? `, ${session.shown.nameOf(leaders.get(term) ?? 0)} ${term === session.shown.leader?.term ? 'leads' : 'led'}` : ''}`,
     }));
   const cluster = `this cluster: ${session.shown.logs?.cluster}`;
@@ -322,7 +322,7 @@ const LEGEND = 'Narrow entries are housekeeping.';
 /** The x of the legend at the end of the ruler, if it is needed and has room. */
 const legendAt = $derived.by(() => {
   const at = width - (hasNotes ? notesWidth - 24 : textWidth(LEGEND));
-  const isNeeded = wideAxis && housekeeping.some((index) => index > axis.older);
+  const isNeeded = wideAxis && housekeeping.some((index) => index > axis.lastFolded);
   return isNeeded && ruler.every(({ x, text }) => x + textWidth(text) < at) ? at : undefined;
 });
 
@@ -492,7 +492,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
         {@const x = axis.breakAt}
         {@const from = y - 2.5}
         {@const long = pitch}
-        {#if (hasNotes && !wideAxis) || lastOf(row) > axis.newest}
+        {#if (hasNotes && !wideAxis) || lastOf(row) > axis.lastCell}
           <g data-axis-break>
             <path class="gap" d="M{x} {from}v{long}h6v{-long}z" />
             <path

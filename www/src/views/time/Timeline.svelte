@@ -210,7 +210,7 @@ function onpointerdown(event: PointerEvent & { currentTarget: HTMLElement }): vo
 
 function onpointermove(event: PointerEvent): void {
   const at = pointerX(event);
-  if (drag === 'position') void session.playback.goTo(timeAt(at));
+  if (drag === 'position') void session.playback.seek(timeAt(at));
   else if (drag !== undefined && 'action' in drag) drag = { ...drag, to: at };
   else if (drag !== undefined) {
     const from = Math.min(drag.from, at);
@@ -233,7 +233,7 @@ function onpointerup(event: PointerEvent): void {
       void session.actions.moveAction(drag.action.id, timeAt(at));
     } else {
       const mark = clicked ? marksAt(event)[0] : undefined;
-      void session.playback.goTo(mark?.time ?? timeAt(at));
+      void session.playback.seek(mark?.time ?? timeAt(at));
     }
   }
   release();
@@ -248,7 +248,7 @@ function onclick(event: MouseEvent): void {
     entries: clickedActions.flatMap((action) => [
       { heading: `${action.label}, ${formatTime(action.time)}` },
       { name: 'Show the steps', run: () => page.telling.show(action) },
-      { name: 'Go to just before it', run: () => session.playback.goTo(action.time - 1) },
+      { name: 'Go to just before it', run: () => session.playback.seek(action.time - 1) },
       { name: 'Take it back', run: () => session.actions.removeAction(action.id) },
     ]),
   };
@@ -278,8 +278,8 @@ function tipText(event: PointerEvent): string {
 
 // Handles Page Up and Page Down. Arrow keys step by event, as everywhere on the page.
 function onkeydown(event: KeyboardEvent): void {
-  if (event.key === 'PageUp') void session.playback.goTo(session.shown.time + length / 20);
-  else if (event.key === 'PageDown') void session.playback.goTo(session.shown.time - length / 20);
+  if (event.key === 'PageUp') void session.playback.seek(session.shown.time + length / 20);
+  else if (event.key === 'PageDown') void session.playback.seek(session.shown.time - length / 20);
   else return;
   event.preventDefault();
 }
@@ -340,7 +340,7 @@ $effect(() => {
     value={session.shown.time}
     aria-label="Timeline"
     aria-valuetext="{formatTime(session.shown.time)} of {formatTime(zoom.whole.to)}"
-    oninput={(event) => session.playback.goTo(Number(event.currentTarget.value))}
+    oninput={(event) => session.playback.seek(Number(event.currentTarget.value))}
     {onkeydown}
   >
   <div
