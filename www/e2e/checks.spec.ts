@@ -124,3 +124,18 @@ test("a scenario's text offers to turn its injected bug off", async ({ page }) =
   await page.getByRole('button', { name: 'Turn the injected bug off' }).click();
   await expect(status(page)).toHaveText('All checks pass');
 });
+
+test('the status of an injected bug fits the header of a phone', async ({ page }) => {
+  await open(page, '?scenario=another-life-believed');
+  await expect(status(page)).toHaveAccessibleName('Injected bug is on');
+
+  // The narrowest phone shows only the icon. The text appears from 700 pixels on.
+  for (const width of [320, 700]) {
+    await page.setViewportSize({ width, height: 568 });
+    await fits(page, `${width} pixels`);
+    await expect(status(page)).toBeInViewport({ ratio: 1 });
+    expect(await status(page).evaluate((button) => button.scrollWidth - button.clientWidth)).toBe(
+      0,
+    );
+  }
+});

@@ -110,6 +110,8 @@ const FUNCTIONS: Record<string, string> = {
   contradictions: 'Show Requests',
   'lesson timers': 'Electing a leader',
   'votes twice': 'Injected bug: votes twice',
+  'known bug': 'Injected bugs',
+  'known bug votes twice': 'Injected bug: votes twice',
   bugs: 'Injected bugs',
   shrink: 'Find a failure',
 };

@@ -55,6 +55,9 @@ const SYNONYMS: readonly (readonly [RegExp, ...string[]])[] = [
   [/\bskew\b/, 'drift'],
   [/\bprevote\b/, 'pre-vote'],
   [/\breboot\b/, 'restart'],
+
+  // The words of earlier releases.
+  [/\bknown bug/, 'injected bug'],
 ];
 
 /** The most wordings that are tried, because a search with many synonyms has many combinations. */
