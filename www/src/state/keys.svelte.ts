@@ -17,6 +17,8 @@ const MAX_EQUAL_VALUES = 3;
 
 export class Keys {
   #chosen: KeyName | undefined = $state.raw();
+  /** Whether the core may still have a walkthrough's keys. It starts without any. */
+  #hasSentStepKeys = false;
   readonly followed: KeyName | undefined = $derived.by(() =>
     this.panel.has('key') ? this.#chosen : undefined,
   );
@@ -59,12 +61,17 @@ export class Keys {
       return JSON.stringify([...new Map(keys.map((key) => [keyText(key), key])).values()]);
     });
     $effect(() => {
-      const wanted: [KeyName[], KeyName[]] = [JSON.parse(rows), JSON.parse(named)];
-      if (session.shown.run > 0) untrack(() => void this.#showStepKeys(...wanted));
+      const rowKeys: KeyName[] = JSON.parse(rows);
+      const namedKeys: KeyName[] = JSON.parse(named);
+      if (session.shown.run > 0) untrack(() => void this.#showStepKeys(rowKeys, namedKeys));
     });
   }
 
   async #showStepKeys(rows: KeyName[], named: KeyName[]): Promise<void> {
+    const hasKeys = rows.length > 0 || named.length > 0;
+    if (!hasKeys && !this.#hasSentStepKeys) return;
+    this.#hasSentStepKeys = hasKeys;
+
     const { queue, shown } = this.session;
     const stage = await queue.whileBusy(() => queue.ask('showStepKeys', rows, named));
     if (stage !== REPLACED) shown.showStage(stage);
