@@ -60,15 +60,15 @@ test.describe('with keys only', () => {
   async function send(
     page: Page,
     client: number,
-    what: string,
+    wanted: string,
     ...fields: string[]
   ): Promise<void> {
     await press(page, `Shift+${client}`);
     const operation = page.getByRole('combobox', { name: 'Operation' });
     await expect(operation).toBeFocused();
     const chosen = operation.locator('option:checked');
-    if ((await chosen.textContent()) !== what) await page.keyboard.type(what);
-    await expect(chosen).toHaveText(what);
+    if ((await chosen.textContent()) !== wanted) await page.keyboard.type(wanted);
+    await expect(chosen).toHaveText(wanted);
     for (const field of fields) {
       await press(page, 'Tab', 'ControlOrMeta+a');
       await page.keyboard.type(field);

@@ -144,9 +144,11 @@ let offerHeight = $state(0);
 let lessonHeight = $state(0);
 let panelHeight = $state(0);
 /** The part of the stage that a sheet may cover. */
-const sheetPart = $derived(
-  !logsOnStage ? 0.54 : panel.shown === 'story' ? 0.38 : open ? 0.46 : 0.42,
-);
+const sheetPart = $derived.by(() => {
+  if (!logsOnStage) return 0.54;
+  if (panel.shown === 'story') return 0.38;
+  return open ? 0.46 : 0.42;
+});
 const sheetHeight = $derived(Math.min(sheetPart * height, 400));
 /** The most height that the cluster gives up. A sheet that is enlarged further covers it. */
 const maxCovered = $derived(0.6 * height);
@@ -154,15 +156,18 @@ const maxCovered = $derived(0.6 * height);
 const panelWidth = $derived.by(() => {
   if (panel.shown === 'edit' && !medium.current) return 632;
   if (panel.shown === 'source' && !medium.current) return 688;
-  return panel.isWide ? 452 : panel.shown === 'card' && !story.isOpen ? 352 : 372;
+  if (panel.isWide) return 452;
+  return panel.shown === 'card' && !story.isOpen ? 352 : 372;
 });
 /** How much of each edge of the stage is covered by panels, lessons and logs, in pixels. */
 const covered = $derived.by(() => {
   const logs = logsOnStage ? logsHeight : 0;
   if (sheets.current) {
-    const sheet = open ? panelHeight : inLesson ? lessonHeight : offerHeight;
+    const cardHeight = inLesson ? lessonHeight : offerHeight;
+    const sheet = open ? panelHeight : cardHeight;
     const bottom = Math.min(sheet, maxCovered) + logs;
-    const top = brief ? lessonHeight : aboveLesson || (phone.current && asks) ? captionHeight : 0;
+    const captionRoom = aboveLesson || (phone.current && asks) ? captionHeight : 0;
+    const top = brief ? lessonHeight : captionRoom;
     return { left: 0, right: 0, top, bottom };
   }
   const left = offersLesson;

@@ -5,12 +5,16 @@
  */
 import {
   around,
+  BADGE_OVERHANG,
   type Box,
   CARD,
+  CROWN_HEIGHT,
   crownScale,
   distanceToBox,
+  LARGE_RADIUS,
   layoutStage,
   layoutWithRadius,
+  modelBox,
   overlap,
   overlaps,
   type Point,
@@ -26,6 +30,22 @@ export const CACHE = { title: 21, row: 22, footer: 16, padding: 4 };
 const MAX_CARDS = 4;
 const GAP = 12;
 const CARD_MARGIN = 28;
+/** The least distance from a client's card to a server. */
+const CARD_CLEARANCE = { narrow: 20, wide: 48 };
+const CACHE_CLEARANCE = 6;
+/** How far a cache beside its server may move up or down, best first. */
+const CACHE_SHIFTS = [0, 14, -14, 28, -28];
+/** The least radius at which a server still shows its role. */
+const READABLE_RADIUS = { narrow: 30, manyServers: 35, normal: 41 };
+const MIN_RADIUS = 20;
+/** The factors by which servers shrink to make room, best first. */
+const SHRINK_FACTORS = { withNames: [0.7], normal: [0.9, 0.78, 0.66] };
+/** The least length of a link, in radii of a server. */
+const MIN_LINK = { manyServers: 2.8, normal: 3.7 };
+const STAGE_MARGIN = { side: 6, top: 8, bottom: 4, captionAbove: 76, captionBelow: 60 };
+const VIEW_SWITCH = { width: 352, smallWidth: 150, height: 56 };
+const NAME_PITCH = 52;
+const BUTTON_HEIGHT = 40;
 
 interface CacheSize {
   width: number;
@@ -98,11 +118,13 @@ function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Pla
   const cards: Clients[] =
     plain.clients.length > MAX_CARDS ? [] : ['corner', narrow ? 'row' : 'column'];
   // Smaller servers lose their words, so they come last.
-  const readable = Math.min(plain.radius, narrow ? 30 : plain.nodes.length > 5 ? 35 : 41);
-  const radii = (names ? [0.7] : [0.9, 0.78, 0.66]).map((part) =>
+  const readableIfWide =
+    plain.nodes.length > 5 ? READABLE_RADIUS.manyServers : READABLE_RADIUS.normal;
+  const readable = Math.min(plain.radius, narrow ? READABLE_RADIUS.narrow : readableIfWide);
+  const radii = (names ? SHRINK_FACTORS.withNames : SHRINK_FACTORS.normal).map((part) =>
     Math.max(readable, plain.radius * part),
   );
-  const smallest = [Math.max(20, readable * 0.8), 20];
+  const smallest = [Math.max(MIN_RADIUS, readable * 0.8), MIN_RADIUS];
   const brief = names && plain.clients.length <= 2;
 
   // Each round pairs ways to draw the clients with radii for the servers. A round without such ways is skipped.
@@ -128,18 +150,19 @@ function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Pla
 /** Returns what the caption and other texts leave of the stage. */
 export function roomOf({ width, height, left, right, top, bottom, narrow }: StageArea): Box {
   return {
-    left: left + 6,
-    right: width - right - 6,
-    top: narrow && bottom === 0 ? 76 : top + 8,
-    bottom: height - bottom - (narrow ? 4 : 60),
+    left: left + STAGE_MARGIN.side,
+    right: width - right - STAGE_MARGIN.side,
+    top: narrow && bottom === 0 ? STAGE_MARGIN.captionAbove : top + STAGE_MARGIN.top,
+    bottom: height - bottom - (narrow ? STAGE_MARGIN.bottom : STAGE_MARGIN.captionBelow),
   };
 }
 
 /** Returns the box of the view switch, or no box if the stage has none. */
 export function viewSwitchOf(area: StageArea): Box[] {
   const room = roomOf(area);
-  const left = room.right - (area.left + area.right > 0 ? 150 : 352);
-  return area.narrow || area.large ? [] : [{ ...room, left, bottom: 56 }];
+  const left =
+    room.right - (area.left + area.right > 0 ? VIEW_SWITCH.smallWidth : VIEW_SWITCH.width);
+  return area.narrow || area.large ? [] : [{ ...room, left, bottom: VIEW_SWITCH.height }];
 }
 
 /** Places the servers and the clients according to a plan. */
@@ -152,7 +175,10 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
   const stage = layoutWithRadius({ ...area, left, spare }, plan.radius, servers, 0);
   const room = roomOf(area);
   if (plan.clients === 'names') {
-    const place = (at: number): Point => ({ x: room.left + 26 + at * 52, y: room.top + 14 });
+    const place = (at: number): Point => ({
+      x: room.left + (at + 0.5) * NAME_PITCH,
+      y: room.top + 14,
+    });
     return {
       ...stage,
       clients: Array.from({ length: clients }, (_, at) => place(at)),
@@ -177,7 +203,11 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
     clients: Array.from({ length: clients }, (_, at) => place(at)),
     clientSize: 'card',
     // A single client has a button below it.
-    clientRoom: { side, above: half, below: half + (clients === 1 && !area.narrow ? 40 : 0) },
+    clientRoom: {
+      side,
+      above: half,
+      below: half + (clients === 1 && !area.narrow ? BUTTON_HEIGHT : 0),
+    },
   };
 }
 
@@ -190,17 +220,23 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
   );
   const shortest = Math.min(...links.map(([a, b]) => Math.hypot(a.x - b.x, a.y - b.y)));
   // Links must be long enough to show their messages.
-  if (overlaps(stage) || shortest < radius * (nodes.length > 3 ? 2.8 : 3.7)) return undefined;
+  if (
+    overlaps(stage) ||
+    shortest < radius * (nodes.length > 3 ? MIN_LINK.manyServers : MIN_LINK.normal)
+  )
+    return undefined;
   const heights = nodes.map(({ y }) => y);
   // In a flatter ring, a link would run through a server.
   if (nodes.length > 2 && Math.max(...heights) - Math.min(...heights) < radius + 24)
     return undefined;
 
-  const model = area.model ? [around(stage.model, 50, 30, 60)] : [];
+  const model = area.model ? [modelBox(stage.model)] : [];
   const notes = noteBoxes(stage, model);
   if (area.notes && notes.length === 0) return undefined;
   const taken = [
-    ...nodes.map((at) => around(at, 20, radius + 25 * crownScale(radius), radius + 11)),
+    ...nodes.map((at) =>
+      around(at, 20, radius + CROWN_HEIGHT * crownScale(radius), radius + BADGE_OVERHANG),
+    ),
     ...notes,
     ...model,
     ...viewSwitchOf(area),
@@ -220,7 +256,11 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
     const box = isTiny
       ? around(at, 24, 14, 14)
       : around(at, clientRoom.side, clientRoom.above, clientRoom.below);
-    if (clientSize === 'card' && !isFree(box, area.narrow ? 20 : 48)) return undefined;
+    if (
+      clientSize === 'card' &&
+      !isFree(box, area.narrow ? CARD_CLEARANCE.narrow : CARD_CLEARANCE.wide)
+    )
+      return undefined;
     // Keep a margin around a card, because a cache that touches it would seem to be that client's.
     taken.push(clientSize === 'card' ? grow(box, area.narrow ? 4 : CARD_MARGIN) : box);
   }
@@ -232,7 +272,7 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
         (other) => distanceToBox(other, box) >= distanceToBox(node, box) - stage.noteRoom,
       );
     const box = placesAround(node, stage, size, room).find(
-      (candidate) => isFree(candidate, 6) && isOwn(candidate),
+      (candidate) => isFree(candidate, CACHE_CLEARANCE) && isOwn(candidate),
     );
     if (box === undefined) return undefined;
     caches.push(box);
@@ -247,12 +287,12 @@ function placesAround({ x, y }: Point, stage: StageLayout, size: CacheSize, room
   const side = size.width / 2;
   const half = cacheHeight(size.rows, size.hasTitle) / 2;
   const outward = x < middle - 1 ? -1 : 1;
-  const beside = x + outward * (radius + (radius > 40 ? 20 : 10) + side);
+  const beside = x + outward * (radius + (radius > LARGE_RADIUS ? 20 : 10) + side);
   const columns = [x, x + outward * (side - radius)].map((at) =>
     Math.max(room.left + side, Math.min(room.right - side, at)),
   );
   return [
-    ...[0, 14, -14, 28, -28].map((by) => ({ x: beside, y: y + by })),
+    ...CACHE_SHIFTS.map((by) => ({ x: beside, y: y + by })),
     ...columns.map((at) => ({ x: at, y: y + radius + 16 + noteRoom + half })),
     // With three servers, a cache above its server would seem to belong to the one at the top.
     ...(stage.nodes.length > 3 ? columns : []).map((at) => ({

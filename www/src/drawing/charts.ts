@@ -8,7 +8,8 @@ export function measureText(value: number | null | undefined, unit: string): str
   if (value === null || value === undefined) return '–';
   if (unit === 'bytes') return formatBytes(Math.round(value)).replace(/(\d{2,})\.\d /, '$1 ');
   const number = withThousands(value < 9.95 ? Number(value.toFixed(1)) : Math.round(value));
-  return unit === '%' ? `${number}%` : unit === '' ? number : `${number}\u00a0${unit}`;
+  if (unit === '%') return `${number}%`;
+  return unit === '' ? number : `${number}\u00a0${unit}`;
 }
 
 /** Returns the index of the span that contains `time`, given the ends of a series' spans. */
@@ -24,6 +25,8 @@ export interface ChartLine {
   name: { x: number; y: number } | undefined;
 }
 
+/** The top of a chart, as a multiple of its highest value. */
+const HEADROOM = 1.06;
 const NAME_HEIGHT = 13;
 const NAME_WIDTH = 20;
 
@@ -40,7 +43,7 @@ export function layoutChart(
   const visible = values.flatMap((row) => row.filter((_, place) => isVisible(place)));
   const most = Math.max(0, ...visible.map((value) => value ?? 0));
   // Leave 6% of room above the highest value. If all values are 0, divide by 1.
-  const heightOf = (value: number): number => height - (height * value) / (most * 1.06 || 1);
+  const heightOf = (value: number): number => height - (height * value) / (most * HEADROOM || 1);
   const x = (place: number): number => (((until[place] ?? 0) - from) / (to - from || 1)) * width;
 
   const lines = values.map((row, at): ChartLine => {

@@ -10,6 +10,7 @@ import {
   around,
   type Box,
   distanceToBox,
+  modelBox,
   overlap,
   type Point,
   type StageArea,
@@ -50,12 +51,22 @@ const MARGIN = 8;
 const POINTER_GAP = 4;
 /** The least room that the cluster keeps, in pixels. `wide` is its width on a wide stage. */
 const MIN_CLUSTER = { width: 400, wide: 760, height: 130 };
+/** A ring of fewer server radii than this in height counts as low. */
+const LOW_RING = 3;
+/** The least distance from a figure to a server. */
+const SERVER_CLEARANCE = 20;
+/** The sizes of an evidence card. `frame` is its height without rows. */
+const EVIDENCE = { minWidth: 236, fontSize: 13, padding: 26, frame: 60, row: 23 };
+const STRIP_HEIGHT = { normal: 66, high: 88 };
 
 export const evidenceSize = ({ server, rows, verdict }: Evidence): FigureSize => ({
   server,
-  width: Math.max(236, Math.ceil(widthOf(verdict, 13)) + 26),
-  height: 60 + 23 * rows.length,
-  strip: rows.length > STRIP_ROWS ? 88 : 66,
+  width: Math.max(
+    EVIDENCE.minWidth,
+    Math.ceil(widthOf(verdict, EVIDENCE.fontSize)) + EVIDENCE.padding,
+  ),
+  height: EVIDENCE.frame + EVIDENCE.row * rows.length,
+  strip: rows.length > STRIP_ROWS ? STRIP_HEIGHT.high : STRIP_HEIGHT.normal,
 });
 export const chartSize = ({ server }: LagView): FigureSize => ({
   server,
@@ -87,7 +98,7 @@ export function arrangeWith(
   const within = (rest: StageArea, place?: FigurePlace): Arranged => {
     const layout = arrangeStage(rest, servers, clients, groups);
     // In a low ring, messages and partition labels would cover the servers, so the clients give up their cards.
-    const isLow = ringHeight(layout) < 3;
+    const isLow = ringHeight(layout) < LOW_RING;
     if (!tellsOfClients || !rest.narrow || (layout.clientSize === 'card' && !isLow))
       return { layout, place, clientLines: 0 };
     const clientLines = Math.min(clients, MAX_CLIENT_LINES);
@@ -142,13 +153,13 @@ function placeNear(size: FigureSize, area: StageArea, stage: StageLayout): Figur
   const cards = [
     ...stage.caches,
     ...stage.clients.map((at) => around(at, clientRoom.side, clientRoom.above, clientRoom.above)),
-    ...(area.model ? [around(stage.model, 50, 30, 60)] : []),
+    ...(area.model ? [modelBox(stage.model)] : []),
   ];
   const crowns = nodes.map((at) => around(at, 28, radius * 1.4, radius + 12));
   const taken = [...cards, ...crowns, ...stage.sites, ...viewSwitchOf(area)];
   const links = nodes.flatMap((node, at) => nodes.slice(at + 1).map((to) => [node, to] as const));
   const isFree = (box: Box): boolean =>
-    nodes.every((node) => distanceToBox(node, box) > radius + 20 + stage.noteRoom) &&
+    nodes.every((node) => distanceToBox(node, box) > radius + SERVER_CLEARANCE + stage.noteRoom) &&
     !taken.some((other) => overlap(other, grow(box, MARGIN))) &&
     !links.some((link) => crosses(link, grow(box, 3 * MARGIN)));
 

@@ -78,45 +78,88 @@ export const CARD = { width: 172, height: 66 };
 export const NOTE = { width: 128, height: 21 };
 const MIN_RADIUS = 20;
 /** The height below which a stage counts as flat, as on a phone held sideways. Its caption is lower, too. */
-const FLAT = 350;
+export const FLAT = 350;
+/** The height below which the servers of a wide stage shrink, and their ring gets wider. */
+const LOW = 530;
+/** The radius for which crowns and badges are designed. */
+const FULL_RADIUS = 64;
+/** Servers above this radius have room for full labels. */
+export const LARGE_RADIUS = 40;
+/** How far a crown and a badge reach beyond the circle of a server of `FULL_RADIUS`. */
+export const CROWN_HEIGHT = 25;
+export const BADGE_OVERHANG = 11;
+/** The space that other servers and messages keep from a server's circle. */
+const SERVER_MARGIN = 12;
+/** The factor by which overlapping servers shrink in each attempt. */
+const SHRINK_FACTOR = 0.95;
+
+/** The heights at which the servers of a wide stage have their base radius. */
+const BASE_HEIGHT = { flat: 400, projector: 440 };
+/** On a wide stage beyond this size, servers grow by up to `maxScale`. */
+const GROWTH = { width: 850, height: 580, maxScale: 1.6 };
+/** The size of a narrow stage whose servers have their base radius, and the limits of scaling. */
+const NARROW = { width: 400, height: 400, heightAboveSheet: 300, minScale: 0.6, maxScale: 1.3 };
+/** The width of lessons and panels at which the clients stand closest to the servers. */
+const FULL_SQUEEZE_WIDTH = 350;
+/** What a full squeeze adds to the clients' column, and takes from their width and their distance to the servers. */
+const SQUEEZE = { column: 68, width: 24, distance: 44 };
+/** The space around the ring of servers. */
+const RING_MARGIN = {
+  top: { aboveSheet: 34, flat: 28, manyServers: 44, normal: 48 },
+  bottom: { aboveSheet: 22, clientRow: 118, narrow: 40, flat: 62, normal: 104 },
+  left: { narrow: 12, withoutClients: 44 },
+  right: { narrow: 16, normal: 32 },
+};
+/** The ratio of the ring's width to its height. */
+const RING_ASPECT = { min: 1.16, upToThree: 1.32, upToFive: 1.5, max: 1.8 };
+/** A row of clients: its margin at both ends, and its distance below the servers. */
+const CLIENT_ROW = { margin: 24, distance: 62 };
+const CLIENT_COLUMN = { minX: 64, maxClients: 24, maxPitch: 124, spacing: 24 };
+/** The distances from the model's center to the edges of the stage. */
+const MODEL_INSET = { narrow: { right: 46, top: 48 }, right: 64, top: 116, bottom: 150 };
 
 /** Places the servers on an ellipse, the first one at its top, and shrinks them until none overlap. */
 export function layoutStage(area: StageArea, servers: number, clients: number): StageLayout {
-  const free = area.width - area.left - area.right;
-  const usual = area.narrow
-    ? servers > 5
-      ? 30
-      : servers > 3
-        ? 38
-        : 46
-    : servers > 7
-      ? 36
-      : servers > 5
-        ? 44
-        : servers > 3
-          ? 54
-          : 64;
-  const height = openHeight(area);
-  // The factors for the usual radius: `grown` on a wide stage, and `small` on a narrow one.
-  const grown =
-    height < FLAT
-      ? height / 400
-      : height < 530
-        ? Math.min(1, height / (area.large ? 440 : 530))
-        : clamp(Math.min(height / 580, free / 850), 1, 1.6);
-  const room = (area.height - area.top - area.bottom) / (area.bottom > 0 ? 300 : 400);
-  const small = clamp(Math.min(room, free / 400), 0.6, 1.3);
+  const scale = area.narrow ? narrowScale(area) : wideScale(area);
 
   // Keep the radius positive even if panels cover more than the whole stage.
-  let radius = Math.max(1, usual * (area.narrow ? small : grown));
+  let radius = Math.max(1, baseRadius(area, servers) * scale);
   let layout = layoutWithRadius(area, radius, servers, clients);
   while (radius > MIN_RADIUS && overlaps(layout)) {
-    radius *= 0.95;
+    radius *= SHRINK_FACTOR;
     layout = layoutWithRadius(area, radius, servers, clients);
   }
   return layout;
 }
 
+/** Returns the radius of a server before it is scaled to the stage. */
+function baseRadius({ narrow }: StageArea, servers: number): number {
+  if (servers <= 3) return narrow ? 46 : FULL_RADIUS;
+  if (servers <= 5) return narrow ? 38 : 54;
+  if (servers <= 7) return narrow ? 30 : 44;
+  return narrow ? 30 : 36;
+}
+
+function wideScale(area: StageArea): number {
+  const height = openHeight(area);
+  if (height < FLAT) return height / BASE_HEIGHT.flat;
+  if (height < LOW) return Math.min(1, height / (area.large ? BASE_HEIGHT.projector : LOW));
+  const scale = Math.min(height / GROWTH.height, openWidth(area) / GROWTH.width);
+  return clamp(scale, 1, GROWTH.maxScale);
+}
+
+function narrowScale(area: StageArea): number {
+  const height = area.height - area.top - area.bottom;
+  const baseHeight = isAboveSheet(area) ? NARROW.heightAboveSheet : NARROW.height;
+  const scale = Math.min(height / baseHeight, openWidth(area) / NARROW.width);
+  return clamp(scale, NARROW.minScale, NARROW.maxScale);
+}
+
+const isAboveSheet = ({ narrow, bottom }: StageArea): boolean => narrow && bottom > 0;
+/** Returns how far lessons and panels narrow the stage, from 0 to 1. */
+const squeezeOf = ({ left, right }: StageArea): number =>
+  Math.min(1, (left + right) / FULL_SQUEEZE_WIDTH);
+const openWidth = ({ width, left, right }: StageArea): number => width - left - right;
 /** Returns the height without what covers the top of a wide stage. */
 const openHeight = ({ height, top, narrow }: StageArea): number => (narrow ? height : height - top);
 const clamp = (value: number, low: number, high: number): number =>
@@ -132,7 +175,7 @@ export function overlaps({
     nodes.slice(at + 1).some((other) => {
       const x = Math.abs(node.x - other.x);
       const y = Math.abs(node.y - other.y);
-      return Math.hypot(x, y) < 2 * radius + 12 || (x < 2 * radius && y < tall);
+      return Math.hypot(x, y) < 2 * radius + SERVER_MARGIN || (x < 2 * radius && y < tall);
     }),
   );
 }
@@ -153,25 +196,15 @@ export function layoutWithRadius(
     narrow,
     spare = { side: 0, above: 0, below: 0 },
   } = area;
-  const free = width - left - right;
-  const isFlat = openHeight(area) < FLAT;
-  // How far lessons and panels narrow the stage: 0 without any, and 1 from 350 pixels on.
-  const taken = Math.min(1, (left + right) / 350);
-
-  // Above a sheet there is no height for a row of clients.
-  const aboveSheet = narrow && bottom > 0;
-  const column = clients === 0 ? 0 : aboveSheet ? SMALL_CLIENT_WIDTH : narrow ? 0 : 68 * taken;
-  const middle = left + (free + column) / 2;
-  const top = narrow
-    ? (aboveSheet ? area.top + 34 : CAPTION_HEIGHT + 48) + radius + spare.above
-    : area.top + radius + (isFlat ? 28 : servers > 3 ? 44 : 48);
+  const aboveSheet = isAboveSheet(area);
   const noteRoom = area.notes ? NOTE.height + 3 : 0;
-  const below = narrow ? bottom + (aboveSheet ? 22 : clients > 0 ? 118 : 40) : isFlat ? 62 : 104;
-  const low = height - radius - noteRoom - below - spare.below;
-  const beside = narrow ? column + 12 : clients > 0 ? CLIENT_WIDTH - 24 * taken : 44;
-  const edge = Math.max(narrow ? 16 : 32, area.notes ? NOTE.width / 2 + 4 - radius : 0);
-  const widest =
-    Math.min(middle - left - beside, width - right - middle - edge) - radius - spare.side;
+
+  const middle = left + (openWidth(area) + clientColumnWidth(area, clients)) / 2;
+  const top = topMargin(area, servers) + radius + (narrow ? spare.above : 0);
+  const low = height - radius - noteRoom - bottomMargin(area, clients) - spare.below;
+  const leftRoom = middle - left - leftMargin(area, clients);
+  const rightRoom = width - right - middle - rightMargin(area, radius);
+  const widest = Math.min(leftRoom, rightRoom) - radius - spare.side;
 
   // On a tall stage, the servers stay in the middle.
   const tallest = Math.max(2.2 * widest, 5 * radius);
@@ -179,34 +212,30 @@ export function layoutWithRadius(
   const highest = top + unused;
   const lowest = Math.max(top, low) - unused;
   const nodes = ellipse(servers, middle, highest, lowest, (sine, tall) => {
-    const flat =
-      servers > 5
-        ? 1.8
-        : servers > 3
-          ? 1.5
-          : clamp(free / Math.max(1, tall) / 4.3, 1.16, openHeight(area) < 530 ? 1.8 : 1.32);
-    return Math.max(0, narrow ? widest : Math.min(tall * flat * sine, widest));
+    const aspect = ringAspect(area, servers, tall);
+    return Math.max(0, narrow ? widest : Math.min(tall * aspect * sine, widest));
   });
 
   const first = Math.min(...nodes.map((node) => node.x)) - radius - spare.side;
-  // The most clients that are drawn in full, and the most that are drawn with names.
-  const [full, named] = aboveSheet ? [2, 6] : narrow ? [3, 12] : [5, 12];
-  // Above a sheet, the column may be too short for the clients with their requests.
-  const isCramped = aboveSheet && clients * SMALL_CLIENT_HEIGHT > lowest - highest + 2 * radius;
-  const clientSize = clients <= full && !isCramped ? 'full' : clients <= named ? 'name' : 'dot';
-  const x = aboveSheet ? SMALL_CLIENT_WIDTH / 2 : Math.max(left + 64, first - 132 + 44 * taken);
-  const side =
+  const clientSize = clientSizeFor(area, clients, lowest - highest + 2 * radius);
+  const x = aboveSheet
+    ? SMALL_CLIENT_WIDTH / 2
+    : Math.max(
+        left + CLIENT_COLUMN.minX,
+        first - CLIENT_WIDTH + SQUEEZE.distance * squeezeOf(area),
+      );
+  const clientPositions =
     narrow && !aboveSheet
-      ? evenlySpaced(clients, 24, width - 24).map((at) => ({
+      ? evenlySpaced(clients, CLIENT_ROW.margin, width - CLIENT_ROW.margin).map((at) => ({
           x: clients === 2 ? at - REQUEST_WIDTH / 2 : at,
-          y: lowest + radius + noteRoom + 62 + spare.below,
+          y: lowest + radius + noteRoom + CLIENT_ROW.distance + spare.below,
         }))
       : clientColumns(clients, x, highest - radius, lowest + radius);
   return {
     radius,
     noteRoom,
     nodes,
-    clients: side,
+    clients: clientPositions,
     sites: [],
     caches: [],
     cacheRows: 0,
@@ -214,15 +243,86 @@ export function layoutWithRadius(
     clientRoom: aboveSheet
       ? { side: 44, above: 66, below: 34 }
       : { side: 60, above: narrow ? 24 : 55, below: 62 },
-    model: narrow
-      ? { x: width - 46, y: (aboveSheet ? area.top : CAPTION_HEIGHT) + 48 }
-      : farthestFrom(nodes, { x: width - right - 64, y: area.top + 116 }, height - 150),
+    model: placeModel(area, nodes),
     middle,
     left,
     right: width - right,
     top: area.top,
     bottom: height - bottom,
   };
+}
+
+/** Returns the width that the clients take at the left. Above a sheet, there is no height for a row of them. */
+function clientColumnWidth(area: StageArea, clients: number): number {
+  if (clients === 0) return 0;
+  if (isAboveSheet(area)) return SMALL_CLIENT_WIDTH;
+  return area.narrow ? 0 : SQUEEZE.column * squeezeOf(area);
+}
+
+function topMargin(area: StageArea, servers: number): number {
+  const margin = RING_MARGIN.top;
+  if (isAboveSheet(area)) return area.top + margin.aboveSheet;
+  if (area.narrow) return CAPTION_HEIGHT + margin.normal;
+  if (openHeight(area) < FLAT) return area.top + margin.flat;
+  return area.top + (servers > 3 ? margin.manyServers : margin.normal);
+}
+
+function bottomMargin(area: StageArea, clients: number): number {
+  const margin = RING_MARGIN.bottom;
+  if (isAboveSheet(area)) return area.bottom + margin.aboveSheet;
+  if (area.narrow) return area.bottom + (clients > 0 ? margin.clientRow : margin.narrow);
+  return openHeight(area) < FLAT ? margin.flat : margin.normal;
+}
+
+function leftMargin(area: StageArea, clients: number): number {
+  if (area.narrow) return clientColumnWidth(area, clients) + RING_MARGIN.left.narrow;
+  if (clients === 0) return RING_MARGIN.left.withoutClients;
+  return CLIENT_WIDTH - SQUEEZE.width * squeezeOf(area);
+}
+
+function rightMargin({ narrow, notes }: StageArea, radius: number): number {
+  const noteOverhang = notes ? NOTE.width / 2 + 4 - radius : 0;
+  return Math.max(narrow ? RING_MARGIN.right.narrow : RING_MARGIN.right.normal, noteOverhang);
+}
+
+function ringAspect(area: StageArea, servers: number, halfHeight: number): number {
+  if (servers > 5) return RING_ASPECT.max;
+  if (servers > 3) return RING_ASPECT.upToFive;
+
+  // A small ring takes a little under half of the width.
+  const preferred = openWidth(area) / Math.max(1, halfHeight) / 4.3;
+  const max = openHeight(area) < LOW ? RING_ASPECT.max : RING_ASPECT.upToThree;
+  return clamp(preferred, RING_ASPECT.min, max);
+}
+
+/** Returns the most clients that are drawn in full, and the most that are drawn with names. */
+function clientLimits(area: StageArea): { full: number; named: number } {
+  if (isAboveSheet(area)) return { full: 2, named: 6 };
+  return { full: area.narrow ? 3 : 5, named: 12 };
+}
+
+function clientSizeFor(
+  area: StageArea,
+  clients: number,
+  columnHeight: number,
+): StageLayout['clientSize'] {
+  const limits = clientLimits(area);
+  // Above a sheet, the column may be too short for the clients with their requests.
+  const isCramped = isAboveSheet(area) && clients * SMALL_CLIENT_HEIGHT > columnHeight;
+  if (clients <= limits.full && !isCramped) return 'full';
+  return clients <= limits.named ? 'name' : 'dot';
+}
+
+function placeModel(area: StageArea, nodes: readonly Point[]): Point {
+  if (area.narrow) {
+    const top = isAboveSheet(area) ? area.top : CAPTION_HEIGHT;
+    return { x: area.width - MODEL_INSET.narrow.right, y: top + MODEL_INSET.narrow.top };
+  }
+  const topRight = {
+    x: area.width - area.right - MODEL_INSET.right,
+    y: area.top + MODEL_INSET.top,
+  };
+  return farthestFrom(nodes, topRight, area.height - MODEL_INSET.bottom);
 }
 
 /** Returns the point, or the one at another height, if that is farther from all servers. */
@@ -260,29 +360,29 @@ function ellipse(
   }));
 }
 
-const evenlySpaced = (many: number, from: number, to: number): number[] =>
-  Array.from({ length: many }, (_, at) => from + ((to - from) * (at + 0.5)) / many);
+const evenlySpaced = (count: number, from: number, to: number): number[] =>
+  Array.from({ length: count }, (_, at) => from + ((to - from) * (at + 0.5)) / count);
 
 /** Places the clients at the left, in two columns if there are many. */
-function clientColumns(many: number, x: number, top: number, low: number): Point[] {
-  const columns = many > 24 ? 2 : 1;
-  const rows = Math.ceil(many / columns);
+function clientColumns(count: number, x: number, top: number, low: number): Point[] {
+  const columns = count > CLIENT_COLUMN.maxClients ? 2 : 1;
+  const rows = Math.ceil(count / columns);
   // A few clients stand close to the middle.
-  const tall = Math.min(low - top, rows * 124);
+  const tall = Math.min(low - top, rows * CLIENT_COLUMN.maxPitch);
   const middle = (top + low) / 2;
   const heights = evenlySpaced(rows, middle - tall / 2, middle + tall / 2);
-  return Array.from({ length: many }, (_, at) => ({
-    x: x + (columns - 1) * 24 * ((at % columns) - 0.5),
+  return Array.from({ length: count }, (_, at) => ({
+    x: x + (columns - 1) * CLIENT_COLUMN.spacing * ((at % columns) - 0.5),
     y: heights[Math.floor(at / columns)] ?? middle,
   }));
 }
 
-export const crownScale = (radius: number): number => Math.max(0.75, radius / 64);
+export const crownScale = (radius: number): number => Math.max(0.75, radius / FULL_RADIUS);
 
 /** Returns the size of the badge that shows the term, on the lower edge of a server's circle. */
 export const badgeOf = (radius: number): { scale: number; width: number } => ({
-  scale: Math.max(1, radius / 64),
-  width: radius > 40 ? 56 : 24,
+  scale: Math.max(1, radius / FULL_RADIUS),
+  width: radius > LARGE_RADIUS ? 56 : 24,
 });
 
 /** How far a badge or a crown reaches from its circle's center: to each side, and up or down. */
@@ -305,12 +405,12 @@ export function serverPlace(at: Point, radius: number, noteRoom = 0): Place {
   const crown = crownScale(radius);
   return {
     at,
-    radius: radius + 12,
+    radius: radius + SERVER_MARGIN,
     badge: {
       side: (noteRoom > 0 ? NOTE.width / 2 : (width / 2) * scale) + HALF_MESSAGE,
-      far: radius + 11 * scale + noteRoom + HALF_MESSAGE,
+      far: radius + BADGE_OVERHANG * scale + noteRoom + HALF_MESSAGE,
     },
-    crown: { side: 22 * crown + HALF_MESSAGE, far: radius + 25 * crown + HALF_MESSAGE },
+    crown: { side: 22 * crown + HALF_MESSAGE, far: radius + CROWN_HEIGHT * crown + HALF_MESSAGE },
   };
 }
 
@@ -319,8 +419,15 @@ export function cardPlace(at: Point, { width, height }: { width: number; height:
   return { at, radius: outline.far, badge: outline, crown: outline };
 }
 
+/** The share of a route's first or last segment that a badge or a crown may take. */
+const MAX_EDGE_SHARE = { straight: 0.45, curved: 0.8, throughPipe: 0.9 };
+
 /** Returns where a line leaves a place. A badge or crown takes no more than the share `most` of the line. */
-function edge({ at, radius, badge, crown }: Place, toward: Point, most = 0.45): Point {
+function edge(
+  { at, radius, badge, crown }: Place,
+  toward: Point,
+  most = MAX_EDGE_SHARE.straight,
+): Point {
   const x = toward.x - at.x;
   const y = toward.y - at.y;
   const length = Math.hypot(x, y) || 1;
@@ -360,8 +467,8 @@ export const routeThrough = (a: Place, b: Place, via: readonly Point[]): Route =
   // The line to a pipe can begin at the server itself.
   const corners = via.filter((at) => [a, b].every((end) => distance(at, end.at) > end.radius));
   return {
-    from: edge(a, corners[0] ?? b.at, 0.9),
-    to: edge(b, corners.at(-1) ?? a.at, 0.9),
+    from: edge(a, corners[0] ?? b.at, MAX_EDGE_SHARE.throughPipe),
+    to: edge(b, corners.at(-1) ?? a.at, MAX_EDGE_SHARE.throughPipe),
     direction: directionTo(a.at, b.at),
     via: corners,
   };
@@ -409,8 +516,8 @@ export function routeAround(
     const by = part * length;
     const bend = { x: (a.x + b.x) / 2 + up.x * by, y: (a.y + b.y) / 2 + up.y * by };
     const route: Route = {
-      from: edge(from, bend, 0.8),
-      to: edge(to, bend, 0.8),
+      from: edge(from, bend, MAX_EDGE_SHARE.curved),
+      to: edge(to, bend, MAX_EDGE_SHARE.curved),
       direction,
       bend,
     };
@@ -483,6 +590,8 @@ export const around = ({ x, y }: Point, side: number, above: number, below: numb
   top: y - above,
   bottom: y + below,
 });
+/** Returns what the eviction model covers, with its label. */
+export const modelBox = (center: Point): Box => around(center, 50, 30, 60);
 export const distanceToBox = ({ x, y }: Point, { left, right, top, bottom }: Box): number =>
   Math.hypot(Math.max(left - x, 0, x - right), Math.max(top - y, 0, y - bottom));
 export const overlap = (a: Box, b: Box): boolean =>

@@ -15,6 +15,13 @@ import {
 import { isHeartbeat } from './kinds';
 import { shorten, withoutPadding } from './words';
 
+/** The vertical offsets of a label from its message, in pixels. */
+const OFFSET = { above: -19, farAbove: -37, below: 11 };
+/** The vertical offsets of a label beside its message, best first. */
+const OFFSETS_BESIDE = [5, -5, 15, -15] as const;
+/** A route counts as level if it rises by less than this share of its length. */
+const MAX_LEVEL_RISE = 0.3;
+
 const MAX_LETTERS = 28;
 /** The font size of a label. All sizes here are in pixels. */
 const FONT_SIZE = 14;
@@ -67,12 +74,12 @@ function labelPlaces(
   { middle, left, right: end }: Pick<StageLayout, 'middle' | 'left' | 'right'>,
 ): readonly [Label, ...Label[]] {
   const { width, height } = sizeOf(text);
-  const below = 11 + height;
+  const below = OFFSET.below + height;
   const first = left + width / 2 + EDGE;
   const last = end - width / 2 - EDGE;
   const x = Math.max(first, Math.min(last, at.x)) - at.x;
-  const above: Label = { text, x, y: -19, anchor: 'middle' };
-  if (Math.abs(direction.y) < 0.3) {
+  const above: Label = { text, x, y: OFFSET.above, anchor: 'middle' };
+  if (Math.abs(direction.y) < MAX_LEVEL_RISE) {
     const shifted = [width / 3, -width / 3].map((by): Label => ({ ...above, x: x + by }));
     return [above, { ...above, y: below }, ...shifted];
   }
@@ -85,14 +92,14 @@ function labelPlaces(
   });
   const outer =
     at.x >= middle ? at.x + BESIDE + width + EDGE <= end : at.x - BESIDE - width - EDGE < left;
-  const others = [outer, !outer].flatMap((right) => [5, -5, 15, -15].map((y) => beside(right, y)));
+  const others = [outer, !outer].flatMap((right) => OFFSETS_BESIDE.map((y) => beside(right, y)));
   // Also try places above and below, because a long label has no room beside a short link.
-  const farther = [-19, below, -37].flatMap((y) =>
+  const farther = [OFFSET.above, below, OFFSET.farAbove].flatMap((y) =>
     [x, first - at.x, last - at.x]
       .filter((shift) => Math.abs(shift) <= width / 2 + BESIDE)
       .map((shift): Label => ({ ...above, x: shift, y })),
   );
-  return [beside(outer, 5), ...others, ...farther];
+  return [beside(outer, OFFSETS_BESIDE[0]), ...others, ...farther];
 }
 export const placeLabel = (
   message: MessageView,

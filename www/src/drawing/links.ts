@@ -4,7 +4,15 @@
  */
 import type { CutView, LinkEnds, MessageView, StageLink, StageNetwork } from '../engine/core';
 import { widthOf } from './fit';
-import { around, type Box, distance, interpolate, type Point, type StageLayout } from './geometry';
+import {
+  around,
+  type Box,
+  distance,
+  interpolate,
+  LARGE_RADIUS,
+  type Point,
+  type StageLayout,
+} from './geometry';
 import { gateOf } from './site-lines';
 import type { Group } from './sites';
 
@@ -60,6 +68,14 @@ export interface PlacedPipe {
 const LINE_HEIGHT = 16;
 /** With more pipes, only the selected one and the full ones have words. */
 const MAX_WORDED = 3;
+const THICKNESS = { large: 22, small: 12 };
+/** The shares of its room that a pipe always takes, and that depend on its delay. */
+const LENGTH_SHARE = { fixed: 0.6, byDelay: 0.4 };
+/** How far a diagonal pipe moves, as a share of the room at its end. */
+const DIAGONAL_SHIFT = 0.7;
+/** A pipe counts as level if it rises by less than this share of its length. */
+const MAX_LEVEL_RISE = 0.3;
+const TEXT_WIDTH = { minIfLevel: 80, steep: 130 };
 
 export function placePipes(
   network: StageNetwork | undefined,
@@ -79,34 +95,36 @@ export function placePipes(
     // Wherever its ends stand, a pipe is shorter than each one with a longer delay.
     const lengths = spans
       .filter(({ delay }) => delay >= span.delay)
-      .map(({ room, delay }) => room * (0.6 + (0.4 * (span.delay + 1)) / (delay + 1)));
+      .map(
+        ({ room, delay }) =>
+          room * (LENGTH_SHARE.fixed + (LENGTH_SHARE.byDelay * (span.delay + 1)) / (delay + 1)),
+      );
     const spare = (1 - Math.min(...lengths) / (span.room || 1)) / 2;
     const [a, b] = span.ends;
     // Move a diagonal pipe off the middle, where it would hide the one that crosses it.
-    const shift = isBetweenSites(link.ends) && a.x !== b.x && a.y !== b.y ? spare * 0.7 : 0;
+    const shift =
+      isBetweenSites(link.ends) && a.x !== b.x && a.y !== b.y ? spare * DIAGONAL_SHIFT : 0;
     const from = interpolate(a, b, spare - shift);
     const to = interpolate(a, b, 1 - spare - shift);
 
     const cut = directionsOf(link.ends, network).every((direction) => isCut(cuts, direction));
     const isLarge = isBetweenSites(link.ends) && links.length <= MAX_WORDED;
-    const thickness = isLarge ? 22 : 12;
+    const thickness = isLarge ? THICKNESS.large : THICKNESS.small;
     const isFull = link.filledBy != null && !cut;
     const isWorded =
       links.length <= MAX_WORDED || isFull || (selected && isSameLink(selected, link.ends));
     const length = Math.hypot(to.x - from.x, to.y - from.y);
-    const isLevel = Math.abs(to.y - from.y) < length * 0.3;
-    const room = isLevel ? Math.max(80, span.room) : 130;
+    const isLevel = Math.abs(to.y - from.y) < length * MAX_LEVEL_RISE;
+    const room = isLevel ? Math.max(TEXT_WIDTH.minIfLevel, span.room) : TEXT_WIDTH.steep;
     const words = [...link.words, ...(link.isOneWay ? ['one way'] : [])];
     const values = wrap(
       words.map((word, at) => (at < words.length - 1 ? `${word},` : word)),
       room,
       size,
     );
-    const state = cut
-      ? ['cut']
-      : isFull
-        ? wrap(`full: ${link.filledBy}`.split(/ (?!n\d)/), room, size)
-        : [];
+    const fullLines = isFull ? wrap(`full: ${link.filledBy}`.split(/ (?!n\d)/), room, size) : [];
+    const state = cut ? ['cut'] : fullLines;
+    const stateTone = cut ? 'cut' : 'full';
     const texts = isWorded ? [...values, ...state] : [];
 
     const middle = { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 };
@@ -122,7 +140,7 @@ export function placePipes(
       const y = isLevel
         ? (row - values.length) * LINE_HEIGHT + (isValue ? 8 - thickness / 2 : thickness / 2 + 18)
         : (row - texts.length / 2) * LINE_HEIGHT + 12;
-      return { text, tone: isValue ? 'values' : cut ? 'cut' : 'full', at: { x, y: middle.y + y } };
+      return { text, tone: isValue ? 'values' : stateTone, at: { x, y: middle.y + y } };
     });
     const boxes = lines.map(({ text, at }) => around(at, widthOf(text, size) / 2 + 20, 13, 4));
     return { link, from, to, thickness, isCut: cut, lines, boxes };
@@ -158,7 +176,7 @@ export function onePerPipe(
   });
 }
 
-export const pipeFontSize = ({ radius }: StageLayout): number => (radius > 40 ? 14 : 12);
+export const pipeFontSize = ({ radius }: StageLayout): number => (radius > LARGE_RADIUS ? 14 : 12);
 
 function pipeOf(
   ends: LinkEnds,

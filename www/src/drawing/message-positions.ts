@@ -29,10 +29,14 @@ export function nearestMessage(
   to: Point,
   within: number,
 ): MessageView | undefined {
-  let [found, shortest]: [MessageView | undefined, number] = [undefined, within];
+  let found: MessageView | undefined;
+  let shortest = within;
   for (const { message, at } of placed) {
     const distance = Math.hypot(at.x - to.x, at.y - to.y);
-    if (distance <= shortest) [found, shortest] = [message, distance];
+    if (distance <= shortest) {
+      found = message;
+      shortest = distance;
+    }
   }
   return found;
 }

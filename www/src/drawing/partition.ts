@@ -27,7 +27,10 @@ const PADDING = 6;
 const AROUND_SERVER = 12;
 
 /** The penalty for each flaw of a place, as pixels of extra distance from the middle of the group. */
-const COSTS = { line: 4000, link: 2000, cutLink: 800, foreign: 700, outside: 50 };
+const COSTS = { line: 4000, link: 2000, cutLink: 800, foreign: 700, outside: 50, shortened: 60 };
+
+/** How far the dividing line reaches beyond the ring, in radii of a server. */
+const LINE_OVERHANG = 0.9;
 
 type Line = readonly [Point, Point];
 
@@ -81,7 +84,7 @@ export function placeGroupLabels(
     const places = areas[group] ?? [];
     const others = areaTests.filter((_, other) => other !== group);
     // The forms of the label as lists of lines, from the widest to the narrowest. Later forms cost more.
-    const texts = [[`${share}: ${can}`], [`${share}:`, can], [can], can.split(/ (?=a |elect yet)/)];
+    const texts = [[`${share}: ${can}`], [`${share}:`, can], [can], can.split(/ (?=a )/)];
     const middle = {
       x: places.reduce((sum, at) => sum + at.x, 0) / Math.max(1, places.length),
       y: places.reduce((sum, at) => sum + at.y, 0) / Math.max(1, places.length),
@@ -104,7 +107,7 @@ export function placeGroupLabels(
           const center = { x, y: y - tall / 2 };
           const away =
             Math.hypot(center.x - middle.x, center.y - middle.y) +
-            shortened ** 2 * 60 +
+            shortened ** 2 * COSTS.shortened +
             // Prefer the right side, because the clients stand at the left.
             (x < middle.x ? PITCH : 0);
           // Even without penalties, this place would not be better.
@@ -137,7 +140,10 @@ export function placeGroupLabels(
             foreign * COSTS.foreign +
             (between && crosses(between, grow(box, -PADDING)) ? COSTS.line : 0) +
             (crossed?.cost ?? 0);
-          if (cost < lowest) [best, lowest] = [{ lines, box }, cost];
+          if (cost < lowest) {
+            best = { lines, box };
+            lowest = cost;
+          }
         }
       }
     }
@@ -236,7 +242,7 @@ export function dividingLine(
   const [p, q] = gaps;
   if (gaps.length !== 2 || p === undefined || q === undefined) return undefined;
   const length = Math.hypot(q.x - p.x, q.y - p.y) || 1;
-  const overhang = (0.9 * radius) / length;
+  const overhang = (LINE_OVERHANG * radius) / length;
   const by = { x: (q.x - p.x) * overhang, y: (q.y - p.y) * overhang };
   const line: Line = [
     { x: p.x - by.x, y: p.y - by.y },

@@ -3,6 +3,14 @@ import type { ContradictionView, OperationView, RequestLabel } from '../engine/c
 import { pixelAt, type Span, type TimeAxis } from './time-axis';
 import { formatDuration, formatTime, shorten } from './words';
 
+/** The sizes of a request's bar, in pixels. */
+const BAR = { thickness: 26, verticalThickness: 22, minSpacing: 4, padding: 6 };
+/** The room for labels above the first row and after the end of the axis, in pixels. */
+const LABEL_ROOM = 36;
+/** By what factor a fitted span exceeds its requests, and where in it they begin or end, from 0 to 1. */
+const FIT = { headroom: 1.08, oldestAt: 0.04, newestAt: 0.94 };
+const MAX_VALUE_LETTERS = 16;
+
 export interface LabeledRequest extends OperationView {
   label: RequestLabel;
 }
@@ -32,13 +40,13 @@ export function fitRequests(
   const last = Math.max(...newest.map(({ ended }) => Math.min(ended ?? time, time)));
   // Long after the last request, the part stays as it is, and the moment shown lies beyond it.
   const end = Math.min(time, last + (last - first) / 2 + MIN_LENGTH);
-  const needed = Math.max(MIN_LENGTH, (end - first) * 1.08);
+  const needed = Math.max(MIN_LENGTH, (end - first) * FIT.headroom);
   const before = shown.to - shown.from;
   const length =
     before >= needed && before <= needed * SLACK
       ? before
       : STEP ** Math.ceil(Math.log(needed) / Math.log(STEP));
-  const from = past.length > room ? end - length * 0.94 : first - length * 0.04;
+  const from = past.length > room ? end - length * FIT.newestAt : first - length * FIT.oldestAt;
   return { from, to: from + length };
 }
 
@@ -114,10 +122,13 @@ export function layoutRequests(
   const gapWithin = (length: number): number =>
     Math.min(MAX_GAP, Math.max(MIN_GAP, length / Math.max(1, all - 1)));
   // Without labels above the bars, the rows begin earlier.
-  const begin = gapWithin(last - first) < GAP_FOR_LABELS && !axis.vertical ? first - 36 : first;
+  const begin =
+    gapWithin(last - first) < GAP_FOR_LABELS && !axis.vertical ? first - LABEL_ROOM : first;
   const gap = gapWithin(last - begin);
   const top = Math.max(begin, (begin + last - gap * (all - 1)) / 2);
-  const thickness = gap < GAP_FOR_LABELS ? Math.min(26, gap - 4) : axis.vertical ? 22 : 26;
+  const fullThickness = axis.vertical ? BAR.verticalThickness : BAR.thickness;
+  const thickness =
+    gap < GAP_FOR_LABELS ? Math.min(BAR.thickness, gap - BAR.minSpacing) : fullThickness;
 
   const starts = new Map<number, number>();
   const rows: Row[] = [];
@@ -198,12 +209,12 @@ function labelsAlong(row: readonly Bar[], axis: TimeAxis, gap: number, now: numb
   const inside = gap < GAP_FOR_LABELS;
   const labels: Label[] = [];
   /** Where the next bar or its label begins. */
-  let next = axis.end + 36;
+  let next = axis.end + LABEL_ROOM;
   for (const { operation, begin, end, across } of row.toReversed()) {
-    const from = Math.max(begin, axis.begin) + (inside ? 6 : 0);
+    const from = Math.max(begin, axis.begin) + (inside ? BAR.padding : 0);
     // End the label before the line of the moment shown, which would otherwise cross it.
     const line = begin < now ? now : Number.POSITIVE_INFINITY;
-    const until = Math.min(next - 8, line - 7, inside ? end - 6 : next);
+    const until = Math.min(next - 8, line - 7, inside ? end - BAR.padding : next);
     const full = operation.label.full;
     const width = full.length * LETTER_WIDTH;
     const isLast = next > Math.min(line, axis.end);
@@ -271,8 +282,9 @@ export function contradictionReason(
     .sort((a, b) => (b.ended ?? 0) - (a.ended ?? 0))[0];
   if (before?.ended === undefined) return { wrong, before: undefined, text: contradiction.why };
   const value = before.label.value ?? undefined;
-  const what = value === undefined ? before.label.full : shorten(value, 16);
-  const done = value === undefined ? 'was answered' : before.writes ? 'was written' : 'was read';
+  const what = value === undefined ? before.label.full : shorten(value, MAX_VALUE_LETTERS);
+  const access = before.writes ? 'was written' : 'was read';
+  const done = value === undefined ? 'was answered' : access;
   const after = formatDuration(wrong.began - before.ended);
   return { wrong, before, text: `asked ${after} after ${what} ${done}` };
 }

@@ -15,6 +15,10 @@ import {
 import { cutOnRoute, type dividingLine } from './partition';
 import type { siteLines } from './sites';
 
+/** How far from the center of the model or a client its messages begin, in pixels. */
+const RADIUS = { model: 52, narrowModel: 40, fullClient: 34, smallClient: 16 };
+const PIPE_CLEARANCE = 12;
+
 interface Drawn {
   stage: StageLayout;
   narrow: boolean;
@@ -26,13 +30,14 @@ interface Drawn {
 }
 
 function place(address: string, { stage, narrow, showsNotes }: Drawn): Place | undefined {
-  if (address === 'model') return { at: stage.model, radius: narrow ? 40 : 52 };
+  if (address === 'model')
+    return { at: stage.model, radius: narrow ? RADIUS.narrowModel : RADIUS.model };
   const isServer = address.startsWith('n');
   const at = (isServer ? stage.nodes : stage.clients)[Number(address.slice(1)) - 1];
   if (at === undefined) return undefined;
   if (isServer) return serverPlace(at, stage.radius, showsNotes ? stage.noteRoom : 0);
   if (stage.clientSize === 'card') return cardPlace(at, CARD);
-  return { at, radius: stage.clientSize === 'full' ? 34 : 16 };
+  return { at, radius: stage.clientSize === 'full' ? RADIUS.fullClient : RADIUS.smallClient };
 }
 
 function findRoute(from: string, to: string, drawn: Drawn): Route | undefined {
@@ -51,7 +56,9 @@ function findRoute(from: string, to: string, drawn: Drawn): Route | undefined {
     stage.clientSize === 'card' ? stage.clients.filter((at) => at !== a.at && at !== b.at) : [];
   const boxes = cards.map((at) => around(at, CARD.width / 2, CARD.height / 2, CARD.height / 2));
   // Avoid the lines between sites, so that a client's message doesn't seem to use their connection.
-  const pipeEnds = betweenSites.lines.flat().map((at) => around(at, 12, 12, 12));
+  const pipeEnds = betweenSites.lines
+    .flat()
+    .map((at) => around(at, PIPE_CLEARANCE, PIPE_CLEARANCE, PIPE_CLEARANCE));
   return routeAround(a, b, others, stage, [...stage.caches, ...boxes, ...pipeEnds]);
 }
 

@@ -6,6 +6,7 @@ import { labelTexts } from './labels';
 import {
   arrowEnds,
   type DiagramLayout,
+  FATE_LOST,
   type Hit,
   markAcross,
   type Point,
@@ -77,7 +78,26 @@ const MIN_LABELED = 12;
 /** The average distance in pixels below which commits are drawn as thin lines. */
 const MIN_COMMIT_DISTANCE = 24;
 
+const MAX_LABEL_LETTERS = 20;
+/** Where a label stands along its arrow, from 0 to 1, by the end at which a client is. */
+const LABEL_POSITION = { from: 0.25, none: 0.5, to: 0.75 };
+/** The length of an arrow's head, in pixels. */
+const HEAD_LENGTH = { thin: 7, strong: 10, highlighted: 11 };
+/** Half the width of an arrow's head, as a share of its length. */
+const HEAD_SPREAD = 0.47;
+/** Half the size of the cross at the end of a lost message, in pixels. */
+const CROSS_RADIUS = 4;
+/** The distance from the start of a band to its text, in pixels. */
+const BAND_PADDING = 10;
+const DOTTED = [0, 7];
+
 const font = (size: number, weight: number): string => `${weight} ${size}px ${CANVAS_FONT}`;
+
+/** Returns which end of an arrow is a client, if any. The lanes of servers come first. */
+function clientEnd(from: number, to: number, servers: number): 'from' | 'to' | undefined {
+  if (from >= servers) return 'from';
+  return to >= servers ? 'to' : undefined;
+}
 
 export function drawDiagram(
   ctx: Context,
@@ -162,7 +182,7 @@ function drawRows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Pa
   });
   ctx.strokeStyle = palette.faint;
   ctx.lineCap = 'round';
-  ctx.setLineDash([0, 7]);
+  ctx.setLineDash(DOTTED);
   for (const band of scene.view.bands.filter(isDown)) {
     const across = layout.lanes[band.lane];
     if (across !== undefined) line(band.from, band.to, across);
@@ -202,7 +222,8 @@ function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
     const to = Math.min(layout.end, pixelAt(layout, until));
     if (to <= from) continue;
     const name = ROLE_NAMES[band.role];
-    const text = isDown(band) ? name : vertical ? `${band.term}` : `term ${band.term}, ${name}`;
+    const termText = vertical ? `${band.term}` : `term ${band.term}, ${name}`;
+    const text = isDown(band) ? name : termText;
     if (isDown(band)) {
       ctx.font = font(13, 600);
       if (!vertical && ctx.measureText(text).width > to - from) continue;
@@ -238,8 +259,12 @@ function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
         (candidate) => ctx.measureText(candidate).width + 16 < long,
       );
       if (fitting === undefined) continue;
-      ctx.fillText(fitting, from + 10, across + 0.5);
-      texts.push({ lane: band.lane, from, to: from + 10 + ctx.measureText(fitting).width });
+      ctx.fillText(fitting, from + BAND_PADDING, across + 0.5);
+      texts.push({
+        lane: band.lane,
+        from,
+        to: from + BAND_PADDING + ctx.measureText(fitting).width,
+      });
     }
   }
   return texts;
@@ -291,10 +316,10 @@ function sortArrows(
     const color = (term > 0 && palette.edges[(term - 1) % TERM_COLORS]) || palette.faint;
     const group = colors.get(color) ?? { arrived: [], lost: [] };
     colors.set(color, group);
-    const client = from >= layout.servers ? 'from' : to >= layout.servers ? 'to' : undefined;
-    const label = labelTexts(arrows.label[at] ?? '', 20)[0];
-    // A fate of 1 means that the message was lost.
-    (arrows.fate[at] === 1 ? group.lost : group.arrived).push({ ...ends, label, client });
+    const client = clientEnd(from, to, layout.servers);
+    const label = labelTexts(arrows.label[at] ?? '', MAX_LABEL_LETTERS)[0];
+
+    (arrows.fate[at] === FATE_LOST ? group.lost : group.arrived).push({ ...ends, label, client });
   }
   return colors;
 }
@@ -311,7 +336,7 @@ function drawArrows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: 
     ctx.fillStyle = color;
     ctx.lineWidth = strong ? 2 : 1.25;
     drawLines(ctx, arrived);
-    if (count <= MAX_HEADS) drawHeads(ctx, arrived, strong ? 10 : 7);
+    if (count <= MAX_HEADS) drawHeads(ctx, arrived, strong ? HEAD_LENGTH.strong : HEAD_LENGTH.thin);
     if (!strong) continue;
     ctx.beginPath();
     for (const { from } of arrived) {
@@ -342,8 +367,8 @@ function drawHeads(ctx: Context, lines: readonly Line[], size: number): void {
     const bx = to.x - ux * size;
     const by = to.y - uy * size;
     ctx.moveTo(to.x, to.y);
-    ctx.lineTo(bx - uy * size * 0.47, by + ux * size * 0.47);
-    ctx.lineTo(bx + uy * size * 0.47, by - ux * size * 0.47);
+    ctx.lineTo(bx - uy * size * HEAD_SPREAD, by + ux * size * HEAD_SPREAD);
+    ctx.lineTo(bx + uy * size * HEAD_SPREAD, by - ux * size * HEAD_SPREAD);
     ctx.closePath();
   }
   ctx.fill();
@@ -360,10 +385,10 @@ function drawLost(ctx: Context, arrows: readonly Arrow[], palette: Palette): voi
   ctx.lineWidth = 1.6;
   ctx.beginPath();
   for (const { to } of arrows) {
-    ctx.moveTo(to.x - 4, to.y - 4);
-    ctx.lineTo(to.x + 4, to.y + 4);
-    ctx.moveTo(to.x + 4, to.y - 4);
-    ctx.lineTo(to.x - 4, to.y + 4);
+    ctx.moveTo(to.x - CROSS_RADIUS, to.y - CROSS_RADIUS);
+    ctx.lineTo(to.x + CROSS_RADIUS, to.y + CROSS_RADIUS);
+    ctx.moveTo(to.x + CROSS_RADIUS, to.y - CROSS_RADIUS);
+    ctx.lineTo(to.x - CROSS_RADIUS, to.y + CROSS_RADIUS);
   }
   ctx.stroke();
   ctx.lineCap = 'butt';
@@ -387,7 +412,7 @@ function drawLabels(
   for (const { from, to, label, client } of arrows) {
     const long = layout.vertical ? to.y - from.y : to.x - from.x;
     if (label === '' || long < MIN_LABELED) continue;
-    const part = client === 'from' ? 0.25 : client === 'to' ? 0.75 : 0.5;
+    const part = LABEL_POSITION[client ?? 'none'];
     const wide = ctx.measureText(label).width / 2 + 4;
     const reach = layout.band / 2 + (layout.vertical ? wide : half);
     const places = ALONG.map((by) => ({
@@ -498,7 +523,7 @@ function drawCuts(ctx: Context, layout: DiagramLayout, { view }: Scene, palette:
     ctx.strokeStyle = palette.bad;
     ctx.lineWidth = 2;
     ctx.lineCap = 'round';
-    ctx.setLineDash([0, 7]);
+    ctx.setLineDash(DOTTED);
     drawLines(ctx, [{ from: start, to: end }]);
     ctx.setLineDash([]);
     ctx.lineCap = 'butt';
@@ -558,7 +583,7 @@ function drawPointed(ctx: Context, layout: DiagramLayout, scene: Scene, palette:
     if (ends) {
       ctx.lineWidth = 3;
       drawLines(ctx, [ends]);
-      drawHeads(ctx, [ends], 11);
+      drawHeads(ctx, [ends], HEAD_LENGTH.highlighted);
     }
   }
   const pointed = hovered && 'mark' in hovered ? hovered.mark : -1;

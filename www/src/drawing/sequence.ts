@@ -26,6 +26,20 @@ const MAX_BAND = 26;
 const MAX_GAP = 150;
 /** The height in pixels below which the rows get smaller margins. */
 const FLAT = 280;
+/** The margins before the first lane and after the last one, in pixels. */
+const LANE_MARGINS = {
+  vertical: { before: 66, after: 38 },
+  flat: { before: 82, after: 58 },
+  normal: { before: 112, after: 88 },
+};
+/** The margins at both ends of the time axis, in pixels. */
+const TIME_MARGINS = { vertical: { before: 60, after: 24 }, normal: { before: 104, after: 40 } };
+/** How far the grid reaches beyond the outer lanes, in pixels. */
+const OVERHANG = { before: 30, after: 34, afterIfVertical: 24 };
+/** The share of the distance between two lanes that a band takes. */
+const BAND_SHARE = 0.55;
+/** The number by which the core says that a message was lost. */
+export const FATE_LOST = 1;
 
 export function layoutDiagram(
   { width, height, vertical }: DiagramSize,
@@ -37,11 +51,13 @@ export function layoutDiagram(
   const shown = [...all.slice(view.servers), ...all.slice(0, view.servers)].filter(
     (lane) => !hidden.has(lane),
   );
-  const [top, bottom] = vertical
-    ? [66, width - 38]
-    : height < FLAT
-      ? [82, height - 58]
-      : [112, height - 88];
+
+  const rowMargins = height < FLAT ? LANE_MARGINS.flat : LANE_MARGINS.normal;
+  const laneMargins = vertical ? LANE_MARGINS.vertical : rowMargins;
+  const timeMargins = vertical ? TIME_MARGINS.vertical : TIME_MARGINS.normal;
+  const top = laneMargins.before;
+  const bottom = (vertical ? width : height) - laneMargins.after;
+
   // A sheet can leave less room than the margins take.
   const room = Math.max(1, bottom - top);
   const gap = Math.min(MAX_GAP, room / Math.max(1, shown.length - 1));
@@ -55,13 +71,13 @@ export function layoutDiagram(
     width,
     height,
     vertical,
-    begin: vertical ? 60 : 104,
-    end: (vertical ? height : width) - (vertical ? 24 : 40),
+    begin: timeMargins.before,
+    end: (vertical ? height : width) - timeMargins.after,
     span,
     lanes,
-    first: start - 30,
-    last: low + (vertical ? 24 : 34),
-    band: Math.min(MAX_BAND, gap * 0.55),
+    first: start - OVERHANG.before,
+    last: low + (vertical ? OVERHANG.afterIfVertical : OVERHANG.after),
+    band: Math.min(MAX_BAND, gap * BAND_SHARE),
     servers: view.servers,
   };
 }
@@ -127,16 +143,12 @@ export function arrowEnds(
   const to = layout.lanes[receiver];
   if (from === undefined || to === undefined) return undefined;
   const way = Math.sign(to - from);
-  // The core encodes a message's fate as a number, in which 1 means lost.
-  const lost = arrows.fate[at] === 1;
+  const lost = arrows.fate[at] === FATE_LOST;
   const sentAt = arrows.sentAt[at] ?? 0;
   const endedAt = arrows.endedAt[at] ?? 0;
   // A message that is lost as soon as it is sent ends on its way.
-  const end = lost
-    ? sentAt === endedAt
-      ? (from + to) / 2
-      : to
-    : to - way * halfBand(layout, receiver);
+  const lostAt = sentAt === endedAt ? (from + to) / 2 : to;
+  const end = lost ? lostAt : to - way * halfBand(layout, receiver);
   return {
     from: pointAt(layout, sentAt, from + way * halfBand(layout, sender)),
     to: pointAt(layout, endedAt, end),

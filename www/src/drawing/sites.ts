@@ -5,10 +5,13 @@
 import type { StageNetwork } from '../engine/core';
 import {
   around,
+  BADGE_OVERHANG,
   type Box,
   CARD,
+  CROWN_HEIGHT,
   crownScale,
   distanceToBox,
+  FLAT,
   overlap,
   overlaps,
   type Point,
@@ -59,6 +62,23 @@ const BADGE = 14;
 const MIN_RADIUS = 12;
 /** How far three servers may spread, in their radii, so that a few stay together in a large area. */
 const MAX_SPREAD = 6;
+const MAX_RADIUS = { narrow: 40, normal: 48, projector: 56 };
+/** The space around all sites. */
+const STAGE_MARGINS = {
+  narrow: { side: 6, top: 8, bottom: 16 },
+  flat: { side: 24, top: 36, bottom: 48 },
+  normal: { side: 24, top: 62, bottom: 70 },
+};
+/** Where the caption ends, which is above the sites on phones. */
+const CAPTION_BOTTOM = 76;
+/** The gap between two sites: its limits, and its share of the stage's width. */
+const SITE_GAP = { min: 84, max: 260, share: 0.27, narrowShare: 0.2 };
+/** The height that two sites need for each size of the clients between them. */
+const MIN_SITE_HEIGHT = { full: 270, card: 330 };
+/** The width of each size of client in a row, and the height of a stage with full ones. */
+const CLIENT_ROW = { fullWidth: 120, nameWidth: 46, minHeightForFull: 440 };
+/** The corner that the eviction model takes, and the distances from its center to the edges. */
+const MODEL = { width: 110, height: 90, right: 52, bottom: 56 };
 
 /** The column and row of each area, from 0 to 1, by the number of areas. More than five use `RING`. */
 const CELLS: Readonly<Record<number, readonly (readonly [number, number])[]>> = {
@@ -95,15 +115,10 @@ export function layoutSites(
   clients: number,
 ): StageLayout {
   const { width, height, narrow } = area;
-  const isFlat = height - area.top < 350;
-  const room: Box = {
-    left: area.left + (narrow ? 6 : 24),
-    right: width - area.right - (narrow ? 6 : 24),
-    top:
-      narrow && area.bottom === 0 ? 76 : area.top + (narrow || area.large ? 8 : isFlat ? 36 : 62),
-    bottom: height - area.bottom - (narrow ? 16 : isFlat ? 48 : 70),
-  };
-  const gap = Math.max(84, Math.min(260, (room.right - room.left) * (narrow ? 0.2 : 0.27)));
+  const room = roomForSites(area);
+  const gapShare = narrow ? SITE_GAP.narrowShare : SITE_GAP.share;
+  const gap = Math.max(SITE_GAP.min, Math.min(SITE_GAP.max, (room.right - room.left) * gapShare));
+
   const isBetween = groups.length === 2 && clients <= 2 && !area.model;
   const row = clientRow(room, clients, area.model === true);
   const sites = areasOf(groups, isBetween ? room : { ...room, bottom: row.top }, gap);
@@ -114,7 +129,7 @@ export function layoutSites(
     clients: actors.clients,
     clientSize: actors.clientSize,
     clientRoom: CLIENT_ROOMS[actors.clientSize],
-    model: { x: room.right - 52, y: room.bottom - 56 },
+    model: { x: room.right - MODEL.right, y: room.bottom - MODEL.bottom },
     middle: middleOf(room).x,
     left: area.left,
     right: width - area.right,
@@ -123,20 +138,35 @@ export function layoutSites(
     cacheRows: 1,
   };
 
-  const largest = narrow ? 40 : area.large ? 56 : 48;
+  const largestIfWide = area.large ? MAX_RADIUS.projector : MAX_RADIUS.normal;
+  const largest = narrow ? MAX_RADIUS.narrow : largestIfWide;
   // Smaller servers lose their words, so the caches shrink first.
-  for (const [cacheWidth, smallest, mayCoverLines] of [
-    [120, 41, false],
-    [92, narrow ? 20 : 28, false],
-    [92, narrow ? 20 : 28, true],
-    [0, MIN_RADIUS, true],
-  ] as const)
+  const attempts = [
+    { cacheWidth: 120, smallest: 41, mayCoverLines: false },
+    { cacheWidth: 92, smallest: narrow ? 20 : 28, mayCoverLines: false },
+    { cacheWidth: 92, smallest: narrow ? 20 : 28, mayCoverLines: true },
+    { cacheWidth: 0, smallest: MIN_RADIUS, mayCoverLines: true },
+  ];
+  for (const { cacheWidth, smallest, mayCoverLines } of attempts)
     for (let radius = largest; radius >= smallest; radius -= 1) {
       const placed = placeServers(groups, sites, { radius, cacheWidth, mayCoverLines });
       if (placed.fits || radius === MIN_RADIUS)
         return { ...base, radius, nodes: placed.nodes, caches: placed.caches };
     }
   throw new Error('the smallest servers are always placed');
+}
+
+function roomForSites({ width, height, left, right, top, bottom, narrow, large }: StageArea): Box {
+  const wideMargins = height - top < FLAT ? STAGE_MARGINS.flat : STAGE_MARGINS.normal;
+  const margins = narrow ? STAGE_MARGINS.narrow : wideMargins;
+  // Like a phone, a projector has no view switch to leave room for.
+  const topMargin = large ? STAGE_MARGINS.narrow.top : margins.top;
+  return {
+    left: left + margins.side,
+    right: width - right - margins.side,
+    top: narrow && bottom === 0 ? CAPTION_BOTTOM : top + topMargin,
+    bottom: height - bottom - margins.bottom,
+  };
 }
 
 const CLIENT_ROOMS = {
@@ -151,22 +181,25 @@ type Clients = Pick<StageLayout, 'clients' | 'clientSize'>;
 function clientsBetween([leftSite]: readonly Box[], count: number, gap: number): Clients {
   const { right = 0, top = 0, bottom = 0 } = leftSite ?? {};
   const tall = bottom - top;
-  const clientSize = tall < 270 ? 'name' : gap > CARD.width + 16 && tall > 330 ? 'card' : 'full';
+  const fitsCard = gap > CARD.width + 16 && tall > MIN_SITE_HEIGHT.card;
+  const sizeWithoutCard = tall < MIN_SITE_HEIGHT.full ? 'name' : 'full';
+  const clientSize = fitsCard ? 'card' : sizeWithoutCard;
   const { above, below } = CLIENT_ROOMS[clientSize];
   const heights = [top + above + 2, bottom - below - 2].slice(0, count);
   return { clientSize, clients: heights.map((y) => ({ x: right + gap / 2, y })) };
 }
 
 function clientRow(room: Box, count: number, hasModel: boolean): Clients & { top: number } {
-  const wide = room.right - room.left - (hasModel ? 110 : 0);
-  const isTall = room.bottom - room.top > 440;
-  const clientSize = isTall && count * 120 <= wide ? 'full' : count * 46 <= wide ? 'name' : 'dot';
+  const wide = room.right - room.left - (hasModel ? MODEL.width : 0);
+  const isTall = room.bottom - room.top > CLIENT_ROW.minHeightForFull;
+  const compactSize = count * CLIENT_ROW.nameWidth <= wide ? 'name' : 'dot';
+  const clientSize = isTall && count * CLIENT_ROW.fullWidth <= wide ? 'full' : compactSize;
   const { above, below } = CLIENT_ROOMS[clientSize];
   const clients = Array.from({ length: count }, (_, at) => ({
     x: room.left + (wide * (at + 0.5)) / count,
     y: room.bottom - below,
   }));
-  const tall = Math.max(hasModel ? 90 : 0, count > 0 ? above + below + 6 : 0);
+  const tall = Math.max(hasModel ? MODEL.height : 0, count > 0 ? above + below + 6 : 0);
   return { clientSize, clients, top: room.bottom - tall };
 }
 
@@ -189,8 +222,7 @@ function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
     });
   }
 
-  const columns = count === 1 ? 1 : count < 5 ? 2 : 3;
-  const rows = count === 1 ? 1 : count < 6 ? 2 : 3;
+  const { columns, rows } = gridFor(count);
   const beside = gap / (columns - 1 || 1);
   const below = Math.min(60, (tall * 0.16) / (rows - 1 || 1));
   const width = (wide - beside * (columns - 1)) / columns;
@@ -203,6 +235,12 @@ function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
     const top = room.top + row * (tall - height);
     return { left, right: left + width, top, bottom: top + height };
   });
+}
+
+function gridFor(sites: number): { columns: number; rows: number } {
+  if (sites === 1) return { columns: 1, rows: 1 };
+  if (sites <= 4) return { columns: 2, rows: 2 };
+  return { columns: 3, rows: sites === 5 ? 2 : 3 };
 }
 
 interface Sizes {
@@ -295,7 +333,7 @@ function placeCaches(
   { radius, cacheWidth }: Sizes,
 ): Box[] | undefined {
   const half = cacheWidth / 2;
-  const crown = radius + 25 * crownScale(radius);
+  const crown = radius + CROWN_HEIGHT * crownScale(radius);
   const first = area.left + half + 4;
   const last = area.right - half - 4;
   const caches: Box[] = [];
@@ -303,7 +341,8 @@ function placeCaches(
     box.top >= area.top + 2 * LOWERED &&
     ring.every(
       (at) =>
-        distanceToBox(at, box) > radius + 4 && !overlap(box, around(at, 24, crown, radius + 11)),
+        distanceToBox(at, box) > radius + 4 &&
+        !overlap(box, around(at, 24, crown, radius + BADGE_OVERHANG)),
     ) &&
     !caches.some((other) => overlap(grow(other, 2), box)) &&
     // The margin leaves room for the messages on the lines.

@@ -28,11 +28,17 @@ export interface Tick {
   text: string;
 }
 
+/** The least distance between two ticks, in pixels. */
+const TICK_SPACING = { vertical: 48, horizontal: 90, extraForTimeOfDay: 30 };
+
 /** Returns ticks at round times, at least `room` pixels apart. */
-export function ticks(axis: TimeAxis, room = axis.vertical ? 48 : 90): Tick[] {
+export function ticks(
+  axis: TimeAxis,
+  room = axis.vertical ? TICK_SPACING.vertical : TICK_SPACING.horizontal,
+): Tick[] {
   const { span, vertical } = axis;
   // A recording's labels are times of day, which need more room. Only there does `timeOfDay` return a text.
-  const more = !vertical && timeOfDay(0, 0) ? 30 : 0;
+  const more = !vertical && timeOfDay(0, 0) ? TICK_SPACING.extraForTimeOfDay : 0;
   const least = Math.max(1, timeAt(axis, room + more) - timeAt(axis, 0));
   const power = 10 ** Math.floor(Math.log10(least));
   const every = ([1, 2, 5].find((by) => by * power >= least) ?? 10) * power;
@@ -43,7 +49,8 @@ export function ticks(axis: TimeAxis, room = axis.vertical ? 48 : 90): Tick[] {
   return Array.from({ length: Math.floor((span.to + shift) / every) - first + 1 }, (_, place) => {
     const time = (first + place) * every - shift;
     // Phones have no room for `hh:mm:ss`, so drop the hours, and with decimals the minutes too.
-    const ofDay = timeOfDay(time, digits)?.slice(vertical ? (digits === 0 ? 3 : 6) : 0);
+    const dropped = digits === 0 ? 'hh:' : 'hh:mm:';
+    const ofDay = timeOfDay(time, digits)?.slice(vertical ? dropped.length : 0);
     if (ofDay !== undefined) return { at: pixelAt(axis, time), text: ofDay };
     const seconds = (time / 1_000_000).toFixed(digits);
     return { at: pixelAt(axis, time), text: vertical ? seconds : `${seconds} s` };

@@ -201,7 +201,8 @@ export function nodeText(
   const votes = node.votes
     ? `, ${node.votes.granted.length} of ${node.votes.needed} votes needed`
     : '';
-  const speed = node.paused ? ', paused' : node.slowness > 1 ? ', slow' : '';
+  const slow = node.slowness > 1 ? ', slow' : '';
+  const speed = node.paused ? ', paused' : slow;
   const alerts = node.alerts.map((alert) => alert.title).join(', ');
   return `${name}${term}${speed}${votes}, ${node.commit} of ${node.last} entries committed${
     alerts ? `. Alerts: ${alerts}` : ''

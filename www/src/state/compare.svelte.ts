@@ -174,8 +174,12 @@ export class Compare {
     this.stop();
     this.#opener?.stop();
     this.#asked += 1;
-    [this.subject, this.setup, this.report] = [undefined, undefined, undefined];
-    [this.#outcomes, this.#files, this.refusal] = [[], [], ''];
+    this.subject = undefined;
+    this.setup = undefined;
+    this.report = undefined;
+    this.#outcomes = [];
+    this.#files = [];
+    this.refusal = '';
   }
 
   async #read(): Promise<void> {
@@ -231,7 +235,8 @@ export class Compare {
     // A change of B can give A a workload, so only an incident keeps the runs of A.
     const keepsA = this.subject?.toml == null;
     this.#outcomes = this.#outcomes.filter(({ side }) => keepsA && side === 0);
-    [this.setup, this.report] = [undefined, undefined];
+    this.setup = undefined;
+    this.report = undefined;
     this.#changes = changes;
     this.isEditing = changes.every(isOfA);
     this.#start();
@@ -245,7 +250,8 @@ export class Compare {
   #start(): void {
     this.stop();
     if (this.subject === undefined) return;
-    [this.isRunning, this.refusal] = [true, ''];
+    this.isRunning = true;
+    this.refusal = '';
     const subject = this.subject.encoded;
     const changes = this.#changes;
     const count = workerCount();
@@ -262,7 +268,9 @@ export class Compare {
   #onReport(report: Report): void {
     if ('error' in report) {
       this.stop();
-      [this.refusal, this.isEditing, this.#changes] = [report.error, true, []];
+      this.refusal = report.error;
+      this.isEditing = true;
+      this.#changes = [];
       this.report = undefined;
       this.#offerNamedIn(report.error);
       return;

@@ -295,12 +295,7 @@ export function search(page: Page, text: string): SearchResult[] {
         const { run, ...rest } = page.commands.get(id);
         return { ...rest, run: () => run(page) };
       });
-    const first = page.session.shown.trace
-      ? ['story', 'view-sequence', 'checks']
-      : page.session.shown.isReplay
-        ? ['view-summary', 'view-requests', 'what-if']
-        : ['crash', 'partition', 'reseed'];
-    const usual = [...first, 'home', 'failure', 'help']
+    const usual = [...suggestedCommands(page), 'home', 'failure', 'help']
       .filter((id) => page.commands.hasKey(id))
       .map((id) => {
         const { run, ...rest } = page.commands.get(id);
@@ -317,4 +312,11 @@ export function search(page: Page, text: string): SearchResult[] {
     MAX_RESULTS + (/^(the )?rules?$/.test(words.join(' ')) ? ruleResults(page).length : 0);
   const results = ranked(allResults(page), words.join(' ')).slice(0, max);
   return withRedisCommand(page, text, results, max);
+}
+
+/** Returns the commands that an empty search offers first for this kind of run. */
+function suggestedCommands({ session }: Page): string[] {
+  if (session.shown.trace) return ['story', 'view-sequence', 'checks'];
+  if (session.shown.isReplay) return ['view-summary', 'view-requests', 'what-if'];
+  return ['crash', 'partition', 'reseed'];
 }

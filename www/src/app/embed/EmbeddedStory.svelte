@@ -25,6 +25,8 @@ function keepFocus({ detail, target }: MouseEvent): void {
   // `detail` is 0 if a key pressed the button.
   if (detail === 0 && isAnswer) next?.focus({ preventScroll: true });
 }
+
+const forwardLabel = $derived(story.asks ? 'Skip' : 'Next');
 </script>
 
 <svelte:window onclickcapture={keepFocus} />
@@ -61,7 +63,7 @@ function keepFocus({ detail, target }: MouseEvent): void {
       bind:this={next}
       onclick={() => (isAtEnd ? startAgain() : story.forward())}
     >
-      {isAtEnd ? 'Start again' : story.asks ? 'Skip' : 'Next'}
+      {isAtEnd ? 'Start again' : forwardLabel}
     </button>
     <span class="push"><FullPageLink /></span>
   </footer>

@@ -32,8 +32,11 @@ $effect(() => {
     if (next !== REPLACED) found = next;
   });
 });
-const expiryText = (left: number | null | undefined): string =>
-  left == null ? '' : left === 0 ? 'expired' : formatDuration(left);
+
+function expiryText(left: number | null | undefined): string {
+  if (left == null) return '';
+  return left === 0 ? 'expired' : formatDuration(left);
+}
 </script>
 
 {#if cache === undefined}

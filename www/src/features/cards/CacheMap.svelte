@@ -18,6 +18,11 @@ const blocks = $derived(cacheBlocks(rows, cache.capacity, policy));
 const showsNames: boolean = $derived(cache.keys <= FEW_KEYS);
 let selected = $state<number>();
 const shown = $derived(rows.find(({ id }) => id === selected));
+
+function expirySuffix(expiresIn: number | null | undefined): string {
+  if (expiresIn == null) return '';
+  return expiresIn === 0 ? ', expired' : `, expires in ${formatDuration(expiresIn)}`;
+}
 </script>
 
 <p>
@@ -59,11 +64,7 @@ const shown = $derived(rows.find(({ id }) => id === selected));
   {#if shown}
     {@const { size, uses, expiresIn } = shown.entry}
     <b>{keyLabel(shown)}</b>: {formatCount(size, 'byte')},
-    {formatCount(uses, 'recent use')}{expiresIn == null
-      ? ''
-      : expiresIn === 0
-        ? ', expired'
-        : `, expires in ${formatDuration(expiresIn)}`}
+    {formatCount(uses, 'recent use')}{expirySuffix(expiresIn)}
   {:else if rows.length > 0}
     A stronger shade means used more {policy === 'lru' ? 'recently' : 'often'}. A number says which
     key is evicted next.

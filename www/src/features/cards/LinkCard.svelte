@@ -46,13 +46,12 @@ const bandwidth = $derived(used('bandwidth') ?? UNLIMITED);
 const loss = $derived(used('lossPpm') ?? 0);
 const directions = $derived(directionsOf(ends, network));
 const cuts = $derived(directions.filter((direction) => isCut(shown.cuts, direction)).length);
-const about = $derived(
-  !isBetweenSites(ends)
-    ? connection && `What you leave empty is as between ${linkName(connection.ends)}.`
-    : directions.length > 2
-      ? `${capitalize(numberWord(directions.length / 2))} links share this connection.`
-      : 'One link uses this connection.',
-);
+const about = $derived.by(() => {
+  if (!isBetweenSites(ends))
+    return connection && `What you leave empty is as between ${linkName(connection.ends)}.`;
+  if (directions.length <= 2) return 'One link uses this connection.';
+  return `${capitalize(numberWord(directions.length / 2))} links share this connection.`;
+});
 
 function bandwidthText(bits: number): string {
   if (bits === UNLIMITED) return 'unlimited';

@@ -35,7 +35,8 @@ async function change(): Promise<void> {
 function discard(event: KeyboardEvent): void {
   if (event.key !== 'Escape' || draft === undefined) return;
   event.preventDefault();
-  [draft, refusal] = [undefined, undefined];
+  draft = undefined;
+  refusal = undefined;
 }
 </script>
 

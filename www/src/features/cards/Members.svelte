@@ -20,13 +20,10 @@ const leader = $derived(leaderOf(session.shown.nodes));
 const membership = $derived(node.membership);
 /** The membership from which a change starts: the leader's, because this server's may be outdated. */
 const latest = $derived(leader?.membership ?? membership);
-const standing = $derived(
-  latest.voters.includes(node.id) || latest.outgoing.includes(node.id)
-    ? 'voter'
-    : latest.learners.includes(node.id)
-      ? 'learner'
-      : 'nonMember',
-);
+const standing = $derived.by(() => {
+  if (latest.voters.includes(node.id) || latest.outgoing.includes(node.id)) return 'voter';
+  return latest.learners.includes(node.id) ? 'learner' : 'nonMember';
+});
 const blocker = $derived(
   latest.retired.includes(node.id)
     ? `n${node.id} was removed from the cluster. A number is never used again.`

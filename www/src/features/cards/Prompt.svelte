@@ -62,7 +62,8 @@ $effect(() => {
 
 function send(line: string): void {
   void prompt.send(client.id, line);
-  [text, back] = ['', 0];
+  text = '';
+  back = 0;
 }
 function complete(name: string): void {
   text = text.replace(/\S+$/, `${name} `);

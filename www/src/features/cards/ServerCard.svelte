@@ -6,7 +6,7 @@ import type { Component } from 'svelte';
 import { clockText } from '../../drawing/clock';
 import { entriesText, isDamaged } from '../../drawing/disk';
 import { formatBytes, formatCount, formatDuration, roleWithTerm } from '../../drawing/words';
-import type { NodeDetail, NodeView } from '../../engine/core';
+import type { DiskView, NodeDetail, NodeView } from '../../engine/core';
 import { isRemoved, replaceServer } from '../../state/commands/cluster';
 import { offersTimeout } from '../../state/commands/elections';
 import { faultName, isIsolated, SERVER_FAULTS } from '../../state/commands/faults';
@@ -70,52 +70,45 @@ const numbers = $derived(
   ).filter(([, value]) => value !== undefined),
 );
 
+function replicationSummary(): string {
+  if (!up) return '';
+  if (node.role !== 'leader') return node.leader ? `follows n${node.leader}` : 'no leader';
+
+  const lagging = node.progress.find((follower) => follower.matched < node.last);
+  if (!lagging) return 'all have everything';
+  if (!lagging.answered) return `no answer from n${lagging.node}`;
+  return `n${lagging.node} has ${lagging.matched}`;
+}
+
+function diskSummary(disk: DiskView): string {
+  if (faultContext.machine?.diskHangs) return 'hangs';
+  if (isDamaged(disk.files)) return 'damaged';
+  if (disk.unsyncedBytes === 0) return 'all stored';
+  return node.durable < node.last ? `storing ${node.last}` : 'storing';
+}
+
+function recoverySummary(): string {
+  const steps = detail?.recovery ?? [];
+  if (steps.length === 0)
+    return recovery.of(node.id)?.trusted ? 'trusted its snapshot' : 'first start';
+
+  // A gravity of 0 means that the disk was intact, and one above 2 that data may have been lost.
+  const worst = Math.max(...steps.map((step) => step.gravity));
+  if (worst === 0) return 'intact at the last start';
+  if (worst > 2) return node.standing === 'voteOnHold' ? 'vote on hold' : 'repaired, caught up';
+  return steps.find((step) => step.gravity === worst)?.outcome ?? '';
+}
+
 /** A short text for each section. */
 const values = $derived.by((): Partial<Record<Section, string>> => {
-  const behind = node.progress.filter((follower) => follower.matched < node.last);
-  const [other] = behind;
   const voters = (up ? node : shown.leader)?.membership.voters.length;
   const disk = detail?.disk;
-  // A gravity of 0 means that the disk was intact, and one above 2 that data may have been lost.
-  const worst = detail?.recovery.reduce((gravity, step) => Math.max(gravity, step.gravity), 0) ?? 0;
   return {
-    others: !up
-      ? ''
-      : node.role === 'leader'
-        ? other
-          ? other.answered
-            ? `n${other.node} has ${other.matched}`
-            : `no answer from n${other.node}`
-          : 'all have everything'
-        : node.leader
-          ? `follows n${node.leader}`
-          : 'no leader',
+    others: replicationSummary(),
     log: entriesText(node, detail),
     cache: formatCount(node.keys, 'key'),
-    disk: disk
-      ? `${formatBytes(disk.used)}, ${
-          faultContext.machine?.diskHangs
-            ? 'hangs'
-            : isDamaged(disk.files)
-              ? 'damaged'
-              : disk.unsyncedBytes === 0
-                ? 'all stored'
-                : node.durable < node.last
-                  ? `storing ${node.last}`
-                  : 'storing'
-        }`
-      : '',
-    recovery: detail?.recovery.length
-      ? worst === 0
-        ? 'intact at the last start'
-        : worst > 2
-          ? node.standing === 'voteOnHold'
-            ? 'vote on hold'
-            : 'repaired, caught up'
-          : (detail.recovery.find((step) => step.gravity === worst)?.outcome ?? '')
-      : recovery.of(node.id)?.trusted
-        ? 'trusted its snapshot'
-        : 'first start',
+    disk: disk ? `${formatBytes(disk.used)}, ${diskSummary(disk)}` : '',
+    recovery: recoverySummary(),
     members: voters ? formatCount(voters, 'voter') : '',
     clock: clockText(node.clock, shown.time),
     metrics: '',

@@ -13,11 +13,16 @@ const { lessons } = getPage();
 const STATE_TEXTS = { met: 'done: ', now: '', later: 'later: ' } as const;
 const goals = $derived(lessons.step?.goals ?? []);
 const current = $derived(Math.min(lessons.met, goals.length - 1));
+
+function goalState(place: number): 'met' | 'now' | 'later' {
+  if (place < lessons.met) return 'met';
+  return place === lessons.met ? 'now' : 'later';
+}
 </script>
 
 <ul aria-label="Goals">
   {#each goals as goal, place (place)}
-    {@const state = place < lessons.met ? 'met' : place === lessons.met ? 'now' : 'later'}
+    {@const state = goalState(place)}
     <li class={state} hidden={onlyCurrent && place !== current} data-goal={state}>
       <span class="mark" aria-hidden="true">
         {#if state === 'met'}

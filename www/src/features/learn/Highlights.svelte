@@ -38,7 +38,8 @@ function measure(): Box[] {
     // Measure a shape's focus ring if it has one, because a leader's glow makes its whole element much larger.
     const drawn = element?.querySelector('.focus');
     const box = boxOf(drawn ?? element);
-    const margin = drawn ? 0 : element?.matches('[data-log]') ? ROW_MARGIN : MARGIN;
+    const elementMargin = element?.matches('[data-log]') ? ROW_MARGIN : MARGIN;
+    const margin = drawn ? 0 : elementMargin;
     const room = boxOf(body) ?? { top: 0, bottom: innerHeight };
     if (box === undefined || box.width === 0 || box.bottom < room.top || box.top > room.bottom)
       return [];

@@ -30,17 +30,15 @@ const announcement = $derived.by(() => {
   if (step === undefined) return '';
   if (lessons.stepDone) return lessons.isOver ? 'Well done.' : `Done: ${step.title}.`;
   const goal = lessons.goal;
-  return goal === undefined
-    ? ''
-    : isQuestion(goal)
-      ? goal.asks
-      : `Next: ${goal.says.replace(/\.$/, '')}.`;
+  if (goal === undefined) return '';
+  return isQuestion(goal) ? goal.asks : `Next: ${goal.says.replace(/\.$/, '')}.`;
 });
 let tall = $state(false);
 let hintShown = $state(false);
 $effect(() => {
   void step;
-  [tall, hintShown] = [false, false];
+  tall = false;
+  hintShown = false;
 });
 const texts = $derived(lessons.isOver ? [lesson?.close ?? ''] : (step?.text ?? []));
 const isSmall = $derived(phone.current && !tall);

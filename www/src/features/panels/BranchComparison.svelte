@@ -18,8 +18,10 @@ const ROLES: Record<ServerState['role'], string> = {
 const ROWS: readonly { name: string; of: (server: ServerState) => string }[] = [
   {
     name: 'role',
-    of: ({ status, role }) =>
-      status === 'up' ? ROLES[role] : status === 'down' ? 'down' : 'stopped by an error',
+    of: ({ status, role }) => {
+      if (status === 'up') return ROLES[role];
+      return status === 'down' ? 'down' : 'stopped by an error';
+    },
   },
   { name: 'term', of: (server) => `${server.term}` },
   { name: 'last entry', of: (server) => `${server.last}` },

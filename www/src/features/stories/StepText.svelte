@@ -27,7 +27,8 @@ const isChanged = $derived(story.view?.run === 'changed');
     {#if story.asks}
       <Choices {choices} onchoose={(chosen) => story.answer(ask, choices[chosen] ?? '')} />
     {:else if story.showsText}
-      <p class={answer === undefined ? '' : answer === right ? 'good' : 'warn'} data-answer>
+      {@const tone = answer === right ? 'good' : 'warn'}
+      <p class={answer === undefined ? '' : tone} data-answer>
         {answer === undefined ? '' : `You said: ${answer}.`}
         {answer === right ? 'That is right.' : `The answer is: ${right}.`}
       </p>

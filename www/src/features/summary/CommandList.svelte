@@ -66,12 +66,9 @@ function change(changes: Partial<SentQuery>): void {
 </script>
 
 {#snippet sorter(title: string, slowestFirst: boolean)}
+  {@const order = slowestFirst ? 'descending' : 'ascending'}
   {@const sorts = query.slowestFirst === slowestFirst}
-  <th
-    scope="col"
-    class={slowestFirst ? 'took' : 'time'}
-    aria-sort={sorts ? (slowestFirst ? 'descending' : 'ascending') : undefined}
-  >
+  <th scope="col" class={slowestFirst ? 'took' : 'time'} aria-sort={sorts ? order : undefined}>
     <button class="link" onclick={() => change({ slowestFirst })}>
       {title}
       {#if sorts}

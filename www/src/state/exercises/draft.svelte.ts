@@ -33,7 +33,10 @@ export class Draft {
 
   /** Forgets the solution and the goals if they were chosen for another run. The texts stay. */
   useRun(run: number): void {
-    if (this.#run !== run) [this.solution, this.goals] = [{}, {}];
+    if (this.#run !== run) {
+      this.solution = {};
+      this.goals = {};
+    }
     this.#run = run;
   }
 }

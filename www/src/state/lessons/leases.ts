@@ -51,7 +51,8 @@ const timeLeft: NonNullable<Step['note']> = ({ status, role, lease, stickiness }
   if (status !== 'up') return undefined;
   const leads = role === 'leader';
   const left = Math.max(0, ((leads ? lease : stickiness)?.until ?? 0) - time);
-  const over = leads ? (lease ? 'lease ended' : 'no lease yet') : 'may vote';
+  const withoutLease = lease ? 'lease ended' : 'no lease yet';
+  const over = leads ? withoutLease : 'may vote';
   const lasts = `${leads ? 'lease' : 'no vote'} for ${formatDuration(left)}`;
   return { text: left > 0 ? lasts : over, left: left / FULL_BAR };
 };

@@ -97,9 +97,10 @@ export class LessonState {
 
   /** Marks this goal and all later ones as not met. */
   reopen(step: number, goal: number): void {
-    const met = this.progress.met.map((count, place) =>
-      place < step ? count : place === step ? goal : 0,
-    );
+    const met = this.progress.met.map((count, place) => {
+      if (place < step) return count;
+      return place === step ? goal : 0;
+    });
     this.progress = { ...this.progress, at: step, met, over: false };
     this.#before = undefined;
   }

@@ -55,9 +55,10 @@ export class Lessons implements StepList {
   readonly canGoBack: boolean = $derived(this.at > 0);
   readonly step = $derived(this.lesson?.steps[this.at]);
   /** The key that the caches show first. */
-  readonly key: string | undefined = $derived(
-    this.offered ? FIRST_KEY : this.progress?.over ? undefined : this.step?.key,
-  );
+  readonly key: string | undefined = $derived.by(() => {
+    if (this.offered) return FIRST_KEY;
+    return this.progress?.over ? undefined : this.step?.key;
+  });
   /** The speed that the step has set. */
   readonly speed = $derived(this.step && speedOf(this.step));
   /** How many goals of the current step are met. */

@@ -44,7 +44,10 @@ export class Prompt {
       untrack(() => void this.#advance());
     });
     $effect(() => {
-      if (!session.playback.playing) [this.#pausesAgain, session.playback.slowUntil] = [false, 0];
+      if (!session.playback.playing) {
+        this.#pausesAgain = false;
+        session.playback.slowUntil = 0;
+      }
     });
   }
 
@@ -125,11 +128,9 @@ export class Prompt {
 
   #stopFollowing(): void {
     const { session } = this;
-    [this.#isFollowing, session.playback.awaitedClient, session.playback.slowUntil] = [
-      false,
-      undefined,
-      0,
-    ];
+    this.#isFollowing = false;
+    session.playback.awaitedClient = undefined;
+    session.playback.slowUntil = 0;
     if (this.#pausesAgain && session.playback.playing) session.playback.togglePlay();
   }
 }

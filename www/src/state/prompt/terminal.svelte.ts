@@ -99,8 +99,10 @@ export class Terminal {
     };
     const help = /^(?:help|\?)(?:\s+(.*))?$/i.exec(input);
     if (help) print({ output: helpText(this.table(), help[1] ?? '') });
-    else if (input.toLowerCase() === 'clear') [this.#own, this.#clearedAt] = [[], step];
-    else if (!(await session.queue.library('canSend', input)))
+    else if (input.toLowerCase() === 'clear') {
+      this.#own = [];
+      this.#clearedAt = step;
+    } else if (!(await session.queue.library('canSend', input)))
       print({ output: 'Invalid argument(s)', isError: true });
     else if (await this.#send(input)) this.#sentAt = session.shown.step;
     else {

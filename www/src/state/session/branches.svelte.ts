@@ -94,6 +94,7 @@ export class Branches {
     const comparison = await this.queue.ask('branchComparison');
     const settings = await this.queue.ask('settingsOfBranch', id);
     if (comparison === REPLACED || settings === REPLACED) return;
-    [this.comparison, this.compared] = [comparison, { id, settings }];
+    this.comparison = comparison;
+    this.compared = { id, settings };
   }
 }

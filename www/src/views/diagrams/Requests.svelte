@@ -75,6 +75,10 @@ const chart = $derived(layoutRequests(drawn.operations, drawnAxis, room, drawn.t
 const shift = $derived(pixelAt(axis, drawn.span.from) - axis.begin);
 /** Whether there are so many rows that they are drawn plainly. Round corners and dashes take most of the time. */
 const thin = $derived(chart.gap < 24);
+const dotSize = $derived.by(() => {
+  if (thin) return 4;
+  return chart.bars.length > MANY ? 7 : 9;
+});
 /** Only the rows that are scrolled into view are drawn, and some beyond them. */
 const SCROLL_STEP = 70;
 let scrolled = $state(0);
@@ -362,7 +366,7 @@ function menu(): MenuEntry[] {
             <path
               class="points"
               data-points={order.length}
-              stroke-width={thin ? 4 : chart.bars.length > MANY ? 7 : 9}
+              stroke-width={dotSize}
               d={order.map(({ along, across }) => `M${point(along, across)}h0`).join('')}
             />
             {#if wrong && before}

@@ -37,17 +37,12 @@ const FAST = 1 / 10;
 /** Whether the panel explains the moment shown, so that the event's sentence would repeat it. */
 const isToldByPanel = $derived(story.isShown && story.drawn !== undefined);
 const fault = $derived(tool.fault);
-const instruction = $derived(
-  fault?.id === 'partition'
-    ? 'Partition: choose the servers of one side.'
-    : fault?.id === 'cut'
-      ? 'Draw across links to cut them, or across cut ones to heal them.'
-      : fault?.on === 'message'
-        ? 'Click a message.'
-        : touch.current
-          ? 'Click a server.'
-          : 'Click a server or press its number.',
-);
+const instruction = $derived.by(() => {
+  if (fault?.id === 'partition') return 'Partition: choose the servers of one side.';
+  if (fault?.id === 'cut') return 'Draw across links to cut them, or across cut ones to heal them.';
+  if (fault?.on === 'message') return 'Click a message.';
+  return touch.current ? 'Click a server.' : 'Click a server or press its number.';
+});
 /** The branch that the visitor has just left by changing the past. The notice offers to return to it. */
 const left = $derived(session.branches.left);
 /** Whether the notice's button replaces "Why?", because a phone has room for only one. */
@@ -71,7 +66,10 @@ let shownAt = 0;
 $effect(() => {
   const next = page.event;
   const show = (): void => {
-    if (next?.id !== event?.id) [former, shownAt] = [event, performance.now()];
+    if (next?.id !== event?.id) {
+      former = event;
+      shownAt = performance.now();
+    }
     event = next;
   };
   const wait = shownAt + MIN_EVENT_TIME - performance.now();

@@ -86,6 +86,12 @@ const buttonPosition = (direction: Direction): string => {
 const toggleCut = ({ from, to, cut }: Direction): void => {
   void session.actions.act({ do: cut ? 'mend' : 'cut', from, to });
 };
+
+/** Returns the anchor of a text that stands `offset` pixels to the right of its link. */
+function textAnchor(offset: number): string {
+  if (Math.abs(offset) < 8) return 'middle';
+  return offset > 0 ? 'start' : 'end';
+}
 </script>
 
 {#each links as link (link.key)}
@@ -100,12 +106,7 @@ const toggleCut = ({ from, to, cut }: Direction): void => {
     {@const aside = text.x - middle(cut, 0).x}
     <path class="open" d={arrowPath(direction)} />
     <path class="cut" d="M{pointOn(cut, radius * 0.9, 16)}L{pointOn(cut, -radius * 0.9, 16)}" />
-    <text
-      x={text.x}
-      y={text.y + 4}
-      text-anchor={Math.abs(aside) < 8 ? 'middle' : aside > 0 ? 'start' : 'end'}
-      data-cut="{cut.from}>{cut.to}"
-    >
+    <text x={text.x} y={text.y + 4} text-anchor={textAnchor(aside)} data-cut="{cut.from}>{cut.to}">
       cut
     </text>
   {:else if !(both && divided)}

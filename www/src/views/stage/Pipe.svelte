@@ -22,16 +22,22 @@ const { link, from, to, thickness, isCut } = $derived(pipe);
 const length = $derived(Math.hypot(to.x - from.x, to.y - from.y));
 const angle = $derived((Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI);
 const isFull = $derived(link.filledBy != null && !isCut);
+const status = $derived.by(() => {
+  if (isCut) return 'cut';
+  return isFull ? 'full' : 'open';
+});
 const blocks = $derived(Math.max(3, Math.round(length / BLOCK)));
-const filled = $derived(
-  isCut ? 0 : isFull ? blocks : Math.min(blocks - 1, Math.round((blocks * link.busyPercent) / 100)),
-);
+const filled = $derived.by(() => {
+  if (isCut) return 0;
+  if (isFull) return blocks;
+  return Math.min(blocks - 1, Math.round((blocks * link.busyPercent) / 100));
+});
 const pitch = $derived((length - thickness / 2 - GAP) / blocks);
 const label = $derived(
   [
     `${isBetweenSites(link.ends) ? 'Connection' : 'Link'} between ${linkName(link.ends)}`,
     ...link.words,
-    ...(isCut ? ['cut'] : isFull ? ['full'] : []),
+    ...(status === 'open' ? [] : [status]),
   ].join(', '),
 );
 </script>
@@ -44,7 +50,7 @@ const label = $derived(
   aria-label={label}
   aria-pressed={selected}
   data-pipe={place}
-  data-state={isCut ? 'cut' : isFull ? 'full' : 'open'}
+  data-state={status}
   {onclick}
   onkeydown={press(onclick)}
 >

@@ -59,6 +59,10 @@ let {
 const MIN_ROLE_RADIUS = { short: 28, long: 34, candidate: 46 };
 
 const up = $derived(node.status === 'up' && !recovering);
+const status = $derived.by(() => {
+  if (recovering) return 'recovering';
+  return up ? node.role : node.status;
+});
 const leads = $derived(up && node.role === 'leader');
 const voter = $derived(node.standing === 'voter' || leads);
 const votes = $derived(up && !leads ? node.votes : undefined);
@@ -69,18 +73,32 @@ const badge = $derived(badgeOf(radius));
 const rim = $derived(Math.max(radius, 26));
 const thick = $derived(votes ? 9 : 6);
 /** The word for the server's state. It is empty if a trace doesn't report roles. */
-const role = $derived(
-  recovering
-    ? 'recovering'
-    : up && reported?.includes('role') === false
-      ? ''
-      : roleText(node, time, stage),
-);
+const role = $derived.by(() => {
+  if (recovering) return 'recovering';
+  if (up && reported && !reported.includes('role')) return '';
+  return roleText(node, time, stage);
+});
+const hasLongRole = $derived(role.length > 9);
 /** The role as lines: a long one takes two in a small circle. */
 const roleLines = $derived(
-  role.length > 9 && radius < 50 && !votes ? role.replace(/ |(?<=-)/, '\n').split('\n') : [role],
+  hasLongRole && radius < 50 && !votes ? role.replace(/ |(?<=-)/, '\n').split('\n') : [role],
 );
 const raised = $derived(roleLines.length > 1 ? radius * 0.17 : 0);
+const minRoleRadius = $derived.by(() => {
+  if (votes) return MIN_ROLE_RADIUS.candidate;
+  return hasLongRole ? MIN_ROLE_RADIUS.long : MIN_ROLE_RADIUS.short;
+});
+/** The letter spacing that fits a long role into one line. */
+const roleSpacing = $derived.by(() => {
+  if (!hasLongRole || raised) return undefined;
+  return radius < 50 ? '-0.06em' : '-0.03em';
+});
+const nameY = $derived.by(() => {
+  if (votes) return -radius * 0.12;
+  if (radius < 20) return 4;
+  return (big ? 1 : 0) - raised;
+});
+
 const share = (part: number, whole: number): number =>
   Math.max(0, Math.min(1, part / Math.max(1, whole)));
 const timer = $derived(up && voter && !leads ? node.timer : undefined);
@@ -105,21 +123,27 @@ const dots = $derived.by(() => {
   const { voters, outgoing } = node.membership;
   const asked = [...new Set([...voters, ...outgoing])].sort((a, b) => a - b);
   const distance = Math.min(big ? 15 : 11, (radius * 1.3) / asked.length);
+  const voteOf = (id: number): 'yes' | 'no' | 'open' => {
+    if (votes.granted.includes(id)) return 'yes';
+    return votes.refused.includes(id) ? 'no' : 'open';
+  };
   return asked.map((id, place) => ({
     id,
     x: (place - (asked.length - 1) / 2) * distance,
-    vote: votes.granted.includes(id) ? 'yes' : votes.refused.includes(id) ? 'no' : 'open',
+    vote: voteOf(id),
   }));
 });
-const speed = $derived(
-  node.paused ? 'paused' : node.slowness > 1 || machine?.isThrottled ? 'slow' : undefined,
-);
+const speed = $derived.by(() => {
+  if (node.paused) return 'paused';
+  return node.slowness > 1 || machine?.isThrottled ? 'slow' : undefined;
+});
 const faults = $derived.by(() => {
   const { driftPpm } = node.clock;
+  const drift = driftPpm > 0 ? 'fast' : 'slow';
   const words = [
     ['disk', hasHangingDisk(machine) ? 'hangs' : disk && diskFault(disk)],
     ['messages', machine?.messageLimit ? 'limited' : undefined],
-    ['clock', driftPpm === 0 ? undefined : driftPpm > 0 ? 'fast' : 'slow'],
+    ['clock', driftPpm === 0 ? undefined : drift],
   ] as const;
   return words.flatMap(([part, word]) => (word === undefined ? [] : [{ part, word }]));
 });
@@ -149,7 +173,7 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
   aria-label={recovering ? `n${node.id}, recovering` : label}
   aria-pressed={selected}
   data-node={node.id}
-  data-state={recovering ? 'recovering' : up ? node.role : node.status}
+  data-state={status}
   {onclick}
   onkeydown={press(onclick)}
 >
@@ -192,23 +216,15 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
       transform="rotate(-90)"
     />
   {/if}
-  <text
-    class="name"
-    y={votes ? -radius * 0.12 : radius < 20 ? 4 : (big ? 1 : 0) - raised}
-    font-size={nameSize}
-  >
+  <text class="name" y={nameY} font-size={nameSize}>
     {reported ? cutName(name, nameRoom, nameSize) : name}
   </text>
-  {#if radius > MIN_ROLE_RADIUS[votes ? 'candidate' : role.length > 9 ? 'long' : 'short']}
+  {#if radius > minRoleRadius}
     <text
       class="role"
       y={votes ? radius * 0.2 : radius * 0.38 - raised}
       font-size={Math.max(12, radius * 0.235)}
-      letter-spacing={role.length > 9 && !raised
-        ? radius < 50
-          ? '-0.06em'
-          : '-0.03em'
-        : undefined}
+      letter-spacing={roleSpacing}
     >
       {#each roleLines as line, at (line)}
         <tspan x="0" dy={at * 11.5}>{line}</tspan>

@@ -145,6 +145,12 @@ const network = $derived(shown.stage?.network);
 const groupsText = $derived(JSON.stringify(groupsOf(network, serverCount)));
 const groups: readonly Group[] = $derived(JSON.parse(groupsText));
 const hasSites = $derived(groups.length > 0);
+/** Where a client's request is written, relative to that client. */
+const requestAt = $derived.by(() => {
+  if (!narrow) return 'above';
+  if (inset.bottom > 0 || hasSites) return 'stacked';
+  return clients.length < 3 ? 'beside' : 'below';
+});
 const fitted = $derived(
   shown.trace
     ? { layout: layoutStage(area, serverCount, 0), place: undefined, clientLines: 0 }
@@ -167,10 +173,11 @@ const { layout, groupLabels } = $derived.by(() => {
   if (hasSites) return { layout: arranged, groupLabels: [] };
   void partitionText;
   const sides = untrack(() => partition);
+  const narrowTop = inset.bottom === 0 ? CAPTION_HEIGHT : 8;
   const room = {
     left: 8 + inset.left,
     right: width - inset.right - 8,
-    top: inset.top + (!narrow ? VIEW_SWITCH_HEIGHT : inset.bottom === 0 ? CAPTION_HEIGHT : 8),
+    top: inset.top + (narrow ? narrowTop : VIEW_SWITCH_HEIGHT),
     bottom: height - inset.bottom - (narrow ? 8 : CAPTION_HEIGHT + NOTICE_HEIGHT),
   };
   const caches = fitted.place ? [...arranged.caches, fitted.place.box] : arranged.caches;
@@ -485,13 +492,7 @@ function onkeydown(event: KeyboardEvent): void {
               !narrow &&
               (!hasSites || stage.clientSize === 'card') &&
               !page.presenting.isOn}
-            requestAt={!narrow
-              ? 'above'
-              : inset.bottom > 0 || hasSites
-                ? 'stacked'
-                : clients.length < 3
-                  ? 'beside'
-                  : 'below'}
+            {requestAt}
             tabindex={tabindex(`[data-client="${client.id}"]`)}
             onclick={() => session.select({ client: client.id })}
           />

@@ -65,7 +65,10 @@ const left = $derived(narrow ? nameWidth + 10 : 140);
 let hovered: number | undefined = $state();
 
 const count = $derived(session.shown.nodes.length);
-const usualPitch = $derived(count > 5 ? MIN_PITCH : count > 4 ? 22 : 26);
+const usualPitch = $derived.by(() => {
+  if (count > 5) return MIN_PITCH;
+  return count > 4 ? 22 : 26;
+});
 /** In a run from given logs, the cells show their terms, as the paper's figures do. */
 const table = $derived(recovery.view ? undefined : (session.shown.stage?.table ?? undefined));
 
@@ -119,7 +122,9 @@ function rowsOf(node: NodeView): LabeledRow[] {
   const all = recovery.rowsOf(node) ?? session.shown.logs?.servers[node.id - 1]?.rows ?? [];
   const rows = all.map((given): LabeledRow => {
     const namesTerm = story.isTold && node.status !== 'up';
-    const row = table ? ofTable(given, node) : namesTerm ? withTerm(given) : given;
+    let row = given;
+    if (table) row = ofTable(given, node);
+    else if (namesTerm) row = withTerm(given);
     const name = row.kind === 'own' ? state.text : ROW_NAMES[row.kind];
     // Without a column for notes, those that matter stand below their row.
     const differs = story.isTold && row.entries.some((entry) => entry.differs);
@@ -231,7 +236,10 @@ const wideAxis = $derived.by((): LogAxis | undefined => {
   const room = width - left - (hasNotes ? NOTES.short : 0);
   return commandAxis(left, room, ofOwn, marked, housekeeping);
 });
-const notesWidth = $derived(!hasNotes ? 0 : wideAxis ? NOTES.short : NOTES.long);
+const notesWidth = $derived.by(() => {
+  if (!hasNotes) return 0;
+  return wideAxis ? NOTES.short : NOTES.long;
+});
 const hasSafe = $derived(
   table?.safe != null && (table.safe.length > 0 || allRows.some((row) => row.commit)),
 );
