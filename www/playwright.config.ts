@@ -1,4 +1,6 @@
-/** Configures the browser tests, screenshots and benchmarks in `e2e`, which all use the built site. */
+/**
+ * Configures the browser tests, screenshots and benchmarks in `e2e`, which all use the built site.
+ */
 import { defineConfig } from '@playwright/test';
 import { ADDRESS, args, BASE, executablePath, PORT } from './e2e/browser';
 
@@ -20,7 +22,8 @@ export default defineConfig({
     extraHTTPHeaders: { 'Accept-Encoding': 'identity' },
     // Only the tests of offline use allow the service worker.
     serviceWorkers: 'block',
-    // A visitor who has seen the first screen, and opens steps only on demand: nothing happens by itself.
+    // A visitor who has seen the first screen, and opens steps only on demand: nothing happens by
+    // itself.
     storageState: {
       cookies: [],
       origins: [

@@ -1,4 +1,6 @@
-/** Configures Svelte, and marks all code and keys so that a browser's translation leaves them alone. */
+/**
+ * Configures Svelte, and marks all code and keys so that a browser's translation leaves them alone.
+ */
 import { vitePreprocess } from '@sveltejs/vite-plugin-svelte';
 
 /** @type {import('svelte/compiler').PreprocessorGroup} */

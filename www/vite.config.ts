@@ -1,4 +1,6 @@
-/** Builds the page and its service worker. The manual has its own build, in `manual/vite.config.ts`. */
+/**
+ * Builds the page and its service worker. The manual has its own build, in `manual/vite.config.ts`.
+ */
 import { statSync } from 'node:fs';
 import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig } from 'vite';
@@ -27,8 +29,9 @@ export default defineConfig({
       input: { index: 'index.html', sw: WORKER_ENTRY },
       output: {
         entryFileNames: (chunk) => (chunk.name === 'sw' ? 'sw.js' : 'assets/[name]-[hash].js'),
-        // The stores and the stage are one file, which compresses better than the many that their users would get.
-        // What the entry point needs stays out of it, so that the core's download begins without waiting for it.
+        // The stores and the stage are one file, which compresses better than the many that their
+        // users would get. What the entry point needs stays out of it, so that the core's download
+        // begins without waiting for it.
         codeSplitting: {
           groups: [
             {

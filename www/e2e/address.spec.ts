@@ -1,4 +1,7 @@
-/** The first screen leads to the stories, and the browser's address, title, Back and Forward follow the page. */
+/**
+ * The first screen leads to the stories, and the browser's address, title, Back and Forward follow
+ * the page.
+ */
 import type { Page } from '@playwright/test';
 import { FIRST_STORIES } from '../src/state/stories/catalogue';
 import {
@@ -39,6 +42,7 @@ test.describe('on the first visit', () => {
       await page.goBack();
       await isAt(page, '', '');
     }
+
     await page.getByRole('link', { name: 'All topics and exercises' }).click();
     await expect(home(page)).toBeVisible();
     await page.goBack();
@@ -61,6 +65,7 @@ test('a story ends with the next one, and the last with Home', async ({ page }) 
   await open(page, '?scenario=never-catches-up');
   await isAt(page, '?scenario=never-catches-up', 'A follower never catches up');
   await finish('All topics');
+
   await expect(home(page)).toBeVisible();
 });
 

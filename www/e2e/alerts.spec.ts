@@ -32,6 +32,7 @@ for (const [theme, width] of [
       await accessible(page, state);
       await fits(page, state);
     };
+
     await stepUntil(page, '[data-state="leader"]');
     await expect(status).toHaveAccessibleName('All checks pass');
     const first = Number(await leader(page).getAttribute('data-node'));
@@ -43,6 +44,7 @@ for (const [theme, width] of [
     await stepUntil(page, badge('quorum-at-risk'));
     await expect(server(page, first).locator(badge('quorum-at-risk'))).toBeVisible();
     await expect(status).toHaveAccessibleName('2 alerts');
+
     await status.click();
     await expect(alert('quorum-at-risk')).toContainText(`n${first}`);
     await check('alerts');

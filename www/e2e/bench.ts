@@ -113,6 +113,7 @@ test('sizes until the first cluster runs', async ({ page }) => {
         .map((resource) => resource.name),
     alive,
   );
+
   const size = (ending: string): number =>
     names
       .filter((name) => name.endsWith(ending))
@@ -154,6 +155,7 @@ test('cold start at 10 Mbit/s', async ({ browser }) => {
       downloadThroughput: 10e6 / 8,
       uploadThroughput: 10e6 / 8,
     });
+
     await page.addInitScript(() => {
       let drawn: number | undefined;
       let before: string | null | undefined;
@@ -170,6 +172,7 @@ test('cold start at 10 Mbit/s', async ({ browser }) => {
       };
       requestAnimationFrame(look);
     });
+
     await page.goto(host.address);
     const start = await page.waitForFunction(() => Reflect.get(window, 'start'));
     // During the first visit, the host compresses its files.
@@ -187,7 +190,9 @@ test('cold start at 10 Mbit/s', async ({ browser }) => {
   }
 });
 
-/** Processor time of the page's thread so far, in seconds: without what the browser draws elsewhere. */
+/**
+ * Processor time of the page's thread so far, in seconds: without what the browser draws elsewhere.
+ */
 async function processorTime(devtools: CDPSession): Promise<number> {
   const { metrics } = await devtools.send('Performance.getMetrics');
   return metrics.find(({ name }) => name === 'TaskDuration')?.value ?? 0;
@@ -216,6 +221,7 @@ test('frames', async ({ browser }) => {
         requestAnimationFrame(draw);
       }),
   );
+
   const work = (1000 * ((await processorTime(devtools)) - before)) / gaps.length;
   row("the page's own work for a frame", ms(work), '16 ms', work <= 16);
   // The first frames compile what the rest uses.
@@ -254,6 +260,7 @@ test('steps', async ({ browser }) => {
     }
     return list;
   });
+
   const steady = times.slice(30);
   const slow = sorted(steady)[Math.floor(steady.length * 0.95)] ?? 0;
   const found = `${ms(median(steady))} (19 of 20 within ${ms(slow)})`;
@@ -287,11 +294,14 @@ test('seeking', async ({ browser }) => {
         slider.value = String(wanted);
         slider.dispatchEvent(new Event('input', { bubbles: true }));
       });
+
       list.push(performance.now() - begun);
       await new Promise(requestAnimationFrame);
     }
+
     return list;
   });
+
   const found = `${ms(median(times))} (slowest of ${times.length}: ${ms(most(times))})`;
   row(`a seek among ${events.toLocaleString('en')} events`, found, '100 ms', most(times) <= 100);
   const { all } = await memory(page, await page.context().newCDPSession(page));
@@ -300,8 +310,8 @@ test('seeking', async ({ browser }) => {
 });
 
 /**
- * Megabytes of the page's process and of its JavaScript, after what is garbage has been taken out. The program
- * of the browser itself, about 120 MB, is left out: all tabs share it.
+ * Megabytes of the page's process and of its JavaScript, after what is garbage has been taken out.
+ * The program of the browser itself, about 120 MB, is left out: all tabs share it.
  */
 async function memory(page: Page, devtools: CDPSession): Promise<{ all: number; js: number }> {
   await devtools.send('HeapProfiler.collectGarbage');
@@ -327,6 +337,7 @@ test('the sequence of a hundred thousand events', async ({ browser }) => {
   // Each message is two events: it is sent and it arrives. The others are marks.
   const events = async (): Promise<number> =>
     2 * (await number('messages')) + (await number('marks'));
+
   await expect.poll(events, { timeout: 60_000 }).toBeGreaterThan(100_000);
   await field.hover();
   const times: number[] = [];
@@ -338,6 +349,7 @@ test('the sequence of a hundred thousand events', async ({ browser }) => {
     );
     times.push(await number('drawn'));
   }
+
   const found = `${ms(median(times))} (longest of ${times.length}: ${ms(most(times))})`;
   row(`sequence of ${await events()} events, drawn in`, found, '32 ms', median(times) <= 32);
   await page.close();
@@ -386,6 +398,7 @@ test('memory', async ({ browser }) => {
       flotilla.speed = 1;
       flotilla.togglePlay();
     });
+
   await play();
   const until = Date.now() + MINUTES * 60_000;
   let early: { all: number; js: number } | undefined;
@@ -397,6 +410,7 @@ test('memory', async ({ browser }) => {
     // The first fifth fills caches.
     if (early === undefined && until - Date.now() < MINUTES * 48_000) early = now;
   }
+
   const begun = early ?? now;
   const told = `${begun.all.toFixed(0)} to ${now.all.toFixed(0)} MB, JavaScript ${begun.js.toFixed(1)} to ${now.js.toFixed(1)} MB`;
   const flat = now.all <= begun.all * 1.1 && now.js <= begun.js * 1.1 + 1;
@@ -422,6 +436,7 @@ test('as fast as possible, under load', async ({ browser }) => {
       return (flotilla.time - from) / 1e3 / (performance.now() - begun);
     }, seconds * 1_000);
   };
+
   const light = await run(LOAD.replace('rate = 1000', 'rate = 100'), 10);
   row('simulated seconds a second, 100 requests/s', light.toFixed(1), '20', light >= 20);
   const heavy = await run(LOAD, 10);
@@ -438,6 +453,7 @@ test('as fast as possible, under load', async ({ browser }) => {
     }
     return list;
   });
+
   const waited = `${ms(median(waits))} (longest of ${waits.length}: ${ms(most(waits))})`;
   row('an input meanwhile, until its answer is drawn', waited, '50 ms', most(waits) <= 50);
   await page.waitForTimeout(Math.max(0, 2 * 60_000 - 20_000));
@@ -461,6 +477,7 @@ test.afterAll(() => {
       result.met ? 'met' : 'NOT MET',
     ].join('  '),
   );
+
   const head = ['measured'.padEnd(what), 'found'.padEnd(found), 'aim'.padStart(aim)].join('  ');
   process.stdout.write(`\n${[head, ...lines].join('\n')}\n`);
 });

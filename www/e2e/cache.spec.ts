@@ -1,4 +1,7 @@
-/** The cache: what clients ask of it, how it fills, what it evicts, and a model that can't be trusted. */
+/**
+ * The cache: what clients ask of it, how it fills, what it evicts, and a model that can't be
+ * trusted.
+ */
 import type { Page } from '@playwright/test';
 import {
   card,
@@ -149,6 +152,7 @@ test('a batch is done whole, and every operation has its form', async ({ page })
   await answered('expiry set');
   await operation('GET');
   await page.locator('body').press('Escape');
+
   for (let jump = 0; jump < 10; jump += 1) await page.keyboard.press('Shift+ArrowRight');
   await page.keyboard.press('Shift+1');
   await operation('GET');

@@ -55,9 +55,11 @@ test('a failed check says what went wrong, and Show goes there', async ({ page }
   const complete = check(page, 'Leader Completeness');
   await expect(complete).toHaveAttribute('data-standing', 'brokenEarlier');
   await expect(complete).toContainText('lacks the committed entry');
+
   await complete.getByRole('button', { name: 'Show' }).click();
   await expect(complete).toHaveAttribute('data-standing', 'brokenHere');
   expect(await time(page)).toBeLessThan(end);
+
   // One event before, it passed.
   await page.keyboard.press('ArrowLeft');
   await expect(complete).not.toHaveAttribute('data-standing', /broken/);

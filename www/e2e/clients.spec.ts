@@ -1,4 +1,7 @@
-/** The view Requests: what clients asked, from request to answer, and answers that contradict each other. */
+/**
+ * The view Requests: what clients asked, from request to answer, and answers that contradict each
+ * other.
+ */
 import type { Page } from '@playwright/test';
 import { HEADER } from '../src/state/share/newest-level';
 import {
@@ -125,11 +128,13 @@ test('dragging and keys show earlier requests', async ({ page }) => {
   await page.mouse.down();
   await page.mouse.move(x + 700, y, { steps: 4 });
   await page.mouse.up();
+
   expect(await from()).toBeLessThan(newest);
   expect(await time(page), 'a drag is no click').toBe(end);
   await requests(page).getByRole('group').focus();
   for (let press = 0; press < 8; press += 1) await page.keyboard.press('PageUp');
   await expect(lastBar(page)).toHaveCount(0);
+
   await menu(page).click();
   await choose(page, 'Newest requests');
   await expect(lastBar(page)).toHaveCount(1);
@@ -165,6 +170,7 @@ test('a contradiction says why, and can be shown alone', async ({ page }) => {
   await expect(requests(page)).toContainText('asked 10 ms after blue was written');
   await expect(page.locator('[data-fate="contradicted"]')).toHaveCount(1);
   await expect(bars(page)).toHaveCount(4);
+
   await page.getByRole('button', { name: 'Show only these two' }).click();
   await expect(bars(page)).toHaveCount(2);
   await page.locator('[data-fate="contradicted"]').click();
@@ -174,6 +180,7 @@ test('a contradiction says why, and can be shown alone', async ({ page }) => {
     'data-standing',
     'brokenHere',
   );
+
   await page.keyboard.press('Escape');
   await page.getByRole('button', { name: 'Show all', exact: true }).click();
   await expect(bars(page)).toHaveCount(4);
@@ -189,6 +196,7 @@ test('64 clients have a row each', async ({ page }) => {
 count = 64
 `,
   );
+
   await openRequests(page);
   await page.getByRole('slider', { name: 'Timeline' }).fill('900000');
   const names = requests(page).locator('.name');
@@ -198,6 +206,7 @@ count = 64
   );
   const gaps = tops.slice(1).map((top, at) => Math.round(top - (tops[at] ?? 0)));
   expect(new Set(gaps)).toEqual(new Set([14]));
+
   // Only what is scrolled into view is drawn.
   const rows = async (): Promise<number> =>
     new Set(await bars(page).evaluateAll((all) => all.map((element) => element.getAttribute('y'))))
@@ -205,6 +214,7 @@ count = 64
   expect(await rows()).toBeLessThan(40);
   const last = bars(page).and(page.locator('[data-tip^="c64 "]'));
   await expect(last).toHaveCount(0);
+
   await names.last().scrollIntoViewIfNeeded();
   await expect(last.first()).toBeVisible();
 });

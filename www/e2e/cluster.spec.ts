@@ -144,6 +144,7 @@ test('after a cut, one click shows what clients get, also when other events have
   const write = page.getByRole('button', { name: 'Send a write' });
   const place = await write.boundingBox();
   await page.keyboard.press('Space');
+
   await expect(page.locator(`[data-state="leader"]:not([data-node="${old}"])`)).toHaveCount(1);
   expect(await write.boundingBox()).toEqual(place);
   await write.click();
@@ -165,13 +166,16 @@ test('each client keeps its own request form, until another run opens', async ({
   await asked.selectOption('n3');
   await page.keyboard.press('Escape');
   await page.locator('[data-client="2"]').click();
+
   await expect(operation).toHaveValue('put');
   await expect(key).toHaveValue('color');
   await operation.selectOption('get');
   await expect(asked).toHaveValue('');
+
   await page.locator('[data-client="1"]').click();
   await expect(key).toHaveValue('fruit');
   await expect(asked).toHaveValue('3');
+
   await drop(page, 'small.toml', SMALL);
   await page.keyboard.press('Shift+1');
   await expect(key).toHaveValue('color');
@@ -187,6 +191,7 @@ test('a client sets a key and reads it @main', async ({ page }) => {
   await panel(page).getByRole('textbox', { name: 'Key' }).fill('fruit');
   await panel(page).getByRole('textbox', { name: 'Value' }).fill('pear');
   await send.click();
+
   await expect(page.locator('[data-paused]')).toContainText('Play to get the answer');
   await playUntil(page, () => expect(panel(page)).toContainText('written'));
   await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('get');
@@ -194,12 +199,14 @@ test('a client sets a key and reads it @main', async ({ page }) => {
   await playUntil(page, () => expect(panel(page)).toContainText('GET fruit: "pear"'));
   await card(page, Number(await leader(page).getAttribute('data-node')), 'Cache');
   await expect(page.locator('[data-key="fruit"]')).toContainText('pear');
+
   // A section stays open only on the way from server to server.
   await server(page, 2).click();
   await expect(page.locator('[data-key="fruit"]')).toContainText('pear');
   await page.locator('[data-client="1"]').click();
   await server(page, 2).click();
   await expect(panel(page).locator('[data-fault="crash"]')).toBeVisible();
+
   // Both requests belong to the story of the run.
   await page.keyboard.press('e');
   await expect(panel(page).locator('[data-kind="answered"]')).toHaveCount(2);
@@ -227,10 +234,12 @@ test('the card of a message says what it is, delays it, duplicates it and drops 
   const message = await inFlight(page);
   await message.locator('.reach').click();
   await expect(page.locator('[data-sentence]')).toBeVisible();
+
   const arrives = panel(page).locator('dt:text("arrives") + dd');
   const before = await arrives.textContent();
   await panel(page).getByRole('button', { name: 'Delay by' }).click();
   await expect(arrives).not.toHaveText(before ?? '');
+
   await panel(page).getByRole('button', { name: 'Duplicate' }).click();
   await expect(present(page)).toHaveAttribute('data-present', 'duplicated');
   await panel(page).getByRole('button', { name: 'Drop' }).click();
@@ -291,6 +300,7 @@ test('on a phone, what each side of a partition can do covers no server', async 
             return [...out, ...over];
           });
         });
+
       await expect.poll(covered, { message: `n${id} of ${servers} is isolated` }).toEqual([]);
       await command(page, 'Heal network');
       await expect(page.locator('[data-part]')).toHaveCount(0);
@@ -302,6 +312,7 @@ test('every scenario runs to its end and meets what it expects', async ({ page }
   await open(page);
   const all = await page.evaluate(() => flotilla.library('scenarios'));
   expect(all.length).toBeGreaterThanOrEqual(20);
+
   const status = page.locator('[data-status]');
   await status.click();
   for (const { id } of all) {
@@ -324,6 +335,7 @@ test('the keyboard reaches everything, opens a card, and closes it', async ({ pa
   await open(page);
   await page.keyboard.press('?');
   await expect(page.getByRole('dialog')).toBeVisible();
+
   await page.keyboard.press('Escape');
   await expect(page.getByRole('dialog')).toHaveCount(0);
   const seen = new Set<string>();
@@ -338,10 +350,12 @@ test('the keyboard reaches everything, opens a card, and closes it', async ({ pa
       ),
     );
   }
+
   for (const place of ['The cluster', 'View', 'Logs', 'Time']) expect([...seen]).toContain(place);
   await server(page, 1).focus();
   await page.keyboard.press('ArrowRight');
   await expect(server(page, 2)).toBeFocused();
+
   await page.keyboard.press('Enter');
   await expect(panel(page).getByRole('button', { name: 'Crash', exact: true })).toBeVisible();
   await page.keyboard.press('Escape');

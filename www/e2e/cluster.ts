@@ -17,8 +17,8 @@ export { alone, FIRST_VISIT, loud, MOTION, test } from './fixtures';
 export { expect };
 
 /**
- * Waits for an element, and returns its `data-` attributes. The loop runs in the page, because Playwright looks
- * again only after up to half a second.
+ * Waits for an element, and returns its `data-` attributes. The loop runs in the page, because
+ * Playwright looks again only after up to half a second.
  */
 function until(page: Page, selector: string): Promise<DOMStringMap> {
   return page.evaluate(async (wanted) => {
@@ -39,7 +39,10 @@ export async function open(page: Page, hash = ''): Promise<void> {
   await until(page, `${SETTLED} [data-node="1"]`);
 }
 
-/** Holds back a file of the site. The returned function lets it through, once the page has asked for it. */
+/**
+ * Holds back a file of the site. The returned function lets it through, once the page has asked for
+ * it.
+ */
 export async function holdBack(page: Page, file: RegExp): Promise<() => Promise<void>> {
   let release = (): void => undefined;
   const released = new Promise<void>((resolve) => {
@@ -155,7 +158,10 @@ export async function goTo(page: Page, moment: number): Promise<void> {
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
-/** Asserts that axe finds no violation on the page, or in a part of it. With `rule`, it checks only that rule. */
+/**
+ * Asserts that axe finds no violation on the page, or in a part of it. With `rule`, it checks only
+ * that rule.
+ */
 export async function accessible(
   page: Page,
   state?: string,
@@ -166,7 +172,8 @@ export async function accessible(
   await until(page, `:is(${SETTLED}, ${SETTLED} *):is(${part})`);
   const told = await page.evaluate(
     async ([selector, only]) => {
-      // Colors count as they are when all has faded in. Svelte begins that after a first, empty animation.
+      // Colors count as they are when all has faded in. Svelte begins that after a first, empty
+      // animation.
       for (const _ of ['empty', 'real']) {
         for (const change of document.getAnimations())
           if (change.effect?.getTiming().iterations === 1) change.finish();
@@ -221,7 +228,10 @@ export async function fasten(page: Page, times: number): Promise<void> {
   await page.keyboard.press('Escape');
 }
 
-/** Goes event by event until something is seen. The loop runs in the page, which is many times quicker. */
+/**
+ * Goes event by event until something is seen. The loop runs in the page, which is many times
+ * quicker.
+ */
 export async function stepUntil(page: Page, selector: string, most = 600): Promise<void> {
   await settled(page);
   const isSeen = await page.evaluate(
@@ -252,6 +262,7 @@ export async function inFlight(page: Page): Promise<Locator> {
       const top = document.elementFromPoint(x + width / 2, y + height / 2);
       return reach.parentElement?.contains(top) ?? false;
     });
+
   while (!(await seen())) {
     const next = (await time(page)) + 500;
     await page.getByRole('slider', { name: 'Timeline' }).fill(String(next));
@@ -275,7 +286,9 @@ export async function playUntil(page: Page, seen: () => Promise<void>): Promise<
   await settled(page);
 }
 
-/** Returns the same scenario as a file that names only this level, as those of earlier releases do. */
+/**
+ * Returns the same scenario as a file that names only this level, as those of earlier releases do.
+ */
 export const atLevel = (level: number, file: string): string =>
   file.replace(HEADER, `flotilla = ${level}`);
 

@@ -25,7 +25,10 @@ test.beforeEach(async ({ page }) => {
 
 const tool = (page: Page, name: string) => panel(page).getByRole('button', { name, exact: true });
 
-/** Goes from the disk back to the server's card, restarts the server, and opens the report of its start. */
+/**
+ * Goes from the disk back to the server's card, restarts the server, and opens the report of its
+ * start.
+ */
 async function restart(page: Page): Promise<void> {
   await tool(page, 'Back').click();
   await tool(page, 'Restart').click();
@@ -38,6 +41,7 @@ test('after its disk was wiped, a server has no vote until it has caught up', as
   await tool(page, 'Crash').click();
   await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
   await expect(page.locator('[data-crash]')).toBeVisible();
+
   await tool(page, 'Wipe').click();
   await expect(panel(page)).toContainText('The disk is empty.');
   await restart(page);
@@ -46,6 +50,7 @@ test('after its disk was wiped, a server has no vote until it has caught up', as
   await expect(outcome).toContainText(
     'Its vote is on hold until the leader has sent it what is missing.',
   );
+
   await fasten(page, 16);
   await playUntil(page, async () => {
     await expect(outcome).toContainText('its vote counts again');

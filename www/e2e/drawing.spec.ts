@@ -39,6 +39,7 @@ test('a write took effect when its answer was sent, not in the middle of the wai
     pointId: id + 1,
     place: id,
   });
+
   const span = { from: 0, to: 4_000_000 };
   const axis = { span, vertical: false, begin: 0, end: 4000 };
   const writes = [
@@ -103,6 +104,7 @@ test('a message has its label as soon as it leaves its server', () => {
     bottom: 0,
     narrow: false,
   };
+
   const stage = layoutStage(area, 3, 2);
   const [to, , from] = stage.nodes;
   if (from === undefined || to === undefined) throw new Error('no servers');
@@ -230,6 +232,7 @@ test('each group of a split cluster has its label on its own side of the line, a
           isDown: false,
         },
       ];
+
       const stage = layoutStage(area, 3, 2);
       const [from, to] = dividingLine(groups, stage) ?? [];
       if (from === undefined || to === undefined) throw new Error('no line');
@@ -241,6 +244,7 @@ test('each group of a split cluster has its label on its own side of the line, a
         top: area.top + 8,
         bottom: area.height - area.bottom - (area.narrow ? 8 : 64),
       };
+
       const labels = placeGroupLabels(groups, stage, room, area.narrow);
       for (const [at, label] of labels.entries()) {
         if (label === undefined) throw new Error(`n${alone} is isolated: a label is missing`);
@@ -295,6 +299,7 @@ test('what a side of a partition can do covers no server and no link of a side',
           if (covered.length > 0) wrong.push(sides.join(' | '));
         }
       }
+
       expect(wrong, `on ${area.width} px`).toEqual([]);
     }
   }

@@ -68,6 +68,7 @@ test.describe('a story', () => {
     const code = await page.evaluate(() => navigator.clipboard.readText());
     const frame = await article(page, code);
     await expect(frame.getByRole('heading', { level: 1 })).toContainText('reconciled, step 2 of');
+
     await frame.getByRole('button', { name: 'Next', exact: true }).click();
     await frame.getByRole('button', { name: /^Yes, / }).click();
     await expect(frame.locator('[data-answer]')).toContainText('The answer is');
@@ -116,9 +117,11 @@ test('a frame simulates only while it is in sight', async ({ page }) => {
   };
   await frame.locator('main[aria-label="Cluster"]').waitFor({ state: 'attached' });
   await page.evaluate(() => Reflect.get(frames[0] ?? {}, 'flotilla').library('scenarios'));
+
   expect([await standsStill(), await timeIn(page)]).toEqual([true, 0]);
   await page.locator('iframe').scrollIntoViewIfNeeded();
   await expect.poll(() => timeIn(page)).toBeGreaterThan(1_000);
+
   await page.evaluate(() => scrollTo(0, 0));
   await expect.poll(standsStill).toBe(true);
   await expect(frame.getByRole('button', { name: 'Pause', exact: true })).toBeAttached();

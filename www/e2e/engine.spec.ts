@@ -131,13 +131,16 @@ loud('if the worker stops answering, the run continues in another', async ({ pag
   await page.keyboard.press('ArrowRight');
   await page.clock.runFor(9_000);
   await expect(page.getByRole('alertdialog')).toHaveCount(0);
+
   await page.clock.runFor(2_000);
   await expect(page.getByRole('alertdialog')).toContainText(
     'Nothing was heard from it for 10 seconds',
   );
+
   await page.clock.resume();
   await page.getByRole('button', { name: 'Continue from' }).click();
   await expect(page.getByRole('alertdialog')).toHaveCount(0);
+
   await page.clock.runFor(1_000);
   await expect.poll(() => step(page)).toBe(shown);
   await page.keyboard.press('ArrowRight');
@@ -173,6 +176,7 @@ test('only a page that plays asks for animation frames', async ({ page }) => {
       window.requestAnimationFrame = ask;
       return count;
     });
+
   await page.keyboard.press('Space');
   await expect.poll(asked).toBeGreaterThanOrEqual(9);
   await page.keyboard.press('Space');

@@ -44,10 +44,12 @@ test('a student predicts, acts, checks, and hands in the file that the grader is
   await command(page, 'Isolate n3');
   await expect(notice(page)).toContainText('Answer the questions first');
   expect(await time(page)).toBe(900_000);
+
   await goTo(page, 899_999);
   await page.evaluate(() => flotilla.stepForward());
   expect(await time(page)).toBe(900_000);
   await accessible(page);
+
   await page.getByLabel('No, it would wait').check();
   await button(page, 'Confirm answers').click();
   await expect(task(page)).toContainText('Your predictions');
@@ -89,6 +91,7 @@ test('a teacher makes an exercise of a run, and its link has neither solution no
   await page.getByLabel('Choices').fill('n2\nn3\n');
   await page.getByRole('combobox', { name: 'Right answer' }).selectOption('n3');
   await page.getByLabel('Why "n2" is wrong').fill('It asks later.');
+
   await expect(page.getByLabel('At least 2 terms with a leader')).toBeChecked();
   await accessible(page);
   const teachers = await saved(page, 'Save your copy');
@@ -101,6 +104,7 @@ test('a teacher makes an exercise of a run, and its link has neither solution no
   ]) {
     expect(teachers).toContain(line);
   }
+
   expect(teachers).not.toContain('do = "crash"');
   expect(await saved(page, 'Save file')).toBe(teachers.replace(/^(right|reasons) = .*\n/gm, ''));
 
@@ -129,6 +133,7 @@ test('Home opens each exercise, and a hidden bug is not named', async ({ page })
     await expect(task(page)).toBeVisible();
   }
   await command(page, 'Exercise: Name the bug');
+
   await expect.poll(() => time(page)).toBe(900_000);
   await expect(button(page, 'All checks pass')).toBeVisible();
   await command(page, 'Isolate n3');
@@ -137,10 +142,12 @@ test('Home opens each exercise, and a hidden bug is not named', async ({ page })
   await command(page, 'Heal network');
   await settled(page);
   await expect(server(page, 1)).toHaveAttribute('data-state', 'down');
+
   await button(page, 'Check at the end').click();
   await expect(task(page)).toContainText('All goals met');
   await page.getByLabel('votes more than once').check();
   await expect(task(page)).toContainText('That bug is off');
+
   await page.getByLabel('whose log lacks entries').check();
   await expect(task(page)).toContainText('That is the bug');
   await button(page, 'Check failed').click();
@@ -152,12 +159,14 @@ test('a student tests the given rule, sees it fail, and hands in another', async
   await button(page, 'Write the rule').click();
   await expect(button(page, 'Test my rule')).toBeVisible();
   await expect(page.getByText("Show Raft's rule")).toBeHidden();
+
   await button(page, 'Test my rule').click();
   await expect(title(page)).toHaveText('Your rule fails', { timeout: 60_000 });
   await panel(page).getByRole('textbox').fill('candidate_term > 0');
   await button(page, 'Task').click();
   await expect(title(page)).toHaveText('Repair the vote rule');
   await expect(task(page)).toContainText('candidate_term > 0');
+
   await button(page, 'Write the rule').click();
   await panel(page).getByRole('textbox').fill('candidate_term > 1');
   await button(page, 'Task').click();

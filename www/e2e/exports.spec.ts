@@ -1,4 +1,6 @@
-/** A program that imports the bindings of a release finds every function, class and method in these. */
+/**
+ * A program that imports the bindings of a release finds every function, class and method in these.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, test } from '@playwright/test';
 import * as search from '../src/wasm/flotilla_search.js';

@@ -101,18 +101,22 @@ test('a search finds no failure in Raft without bugs, and goes on while the pane
   await seed.fill('many');
   await expect(panel(page)).toContainText('A seed is a whole number');
   await expect(panel(page).getByRole('button', { name: 'Start' })).toBeDisabled();
+
   await seed.fill('0');
   await panel(page).getByRole('checkbox').first().hover();
   await expect(panel(page).getByRole('button', { name: 'Start' })).toBeInViewport({ ratio: 1 });
+
   await panel(page).getByRole('button', { name: 'Start' }).click();
   await expect(panel(page).locator('[data-runs]')).toBeInViewport();
   await expect.poll(runs, { timeout: 60_000 }).toBeGreaterThan(3);
   await expect(panel(page)).toContainText(/No failure in \d+ runs yet/);
+
   await panel(page).getByText('Situations covered').click();
   await expect(panel(page).getByRole('row', { name: /leaders elected/ })).toBeVisible();
   const before = await runs();
   await panel(page).getByRole('button', { name: 'Close' }).click();
   await expect(status(page)).toHaveText(/Searching \(\d+ runs\)/);
+
   await openSearch(page);
   await expect.poll(runs, { timeout: 60_000 }).toBeGreaterThan(before);
   await panel(page).getByRole('button', { name: 'Stop' }).click();
@@ -124,11 +128,13 @@ test('a search finds a bug that was added', async ({ page }) => {
   await openSearch(page);
   await panel(page).getByRole('combobox', { name: 'Add a bug' }).selectOption('votes-twice');
   await expect(panel(page)).toContainText('A server votes more than once per term');
+
   await panel(page).getByRole('textbox', { name: 'First seed' }).fill('0');
   await panel(page).getByRole('button', { name: 'Start' }).click();
   await found(page);
   await expect(alertOf(page)).toHaveCount(0);
   await expect(status(page)).toHaveText('Check failed');
+
   await status(page).click();
   await expect(failsHere(page).first()).toBeVisible();
   await expect(panel(page).getByRole('region', { name: 'Injected bug' })).toContainText(

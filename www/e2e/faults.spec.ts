@@ -1,4 +1,7 @@
-/** Someone breaks things: by dragging, drawing and clicking on the stage, by menus, keys and fingers. */
+/**
+ * Someone breaks things: by dragging, drawing and clicking on the stage, by menus, keys and
+ * fingers.
+ */
 import type { Locator, Page } from '@playwright/test';
 import {
   accessible,
@@ -112,11 +115,13 @@ test.describe('a message', () => {
     await expect(page.locator('[data-aim]')).toBeVisible();
     // The timeline shows one second, and this is its middle.
     await expect(told(page)).toContainText(/arrives at 0\.(499|50)\d* s/);
+
     await page.mouse.move(rail.x, over.y, { steps: 4 });
     await expect(page.locator('[data-ghost="nothing"]')).toBeVisible();
     await page.mouse.move(over.x, over.y, { steps: 4 });
     await page.mouse.up();
     await expect(page.locator('[data-aim]')).toHaveCount(0);
+
     await happened(page, 'delayed');
     await arrives(page, /0\.(499|50\d) s/);
   });
@@ -199,6 +204,7 @@ test.describe('a message', () => {
     const crowd = page.locator('[data-crowd]');
     await expect(crowd).toHaveAttribute('data-crowd', /^\d{3}$/);
     await expect(page.locator('[data-message]')).toHaveCount(0);
+
     const count = Number(await crowd.getAttribute('data-crowd'));
     /** A ring is drawn around the message under the pointer, and the open one. */
     const ring = page.locator('.ring').last();
@@ -212,6 +218,7 @@ test.describe('a message', () => {
     await page.mouse.click(before.x, before.y);
     const sentence = page.locator('[data-sentence]');
     const says = await sentence.textContent();
+
     await expect.poll(async () => (await middle(ring)).x).toBeLessThan(before.x);
 
     const at = await middle(ring);
@@ -269,12 +276,15 @@ test.describe('a line', () => {
       { x: right, y: bottom },
       { x: left, y: bottom },
     ];
+
     await drag(page, start, ...round);
     await page.mouse.move(left, top + 20, { steps: 6 });
     await expect(told(page)).toHaveText('Partition n1 | n2 n3');
+
     await page.mouse.up();
     await expect(cuts(page)).toHaveCount(2);
     await expect(page.locator('[data-part="2 3"]')).toContainText('2 of 3');
+
     await drag(page, start, ...round, start);
     await expect(told(page)).toHaveText('Heal n1–n2, n1–n3');
     await page.mouse.up();
@@ -288,14 +298,17 @@ test('a link has a button for each direction, a menu and a card', async ({ page 
   await page.locator('[data-way="1>3"]').click();
   await expect(cuts(page)).toHaveCount(1);
   await expect(page.locator('[data-cut="1>3"]')).toBeVisible();
+
   await page.locator('[data-way="1>3"]').click();
   await expect(cuts(page)).toHaveCount(0);
   await page.mouse.click(at.x, at.y, { button: 'right' });
   await choose(page, 'Cut both ways');
   await expect(page.locator('[data-cut="1<>3"]')).toHaveCount(1);
+
   await page.mouse.click(at.x, at.y, { button: 'right' });
   await choose(page, 'Heal n3 to n1');
   await expect(page.locator('[data-cut="1>3"]')).toBeVisible();
+
   await page.mouse.click(at.x, at.y);
   await panel(page).getByRole('button', { name: 'Heal', exact: true }).click();
   await expect(cuts(page)).toHaveCount(0);
@@ -311,13 +324,16 @@ test('the stage has a menu: partition, heal, election timers, messages', async (
   await pick('Partition');
   await page.keyboard.press('3');
   await page.getByRole('button', { name: 'Partition', exact: true }).click();
+
   await expect(page.locator('[data-part="3"]')).toBeVisible();
   await pick('Heal network');
   await expect(cuts(page)).toHaveCount(0);
+
   await pick('Align election timers');
   await expect(present(page)).toContainText('run out together');
   await pick('Spread election timers');
   await expect(present(page)).toContainText('run out one after the other');
+
   await page.keyboard.press('a');
   await expect(present(page)).toContainText('run out together');
   await pick('Messages');
@@ -329,15 +345,19 @@ test('a fault is picked, a server is clicked, and Esc puts the fault down', asyn
   await page.getByRole('button', { name: 'Break something' }).click();
   await choose(page, 'Crash');
   await expect(asks).toBeVisible();
+
   await server(page, 1).click();
   await expect(server(page, 1)).toHaveAttribute('data-state', 'down');
   await expect(asks).toHaveCount(0);
+
   await page.keyboard.press('c');
   await page.keyboard.press('2');
   await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
+
   await page.keyboard.press('c');
   await page.locator('[data-log="1"]').click();
   await expect(server(page, 1)).not.toHaveAttribute('data-state', 'down');
+
   await page.keyboard.press('c');
   await page.keyboard.press('Escape');
   await page.keyboard.press('3');
@@ -367,6 +387,7 @@ test('a right click on a server offers every fault', async ({ page }) => {
     await expect.poll(() => step(page)).toBeGreaterThan(before);
     await expect(present(page), names.join()).toContainText(says);
   };
+
   await use(['Isolate'], 'isolated');
   await use(['Heal its links'], 'healed');
   await use(['Change clock', '5% fast'], 'gains 50 ms per second');
@@ -376,6 +397,7 @@ test('a right click on a server offers every fault', async ({ page }) => {
   await use(['Restart'], 'restarts');
   await use(['Kill'], 'killed');
   await expect(server(page, id)).toHaveAttribute('data-state', 'down');
+
   await use(['Restart'], 'restarts');
   const first = Number(await leader(page).getAttribute('data-node'));
   await server(page, 6 - id - first).click({ button: 'right' });
@@ -383,6 +405,7 @@ test('a right click on a server offers every fault', async ({ page }) => {
   await expect(page.getByRole('status', { name: 'Changes in progress' })).toContainText(
     `n${first} hands over leadership`,
   );
+
   await use(['Damage disk', 'slow'], 'times as long');
   await use(['Damage disk', 'flip a bit'], 'A bit flips');
   await use(['Damage disk', 'full'], /full|bytes|kB/);
@@ -443,16 +466,19 @@ test.describe('with fingers', () => {
       const button = page.getByRole('button', { name: 'Break something' });
       await button.tap();
       await expect(menu).toBeVisible();
+
       const { x, y } = await center(page, 1);
       await page.touchscreen.tap(x, y);
       await expect(menu).toHaveCount(0);
       await expect(panel(page)).toHaveCount(0);
+
       await page.locator('[data-client="1"]').tap();
       await expect(panel(page)).toBeVisible();
       await button.tap();
       await page.getByRole('menuitem', { name: 'Crash' }).tap();
       await expect(panel(page)).toHaveCount(0);
       await expect(page.getByText('Tap a server.')).toBeVisible();
+
       await server(page, 2).tap();
       await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
       await expect(panel(page)).toHaveCount(0);

@@ -1,4 +1,6 @@
-/** Firefox runs the page, too: the first cluster, a lesson, a link, and a message that is dragged. */
+/**
+ * Firefox runs the page, too: the first cluster, a lesson, a link, and a message that is dragged.
+ */
 import { expect, test } from '@playwright/test';
 import puppeteer, { type Browser, type Page } from 'puppeteer-core';
 import { ADDRESS, AS_FILE } from './browser';
@@ -71,6 +73,7 @@ test('a link opens the moment at which it was made', async () => {
   await press('Share');
   await press('Copy link');
   await expect.poll(() => page.evaluate(() => location.hash)).toMatch(/^#s\d+=/);
+
   const link = await page.evaluate(() => location.href);
   const shown = await moment();
   await page.browserContext().close();
@@ -92,6 +95,7 @@ test('a message that is dragged aside is dropped', async () => {
     await flotilla.goTo((sentAt + arrivesAt) / 2);
     return id;
   });
+
   const message = await page.waitForSelector(`[data-message="${id}"] .reach`);
   await message?.evaluate(stopsMoving);
   const box = await message?.boundingBox();
@@ -101,6 +105,7 @@ test('a message that is dragged aside is dropped', async () => {
   await page.mouse.move(x, y);
   await page.mouse.down();
   await page.mouse.move(x, y + 100, { steps: 6 });
+
   await expect.poll(() => text('p.told')).toBe('Drop');
   await page.mouse.up();
   await expect.poll(() => page.$(`[data-message="${id}"]`)).toBeNull();

@@ -18,8 +18,8 @@ export const loud = base.extend<object, { tab: () => Promise<Tab> }>({
 });
 
 /**
- * A test with a browser context of its own, whose page must log no error. Use it for what can't be undone in a
- * shared tab: routes, init scripts, a clock, touch, or more tabs.
+ * A test with a browser context of its own, whose page must log no error. Use it for what can't be
+ * undone in a shared tab: routes, init scripts, a clock, touch, or more tabs.
  */
 export const alone = loud.extend<{ quiet: undefined }>({
   quiet: [
@@ -36,7 +36,10 @@ export const alone = loud.extend<{ quiet: undefined }>({
   ],
 });
 
-/** The usual test, which is like `alone` but runs in its worker's shared tab. Panels animate only with `MOTION`. */
+/**
+ * The usual test, which is like `alone` but runs in its worker's shared tab. Panels animate only
+ * with `MOTION`.
+ */
 export const test = alone.extend<{ page: Page }>({
   reducedMotion: 'reduce',
   page: async ({ tab, viewport, colorScheme, reducedMotion, storageState, hasTouch }, use) => {

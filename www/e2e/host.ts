@@ -34,7 +34,10 @@ export class Host {
   /** The paths that were requested. */
   readonly asked: string[] = [];
   readonly #server: Server;
-  /** The compressed files by their digests. Each is compressed once, so that a measurement does not wait for that. */
+  /**
+   * The compressed files by their digests. Each is compressed once, so that a measurement does not
+   * wait for that.
+   */
   readonly #compressed = new Map<string, Buffer>();
   #onHalfOfCore: ((response: ServerResponse, rest: Buffer) => void) | undefined;
 
@@ -75,7 +78,10 @@ export class Host {
     return `http://127.0.0.1:${port}${this.base}`;
   }
 
-  /** The same site under a name that the page treats like a public host's. Chromium resolves it by itself. */
+  /**
+   * The same site under a name that the page treats like a public host's. Chromium resolves it by
+   * itself.
+   */
   get publicAddress(): string {
     return this.address.replace('127.0.0.1', 'site.localhost');
   }
@@ -95,7 +101,9 @@ export class Host {
     seal(this.folder);
   }
 
-  /** Stalls the next download of the WebAssembly halfway. The result can finish it or break it off. */
+  /**
+   * Stalls the next download of the WebAssembly halfway. The result can finish it or break it off.
+   */
   holdHalfOfCore(): Promise<{ finish: () => void; breakOff: () => void }> {
     return new Promise((resolve) => {
       this.#onHalfOfCore = (response, rest) =>

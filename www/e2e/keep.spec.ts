@@ -151,11 +151,13 @@ alone('two tabs store a run each', async ({ page, context }) => {
   const other = await context.newPage();
   await open(other);
   await expect(title(other)).toHaveText('Small');
+
   await other.getByRole('button', { name: 'Start over' }).click();
   await expect(continued(other)).toHaveCount(0);
   const before = await seed(other);
   await other.keyboard.press('r');
   await expect.poll(() => seed(other)).not.toBe(before);
+
   const another = await seed(other);
   await isKept(other);
   await page.reload();

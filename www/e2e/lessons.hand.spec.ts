@@ -109,6 +109,7 @@ test.describe('with keys only', () => {
     await at(page, 6);
     // The same moment in every run: the first leader has just been elected.
     await press(page, 'Home');
+
     for (let events = 0; events < 20; events += 1) {
       if ((await page.locator('[data-present="leader"]').count()) > 0) break;
       await press(page, 'n');
@@ -201,6 +202,7 @@ test('a leader on the smaller side, with the mouse', async ({ page }) => {
   await partition(now, old);
   await partition(beside);
   await met(page, 0);
+
   for (const node of majority) {
     await expect(page.locator(`[data-node="${node}"]`)).not.toHaveAttribute('data-state', 'down');
   }

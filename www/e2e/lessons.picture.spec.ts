@@ -89,6 +89,7 @@ test('servers show their value, then a lease that ends before the others may vot
   await button(page, 'Show me').click();
   await expect(page.locator('[data-goal="met"]')).toHaveCount(1);
   await expect(cached(page, 1, 'harbor')).toHaveText('open');
+
   await button(page, 'Show me').click();
   await button(page, 'Next').click();
   await page.keyboard.press('1');
@@ -98,6 +99,7 @@ test('servers show their value, then a lease that ends before the others may vot
     Number(
       new RegExp(`^${words} for (\\d+) ms$`).exec((await note(page, id).textContent()) ?? '')?.[1],
     );
+
   for (const id of [2, 3])
     expect(await left(id, 'no vote')).toBeGreaterThan(await left(1, 'lease'));
 });
@@ -118,6 +120,7 @@ test('a slow disk, a full disk and a wrong clock are marked on their servers', a
   await drop(page, 'faults.toml', `${SMALL}${actions}`);
   await goTo(page, 400_000);
   await expect(page.locator('[data-fault-badge]')).toHaveCount(0);
+
   await goTo(page, 510_000);
   for (const [at, fault] of ['disk slow', 'disk full', 'clock fast'].entries()) {
     await expect(server(page, at + 1).locator(`[data-fault-badge="${fault}"]`)).toBeVisible();

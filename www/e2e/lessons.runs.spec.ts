@@ -1,4 +1,7 @@
-/** The text of a lesson and the run beside it belong together: while runs load, after Back, and in links. */
+/**
+ * The text of a lesson and the run beside it belong together: while runs load, after Back, and in
+ * links.
+ */
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import type { Action } from '../src/engine/core';

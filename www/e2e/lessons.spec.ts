@@ -129,10 +129,12 @@ test('a story counts as done at its end, and Your turn leads to the next one', a
   await openHome(page);
   for (const id of ['story-write', 'election'])
     await expect(page.locator(`[data-subject-id="${id}"]`).getByLabel('done')).toBeVisible();
+
   await page.keyboard.press('Escape');
   await page.getByRole('button', { name: 'Next', exact: true }).click();
   await page.getByRole('button', { name: 'Your turn' }).click();
   await expect.poll(() => time(page)).toBe(400_000);
+
   await command(page, 'Isolate n3');
   await page.locator('[data-client="1"]').click();
   await page.locator('[data-send]').click();
@@ -219,10 +221,12 @@ test('on a phone, a lesson says above a card that its step is done, and goes on 
   const next = lesson(page).getByRole('button', { name: 'Next', exact: true });
   await expect(next).toBeVisible();
   await expect(lesson(page).getByText('Play until the counter is 1')).toBeVisible();
+
   const done = await time(page);
   // The next step begins where this one has ended, although time has run on.
   await command(page, '20 ms forward');
   await expect.poll(() => time(page)).toBeGreaterThan(done);
+
   await next.click();
   await expect(page.locator('[data-panel]')).toHaveCount(0);
   await expect.poll(() => time(page)).toBeLessThanOrEqual(done);
@@ -247,6 +251,7 @@ test('on a phone, a lesson points at the button in the open card, and scrolls to
       })
       .toBeLessThan(3);
   };
+
   await openLesson(page, 'exactly-once');
   await page.locator('[data-client="1"]').click();
   await pointsAt('[data-send]');

@@ -1,6 +1,6 @@
 /**
- * Every lesson is played to its end by its own "Show me" moves, without a page, and no challenge is met
- * while a learner only lets time run. Frames are as far apart as on a slow machine.
+ * Every lesson is played to its end by its own "Show me" moves, without a page, and no challenge is
+ * met while a learner only lets time run. Frames are as far apart as on a slow machine.
  */
 
 import { readFileSync } from 'node:fs';
@@ -158,6 +158,7 @@ function meet(lessonState: LessonState, run: Run, told: string[]): void {
     lessonState.answer(goal.choices.indexOf(right[0] as (typeof goal.choices)[number]), run.state);
     return;
   }
+
   const demo = new Demo(goal.show ?? [], run.controls);
   const begun = run.state.time;
   while (!lessonState.update(run.state)) {
@@ -172,6 +173,7 @@ function meet(lessonState: LessonState, run: Run, told: string[]): void {
     demo.update(lessonState.contextOf(run.state));
     run.next(step.speed);
   }
+
   told.push(`${(run.state.time / 1000).toFixed(1)} ms: ${goal.says}`);
 }
 
@@ -211,6 +213,7 @@ function walkThrough(lesson: Lesson, habit?: (typeof HABITS)[string], types = fa
       if (lessonState.stepDone) break;
       meet(lessonState, run, told);
     }
+
     run.still();
     if (step.endsOn && !habit) {
       const told = run.state.past.findLast(({ kind }) =>
@@ -219,6 +222,7 @@ function walkThrough(lesson: Lesson, habit?: (typeof HABITS)[string], types = fa
       expect(told?.step, `${step.title}: its last caption is of this step`).toBeGreaterThan(begin);
     }
   }
+
   expect(lessonState.progress.over).toBe(true);
   return told;
 }

@@ -1,4 +1,7 @@
-/** While the WebAssembly arrives, the page draws the cluster and the progress. A failed download can be tried again. */
+/**
+ * While the WebAssembly arrives, the page draws the cluster and the progress. A failed download can
+ * be tried again.
+ */
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Locator, Page } from '@playwright/test';
@@ -16,13 +19,17 @@ const withHost = {
 const test = alone.extend<{ host: Host }>(withHost);
 /** The browser reports a failed download to the console. */
 const loud = bare.extend<{ host: Host }>(withHost);
-// The host compresses. It has a port of its own, so nothing is stored for it: each test is a first visit.
+// The host compresses. It has a port of its own, so nothing is stored for it: each test is a first
+// visit.
 test.use({ extraHTTPHeaders: {} });
 loud.use({ extraHTTPHeaders: {} });
 
 const progress = (page: Page): Locator => page.getByRole('progressbar', { name: 'Download' });
 
-/** Asserts that the progress is near 50%. Half of the compressed file is not exactly half of the file. */
+/**
+ * Asserts that the progress is near 50%. Half of the compressed file is not exactly half of the
+ * file.
+ */
 async function isAboutHalfDone(page: Page): Promise<void> {
   await expect(progress(page)).toHaveAttribute('aria-valuenow', /^[456]\d$/);
 }
@@ -54,6 +61,7 @@ for (const [where, width, height, query] of [
     await page.goto(host.address + query);
     const headers = (await answer).headers();
     expect([headers['content-encoding'], headers['content-length']]).toEqual(['gzip', undefined]);
+
     await isAboutHalfDone(page);
     await expect(page.getByText('Loading the simulation')).toBeVisible();
     await page.evaluate(async () => {

@@ -101,6 +101,7 @@ test('the axis holds every index in order, and has a cell for what differs', () 
         expect(cell.first, told).toBe((cells[at - 1]?.last ?? 0) + 1);
         expect(cell.width, told).toBeGreaterThan(GAP);
       });
+
       expect(cells.at(-1)?.last, told).toBe(maxIndex);
       expect(axis.end(extent.maxIndex), told).toBeLessThanOrEqual(width);
       const single = cells.filter(({ folded }) => !folded).map(({ last }) => last);

@@ -174,6 +174,7 @@ async function sizes(page: Page, target: number): Promise<void> {
   await page.keyboard.press('Shift+1');
   await page.getByRole('button', { name: 'Workload', exact: true }).click();
   await check('a workload');
+
   for (const [key, heading] of Object.entries({
     ',': 'Settings',
     e: 'Events',
@@ -183,6 +184,7 @@ async function sizes(page: Page, target: number): Promise<void> {
     await expect(panel(page).getByRole('heading', { name: heading })).toBeVisible();
     await check(heading);
   }
+
   await page.locator('[data-break]').click();
   await expect(page.getByRole('menu')).toBeVisible();
   await check('a menu');
@@ -266,6 +268,7 @@ for (const servers of [3, 5, 7, 9]) {
       await page.emulateMedia({ reducedMotion: 'reduce' });
       await openLesson(page, 'story-crash');
       await expect(page.locator('[data-node]')).toHaveCount(servers);
+
       await page.keyboard.press('1');
       await expect(panel(page)).toBeVisible();
       await nothingOverlaps(page, servers + 4);

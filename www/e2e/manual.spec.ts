@@ -126,6 +126,7 @@ alone(
     const manual = await opened;
     const first = manual.locator('li a:has(mark)').first();
     await expect(first).toHaveAttribute('href', /how\/snapshots/);
+
     for (const [words, chapter] of Object.entries({
       AppendEntries: /how\/yourself/,
       nextIndex: /how\/yourself/,

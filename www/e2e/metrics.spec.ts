@@ -32,6 +32,7 @@ test('ten charts fit the stage, and show the numbers of the moment shown', async
   await busy(page);
   await page.keyboard.press('g');
   await expect(page.locator('[data-chart]')).toHaveCount(10);
+
   const stage = await page.locator('main').boundingBox();
   const caption = await page.locator('[data-present]').boundingBox();
   for (const chart of await page.locator('[data-chart]').all()) {
@@ -43,11 +44,13 @@ test('ten charts fit the stage, and show the numbers of the moment shown', async
   await expect(chart(page, 'term').locator('[data-tick]')).toHaveText(['0 s', '2 s', '4 s']);
   await expect(chart(page, 'disk').locator('[data-fault]')).toHaveCount(2);
   await expect(page.getByRole('list', { name: 'Faults' })).toContainText('2.000 s n3 crashes');
+
   const newest = await number(page, 'committed').textContent();
   expect(Number(newest)).toBeGreaterThan(20);
   await goTo(page, 1_000_000);
   await expect(number(page, 'committed')).not.toHaveText(newest ?? '');
   await expect(number(page, 'hits')).toHaveText(/^\d+%$/);
+
   await goTo(page, 300_000);
   await expect(number(page, 'hits')).toHaveText('–');
   await goTo(page, 2_900_000);
@@ -71,6 +74,7 @@ test('the line in the charts is the position of the timeline, and can be dragged
   await page.mouse.down();
   await page.mouse.move(plot.x + 60, y, { steps: 5 });
   await page.mouse.up();
+
   await expect.poll(() => time(page)).toBeLessThan(2_500_000);
   await settled(page);
   const after = await line.boundingBox();
@@ -124,10 +128,12 @@ test('servers are compared with their leader', async ({ page }) => {
   await expect(cell(page, 'Term', 3)).toHaveText('–');
   const sent = cell(page, 'Messages sent', id === 2 ? 1 : 2);
   await expect(sent).toContainText('−');
+
   await sent.getByRole('button').focus();
   await expect(page.locator('[data-exact]')).toContainText(
     /Messages sent of n\d: .* less than the leader/,
   );
+
   const all = await page.locator('[data-measure]').count();
   await page.getByRole('checkbox', { name: 'Only differences from the leader' }).check();
   expect(await page.locator('[data-measure]').count()).toBeLessThan(all);

@@ -90,9 +90,11 @@ test('a new version is announced, and replaces the old one at the next load', as
     await other.waitForFunction(() => 'loaded' in window);
     host.publish('second');
     const notice = page.getByText('New version available');
-    // The first request may only join a check that the browser began before, and that sees the old version.
+    // The first request may only join a check that the browser began before, and that sees the old
+    // version.
     await askForUpdate(page);
     await askForUpdate(page);
+
     await expect(notice).toBeVisible();
     // The other tab first tells that it has continued the run.
     await other.keyboard.press('ArrowRight');
@@ -127,6 +129,7 @@ test('a version that arrives incomplete is not used', async ({ page, context }) 
         const { installing, waiting } = await navigator.serviceWorker.ready;
         return installing !== null || waiting !== null;
       });
+
     await expect.poll(left).toBe(false);
     await page.reload();
     await expect(page.locator('[data-node="1"]')).toBeVisible();

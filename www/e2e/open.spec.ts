@@ -1,4 +1,6 @@
-/** Links and files: a valid one opens, an invalid one is explained, and what was open stays open. */
+/**
+ * Links and files: a valid one opens, an invalid one is explained, and what was open stays open.
+ */
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import { deflateSync, strToU8 } from 'fflate';
@@ -111,6 +113,7 @@ test('the dialog offers any file, and one of another kind is explained', async (
     expect(await dialog.element().getAttribute('accept')).toBeNull();
     await dialog.setFiles({ name, mimeType: 'application/octet-stream', buffer });
   };
+
   for (const [name, buffer] of [
     ['photo.jpg', Buffer.alloc(300_000, 0xff)],
     ['notes.txt', Buffer.from('hello')],
@@ -120,6 +123,7 @@ test('the dialog offers any file, and one of another kind is explained', async (
     await explains(page, /^This file is no scenario, recording or trace\./, name);
   }
   await choose('small.toml.txt', Buffer.from(SMALL));
+
   await expect(title(page)).toHaveText('Small');
 });
 

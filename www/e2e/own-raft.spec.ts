@@ -47,6 +47,7 @@ test("Home's example is a story that ends with the rule, and Back and a reload k
   await home(page).getByRole('button', { name: 'Test your own Raft' }).click();
   await expect(currentStep(page)).toContainText('n2 leads term 1');
   await expect(page.getByRole('button', { name: 'Show the rule' })).toHaveCount(0);
+
   await next(page).click();
   await expect(currentStep(page)).toContainText('which is delayed');
   await page.keyboard.press('End');
@@ -56,6 +57,7 @@ test("Home's example is a story that ends with the rule, and Back and a reload k
   await expect(page.locator('[data-printed="3"]')).toContainText('log ends at 0');
   await expect(page.locator('[data-log="3"]')).toContainText('1 removed');
   await accessible(page);
+
   await panel(page).getByRole('button', { name: 'Copy command to repeat' }).click();
   await expect(notice(page)).toContainText('--again failures/raft-7.jsonl -- python3 raft.py');
 

@@ -40,14 +40,17 @@ alone(
       await page.getByRole('button', { name: 'Back', exact: true }).click();
     }
     await page.keyboard.press(',');
+
     await expect(page.getByRole('searchbox', { name: 'Find a setting' })).toBeVisible();
     await page.keyboard.press('Escape');
     await page.keyboard.press('?');
     await expect(page.getByRole('dialog', { name: 'Keys and shapes' })).toBeVisible();
+
     await page.keyboard.press('Escape');
     await server(page, 1).click({ button: 'right' });
     await page.getByRole('menuitem', { name: 'Change clock' }).hover();
     await expect(page.getByRole('menuitem', { name: '5% fast' })).toBeVisible();
+
     await page.keyboard.press('Escape');
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Share' }).click();
@@ -56,6 +59,7 @@ alone(
     await saved;
     await page.getByRole('button', { name: 'Copy link' }).click();
     await expect(page.getByText('Link copied')).toBeVisible();
+
     await drop(page, 'small.toml', SMALL);
     await page.keyboard.press('Space');
     await stepUntil(page, '.message');
@@ -87,6 +91,7 @@ loud('an inline style, an inline script and another origin are refused', async (
     while (seen.length < 3) await new Promise((next) => setTimeout(next, 5));
     return { seen, bad: 'bad' in window };
   }, other.address);
+
   other.close();
   expect(other.asked).toEqual([]);
   expect(refused.seen.sort()).toEqual(['connect-src', 'script-src-elem', 'style-src-elem']);

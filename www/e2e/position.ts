@@ -1,12 +1,15 @@
 /**
- * Where to aim a pointer. The stage moves for some frames after a panel opens or closes, or the window changes its
- * size. A pointer misses if its position was read meanwhile.
+ * Where to aim a pointer. The stage moves for some frames after a panel opens or closes, or the
+ * window changes its size. A pointer misses if its position was read meanwhile.
  */
 import { expect, type Locator, type Page } from '@playwright/test';
 
 type Box = Pick<DOMRect, 'x' | 'y' | 'width' | 'height'>;
 
-/** Waits until an element has the same position and size in two frames in a row. It runs in the page. */
+/**
+ * Waits until an element has the same position and size in two frames in a row. It runs in the
+ * page.
+ */
 export async function stopsMoving(element: Element): Promise<void> {
   let before = '';
   for (let frames = 0; frames < 600; frames += 1) {

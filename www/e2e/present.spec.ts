@@ -66,18 +66,22 @@ test('a lesson opens with the cluster, and Page Down goes through its steps', as
   const lesson = page.locator('[data-lesson]');
   await expect(lesson).toBeVisible();
   await expect(server(page, 1)).toBeVisible();
+
   await command(page, 'Present');
   await page.keyboard.press('PageDown');
   await expect(lesson.getByRole('button', { name: 'Next' })).toBeVisible();
+
   await page.keyboard.press('PageDown');
   await expect(lesson).toHaveAttribute('data-step', '2');
   await page.keyboard.press('PageDown');
   await expect(server(page, 1)).toHaveAttribute('aria-pressed', 'true');
+
   await page.keyboard.press('PageDown');
   await expect(lesson.getByRole('button', { name: 'Next' })).toBeVisible();
   // After a late frame, the step ends with the votes in flight, and not their requests.
   const message = page.locator('[data-kind="voteRequest"], [data-kind="voteResponse"]').first();
   await expect(message).toContainText(/my log is empty|vote, term 1/);
+
   await page.keyboard.press('PageUp');
   await expect(lesson).toHaveAttribute('data-step', '1');
 });

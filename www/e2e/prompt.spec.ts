@@ -119,12 +119,14 @@ test('a line that waits for a reply is not sent at an earlier moment', async ({ 
   await client(page, 1).click();
   await enter(page, 'BLPOP jobs 0');
   await expect(waiting(page)).toContainText('for an element');
+
   await enter(page, 'SET late 1');
   await expect(page.locator('[data-ahead]')).toHaveText('SET late 1');
   await field(page).blur();
   await goTo(page, 900_000);
   await type(page, 'GET late', '(nil)');
   await expect(inputs(page)).toHaveText(['c1> GET late']);
+
   await page.getByRole('button', { name: 'Go back' }).click();
   await expect(inputs(page)).toHaveCount(0);
   await goTo(page, 2_000_000);
@@ -183,6 +185,7 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
   await type(page, 'SET n 5', 'OK');
   await page.locator('[data-client="1"]').click();
   await expect(page.locator('[data-label]')).toHaveText('c1(TX)>');
+
   await type(page, 'EXEC', '(nil)');
   // Lines that are typed before a reply wait for it.
   await page.evaluate(() => navigator.clipboard.writeText('WATCH n\nMULTI\nINCR n\nEXEC'));

@@ -1,4 +1,7 @@
-/** Random actions of a reader: none of them may lead to a script error, an empty panel or another location. */
+/**
+ * Random actions of a reader: none of them may lead to a script error, an empty panel or another
+ * location.
+ */
 import type { Page } from '@playwright/test';
 import { command, expect, loud, MOTION, open, openLesson, panel, settled, test } from './cluster';
 
@@ -169,6 +172,7 @@ for (const [place, [name, start]] of Object.entries(STARTS).entries()) {
         await test.step(`after ${done.slice(-DETOUR_EVERY).join(', ')}`, async () =>
           detour?.(page));
       } else done.push(await act(page, choices[draw() % choices.length], draw()));
+
       await page.evaluate(() => flotilla.playing && flotilla.togglePlay());
       await settled(page);
       const after = `after ${done.join(', ')}`;

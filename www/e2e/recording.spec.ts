@@ -44,7 +44,8 @@ const state = (page: Page) =>
     return { nodes, markers, violations, endTime, compared };
   });
 
-// The browser needs a moment to hand over its file dialogs, so that begins before any key is pressed.
+// The browser needs a moment to hand over its file dialogs, so that begins before any key is
+// pressed.
 test.beforeEach(({ page }) => {
   page.on('filechooser', () => undefined);
 });
@@ -72,6 +73,7 @@ test('a real cluster whose leader is killed under load opens as it was', async (
     await expect
       .poll(() => cluster.status().filter(({ role }) => role === 'leader').length)
       .toBe(1);
+
     const killed = cluster.status().find(({ role }) => role === 'leader')?.node ?? 0;
     const other = (killed % 3) + 1;
     const commands = [
@@ -89,6 +91,7 @@ test('a real cluster whose leader is killed under load opens as it was', async (
       'SUBSCRIBE news',
       'PUBLISH news hello',
     ];
+
     await Promise.all(
       commands.map(async (line) => {
         for (let turn = 0; turn < 60; turn += 1) {
@@ -98,6 +101,7 @@ test('a real cluster whose leader is killed under load opens as it was', async (
         }
       }),
     );
+
     await expect
       .poll(() => new Set(cluster.status(other).map((status) => String(progress(status)))).size)
       .toBe(1);
@@ -109,6 +113,7 @@ test('a real cluster whose leader is killed under load opens as it was', async (
     await open(page);
     await choose(page, 'incident.flotilla', readFileSync(file));
     await expect(summary(page)).toContainText(`n${killed} was killed`);
+
     await command(page, 'Show Cluster');
     await expect(present(page)).toHaveText('The recording ends.');
     await expect(title(page)).toHaveText('Recording');
@@ -125,6 +130,7 @@ test('a real cluster whose leader is killed under load opens as it was', async (
         'Acknowledged survives',
       ]),
     );
+
     // A busy machine may hold an election meanwhile. Otherwise both are equal.
     for (const [place, { term, last, commit, applied, keys }] of nodes.entries()) {
       for (const [at, shown] of [term, last, commit, applied, keys].entries()) {
@@ -182,6 +188,7 @@ test('the recorded incident shows in every view, continues as a simulation, and 
   await page.getByRole('button', { name: 'A real incident' }).click();
   await expect(title(page)).toHaveText('Recording');
   await expect.poll(async () => (await state(page)).markers.length).toBeGreaterThan(2);
+
   await settled(page);
   const { markers, endTime, nodes } = await state(page);
   const kill = markers.find(({ kind }) => kind === 'crash');
@@ -191,18 +198,22 @@ test('the recorded incident shows in every view, continues as a simulation, and 
     await fits(page, view);
   }
   await command(page, 'Select n1');
+
   await expect(panel(page)).toContainText('Last entry');
   await expect(panel(page).locator('[data-fault]')).toHaveCount(0);
   await page.keyboard.press('c');
   await expect(notice(page)).toContainText('This is a recording');
+
   await page.keyboard.press('Escape');
   await server(page, 1).click({ button: 'right' });
   await expect(page.getByRole('menuitem')).toHaveText([/What if…/, /Continue as a simulation/]);
+
   await page.keyboard.press('Escape');
   await page.keyboard.press('Control+k');
   await page.getByRole('combobox', { name: 'Find anything' }).fill('n1');
   await expect(page.getByRole('option', { name: 'Select n1' })).toBeVisible();
   await expect(page.getByRole('option', { name: /^(Crash|Restart|Pause|Kill) n1/ })).toHaveCount(0);
+
   await page.keyboard.press('Escape');
   await page.keyboard.press('Control+s');
   await expect(alertOf(page)).toContainText('needs its recording');
@@ -213,9 +224,11 @@ test('the recorded incident shows in every view, continues as a simulation, and 
   await page.getByRole('button', { name: 'What if…' }).click();
   await page.getByRole('button', { name: 'Continue as a simulation' }).click();
   await expect(page.getByRole('button', { name: 'Break something' })).toBeVisible();
+
   await goTo(page, (kill?.time ?? 0) + 1_000_000);
   await expect(leader(page)).toHaveCount(1);
   await expect(server(page, kill?.node ?? 0)).not.toHaveAttribute('data-state', 'leader');
+
   await page.evaluate(() =>
     (globalThis as unknown as { flotilla: Session }).flotilla.configure([
       { path: 'raft.election_timeout_max', value: '9s' },
@@ -256,6 +269,7 @@ test('a recording opens on its summary, tells an incident in steps, and estimate
     /The leader n\d was killed/,
   );
   await accessible(page);
+
   await page.emulateMedia({ reducedMotion: 'reduce' });
   await page.getByRole('button', { name: 'Show the steps' }).first().click();
   for (const [name, leaders] of [
@@ -277,6 +291,7 @@ test('a recording opens on its summary, tells an incident in steps, and estimate
     /billing.*LPOP invoices.*lost: "invoice:7".*applied, reply lost/s,
   );
   await accessible(page);
+
   await page.getByRole('button', { name: /applied without a reply/ }).click();
   await page.getByRole('button', { name: 'Duration' }).click();
   await expect
@@ -297,6 +312,7 @@ test('a recording opens on its summary, tells an incident in steps, and estimate
   const longest = compared.getByRole('listitem', { name: 'Longest wait' });
   await expect(longest.locator('[data-line]')).toHaveText([/Real.* ms/s, /A.* ms/s, /B.* s/s]);
   await accessible(page);
+
   await longest.getByRole('button').last().click();
   await expect(notice(page)).toContainText('This is run B');
   await command(page, 'Branches');
@@ -334,12 +350,14 @@ alone('the live view follows a real cluster, and crashes its servers', async ({ 
     const third = async () => (await state(page)).nodes[2];
     await command(page, 'Pause n3');
     await expect.poll(third).toMatchObject({ paused: true });
+
     await command(page, 'Resume n3');
     await expect.poll(third).toMatchObject({ paused: false });
     const process3 = cluster.processes.get(3);
     await command(page, 'Crash n3');
     await expect.poll(third).toMatchObject({ status: 'down' });
     await expect.poll(() => cluster.status()[2]?.role).toBe('unreachable');
+
     await command(page, 'Restart n3');
     await expect.poll(third).toMatchObject({ status: 'up', keys: 2 });
     expect(cluster.processes.get(3)).not.toBe(process3);

@@ -91,10 +91,12 @@ test('in any other run, the caption offers the steps, but not for an ordinary re
   await drop(page, 'wiped.toml', SMALL + actions);
   await goTo(page, 1_100_000);
   await expect(caption(page).getByRole('button')).toHaveText(['Why?']);
+
   await goTo(page, 2_050_000);
   await page.keyboard.press('n');
   expect(await time(page)).toBe(2_100_000);
   await expect(panel(page)).toHaveCount(0);
+
   await button(page, 'Show the steps').click();
   await expect(phase(page)).toContainText('no log files');
   await expect(panel(page), 'it has none').not.toContainText('trusted the snapshot');

@@ -71,6 +71,7 @@ test('a safe rule survives, which is no proof, and a run in which it differs can
   await button(page, 'Commit').click();
   await testRule(page, 'true', 'refuted');
   await expect(title(page)).toHaveText('Your rule fails');
+
   await testRule(
     page,
     'copies == servers || 2 * copies > servers && !(entry_term < my_term)',
@@ -79,6 +80,7 @@ test('a safe rule survives, which is no proof, and a run in which it differs can
   await expect(result(page)).toContainText('survived 1000 runs');
   await expect(result(page)).toContainText('That is no proof');
   await expect(title(page), 'the failure of the first rule is closed').toHaveText('Leader crash');
+
   await button(page, 'Watch such a run').click();
   await expect(present(page)).toContainText('your rule says yes, Raft says no');
 });

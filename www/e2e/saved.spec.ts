@@ -1,6 +1,6 @@
 /**
- * A run becomes a test. The file that the page saves here is in `tests/released`, where a native test
- * runs it.
+ * A run becomes a test. The file that the page saves here is in `tests/released`, where a native
+ * test runs it.
  */
 import { readFile } from 'node:fs/promises';
 import {
@@ -34,11 +34,13 @@ test('a run is saved as the very test that the repository has', async ({ page })
   await open(page);
   await drop(page, 'begun.toml', START);
   await expect(title(page)).toHaveText('Saved from the page');
+
   await stepUntil(page, '[data-state="leader"]');
   const first = (await leader(page).getAttribute('data-node')) ?? '';
   await page.keyboard.press(first);
   await page.keyboard.press('c');
   await expect(leader(page)).toHaveCount(0);
+
   await stepUntil(page, '[data-state="leader"]');
   await requestForm(page);
   await page.getByLabel('Key', { exact: true }).fill('colour');

@@ -44,7 +44,10 @@ async function elect(page: Page): Promise<void> {
   await stepUntil(page, '[data-state="leader"]');
 }
 
-/** Moves the pointer to where the tip says what is wanted. The search runs in the page, which is many times quicker. */
+/**
+ * Moves the pointer to where the tip says what is wanted. The search runs in the page, which is
+ * many times quicker.
+ */
 async function findOn(page: Page, tip: string, says = /^/): Promise<{ x: number; y: number }> {
   const at = await field(page)
     .locator('canvas')
@@ -229,6 +232,7 @@ for (const width of [390, 1280]) {
     await stepUntil(page, '[data-state="leader"]');
     await page.keyboard.press('v');
     await expect.poll(() => number(page, 'arrows')).toBeGreaterThan(0);
+
     for (const state of ['the drawing', 'the table']) {
       await accessible(page, state);
       await fits(page, state);

@@ -140,6 +140,7 @@ test('settings that depend on each other wait for each other', async ({ page }) 
   await expect(field(page, HEARTBEAT)).toContainText(told);
   await expect(field(page, HEARTBEAT)).toContainText('not applied');
   await expect(field(page, SHORTEST)).toContainText(told);
+
   await write(page, SHORTEST, '400ms');
   await expect(field(page, LONGEST)).toContainText('must be above election_timeout_min (400ms)');
   await write(page, LONGEST, '0.8s');
@@ -148,6 +149,7 @@ test('settings that depend on each other wait for each other', async ({ page }) 
     await expect(field(page, path)).not.toContainText('must be');
   }
   await expect(box(page, LONGEST)).toHaveValue('800ms');
+
   await page.getByRole('button', { name: 'Reset all' }).click();
   await expect(box(page, HEARTBEAT)).toHaveValue('50ms');
   await expect(page.getByText('changed', { exact: true })).toHaveCount(0);

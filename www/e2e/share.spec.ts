@@ -63,6 +63,7 @@ alone(
     await expect(frame.locator('[data-state="leader"]')).toBeVisible();
     await expect(frame.getByRole('banner')).toHaveCount(0);
     await expect(frame.getByRole('button', { name: 'Share' })).toHaveCount(0);
+
     const inside = article.frames()[1];
     const size = await inside?.evaluate(() => [
       document.documentElement.scrollWidth,
@@ -82,6 +83,7 @@ alone(
         return before === last;
       })
       .toBe(true);
+
     await moment.press('ArrowLeft');
     await expect.poll(async () => Number(await moment.inputValue())).toBeLessThan(before);
 

@@ -1,6 +1,6 @@
 /**
- * Pictures of the built page. `npm run shots` makes those of the documents. `npm run shots:all` writes the
- * main states at three widths in both themes into SHOTS_FOLDER, for a review.
+ * Pictures of the built page. `npm run shots` makes those of the documents. `npm run shots:all`
+ * writes the main states at three widths in both themes into SHOTS_FOLDER, for a review.
  */
 import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -204,6 +204,7 @@ test('docs, README', async ({ browser }) => {
       delays.push(frame === count ? 1_200 : 130);
     }
   }
+
   writeFileSync(
     '../docs/write-and-crash.png',
     new Uint8Array(UPNG.encode(frames, size.width, size.height, 0, delays)),

@@ -40,22 +40,27 @@ test('a new server catches up over the connection between two sites, whose card 
   await goTo(page, 2_000_000);
   await command(page, 'Split into two sites');
   await expect(page.locator('[data-site]')).toHaveText(['West', 'East']);
+
   const pipe = page.locator('[data-pipe]');
   const bandwidth = panel(page).getByRole('textbox', { name: 'Bandwidth' });
   await bandwidth.fill('1 MB/s');
   await bandwidth.press('Enter');
   await expect(panel(page)).toContainText('such as "8 Mbit/s"');
+
   await bandwidth.fill('1');
   await bandwidth.press('Enter');
   await expect(pipe).toHaveAccessibleName('Connection between West and East, 45 ms, 1 Mbit/s');
+
   await command(page, 'Add a server in East');
   await goTo(page, 3_500_000);
   await expect(pipe).toContainText('full: entries for n4');
   await expect(page.locator('[data-catch-up="4"]')).toContainText('entries behind');
   await accessibleInBothThemes(page);
+
   await panel(page).getByRole('button', { name: 'Cut', exact: true }).click();
   await expect(pipe).toHaveAttribute('data-state', 'cut');
   await expect(cuts(page)).toHaveCount(4);
+
   await goTo(page, 1_900_000);
   await expect(page.locator('[data-node]')).toHaveCount(3);
   await expect(page.locator('[data-site]')).toHaveCount(0);
@@ -86,11 +91,13 @@ test('a disk hangs, a server is throttled, and a crashed one is replaced', async
     await page.getByRole('button', { name: 'Break something' }).click();
     await choose(page, 'All faults', fault);
   }
+
   await expect(server(page, id)).toHaveAccessibleName(/disk hangs, throttled/);
   await page.getByRole('button', { name: 'Break something' }).click();
   await choose(page, 'All faults', 'Limit messages');
   await expect(server(page, id)).toHaveAccessibleName(/messages limited/);
   await expect(panel(page)).toContainText('A message above 200 bytes stalls its connection.');
+
   await panel(page).getByRole('button', { name: 'Crash' }).click();
   await panel(page).getByRole('button', { name: 'Replace with a new server' }).click();
   await goTo(page, 2_000_000);

@@ -44,6 +44,7 @@ test('a run that is too large to be opened is not written as a link, file or tes
     await section.getByRole('button', { name: button }).click();
     await expect(section).toContainText(TOO_LARGE);
   }
+
   await command(page, 'Save file');
   await expect(alertOf(page).filter({ hasText: "Can't save" })).toContainText(TOO_LARGE);
   expect([written, new URL(page.url()).hash]).toEqual([[], '']);

@@ -1,4 +1,7 @@
-/** A reader opens the rule that decided. `core/view` tests which lines and numbers each decision has. */
+/**
+ * A reader opens the rule that decided. `core/view` tests which lines and numbers each decision
+ * has.
+ */
 import type { Page } from '@playwright/test';
 import {
   accessibleInBothThemes,
@@ -115,6 +118,7 @@ test('a recording shows its rules, and Find anything lists all', async ({ page }
   await settled(page);
   await page.keyboard.press('w');
   await button(page, 'Show the rule').click();
+
   await expect(marked(page, 'Election::Won')).toBeVisible();
   await expect(panel(page)).toContainText('the decision of a real server');
 

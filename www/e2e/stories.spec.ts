@@ -1,4 +1,7 @@
-/** Stories, the caches on the stage, and following a key. What is true at each step is tested in `core/view`. */
+/**
+ * Stories, the caches on the stage, and following a key. What is true at each step is tested in
+ * `core/view`.
+ */
 import type { Locator, Page } from '@playwright/test';
 import { arrangeStage } from '../src/drawing/arrangement';
 import { FIRST_STORIES } from '../src/state/stories/catalogue';
@@ -57,12 +60,15 @@ test('a story from Home asks before it tells, and plays from step to step', asyn
   await openHome(page);
   await home(page).getByRole('button', { name: 'A write is replicated' }).click();
   await expect(current(page)).toContainText('Each server has its own cache');
+
   await button(page, 'Next').click();
   await expect(current(page)).toContainText('Does the cache of n1 change');
   await expect(current(page)).not.toContainText('stays red');
+
   await button(page, 'Yes, at once').click();
   await expect(current(page)).toContainText('The answer is: No, not yet.');
   await expect(page.locator('[data-log="1"] .marked')).toContainText('SET color blue');
+
   for (const text of ['written entry 6', 'sends OK']) {
     await button(page, 'Next').click();
     await expect(current(page)).toContainText(text);
@@ -70,6 +76,7 @@ test('a story from Home asks before it tells, and plays from step to step', asyn
   await expect(page.locator('[data-cached="color"] .value')).toHaveText(['blue', 'red', 'red']);
   await expect(page.locator('[data-chip]')).toHaveText(['OK']);
   await accessibleInBothThemes(page);
+
   await button(page, 'Show the rule').click();
   await expect(page.locator('[data-source="leader_commit"] [data-numbers]')).toBeVisible();
   await expect(page.locator('[data-subject]')).toHaveText('SET color blue');
@@ -99,6 +106,7 @@ test('what a server compared is drawn for a step and for Why?, and covers nothin
     'SET color red',
     'SET color blue',
   ]);
+
   const covered = (figure: Element): number => {
     const a = figure.getBoundingClientRect();
     return [
@@ -108,6 +116,7 @@ test('what a server compared is drawn for a step and for Why?, and covers nothin
       .filter((b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom)
       .length;
   };
+
   for (const width of [390, 1000, 1280]) {
     await page.setViewportSize({ width, height: 844 });
     if (width === 390) {
@@ -118,6 +127,7 @@ test('what a server compared is drawn for a step and for Why?, and covers nothin
     await expect(evidence).toBeInViewport({ ratio: 0.99 });
     await expect.poll(() => evidence.evaluate(covered)).toBe(0);
   }
+
   await page.getByRole('button', { name: 'Why?' }).click();
   await expect(page.locator('[data-why]')).toBeVisible();
   await expect(evidence).toContainText('n3 gets no vote');
@@ -194,9 +204,11 @@ test('a phone draws the messages and the key that a step speaks of', async ({ pa
   }
   await button(page, 'Next').click();
   await atStep(page, 5);
+
   await expect(page.locator('[data-cached="color"] .value')).toHaveText(['blue', 'blue', 'blue']);
   await button(page, 'Next').click();
   await expect(page.locator('[data-cached] .value')).toHaveText(['3', '3']);
+
   await page.setViewportSize({ width: 568, height: 260 });
   await expect(page.locator('[data-key-line]')).toHaveText('visits: n1 3, n2 3');
 });

@@ -1,6 +1,7 @@
 /**
- * The tab that the tests of one worker share. Loading the page takes longer than most tests, so its scripts and
- * its compiled core stay. All else is new for each test: components, stores, workers and what the browser stores.
+ * The tab that the tests of one worker share. Loading the page takes longer than most tests, so its
+ * scripts and its compiled core stay. All else is new for each test: components, stores, workers
+ * and what the browser stores.
  */
 import type { Browser, CDPSession, Page, PlaywrightTestOptions } from '@playwright/test';
 import { ADDRESS } from './browser';
@@ -30,6 +31,7 @@ function prepare(): void {
     stops.push(() => clearInterval(timer));
     return timer;
   };
+
   for (const target of [window, document] as EventTarget[]) {
     const listen = target.addEventListener.bind(target);
     target.addEventListener = (type, listener, options) => {
@@ -45,7 +47,10 @@ function prepare(): void {
   Object.assign(window, { setInterval, flotillaStop });
 }
 
-/** Runs in the page. A run plays at its usual speed, but in 15 frames a second, as each is drawn in software. */
+/**
+ * Runs in the page. A run plays at its usual speed, but in 15 frames a second, as each is drawn in
+ * software.
+ */
 function drawLess(): void {
   const session = Reflect.get(window, 'flotilla');
   const tick = session.tick.bind(session);

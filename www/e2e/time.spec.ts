@@ -75,19 +75,23 @@ test('two menus go to the next and the previous event of a kind', async ({ page 
   await begin(page);
   await next(page, 'election');
   await expect(page.locator('[data-state="candidate"]')).toHaveCount(1);
+
   const elected = await time(page);
   await next(page, 'commit');
   await expect(caption(page)).toContainText('commit');
+
   await next(page, 'fault');
   await expect(caption(page)).toContainText('n2');
   await expect(notice(page), 'the caption says it').toHaveCount(0);
   expect(await time(page)).toBeGreaterThanOrEqual(2_000_000);
   await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
+
   await previous(page, 'fault');
   await expect(notice(page)).toContainText('No fault before');
   for (let most = 0; most < 5 && (await time(page)) > elected; most += 1)
     await previous(page, 'election');
   expect(await time(page)).toBe(elected);
+
   await next(page, 'failed check');
   await expect(notice(page)).toContainText('No failed check until');
 });
@@ -113,9 +117,11 @@ test('keys go to messages and to events on a server, in both directions', async 
   await page.keyboard.press('m');
   await settled(page);
   expect(await step(page)).toBeGreaterThan(first);
+
   await page.keyboard.press('Shift+M');
   await settled(page);
   expect([await step(page), await time(page)]).toEqual([first, moment]);
+
   await page.keyboard.press('3');
   for (const key of ['j', 'j', 'Shift+J']) {
     await page.keyboard.press(key);
@@ -157,6 +163,7 @@ test('a drag on the timeline chooses the part to show, and the position can be d
   await begin(page, SMALL);
   await page.keyboard.press('End');
   await expect(page.locator('[data-time="60000000"]')).toBeVisible();
+
   const slider = page.getByRole('slider', { name: 'Timeline' });
   const whole = Number(await slider.getAttribute('max'));
   await page.mouse.move(...(await at(page, 0.02)));
@@ -164,6 +171,7 @@ test('a drag on the timeline chooses the part to show, and the position can be d
   await page.mouse.move(...(await at(page, 0.05)));
   await page.mouse.move(...(await at(page, 0.1)));
   await expect(page.getByText(/^Show 1\.\d+ s to 8\.\d+ s$/)).toBeVisible();
+
   await page.mouse.up();
   const all = page.getByRole('button', { name: 'Show all' });
   await expect(all).toBeVisible();
@@ -174,6 +182,7 @@ test('a drag on the timeline chooses the part to show, and the position can be d
   const middle = await time(page);
   expect(middle).toBeGreaterThan(1_000_000);
   expect(middle).toBeLessThan(8_000_000);
+
   await page.mouse.move(...(await at(page, 0.5)));
   await page.mouse.down();
   await page.mouse.move(...(await at(page, 0.6)));
@@ -181,9 +190,11 @@ test('a drag on the timeline chooses the part to show, and the position can be d
   await page.mouse.up();
   expect(await time(page)).toBeGreaterThan(middle);
   expect(Number(await slider.getAttribute('max'))).toBeLessThan(8_100_000);
+
   await all.click();
   await expect(all).toHaveCount(0);
   await expect(slider).toHaveAttribute('max', String(whole));
+
   await page.keyboard.press('+');
   await expect(all).toBeVisible();
   await page.keyboard.press('0');
@@ -224,7 +235,8 @@ test('while time runs, the caption catches up with the latest event', async ({ p
   await drop(page, 'small.toml', SMALL);
   await fasten(page, 5);
   await page.keyboard.press('Space');
-  // A server asks, wins and commits its first entry within a moment. Then nothing happens but heartbeats.
+  // A server asks, wins and commits its first entry within a moment. Then nothing happens but
+  // heartbeats.
   await expect(page.locator('[data-present="committed"]')).toBeVisible();
 });
 
@@ -258,14 +270,17 @@ test('what the reader did happens again, if nothing is changed', async ({ page }
   await page.keyboard.press('c');
   await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
   await expect(again).toHaveCount(0);
+
   await goTo(page, 1_400_000);
   await expect(again).toBeVisible();
   await page.getByRole('button', { name: 'Take it back' }).click();
   await expect(again).toHaveCount(0);
+
   await page.getByRole('button', { name: 'Compare', exact: true }).click();
   const old = panel(page).locator('[data-side="theirs"]');
   await expect(old).toContainText('1.500 s n3 crashes and loses its memory.');
   await expect(panel(page).getByRole('row', { name: 'n3 role' })).toContainText('down');
+
   await page.keyboard.press('Escape');
   await goTo(page, 1_600_000);
   await expect(server(page, 3)).not.toHaveAttribute('data-state', 'down');
@@ -350,10 +365,12 @@ test.describe('an action on the timeline', () => {
     const half = from + (x - from) / 2;
     await page.mouse.move(half, y, { steps: 5 });
     await expect(page.getByText(/^n2 crashed: move to 2\.\d+ s$/)).toBeVisible();
+
     await page.mouse.up();
     await settled(page);
     await goTo(page, 2_200_000);
     await expect(server(page, 2)).not.toHaveAttribute('data-state', 'down');
+
     await goTo(page, 2_700_000);
     await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
     await page.keyboard.press('p');
@@ -365,16 +382,19 @@ test.describe('an action on the timeline', () => {
     await page.keyboard.press('3');
     await page.keyboard.press('c');
     await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
+
     await page.keyboard.press('i');
     await expect(page.locator('[data-cut]')).toHaveCount(2);
     await page.keyboard.press('Control+z');
     await expect(page.locator('[data-cut]')).toHaveCount(0);
     await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
+
     await page.keyboard.press('Control+z');
     await expect(server(page, 3)).not.toHaveAttribute('data-state', 'down');
     // What the scenario does is no action of the visitor.
     await page.keyboard.press('Control+z');
     await expect(notice(page)).toHaveText('There is nothing to take back.');
+
     // Each time another branch is left, and at the end the first one is back.
     await page.keyboard.press('p');
     await expect(branches(page)).toHaveCount(3);
@@ -452,9 +472,11 @@ test('the caption offers to go back to the old branch', async ({ page }) => {
   await page.keyboard.press('1');
   await page.keyboard.press('i');
   await expect(present(page)).toHaveText(/^n1 is isolated/);
+
   await page.getByRole('button', { name: 'Go back', exact: true }).click();
   await expect(notice(page)).toContainText('This is "Original"');
   await expect(page.locator('[data-cut]')).toHaveCount(0);
+
   await page.keyboard.press('ArrowRight');
   expect([await step(page), await time(page)]).toEqual([before, moment]);
   await expect(present(page)).toBeVisible();
@@ -492,12 +514,14 @@ for (const [theme, width] of [
       await check('the menu of speeds');
       await page.keyboard.press('Escape');
     }
+
     await stepUntil(page, '[data-state="leader"]');
     await page.keyboard.press('ArrowLeft');
     await page.keyboard.press('2');
     await page.keyboard.press('c');
     await page.keyboard.press('Escape');
     await expect(page.getByRole('button', { name: 'Go back', exact: true })).toBeVisible();
+
     await check('a new branch');
     await page.keyboard.press('p');
     await page.getByRole('button', { name: 'Compare with Original' }).click();

@@ -11,6 +11,7 @@ test('the event log is saved as lines of JSON, with the causes of each event', a
   await page.getByRole('button', { name: 'Save log' }).click();
   const download = await saved;
   expect(download.suggestedFilename()).toBe('small.jsonl');
+
   const lines = (await readFile(await download.path(), 'utf8')).trimEnd().split('\n');
   const events = lines.map((line) => JSON.parse(line) as Record<string, unknown>);
   expect(events.at(-1)?.step).toBe(await step(page));

@@ -36,7 +36,10 @@ const LESSON = { task: 'lesson' } as const;
 const EXERCISE = { task: 'exercise' } as const;
 const AT_RECOVERY: Input = { is: 'reachedRecovery', time: 5 };
 
-/** The state before, the input, and the outcome. What they leave out is as in free play without steps. */
+/**
+ * The state before, the input, and the outcome. What they leave out is as in free play without
+ * steps.
+ */
 const TABLE: Record<string, [Partial<TellingState>, Input, Partial<Outcome>]> = {
   'a run opens its story': [
     open(own([1])),

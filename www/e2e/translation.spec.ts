@@ -4,8 +4,8 @@ import { splitLiterals } from '../src/ui/literals';
 import { alone, command, expect, goTo, open, settled, title } from './cluster';
 
 /**
- * Runs in the page. As Chrome does, it replaces each text node outside SVG by two nested fonts, and soon does so for
- * new nodes. Its language is English with brackets.
+ * Runs in the page. As Chrome does, it replaces each text node outside SVG by two nested fonts, and
+ * soon does so for new nodes. Its language is English with brackets.
  */
 function translate(): void {
   const replaceAll = (): void => {
@@ -23,6 +23,7 @@ function translate(): void {
       parent.removeChild(node);
     }
   };
+
   let timer = 0;
   const observer = new MutationObserver(() => {
     clearTimeout(timer);
@@ -47,7 +48,10 @@ const click = (page: Page, name: string): Promise<void> =>
     .first()
     .click();
 
-/** Does the same in a translated page and in another, and after each action expects the same text in both. */
+/**
+ * Does the same in a translated page and in another, and after each action expects the same text in
+ * both.
+ */
 async function expectSameTexts(
   [page, original]: [Page, Page],
   address: string,
@@ -66,6 +70,7 @@ async function expectSameTexts(
       timeout: 10_000,
     });
   }
+
   await expect(page.locator('[data-status]')).toContainText('«');
   const wronglyTranslated = page.locator('font font', { hasText: /\b([nc]\d|SET|GET)\b/ });
   await expect(wronglyTranslated).toHaveText([]);

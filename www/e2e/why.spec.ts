@@ -59,6 +59,7 @@ test('an election leads back to the votes and to the crash, each a moment to go 
     .locator('[data-cause]')
     .evaluateAll((all) => all.map((element) => Number(element.getAttribute('data-cause'))));
   expect(steps).toEqual([...steps].sort((a, b) => b - a));
+
   await crash.click();
   await expect.poll(() => step(page)).toBe(crashedAt);
   await expect(page.locator('[data-present="crashed"]')).toBeVisible();
@@ -68,10 +69,12 @@ test('an election leads back to the votes and to the crash, each a moment to go 
   await expect(crash).toHaveAttribute('aria-current', 'step');
   await expect(panel(page).getByRole('heading', { level: 2 })).toHaveText(`n${old} crashed`);
   await expect(answer(page)).toHaveAttribute('data-kind', 'crashed');
+
   await why(page)
     .getByRole('button', { name: /^Why did n\d win the election/ })
     .click();
   await expect(answer(page)).toHaveAttribute('data-kind', 'leader');
+
   await page.keyboard.press('Escape');
   await expect(panel(page)).toHaveCount(0);
 });
@@ -80,11 +83,13 @@ test('any event of the list can be asked about: by W, or by a double click', asy
   await elect(page);
   await page.keyboard.press('w');
   await expect(answer(page)).toHaveAttribute('data-kind', 'leader');
+
   await page.keyboard.press('e');
   await page.getByRole('button', { name: 'Detail', exact: true }).click();
   await page.locator('[data-event][data-kind="candidate"]').last().focus();
   await page.keyboard.press('w');
   await expect(answer(page)).toHaveAttribute('data-kind', 'candidate');
+
   await page.keyboard.press('e');
   await page.getByRole('button', { name: 'Detail', exact: true }).click();
   await page.locator('[data-event][data-kind="vote-granted"]').last().dblclick();
@@ -101,13 +106,16 @@ test('after other events, an earlier key event is one click away', async ({ page
   await stepUntil(page, '[data-present="committed"]');
   await page.keyboard.press('w');
   await expect(answer(page)).toHaveAttribute('data-kind', 'committed');
+
   const moment = await step(page);
   const keyEvents = why(page).getByRole('group', { name: 'Other key events' });
   await keyEvents.getByRole('button', { name: 'elected' }).last().click();
   await expect(answer(page)).toHaveAttribute('data-kind', 'leader');
+
   await keyEvents.getByRole('button', { name: `n${first} crashed` }).click();
   await expect(answer(page)).toHaveAttribute('data-kind', 'crashed');
   expect(await step(page)).toBe(moment);
+
   // The caption still asks about what it says.
   await page.getByRole('button', { name: 'Why?', exact: true }).click();
   await expect(answer(page)).toHaveAttribute('data-kind', 'committed');
@@ -121,6 +129,7 @@ test('while time runs, the list of events stands still under the pointer', async
   await panel(page).getByRole('button', { name: 'All' }).click();
   const rows = panel(page).locator('[data-event]');
   await expect(rows).toHaveCount(30);
+
   const last = (): Promise<string | null> => rows.last().getAttribute('data-event');
   const list = await boxOf(panel(page).getByRole('list', { name: 'Events' }));
   await page.mouse.move(list.x + list.width / 2, list.y + list.height / 2);
@@ -128,6 +137,7 @@ test('while time runs, the list of events stands still under the pointer', async
   const moment = await time(page);
   await expect.poll(() => time(page)).toBeGreaterThan(moment + 10_000);
   expect(await last()).toBe(aimedAt);
+
   await page.mouse.move(10, 10);
   await expect.poll(last).not.toBe(aimedAt);
 });
@@ -158,6 +168,7 @@ test('on a phone a sheet is enlarged by a press on its handle, and dragged away'
   await page.keyboard.press('e');
   const height = async (): Promise<number> => (await panel(page).boundingBox())?.height ?? 0;
   await expect.poll(height).toBeLessThan(450);
+
   await panel(page).getByRole('button', { name: 'Enlarge' }).click();
   await expect.poll(height).toBeGreaterThan(500);
   const drag = async (): Promise<void> => {
@@ -167,6 +178,7 @@ test('on a phone a sheet is enlarged by a press on its handle, and dragged away'
     await page.mouse.move(box.x + 40, box.y + 90);
     await page.mouse.up();
   };
+
   await drag();
   await expect.poll(height).toBeLessThan(450);
   await drag();
@@ -190,6 +202,7 @@ test('an action says that it was one, and is taken back from there or by its nam
   await elect(page);
   await command(page, 'Crash n2');
   await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
+
   await page.keyboard.press('w');
   await expect(why(page)).toContainText('Why did n2 crash?');
   await command(page, 'Crash n3');
@@ -197,6 +210,7 @@ test('an action says that it was one, and is taken back from there or by its nam
   await page.getByRole('combobox', { name: 'Find anything' }).fill('undo');
   const found = page.getByRole('option');
   await expect(found.first()).toContainText('Take back: n3 crashed');
+
   await found.first().click();
   await expect(server(page, 3)).not.toHaveAttribute('data-state', 'down');
   await why(page).getByRole('button', { name: 'Take back: n2 crashed' }).click();
@@ -278,6 +292,7 @@ test('the chain is drawn in Sequence only while the answer is open', async ({ pa
   await elect(page);
   await page.keyboard.press('v');
   await expect(page.locator('[data-drawn]')).toHaveAttribute('data-arrows', /^[1-9]/);
+
   const drawn = (): Promise<string> =>
     page.locator('canvas').evaluate(async (canvas: HTMLCanvasElement) => {
       await new Promise(requestAnimationFrame);
@@ -287,6 +302,7 @@ test('the chain is drawn in Sequence only while the answer is open', async ({ pa
   await page.keyboard.press('w');
   await expect(answer(page)).toBeVisible();
   await expect.poll(async () => (await drawn()) === without).toBe(false);
+
   await page.keyboard.press('Escape');
   await expect.poll(async () => (await drawn()) === without).toBe(true);
 });

@@ -1,4 +1,6 @@
-/** Where the project is published. `cargo xtask address` writes that into the workspace's manifest. */
+/**
+ * Where the project is published. `cargo xtask address` writes that into the workspace's manifest.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -13,7 +13,10 @@ export interface Entry {
   path: string;
 }
 
-/** Returns the HTML path of a Markdown file. It spells out `index.html`, so links need no help from a web server. */
+/**
+ * Returns the HTML path of a Markdown file. It spells out `index.html`, so links need no help from
+ * a web server.
+ */
 export const pathOf = (file: string): string =>
   file
     .replace(/^docs\//, '')

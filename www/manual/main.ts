@@ -1,4 +1,7 @@
-/** What the manual does in the browser: the theme, live stories and search. It can be read without them. */
+/**
+ * What the manual does in the browser: the theme, live stories and search. It can be read without
+ * them.
+ */
 import '../src/ui/style/tokens.css';
 import './style.css';
 import { nextTheme, showTheme, storedTheme } from '../src/state/session/theme-setting.ts';
@@ -10,7 +13,10 @@ let theme = storedTheme();
 showTheme(theme);
 leaveKeysToInputMethods();
 
-/** Replaces each story's linked picture, which GitHub shows, by a live frame. The picture stays until that is ready. */
+/**
+ * Replaces each story's linked picture, which GitHub shows, by a live frame. The picture stays
+ * until that is ready.
+ */
 function embedStories(): void {
   const links = 'main p > a[href*="../?scenario="]:has(> img)';
   for (const link of document.querySelectorAll<HTMLAnchorElement>(links)) {

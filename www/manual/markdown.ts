@@ -1,4 +1,7 @@
-/** Renders the manual's Markdown, which is written for GitHub. It keeps the anchors, and makes links work on the site. */
+/**
+ * Renders the manual's Markdown, which is written for GitHub. It keeps the anchors, and makes links
+ * work on the site.
+ */
 import { posix } from 'node:path';
 import Slugger from 'github-slugger';
 import highlighter from 'highlight.js/lib/common';
@@ -39,7 +42,9 @@ const textOf = (tokens: Token[]): string => tokens.map(({ content }) => content)
 const isRelative = (link: string): boolean => !/^([a-z]+:|#)/.test(link);
 const fileAt = (link: string, { entry }: Place): string => posix.join(entry.file, '..', link);
 
-/** Rewrites the link that the tokens begin with, to lead to the page, the manual or the repository. */
+/**
+ * Rewrites the link that the tokens begin with, to lead to the page, the manual or the repository.
+ */
 function adaptLink([open, ...tokens]: Token[], place: Place): void {
   const close = tokens.find(({ type }) => type === 'link_close');
   const link = open?.attrGet('href');
@@ -66,7 +71,10 @@ function adaptLink([open, ...tokens]: Token[], place: Place): void {
   if (!file.includes(text)) open.attrSet('class', 'unnamed');
 }
 
-/** Labels each cell of a text table with its column's name, because a phone shows the cells below each other. */
+/**
+ * Labels each cell of a text table with its column's name, because a phone shows the cells below
+ * each other.
+ */
 function labelCells([table, ...rest]: Token[]): void {
   const end = rest.findIndex(({ type }) => type === 'table_close');
   const cells = rest.slice(0, end).filter(({ type }) => /^t[hd]_open$/.test(type));
@@ -80,7 +88,9 @@ function labelCells([table, ...rest]: Token[]): void {
     cell.attrSet('data-column', names[at % names.length] ?? '');
 }
 
-/** A browser would end a line within `--flag`. Only a word that is too long for a phone may break. */
+/**
+ * A browser would end a line within `--flag`. Only a word that is too long for a phone may break.
+ */
 markdown.renderer.rules.code_inline = (tokens, at) => {
   const code = (tokens[at]?.content ?? '').replaceAll(/\S+/g, (word) =>
     word.length > MAX_WORD ? escapeHtml(word) : `<span>${escapeHtml(word)}</span>`,

@@ -1,6 +1,7 @@
 /**
- * Builds the manual: Vite makes its script and styles, and Eleventy its pages. All links are relative, so it works
- * under any path. It is a build of its own, so that the page loads none of it.
+ * Builds the manual: Vite makes its script and styles, and Eleventy its pages. All links are
+ * relative, so it works under any path. It is a build of its own, so that the page loads none of
+ * it.
  */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -38,6 +39,7 @@ function config(eleventy: Config): void {
   // Eleventy switches indented code off.
   eleventy.amendLibrary('md', () => markdown.enable('code'));
   eleventy.addPassthroughCopy({ '../docs': '.' }, { filter: ['**/*.png', '**/*.svg'] });
+
   for (const [at, entry] of ENTRIES.entries()) {
     eleventy.addTemplate(entry.file, readFileSync(join(ROOT, entry.file), 'utf8'), {
       layout: 'page.njk',
@@ -53,6 +55,7 @@ function config(eleventy: Config): void {
       repository: REPOSITORY,
     });
   }
+
   const render = ({ collections }: { collections: { pages: Rendered[] } }): string =>
     JSON.stringify(collections.pages.flatMap(sections));
   eleventy.addTemplate(
@@ -83,7 +86,8 @@ export default defineConfig({
       checks: { bundlerTimings: false },
       input: 'manual/main.ts',
       output: {
-        // Unlike a module, this runs before the first paint, so that the reader's theme applies at once.
+        // Unlike a module, this runs before the first paint, so that the reader's theme applies at
+        // once.
         format: 'iife',
         entryFileNames: 'docs/main.js',
         // The font is the same file as the page's, so that a chapter with a story loads it once.

@@ -1,4 +1,6 @@
-/** Vite plugins that preload the page's scripts, and give the service worker the list of all files. */
+/**
+ * Vite plugins that preload the page's scripts, and give the service worker the list of all files.
+ */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -9,8 +11,8 @@ const WORKER = 'sw.js';
 const LINE = /^const SITE=.*\n/;
 
 /**
- * Writes the site's version and the digests of its files into the service worker. Call it last, and again after
- * changing any file of a finished site.
+ * Writes the site's version and the digests of its files into the service worker. Call it last, and
+ * again after changing any file of a finished site.
  */
 export function seal(folder: string): void {
   const paths = readdirSync(folder, { recursive: true, withFileTypes: true })
@@ -60,14 +62,17 @@ export function site(): Plugin {
         const tags = scriptsOfPage(bundle).map(({ fileName }) => ({
           tag: 'link',
           attrs: { rel: 'modulepreload', crossorigin: true, href: `./${fileName}` },
-          // They come after browser.js: until that has arrived, the download of the core can't begin.
+          // They come after browser.js: until that has arrived, the download of the core can't
+          // begin.
           injectTo: 'body' as const,
         }));
-        // With `crossorigin`, a page without an origin would show the message of browser.js unstyled.
+        // With `crossorigin`, a page without an origin would show the message of browser.js
+        // unstyled.
         return { html: html.replace('rel="stylesheet" crossorigin', 'rel="stylesheet"'), tags };
       },
     },
-    // With this first line, Chrome compiles a script while the core downloads, and not at first use.
+    // With this first line, Chrome compiles a script while the core downloads, and not at first
+    // use.
     generateBundle: {
       order: 'post',
       handler(_, bundle) {
@@ -75,12 +80,16 @@ export function site(): Plugin {
           script.code = `//# allFunctionsCalledOnLoad\n${script.code}`;
       },
     },
-    // Unlike `closeBundle`, it is not called after a failure, whose error it would hide behind its own.
+    // Unlike `closeBundle`, it is not called after a failure, whose error it would hide behind its
+    // own.
     writeBundle: { order: 'post', handler: () => seal(folder) },
   };
 }
 
-/** Removes the Content Security Policy in development, where Vite injects styles that it would refuse. */
+/**
+ * Removes the Content Security Policy in development, where Vite injects styles that it would
+ * refuse.
+ */
 export function withoutPolicy(): Plugin {
   return {
     name: 'flotilla-without-policy',

@@ -1,14 +1,18 @@
 /**
  * The service worker, which caches one whole version of the site and serves it without a network.
  *
- * A version is cached only if every file has arrived with the digest that the build recorded. Assets have a digest
- * in their names, so an open page goes on with its own version after the next one is installed; the previous
- * version is kept for it. The worker alone decides which version a page gets, when that page loads.
+ * A version is cached only if every file has arrived with the digest that the build recorded.
+ * Assets have a digest in their names, so an open page goes on with its own version after the next
+ * one is installed; the previous version is kept for it. The worker alone decides which version a
+ * page gets, when that page loads.
  *
  * If the page registers it with `?network-first`, the cache answers only when the server doesn't.
  */
 /// <reference lib="webworker" />
-/** The version, and the SHA-256 of each file by its path. The build writes this in front of the code. */
+/**
+ * The version, and the SHA-256 of each file by its path. The build writes this in front of the
+ * code.
+ */
 declare const SITE: { version: string; files: Record<string, string> };
 
 const worker = self as unknown as ServiceWorkerGlobalScope;
@@ -43,7 +47,10 @@ worker.addEventListener('fetch', (event) => {
 
 const address = (path: string): URL => new URL(path === PAGE ? './' : path, scope);
 
-/** Answers a request for a file of the site. An asset's name has a digest, so its cached copy is never stale. */
+/**
+ * Answers a request for a file of the site. An asset's name has a digest, so its cached copy is
+ * never stale.
+ */
 function answer(path: string, request: Request): Promise<Response> {
   if (isNetworkFirst && !path.startsWith('assets/'))
     return fetch(request).catch(() => kept(path, request));
@@ -90,7 +97,10 @@ async function keepAll(): Promise<void> {
   }
 }
 
-/** Fetches a file. An asset's name has a digest, so the browser's cached copy is good and saves a second download. */
+/**
+ * Fetches a file. An asset's name has a digest, so the browser's cached copy is good and saves a
+ * second download.
+ */
 const ask = (path: string): Promise<Response> =>
   fetch(address(path), { cache: path.startsWith('assets/') ? 'force-cache' : 'no-cache' });
 

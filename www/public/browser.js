@@ -1,4 +1,7 @@
-/* Tells the visitor what is missing if the page can't run. It must work in old browsers: no modules, no new syntax. */
+/*
+ * Tells the visitor what is missing if the page can't run. It must work in old browsers: no
+ * modules, no new syntax.
+ */
 (function () {
   function refuse(text) {
     document.documentElement.setAttribute('data-unsupported', '');
@@ -26,7 +29,8 @@
   function moduleWorkers() {
     var known = false;
     try {
-      // A browser with module workers reads this option first, so the error keeps a worker from starting.
+      // A browser with module workers reads this option first, so the error keeps a worker from
+      // starting.
       new Worker('browser.js', {
         get type() {
           known = true;

@@ -1,27 +1,34 @@
 /**
- * The entry point of the page. `www` only draws: every fact about a run comes from `core/view`, which runs as
- * WebAssembly in a worker. The worker sends what has changed as one JSON text for each frame, because copying objects
- * would take longer. Long work is done in parts, between which the page draws, and any other command cancels it.
+ * The entry point of the page. `www` only draws: every fact about a run comes from `core/view`,
+ * which runs as WebAssembly in a worker. The worker sends what has changed as one JSON text for
+ * each frame, because copying objects would take longer. Long work is done in parts, between which
+ * the page draws, and any other command cancels it.
  *
- * ARCHITECTURE.md shows the layers, which are the directories here. Start reading at `state/session/session.svelte.ts`,
- * which holds the open run. Go on with `app/page.svelte.ts` for the other stores, `app/App.svelte` for the layout, and
- * `views/stage/Stage.svelte` for the drawing of the cluster.
+ * ARCHITECTURE.md shows the layers, which are the directories here. Start reading at
+ * `state/session/session.svelte.ts`, which holds the open run. Go on with `app/page.svelte.ts` for
+ * the other stores, `app/App.svelte` for the layout, and `views/stage/Stage.svelte` for the drawing
+ * of the cluster.
  *
- * A *run* is one history of a cluster: the simulation of a *scenario* file, a *recording* of real servers, or the
- * *trace* of a user's own Raft. The *moment shown* is the time in the run that is on the screen, in microseconds. The
- * *stage* is the area with the cluster, and the *caption* is its line of text about the current event.
+ * A *run* is one history of a cluster: the simulation of a *scenario* file, a *recording* of real
+ * servers, or the *trace* of a user's own Raft. The *moment shown* is the time in the run that is
+ * on the screen, in microseconds. The *stage* is the area with the cluster, and the *caption* is
+ * its line of text about the current event.
  *
  * Every component keeps to these rules:
  *
- * - State belongs in the stores of `Page`, and not in a module, because tests show the page many times without loading
- *   it again.
- * - Code that measures the pointer or an element uses `ui/scale.svelte.ts`, because Present scales the whole page.
- * - A sentence stays in one text or in inline elements, because a browser translates the parts around a button one by
- *   one. An element that holds only a key, a value, a command or a reply gets `translate="no"`.
- * - A command, panel or view is offered for a trace only if its list `OF_TRACES` has it. It then takes the names of
- *   servers from `shown.nameOf`, and never passes a trace's text through `ui/Prose.svelte`.
+ * - State belongs in the stores of `Page`, and not in a module, because tests show the page many
+ *   times without loading it again.
+ * - Code that measures the pointer or an element uses `ui/scale.svelte.ts`, because Present scales
+ *   the whole page.
+ * - A sentence stays in one text or in inline elements, because a browser translates the parts
+ *   around a button one by one. An element that holds only a key, a value, a command or a reply
+ *   gets `translate="no"`.
+ * - A command, panel or view is offered for a trace only if its list `OF_TRACES` has it. It then
+ *   takes the names of servers from `shown.nameOf`, and never passes a trace's text through
+ *   `ui/Prose.svelte`.
  *
- * Scripts and tests reach the session as `window.flotilla`, whose names `state/session/released.ts` lists.
+ * Scripts and tests reach the session as `window.flotilla`, whose names `state/session/released.ts`
+ * lists.
  */
 import './engine/download';
 import './engine/start';

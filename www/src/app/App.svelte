@@ -1,7 +1,8 @@
 <script lang="ts">
 /**
- * The root of the full page. It creates the stores, opens the first run, and lays out the header, the stage (the
- * area with the cluster), the panel and the time bar. On small screens, a panel is a sheet over the stage's bottom.
+ * The root of the full page. It creates the stores, opens the first run, and lays out the header,
+ * the stage (the area with the cluster), the panel and the time bar. On small screens, a panel is a
+ * sheet over the stage's bottom.
  */
 import { type Component, untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
@@ -65,7 +66,10 @@ let Floating: Component | undefined = $state.raw();
 const isLoading = $derived(session.shown.scenario === undefined);
 /** A visitor who has done nothing yet sees the first visit again. */
 const isFirstVisit = lessons.isFirstVisit && !liveToken(location.hash);
-/** Whether the first card still waits for its run. It is shown early, so that the cluster is drawn where it will stay. */
+/**
+ * Whether the first card still waits for its run. It is shown early, so that the cluster is drawn
+ * where it will stay.
+ */
 let awaitsOffer = $state(isFirstVisit);
 const atHome = $derived(panel.shown === 'home');
 const open = $derived(panel.shown !== undefined);
@@ -73,7 +77,10 @@ const inLesson = $derived(lessons.lesson !== undefined);
 const offersLesson = $derived(
   !inLesson && (awaitsOffer || lessons.offered) && !open && !presenting.isOn,
 );
-/** The parts of the drawing that get a hint on the first visit, one after the other, each for `MARK_TIME` ms. */
+/**
+ * The parts of the drawing that get a hint on the first visit, one after the other, each for
+ * `MARK_TIME` ms.
+ */
 const MARKS = ['timer', 'entry'] as const;
 const MARK_TIME = 7000;
 /** The index in `MARKS` of the mark that is explained now, or -1 before the first. */
@@ -99,9 +106,15 @@ const brief = $derived(inLesson && open);
 const CAPTION_HEIGHT = 60;
 const NOTICE_HEIGHT = 12;
 const captionHeight = $derived(CAPTION_HEIGHT + (feedback.notice === '' ? 0 : NOTICE_HEIGHT));
-/** Whether the caption needs the visitor's attention: a fault waits for its target, or a problem is shown. */
+/**
+ * Whether the caption needs the visitor's attention: a fault waits for its target, or a problem is
+ * shown.
+ */
 const asks = $derived(tool.fault !== undefined || feedback.problem !== undefined);
-/** Whether the view switch has Summary. A narrow window offers that of a simulation only in Find anything. */
+/**
+ * Whether the view switch has Summary. A narrow window offers that of a simulation only in Find
+ * anything.
+ */
 const offersSummary = $derived(
   !medium.current || session.shown.recording !== undefined || views.shown === 'summary',
 );
@@ -128,15 +141,22 @@ const isAboutLogs = $derived(
 const showsTable = $derived(Boolean(session.shown.stage?.table) && !open && !flat.current);
 /** Small screens have room for the logs only while a text is about them. */
 const showsLogs = $derived(isAboutLogs || (!isComparing && (!isSmall || showsTable)));
-/** Whether the logs are drawn with their cluster, above or beside the text, as small screens need. */
+/**
+ * Whether the logs are drawn with their cluster, above or beside the text, as small screens need.
+ */
 const logsOnStage = $derived(isAboutLogs && isSmall);
-/** A story has its own Back and Next, so on a low screen its picture gets the room of the time bar. */
+/**
+ * A story has its own Back and Next, so on a low screen its picture gets the room of the time bar.
+ */
 const hidesTime = $derived(
   logsOnStage && low.current && story.isShown && story.isTold && !story.generated,
 );
 let logsHeight = $state(0);
 let height = $state(0);
-/** Whether a phone shows the caption during a lesson. The first card leaves room for it only on a tall phone. */
+/**
+ * Whether a phone shows the caption during a lesson. The first card leaves room for it only on a
+ * tall phone.
+ */
 const aboveLesson = $derived(
   phone.current && !open && (inLesson || (offersLesson && height > 560)),
 );
@@ -170,6 +190,7 @@ const covered = $derived.by(() => {
     const top = brief ? lessonHeight : captionRoom;
     return { left: 0, right: 0, top, bottom };
   }
+
   const left = offersLesson;
   const right = open || inLesson;
   if (flat.current) return { left: left ? 308 : 0, right: right ? 308 : 0, top: 0, bottom: logs };

@@ -17,7 +17,10 @@ function drop(event: DragEvent): void {
   else if (text !== '') void scenarios.openText(text);
 }
 
-/** Opens a pasted file, link (`#s1=…`, `#r1=…`), scenario (`flotilla = …`) or trace, unless it goes into a field. */
+/**
+ * Opens a pasted file, link (`#s1=…`, `#r1=…`), scenario (`flotilla = …`) or trace, unless it goes
+ * into a field.
+ */
 function paste(event: ClipboardEvent): void {
   const target = event.target instanceof Element ? event.target : null;
   if (target?.closest('input, textarea, [data-editor]')) return;

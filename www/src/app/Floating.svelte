@@ -5,7 +5,10 @@ import SpeedMenu from '../views/time/SpeedMenu.svelte';
 import Keys from './commands/Keys.svelte';
 import Menu from './commands/Menu.svelte';
 import Palette from './commands/Palette.svelte';
-/** The menus, dialogs and tips above the page. They and their library are one chunk, loaded after the first frame. */
+/**
+ * The menus, dialogs and tips above the page. They and their library are one chunk, loaded after
+ * the first frame.
+ */
 import Panic from './Panic.svelte';
 
 const page = getPage();

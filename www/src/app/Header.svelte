@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The bar at the top of the page: the run's title and menu, the state of the checks, Find anything and Share. */
+/**
+ * The bar at the top of the page: the run's title and menu, the state of the checks, Find anything
+ * and Share.
+ */
 import Check from '@lucide/svelte/icons/check';
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import ClipboardList from '@lucide/svelte/icons/clipboard-list';
@@ -20,7 +23,10 @@ const { session, panel, lessons, search } = page;
 
 const isLoading = $derived(session.shown.scenario === undefined);
 const alerts = $derived(session.shown.nodes.reduce((sum, node) => sum + node.alerts.length, 0));
-/** The most urgent status that applies. The bug of a lesson stays hidden until its question is answered. */
+/**
+ * The most urgent status that applies. The bug of a lesson stays hidden until its question is
+ * answered.
+ */
 const status = $derived.by(() => {
   const { trace, violations } = session.shown;
   if (violations.length > 0 || trace?.failure) return { says: 'Check failed', look: 'bad' };
@@ -30,7 +36,8 @@ const status = $derived.by(() => {
     return { says: 'Injected bug is on', look: 'bad' };
   }
   if (page.rules.anyInRun) return { says: 'Your rule is on', look: 'warn' };
-  // Alerts are left out during a recovery or a story, whose steps explain the same trouble in order.
+  // Alerts are left out during a recovery or a story, whose steps explain the same trouble in
+  // order.
   if (alerts > 0 && page.recovery.view === undefined && !page.story.isTold)
     return { says: formatCount(alerts, 'alert'), look: 'warn' };
   if (search.busy)

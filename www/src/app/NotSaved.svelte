@@ -1,11 +1,17 @@
 <script lang="ts">
-/** A warning on the stage that the browser doesn't store a changed run, with a button that saves its file. */
+/**
+ * A warning on the stage that the browser doesn't store a changed run, with a button that saves its
+ * file.
+ */
 import X from '@lucide/svelte/icons/x';
 import { getPage } from '../state/context';
 
 const { session, scenarios } = getPage();
 const { opened } = $derived(session.shown);
-/** The run for which the visitor has closed the warning. `opened` counts the runs, and so identifies one. */
+/**
+ * The run for which the visitor has closed the warning. `opened` counts the runs, and so identifies
+ * one.
+ */
 let closed: number | undefined = $state();
 </script>
 

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The frame of the open card or panel, at the right of the stage or as a sheet below it. Home takes the whole stage. */
+/**
+ * The frame of the open card or panel, at the right of the stage or as a sheet below it. Home takes
+ * the whole stage.
+ */
 import { cubicOut } from 'svelte/easing';
 import { fly } from 'svelte/transition';
 import { getPage } from '../state/context';
@@ -19,7 +22,8 @@ let tall = $state(false);
 
 /** The element that gets the focus back when a panel closes that was opened by a key. */
 let before: Element | null = null;
-// Whenever a key opens another panel, move the focus into it. `void shown` makes the effect depend on the panel.
+// Whenever a key opens another panel, move the focus into it. `void shown` makes the effect depend
+// on the panel.
 $effect(() => {
   void shown;
   const focused = document.activeElement;
@@ -61,7 +65,10 @@ $effect(() => {
   {#if shown}
     {#await loading then { PANELS }}
       {@const Shown = PANELS[shown]}
-      <!-- Settings and Branches are also created anew for each run, so that they keep no input from the last one. -->
+      <!--
+        Settings and Branches are also created anew for each run, so that they keep no input from
+        the last one.
+      -->
       {#key shown === 'settings' || shown === 'branches'
         ? `${shown} ${session.shown.opened}`
         : shown}

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The dialog that opens after the core has panicked. It offers to continue, to save the scenario or to start over. */
+/**
+ * The dialog that opens after the core has panicked. It offers to continue, to save the scenario or
+ * to start over.
+ */
 import { AlertDialog } from 'bits-ui';
 import { getPage } from '../state/context';
 import type { Problem } from '../state/session/feedback.svelte';

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The header while presenting: the title and the time. Its buttons show for a while after the pointer has moved. */
+/**
+ * The header while presenting: the title and the time. Its buttons show for a while after the
+ * pointer has moved.
+ */
 import ChevronLeft from '@lucide/svelte/icons/chevron-left';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import TriangleAlert from '@lucide/svelte/icons/triangle-alert';

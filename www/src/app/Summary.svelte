@@ -21,7 +21,9 @@ const LATEST = 3;
 const RECENT = 300;
 let spoken = $state('');
 let spokenAt = 0;
-/** The id of the last event that was spoken. Of the events skipped since, only the number is spoken. */
+/**
+ * The id of the last event that was spoken. Of the events skipped since, only the number is spoken.
+ */
 let lastSpoken = 0;
 
 const events = $derived(

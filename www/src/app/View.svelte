@@ -1,5 +1,8 @@
 <script lang="ts">
-/** Shows the chosen view on the stage, in place of the cluster. Each view loads when it is first shown. */
+/**
+ * Shows the chosen view on the stage, in place of the cluster. Each view loads when it is first
+ * shown.
+ */
 import { getPage } from '../state/context';
 
 const { views, session, incidents } = getPage();

@@ -1,9 +1,10 @@
 /**
  * The address and the title in the browser, and its buttons Back and Forward.
  *
- * The address follows the page. Home, and each scenario, lesson and exercise that comes with the page, gets an entry in
- * the browser's history, however it was opened. All other runs have the plain address. Back and Forward open an
- * entry's run as it was left, and after a reload what its address names.
+ * The address follows the page. Home, and each scenario, lesson and exercise that comes with the
+ * page, gets an entry in the browser's history, however it was opened. All other runs have the
+ * plain address. Back and Forward open an entry's run as it was left, and after a reload what its
+ * address names.
  */
 import { tick } from 'svelte';
 import { on } from 'svelte/events';
@@ -19,11 +20,17 @@ const HOME = 'home';
 /** The most runs that are kept for Back and Forward. Browsers keep no more entries for a tab. */
 const MAX_LEFT_RUNS = 50;
 
-/** Returns the number of the current history entry's run. Entries of one run, as before and after Home, share it. */
+/**
+ * Returns the number of the current history entry's run. Entries of one run, as before and after
+ * Home, share it.
+ */
 const runOfEntry = (): number | undefined =>
   typeof history.state === 'number' ? history.state : undefined;
 
-/** Returns the current address, changed to name `name` (such as `lesson=election`) and to end in `fragment`. */
+/**
+ * Returns the current address, changed to name `name` (such as `lesson=election`) and to end in
+ * `fragment`.
+ */
 function addressOf(name: string, fragment: string): string {
   const others = new URLSearchParams(location.search);
   for (const parameter of [...NAMES, 'step']) others.delete(parameter);
@@ -39,7 +46,10 @@ export class Address {
   #written = { run: 0, name: '', opened: 0, isHome: false };
   /** `session.shown.opened` of the first screen's run. */
   #firstOpened: number | undefined;
-  /** The number of navigations in progress. Until they end, the page follows the address and does not write it. */
+  /**
+   * The number of navigations in progress. Until they end, the page follows the address and does
+   * not write it.
+   */
   #arriving = $state(0);
   #arrived: Promise<void> = Promise.resolve();
 
@@ -58,7 +68,10 @@ export class Address {
     return lessons.offered || title === '' ? 'Flotilla' : `${title} · Flotilla`;
   });
 
-  /** `start` opens the first run. The small page for frames has no `Address`: its history is that of the article. */
+  /**
+   * `start` opens the first run. The small page for frames has no `Address`: its history is that of
+   * the article.
+   */
   constructor(page: Page, start: () => Promise<void>) {
     this.#page = page;
     this.#arrive(async () => {
@@ -87,7 +100,8 @@ export class Address {
     this.#arrived = this.#arrived
       .then(async () => {
         await open();
-        // Wait for Svelte's effects, because one of them ends the lesson after another run has opened.
+        // Wait for Svelte's effects, because one of them ends the lesson after another run has
+        // opened.
         await tick();
         if (this.#arriving === 1) this.#adoptEntry();
       })
@@ -108,7 +122,8 @@ export class Address {
     }
     const run = runOfEntry() ?? Math.random();
     this.#written = { run, name: this.#name, opened, isHome: this.#isHome };
-    // The run of the last visit gets its name, and so does one that is open in the place of the named one.
+    // The run of the last visit gets its name, and so does one that is open in the place of the
+    // named one.
     const query = new URLSearchParams(location.search);
     const needsName = scenarios.continued || NAMES.some((name) => query.has(name));
     const stays = !needsName || location.hash !== '';
@@ -130,6 +145,7 @@ export class Address {
       before.opened = opened;
       return;
     }
+
     const isSameRun = name === before.name && opened === before.opened;
     const run = isSameRun ? before.run : Math.random();
     const fragment = run === runOfEntry() ? location.hash : '';
@@ -166,7 +182,10 @@ export class Address {
     });
   }
 
-  /** Opens what the address names on loading. A reload continues a named scenario, and a link begins it again. */
+  /**
+   * Opens what the address names on loading. A reload continues a named scenario, and a link begins
+   * it again.
+   */
   async #openAtStart(): Promise<void> {
     const { session, scenarios, panel } = this.#page;
     if (session.shown.scenario === undefined) return;
@@ -178,7 +197,10 @@ export class Address {
     if (query.has(HOME)) panel.open('home');
   }
 
-  /** Opens the scenario, exercise or table of logs that `query` names, and returns whether it names one. */
+  /**
+   * Opens the scenario, exercise or table of logs that `query` names, and returns whether it names
+   * one.
+   */
   async #openNamed(query: URLSearchParams): Promise<boolean> {
     const exercise = query.get('exercise');
     const scenario = query.get('scenario');
@@ -193,19 +215,25 @@ export class Address {
     return (exercise ?? scenario ?? logs) !== null;
   }
 
-  /** Opens the current history entry: after Back or Forward, and after a link that differs only in its fragment. */
+  /**
+   * Opens the current history entry: after Back or Forward, and after a link that differs only in
+   * its fragment.
+   */
   async #openEntry(): Promise<void> {
     const { session, scenarios, lessons, locator, panel, views } = this.#page;
     // A later entry is waiting.
     if (this.#arriving > 1 || session.shown.scenario === undefined) return;
+
     const query = new URLSearchParams(location.search);
     const run = runOfEntry();
     if (query.has(HOME) && run !== undefined) return panel.open('home');
+
     const isShown = run === this.#written.run && session.shown.opened === this.#written.opened;
     if (isShown || run === undefined) panel.drop('home');
     else panel.close();
     views.followAddress();
     if (isShown) return;
+
     const left = this.#left.get(run ?? 0);
     const lesson = query.get('lesson');
     if (left) await locator.open(left);

@@ -1,4 +1,7 @@
-/** `Page` holds the stores that all components share, and the effects that connect them. Components call `getPage`. */
+/**
+ * `Page` holds the stores that all components share, and the effects that connect them. Components
+ * call `getPage`.
+ */
 import { untrack } from 'svelte';
 import type { FormValues } from '../drawing/operations';
 import type { NodeView } from '../engine/core';
@@ -77,7 +80,9 @@ export class Page {
   readonly exercises = new Exercises(this.session, this.panel, this.views, this.rules);
   readonly draft = new Draft();
   readonly editor = new ScenarioText(this.session);
-  /** The failure search. There is one search at a time, and it goes on while its panel is closed. */
+  /**
+   * The failure search. There is one search at a time, and it goes on while its panel is closed.
+   */
   readonly search = new Search();
   readonly givenLogs = new GivenLogs(this.session, this.panel, this.views, this.scenarios);
   readonly keys = new Keys(this.session, this.panel, this.lessons, this.story);
@@ -134,13 +139,17 @@ export class Page {
     return basis !== undefined && groupOf(basis) === groupOf(RECOVERY_SCENARIO);
   });
 
-  /** Whether an embedded frame would show the story's steps. A changed run is shared for its changes instead. */
+  /**
+   * Whether an embedded frame would show the story's steps. A changed run is shared for its changes
+   * instead.
+   */
   readonly embedsStory = $derived(
     this.views.shown === 'cluster' && (this.story.written?.run ?? 'changed') !== 'changed',
   );
 
   constructor() {
     const { session, panel, focus, diagram, zoom, views, lessons } = this;
+
     $effect(() => {
       const { selected } = session.shown;
       untrack(() => {
@@ -148,6 +157,7 @@ export class Page {
         if (selected === undefined || !('message' in selected)) this.#resume();
       });
     });
+
     $effect(() => {
       void session.shown.opened;
       untrack(() => {
@@ -158,6 +168,7 @@ export class Page {
         if (session.shown.opened > 0) void this.#tellOfApplications();
       });
     });
+
     $effect(() => {
       if (session.shown.trace === undefined) return;
       untrack(() => {
@@ -165,32 +176,43 @@ export class Page {
         views.show(views.shown);
       });
     });
+
     $effect(() => {
-      // Close the panel at each step of a lesson and at its end, because the lesson's text needs that place.
+      // Close the panel at each step of a lesson and at its end, because the lesson's text needs
+      // that place.
       void lessons.isOver;
       if (lessons.step === undefined) return;
       untrack(panel.close);
       panel.clientTab = undefined;
     });
-    // Show the cluster when a lesson begins, since its text is about that. A resumed lesson keeps its link's view.
+
+    // Show the cluster when a lesson begins, since its text is about that. A resumed lesson keeps
+    // its link's view.
     $effect(() => {
       if (lessons.lesson && !lessons.isResumed) untrack(() => views.show('cluster'));
     });
+
     $effect(() => {
       if (this.scenarios.offeredStory) untrack(() => panel.open('about'));
     });
+
     // Dismiss the first visit's card when another view opens, because it is about the cluster.
     $effect(() => {
       if (views.shown !== 'cluster' && lessons.offered) untrack(() => lessons.decline());
     });
+
     $effect(() => {
       void [session.shown.scenario?.actions, session.shown.run];
       untrack(() => focus.refresh());
     });
+
     this.exercises.follow();
   }
 
-  /** Opens the description of a scenario with applications. It says what the failure search's additional checks saw. */
+  /**
+   * Opens the description of a scenario with applications. It says what the failure search's
+   * additional checks saw.
+   */
   async #tellOfApplications(): Promise<void> {
     const { session, panel } = this;
     const isTold =
@@ -222,7 +244,10 @@ export class Page {
     this.panel.open(id);
   }
 
-  /** Opens a built-in scenario with its story, which is about the cluster, or else with its description. */
+  /**
+   * Opens a built-in scenario with its story, which is about the cluster, or else with its
+   * description.
+   */
   async openScenario(id: string, { keepsView = false } = {}): Promise<void> {
     if (!(await this.scenarios.openBuiltIn(id))) return;
     if (!this.session.shown.hasStory) this.panel.open('about');

@@ -1,4 +1,7 @@
-/** The component of each panel. They load together after the first frame. A new panel also needs a `PanelId`. */
+/**
+ * The component of each panel. They load together after the first frame. A new panel also needs a
+ * `PanelId`.
+ */
 import type { Component } from 'svelte';
 import Card from '../features/cards/Card.svelte';
 import Editor from '../features/editor/Editor.svelte';

@@ -1,7 +1,7 @@
 /**
- * Makes room on the stage for the servers' caches and the clients' cards. It tries arrangements from the one that
- * shows most to the one that shows least, and takes the first in which nothing overlaps. The result depends on
- * sizes alone, so nothing moves while a run plays.
+ * Makes room on the stage for the servers' caches and the clients' cards. It tries arrangements
+ * from the one that shows most to the one that shows least, and takes the first in which nothing
+ * overlaps. The result depends on sizes alone, so nothing moves while a run plays.
  */
 import {
   around,
@@ -70,15 +70,17 @@ export const cacheHeight = (
   (hasTitle ? CACHE.title : 0) +
   (hasFooter ? CACHE.footer : 0);
 
-/** Returns a cache's box within its `room`. If it needs less height, it stays close to its server. */
+/**
+ * Returns a cache's box within its `room`. If it needs less height, it stays close to its server.
+ */
 export function cacheBox(room: Box, height: number, server: Point): Box {
   const top = Math.max(room.top, Math.min(room.bottom - height, server.y - height / 2));
   return { ...room, top, bottom: top + height };
 }
 
 /**
- * How the clients are drawn. Cards stand in the corner that the ring of servers leaves free, or in a column or a
- * row of their own. On the narrowest phones, that corner has their names.
+ * How the clients are drawn. Cards stand in the corner that the ring of servers leaves free, or in
+ * a column or a row of their own. On the narrowest phones, that corner has their names.
  */
 type Clients = 'corner' | 'column' | 'row' | 'small' | 'names';
 
@@ -127,7 +129,8 @@ function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Pla
   const smallest = [Math.max(MIN_RADIUS, readable * 0.8), MIN_RADIUS];
   const brief = names && plain.clients.length <= 2;
 
-  // Each round pairs ways to draw the clients with radii for the servers. A round without such ways is skipped.
+  // Each round pairs ways to draw the clients with radii for the servers. A round without such ways
+  // is skipped.
   const rounds: [Clients[], number[]][] = [
     [brief ? ['names'] : cards, radii],
     [brief ? ['names'] : [], smallest],
@@ -170,10 +173,12 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
   const spare = { side: plan.side, below: plan.below, above: 0 };
   if (plan.clients === 'small')
     return layoutWithRadius({ ...area, spare }, plan.radius, servers, clients);
+
   if (plan.clients === 'row') spare.above = CARD.height + 2;
   const left = area.left + (plan.clients === 'column' ? CARD.width + GAP : 0);
   const stage = layoutWithRadius({ ...area, left, spare }, plan.radius, servers, 0);
   const room = roomOf(area);
+
   if (plan.clients === 'names') {
     const place = (at: number): Point => ({
       x: room.left + (at + 0.5) * NAME_PITCH,
@@ -192,11 +197,13 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
   const first = Math.min(...stage.nodes.map(({ x }) => x)) - stage.radius;
   const before = plan.clients === 'column' ? plan.size.width + 2 * GAP : 2 * GAP;
   const x = Math.max(room.left + (area.narrow ? 2 : GAP) + side, first - before - side);
+
   const highest = Math.min(...stage.nodes.map(({ y }) => y));
   const y = area.narrow ? room.top + half : Math.max(room.top + 36 + half, highest - 24);
   const pitch = clients > 2 ? CARD.height + GAP : CARD.height + 44;
   const place = (at: number): Point =>
     plan.clients === 'row' ? { x: x + at * (CARD.width + GAP), y } : { x, y: y + at * pitch };
+
   return {
     ...stage,
     left: area.left,
@@ -211,7 +218,10 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
   };
 }
 
-/** Returns a box for each cache, or undefined unless all fit, because a server without a cache looks crashed. */
+/**
+ * Returns a box for each cache, or undefined unless all fit, because a server without a cache looks
+ * crashed.
+ */
 function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[] | undefined {
   const { nodes, radius, clientRoom, clientSize } = stage;
   const room = roomOf(area);
@@ -233,6 +243,7 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
   const model = area.model ? [modelBox(stage.model)] : [];
   const notes = noteBoxes(stage, model);
   if (area.notes && notes.length === 0) return undefined;
+
   const taken = [
     ...nodes.map((at) =>
       around(at, 20, radius + CROWN_HEIGHT * crownScale(radius), radius + BADGE_OVERHANG),
@@ -281,7 +292,10 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
   return caches;
 }
 
-/** Returns the candidate boxes for a server's cache, best first: at the server's outer side, below it, above it. */
+/**
+ * Returns the candidate boxes for a server's cache, best first: at the server's outer side, below
+ * it, above it.
+ */
 function placesAround({ x, y }: Point, stage: StageLayout, size: CacheSize, room: Box): Box[] {
   const { radius, middle, noteRoom } = stage;
   const side = size.width / 2;
@@ -291,6 +305,7 @@ function placesAround({ x, y }: Point, stage: StageLayout, size: CacheSize, room
   const columns = [x, x + outward * (side - radius)].map((at) =>
     Math.max(room.left + side, Math.min(room.right - side, at)),
   );
+
   return [
     ...CACHE_SHIFTS.map((by) => ({ x: beside, y: y + by })),
     ...columns.map((at) => ({ x: at, y: y + radius + 16 + noteRoom + half })),

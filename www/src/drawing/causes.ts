@@ -11,10 +11,15 @@ export interface CauseRow {
   since: number;
 }
 
-/** The longest cycle that is folded. An election that is tried again takes about this many causes each time. */
+/**
+ * The longest cycle that is folded. An election that is tried again takes about this many causes
+ * each time.
+ */
 const MAX_ROUND = 8;
 
-/** Folds a repeated cause into one row, and a repeated cycle into one row for each of its causes. */
+/**
+ * Folds a repeated cause into one row, and a repeated cycle into one row for each of its causes.
+ */
 export function foldRepetitions(causes: readonly CauseView[]): CauseRow[] {
   const rows: CauseRow[] = [];
   for (let at = 0; at < causes.length; ) {
@@ -57,8 +62,8 @@ const FAULTS: ReadonlySet<string> = new Set<EventKind>([
 export const isFault = ({ kind }: EventView): boolean => FAULTS.has(kind);
 
 /**
- * Returns the causes back to a leader's regular heartbeat. Older ones are left out: a fault among them only led to
- * that leader's election, and the cluster has worked since.
+ * Returns the causes back to a leader's regular heartbeat. Older ones are left out: a fault among
+ * them only led to that leader's election, and the cluster has worked since.
  */
 export function recentCauses({ causes }: WhyView): readonly CauseView[] {
   const heartbeat = causes.findIndex(
@@ -69,7 +74,9 @@ export function recentCauses({ causes }: WhyView): readonly CauseView[] {
   return heartbeat < 0 ? causes : causes.slice(0, heartbeat);
 }
 
-/** Returns the steps at which a server fell silent, and which lie further back than the answer goes. */
+/**
+ * Returns the steps at which a server fell silent, and which lie further back than the answer goes.
+ */
 export function silencesBeyond(why: WhyView): number[] {
   const oldest = why.causes.at(-1)?.step ?? why.event.step;
   const reasons = [...why.reasons, ...recentCauses(why).flatMap((cause) => cause.leadsTo)];
@@ -77,7 +84,10 @@ export function silencesBeyond(why: WhyView): number[] {
   return [...new Set(beyond.map(({ cause }) => cause))].sort((a, b) => b - a);
 }
 
-/** Cuts the chain at the oldest fault. In a busy cluster, it would go on to whichever command last set a timer. */
+/**
+ * Cuts the chain at the oldest fault. In a busy cluster, it would go on to whichever command last
+ * set a timer.
+ */
 export function sinceFault(why: WhyView, faults: readonly EventView[]): WhyView {
   const oldest = why.causes.findIndex(({ step }) => step === faults.at(-1)?.step);
   return oldest < 0 ? why : { ...why, causes: why.causes.slice(0, oldest + 1), more: false };

@@ -1,4 +1,7 @@
-/** Lays out the lines and names in the view Charts. The core chooses the charts and calculates their values. */
+/**
+ * Lays out the lines and names in the view Charts. The core chooses the charts and calculates their
+ * values.
+ */
 import type { ChartView } from '../engine/core';
 import type { Span } from './time-axis';
 import { formatBytes, withThousands } from './words';
@@ -30,7 +33,10 @@ const HEADROOM = 1.06;
 const NAME_HEIGHT = 13;
 const NAME_WIDTH = 20;
 
-/** Returns a line for each server, the highest visible value, and the function that maps a value to its y. */
+/**
+ * Returns a line for each server, the highest visible value, and the function that maps a value to
+ * its y.
+ */
 export function layoutChart(
   { servers: values }: ChartView,
   until: readonly number[],
@@ -56,6 +62,7 @@ export function layoutChart(
       path += `${follows ? 'L' : 'M'}${x(place).toFixed(1)} ${heightOf(value).toFixed(1)}`;
       end = place;
     });
+
     const last = row[end];
     const name =
       last === undefined ? undefined : { x: Math.min(x(end), width) + 7, y: heightOf(last) + 4 };

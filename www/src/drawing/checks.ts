@@ -32,7 +32,10 @@ export function checkResults(
   });
 }
 
-/** Returns the scenario's failed expectations. A run that was changed by hand may end differently, so it has none. */
+/**
+ * Returns the scenario's failed expectations. A run that was changed by hand may end differently,
+ * so it has none.
+ */
 export const unmetExpectations = (run: {
   changedByHand: boolean;
   shown: { expectations: readonly Expectation[] };

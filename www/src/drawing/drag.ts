@@ -1,6 +1,6 @@
 /**
- * What dragging a message does. Back along its route: delay. Forward: deliver now. Aside: drop. On the
- * timeline: deliver it at that moment.
+ * What dragging a message does. Back along its route: delay. Forward: deliver now. Aside: drop. On
+ * the timeline: deliver it at that moment.
  */
 import type { MessageView } from '../engine/core';
 import type { Point, Route } from './geometry';
@@ -23,8 +23,9 @@ const DELIVER_DISTANCE = 24;
 const MAX_DELAY = 10_000_000;
 
 /**
- * Returns the effect of a drag from one point to another. Half a route back delays by the time of flight; each
- * further half doubles that, so that short drags are exact and long ones delay by seconds.
+ * Returns the effect of a drag from one point to another. Half a route back delays by the time of
+ * flight; each further half doubles that, so that short drags are exact and long ones delay by
+ * seconds.
  */
 export function dragEffect(
   message: MessageView,
@@ -48,7 +49,10 @@ export function dragEffect(
   return { do: 'delay', by, at: message.arrivesAt + by };
 }
 
-/** Returns the effect of dropping a message on the timeline. It can arrive later or now, but not in between. */
+/**
+ * Returns the effect of dropping a message on the timeline. It can arrive later or now, but not in
+ * between.
+ */
 export function timelineDropEffect(message: MessageView, time: number, now: number): DragEffect {
   if (time <= now) return { do: 'nothing' };
   const by = time - message.arrivesAt;

@@ -1,7 +1,8 @@
 /**
- * Finds room on the stage for a story's figure, which is a small card or chart about one server. It stands near
- * that server if it covers nothing there. Otherwise the cluster gives up a column at its side, or a strip below it.
- * All figures of a walkthrough share one place, so that nothing moves from step to step.
+ * Finds room on the stage for a story's figure, which is a small card or chart about one server. It
+ * stands near that server if it covers nothing there. Otherwise the cluster gives up a column at
+ * its side, or a strip below it. All figures of a walkthrough share one place, so that nothing
+ * moves from step to step.
  */
 import type { Evidence, LagView } from '../engine/core';
 import { arrangeStage, roomOf, viewSwitchOf } from './arrangement';
@@ -97,7 +98,8 @@ export function arrangeWith(
 ): Arranged {
   const within = (rest: StageArea, place?: FigurePlace): Arranged => {
     const layout = arrangeStage(rest, servers, clients, groups);
-    // In a low ring, messages and partition labels would cover the servers, so the clients give up their cards.
+    // In a low ring, messages and partition labels would cover the servers, so the clients give up
+    // their cards.
     const isLow = ringHeight(layout) < LOW_RING;
     if (!tellsOfClients || !rest.narrow || (layout.clientSize === 'card' && !isLow))
       return { layout, place, clientLines: 0 };

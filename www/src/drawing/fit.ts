@@ -1,6 +1,12 @@
-/** Cuts texts for SVG, which can't do that itself. Widths are estimates for the page's font, in pixels. */
+/**
+ * Cuts texts for SVG, which can't do that itself. Widths are estimates for the page's font, in
+ * pixels.
+ */
 
-/** Returns a letter's width as a share of the font size. Letters past Cyrillic (U+052F) count as wide. */
+/**
+ * Returns a letter's width as a share of the font size. Letters past Cyrillic (U+052F) count as
+ * wide.
+ */
 function letterWidth(letter: string): number {
   if (/[ijlI.,:;'|! ]/.test(letter)) return 0.28;
   if (/[frt1"()[\]{}-]/.test(letter)) return 0.41;

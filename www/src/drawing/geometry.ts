@@ -1,4 +1,7 @@
-/** Positions of servers, clients and messages on the stage, which is the area that shows the cluster. All are in pixels. */
+/**
+ * Positions of servers, clients and messages on the stage, which is the area that shows the
+ * cluster. All are in pixels.
+ */
 export interface Point {
   x: number;
   y: number;
@@ -7,7 +10,10 @@ export interface Point {
 /** The outline of a leader's crown, which stands on a circle that begins at y = 0. */
 export const CROWN = 'M-14-5L-17.5-18L-8-12L0-23L8-12L17.5-18L14-5Q0-9-14-5Z';
 
-/** The number of servers that are drawn while the core loads, as the first visit and the first scenario have. */
+/**
+ * The number of servers that are drawn while the core loads, as the first visit and the first
+ * scenario have.
+ */
 export const USUAL_SERVERS = 3;
 
 /** The stage, and how much of it a lesson (left) and a panel (right) cover, in pixels. */
@@ -45,7 +51,10 @@ export interface StageLayout {
   /** The room for each server's cache. Empty if there is none. */
   caches: readonly Box[];
   cacheRows: number;
-  /** How clients are drawn. A card has a command and its reply. Many clients have names only, very many are dots. */
+  /**
+   * How clients are drawn. A card has a command and its reply. Many clients have names only, very
+   * many are dots.
+   */
   clientSize: 'card' | 'full' | 'name' | 'dot';
   /** How far a client extends from its center, with its request and its button. */
   clientRoom: { side: number; above: number; below: number };
@@ -77,7 +86,10 @@ export const CARD = { width: 172, height: 66 };
 /** The size of the widest note. */
 export const NOTE = { width: 128, height: 21 };
 const MIN_RADIUS = 20;
-/** The height below which a stage counts as flat, as on a phone held sideways. Its caption is lower, too. */
+/**
+ * The height below which a stage counts as flat, as on a phone held sideways. Its caption is lower,
+ * too.
+ */
 export const FLAT = 350;
 /** The height below which the servers of a wide stage shrink, and their ring gets wider. */
 const LOW = 530;
@@ -101,7 +113,10 @@ const GROWTH = { width: 850, height: 580, maxScale: 1.6 };
 const NARROW = { width: 400, height: 400, heightAboveSheet: 300, minScale: 0.6, maxScale: 1.3 };
 /** The width of lessons and panels at which the clients stand closest to the servers. */
 const FULL_SQUEEZE_WIDTH = 350;
-/** What a full squeeze adds to the clients' column, and takes from their width and their distance to the servers. */
+/**
+ * What a full squeeze adds to the clients' column, and takes from their width and their distance to
+ * the servers.
+ */
 const SQUEEZE = { column: 68, width: 24, distance: 44 };
 /** The space around the ring of servers. */
 const RING_MARGIN = {
@@ -118,7 +133,9 @@ const CLIENT_COLUMN = { minX: 64, maxClients: 24, maxPitch: 124, spacing: 24 };
 /** The distances from the model's center to the edges of the stage. */
 const MODEL_INSET = { narrow: { right: 46, top: 48 }, right: 64, top: 116, bottom: 150 };
 
-/** Places the servers on an ellipse, the first one at its top, and shrinks them until none overlap. */
+/**
+ * Places the servers on an ellipse, the first one at its top, and shrinks them until none overlap.
+ */
 export function layoutStage(area: StageArea, servers: number, clients: number): StageLayout {
   const scale = area.narrow ? narrowScale(area) : wideScale(area);
 
@@ -252,7 +269,10 @@ export function layoutWithRadius(
   };
 }
 
-/** Returns the width that the clients take at the left. Above a sheet, there is no height for a row of them. */
+/**
+ * Returns the width that the clients take at the left. Above a sheet, there is no height for a row
+ * of them.
+ */
 function clientColumnWidth(area: StageArea, clients: number): number {
   if (clients === 0) return 0;
   if (isAboveSheet(area)) return SMALL_CLIENT_WIDTH;
@@ -334,8 +354,8 @@ function farthestFrom(nodes: readonly Point[], preferred: Point, otherHeight: nu
 }
 
 /**
- * Returns points on an ellipse between the heights `top` and `low`. `wide` returns how far the outermost point is
- * from `middle`, given the sine of its angle and the ellipse's half height.
+ * Returns points on an ellipse between the heights `top` and `low`. `wide` returns how far the
+ * outermost point is from `middle`, given the sine of its angle and the ellipse's half height.
  */
 function ellipse(
   count: number,
@@ -390,7 +410,10 @@ interface Extent {
   side: number;
   far: number;
 }
-/** A sender or receiver. Its messages begin and end at `radius` from its center, or outside its badge and crown. */
+/**
+ * A sender or receiver. Its messages begin and end at `radius` from its center, or outside its
+ * badge and crown.
+ */
 export interface Place {
   at: Point;
   radius: number;
@@ -422,7 +445,10 @@ export function cardPlace(at: Point, { width, height }: { width: number; height:
 /** The share of a route's first or last segment that a badge or a crown may take. */
 const MAX_EDGE_SHARE = { straight: 0.45, curved: 0.8, throughPipe: 0.9 };
 
-/** Returns where a line leaves a place. A badge or crown takes no more than the share `most` of the line. */
+/**
+ * Returns where a line leaves a place. A badge or crown takes no more than the share `most` of the
+ * line.
+ */
 function edge(
   { at, radius, badge, crown }: Place,
   toward: Point,
@@ -478,7 +504,10 @@ export const distance = (a: Point, b: Point): number => Math.hypot(b.x - a.x, b.
 export const piecesOf = (points: readonly Point[]): [Point, Point][] =>
   points.slice(1).map((point, at) => [points[at] ?? point, point]);
 
-/** Returns the ends of the straight segment that lies at `part` of a route, and how far along it that point is. */
+/**
+ * Returns the ends of the straight segment that lies at `part` of a route, and how far along it
+ * that point is.
+ */
 function pieceOf({ from, to }: Route, via: readonly Point[], part: number): [Point, Point, number] {
   const pieces = piecesOf([from, ...via, to]);
   const lengths = pieces.map(([a, b]) => Math.hypot(b.x - a.x, b.y - a.y));
@@ -491,7 +520,10 @@ function pieceOf({ from, to }: Route, via: readonly Point[], part: number): [Poi
   return [via.at(-1) ?? from, to, 1];
 }
 
-/** How far a route bends, relative to its length. The first one that stays on the stage, away from all servers, is used. */
+/**
+ * How far a route bends, relative to its length. The first one that stays on the stage, away from
+ * all servers, is used.
+ */
 const BENDS = [0.2, 0.1, 0, -0.15, -0.3, 0.4, 0.6, -0.5, 0.8, -0.7, 0.3, 0.5, -0.07, -0.22, -0.4];
 /** The distance that a route should keep from the edge of a server, in pixels. */
 const CLEARANCE = 12;
@@ -568,7 +600,10 @@ export function directionOnRoute(route: Route, progress: number): Point {
 export const routePath = ({ from, to, bend, via }: Route): string =>
   `M${from.x} ${from.y}${via?.map(({ x, y }) => `L${x} ${y}`).join('') ?? ''}${bend ? `Q${bend.x} ${bend.y} ` : 'L'}${to.x} ${to.y}`;
 
-/** Returns an SVG path through these servers. A wide, round stroke turns it into the area around them. */
+/**
+ * Returns an SVG path through these servers. A wide, round stroke turns it into the area around
+ * them.
+ */
 export const areaPath = (places: readonly Point[]): string =>
   `M${places.map(({ x, y }) => `${x} ${y}`).join('L')}Z`;
 

@@ -11,7 +11,9 @@ export interface HitRateCurve {
 }
 
 const RECENT_SPANS = 5;
-/** The least number of spans on the axis, so that a short curve is not stretched to the whole width. */
+/**
+ * The least number of spans on the axis, so that a short curve is not stretched to the whole width.
+ */
 const MIN_SPANS = 20;
 
 export function hitRateCurve(found: HitsView, width: number, height: number): HitRateCurve {
@@ -24,6 +26,7 @@ export function hitRateCurve(found: HitsView, width: number, height: number): Hi
     const y = height - (hits / all) * height;
     points.push(`${points.length === 0 ? 'M' : 'L'}${x.toFixed(1)} ${y.toFixed(1)}`);
   });
+
   const recent = hitRate(found.hits.slice(-RECENT_SPANS), found.misses.slice(-RECENT_SPANS));
   const overall = hitRate(found.hits, found.misses);
   return {

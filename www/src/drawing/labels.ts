@@ -42,11 +42,16 @@ export interface Label {
   anchor: 'start' | 'middle' | 'end';
 }
 
-/** Tells whether a message gets a label. A heartbeat does only if the core gives it one, and its answer never does. */
+/**
+ * Tells whether a message gets a label. A heartbeat does only if the core gives it one, and its
+ * answer never does.
+ */
 export const hasLabel = ({ kind, label }: MessageView): boolean =>
   kind === 'heartbeat' ? label !== '' : !isHeartbeat(kind);
 
-/** Returns the forms of a label, widest first: `no, my log ends at 3` in one line, in two, and `no`. */
+/**
+ * Returns the forms of a label, widest first: `no, my log ends at 3` in one line, in two, and `no`.
+ */
 export function labelTexts(label: string, letters: number): readonly [string, ...string[]] {
   const whole = withoutPadding(label);
   // The first clause: up to a comma, or up to and including a question mark.
@@ -64,8 +69,8 @@ const textsOf = (message: MessageView): readonly [string, ...string[]] =>
   hasLabel(message) ? labelTexts(message.label, MAX_LETTERS) : [''];
 
 /**
- * Returns where a label may stand, best first: above a message that moves horizontally, else on its outer side. It
- * is never cut off.
+ * Returns where a label may stand, best first: above a message that moves horizontally, else on its
+ * outer side. It is never cut off.
  */
 function labelPlaces(
   text: string,
@@ -109,8 +114,8 @@ export const placeLabel = (
 ): Label => labelPlaces(textsOf(message)[0], at, direction, stage)[0];
 
 /**
- * Returns, by message, the labels that can be placed without covering a server, a client, a message, one of the
- * `others` or an earlier label.
+ * Returns, by message, the labels that can be placed without covering a server, a client, a
+ * message, one of the `others` or an earlier label.
  */
 export function readableLabels(
   messages: readonly MessageView[],

@@ -1,6 +1,7 @@
 /**
- * Identifies links between servers and connections between sites (data centers), and places their pipes. A pipe is
- * the thick line, with words beside it, that shows the delay, bandwidth and loss of one of them.
+ * Identifies links between servers and connections between sites (data centers), and places their
+ * pipes. A pipe is the thick line, with words beside it, that shows the delay, bandwidth and loss
+ * of one of them.
  */
 import type { CutView, LinkEnds, MessageView, StageLink, StageNetwork } from '../engine/core';
 import { widthOf } from './fit';
@@ -113,6 +114,7 @@ export function placePipes(
     const isFull = link.filledBy != null && !cut;
     const isWorded =
       links.length <= MAX_WORDED || isFull || (selected && isSameLink(selected, link.ends));
+
     const length = Math.hypot(to.x - from.x, to.y - from.y);
     const isLevel = Math.abs(to.y - from.y) < length * MAX_LEVEL_RISE;
     const room = isLevel ? Math.max(TEXT_WIDTH.minIfLevel, span.room) : TEXT_WIDTH.steep;
@@ -122,6 +124,7 @@ export function placePipes(
       room,
       size,
     );
+
     const fullLines = isFull ? wrap(`full: ${link.filledBy}`.split(/ (?!n\d)/), room, size) : [];
     const state = cut ? ['cut'] : fullLines;
     const stateTone = cut ? 'cut' : 'full';
@@ -135,6 +138,7 @@ export function placePipes(
       stage.left + half,
       Math.min(stage.right - half, middle.x + (isLevel ? 0 : aside)),
     );
+
     const lines = texts.map((text, row): PipeLine => {
       const isValue = row < values.length;
       const y = isLevel
@@ -147,7 +151,10 @@ export function placePipes(
   });
 }
 
-/** Returns the link between two servers if it has limits of its own, and then the connection that it runs through. */
+/**
+ * Returns the link between two servers if it has limits of its own, and then the connection that it
+ * runs through.
+ */
 function linksBetween(from: number, to: number, network: StageNetwork | undefined): StageLink[] {
   const sites = { from: siteOf(network, from) ?? '', to: siteOf(network, to) ?? '' };
   return [{ from, to }, sites].flatMap(
@@ -161,7 +168,10 @@ function delayOf({ ends, own }: StageLink, network: StageNetwork | undefined): n
   return own.delay ?? shared?.own.delay ?? network?.usual.delay ?? 0;
 }
 
-/** Keeps only the first message in each pipe, because a pipe's own words leave room for just one label. */
+/**
+ * Keeps only the first message in each pipe, because a pipe's own words leave room for just one
+ * label.
+ */
 export function onePerPipe(
   messages: readonly MessageView[],
   network: StageNetwork | undefined,

@@ -4,9 +4,11 @@
  *     [ 1 to 40 ] [41] [42] [43] [44] // [ 45 to 1119 ]
  *        fold       a cell per entry  break    tail
  *
- * A fold is one cell for a range of entries. A bar is a snapshot or a file. The pitch is the distance from one cell to the next. All sizes are in pixels.
+ * A fold is one cell for a range of entries. A bar is a snapshot or a file. The pitch is the
+ * distance from one cell to the next. All sizes are in pixels.
  *
- * `logAxis`, `wholeAxis` and `commandAxis` make an axis whose cells show indexes, terms and commands, respectively. `placeCells` and `placeBars` then lay out one row on it.
+ * `logAxis`, `wholeAxis` and `commandAxis` make an axis whose cells show indexes, terms and
+ * commands, respectively. `placeCells` and `placeBars` then lay out one row on it.
  */
 import type { BarView, EntriesView, LogRow } from '../engine/core';
 
@@ -33,7 +35,10 @@ const LETTER_WIDTH = 6.2;
 /** The width that a label needs in addition to its text. */
 const LABEL_PADDING = { min: 4, normal: 12, file: 20 };
 
-/** The part of a fold over which its indexes are spread, in fractions of its width. The rest stays free for labels. */
+/**
+ * The part of a fold over which its indexes are spread, in fractions of its width. The rest stays
+ * free for labels.
+ */
 interface Spread {
   start: number;
   length: number;
@@ -68,7 +73,10 @@ export interface Extent {
   maxIndex: number;
   /** An index that must have a cell. */
   focus: number | undefined;
-  /** The index at which the shortest bar ends, which needs room for its label. A bar shows a snapshot or a file. */
+  /**
+   * The index at which the shortest bar ends, which needs room for its label. A bar shows a
+   * snapshot or a file.
+   */
   shortestBar: number | undefined;
 }
 
@@ -268,7 +276,10 @@ export const textWidth = (text: string): number => text.length * LETTER_WIDTH;
 export const fitting = (width: number, ...texts: string[]): string =>
   texts.find((text) => textWidth(text) + LABEL_PADDING.min <= width) ?? '';
 
-/** Returns the width from `x` to the end of `index`. It has a minimum, or a few folded entries would vanish. */
+/**
+ * Returns the width from `x` to the end of `index`. It has a minimum, or a few folded entries would
+ * vanish.
+ */
 const widthTo = (index: number, x: number, axis: LogAxis): number =>
   Math.max(GAP, axis.end(index) - GAP - x);
 

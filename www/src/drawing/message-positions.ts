@@ -9,7 +9,10 @@ export interface PlacedMessage {
   at: Point;
 }
 
-/** Places the messages at `time`. Leaves out lost messages, and those from or to a client that is not drawn. */
+/**
+ * Places the messages at `time`. Leaves out lost messages, and those from or to a client that is
+ * not drawn.
+ */
 export function placeMessages(
   messages: readonly MessageView[],
   routeOf: (message: MessageView) => Route | undefined,
@@ -23,7 +26,10 @@ export function placeMessages(
   });
 }
 
-/** Returns the nearest message within a distance. In a tie it is the last one, which is drawn on top. */
+/**
+ * Returns the nearest message within a distance. In a tie it is the last one, which is drawn on
+ * top.
+ */
 export function nearestMessage(
   placed: readonly PlacedMessage[],
   to: Point,

@@ -1,6 +1,7 @@
 /**
- * Draws many messages on a canvas, each only as a shape with a tail. Each look (a kind, color and direction) is
- * painted once and then copied, because painting every message anew would take longer than a frame lasts.
+ * Draws many messages on a canvas, each only as a shape with a tail. Each look (a kind, color and
+ * direction) is painted once and then copied, because painting every message anew would take longer
+ * than a frame lasts.
  */
 import type { MessageKind } from '../engine/core';
 import { type Point, TERM_COLORS } from './geometry';
@@ -54,6 +55,7 @@ export class MessagePainter {
     const { palette } = this;
     const edge = palette.edges[color ?? -1] ?? palette.faint;
     const { path, answer } = MESSAGE_SHAPES[kind];
+
     ctx.strokeStyle = edge;
     ctx.lineWidth = isHeartbeat(kind) ? 2 : 4;
     ctx.lineCap = 'round';
@@ -63,6 +65,7 @@ export class MessagePainter {
     ctx.lineTo(-direction.x * TAIL_LENGTH, -direction.y * TAIL_LENGTH);
     ctx.stroke();
     ctx.globalAlpha = 1;
+
     const shape = new Path2D(`M0 0${path}`);
     ctx.fillStyle = answer ? palette.stage : (palette.terms[color ?? -1] ?? palette.soft);
     ctx.fill(shape);

@@ -1,4 +1,7 @@
-/** Where the words stand that a lesson adds to the drawing: notes at servers, and the names of majorities. */
+/**
+ * Where the words stand that a lesson adds to the drawing: notes at servers, and the names of
+ * majorities.
+ */
 import {
   around,
   type Box,
@@ -24,17 +27,19 @@ export interface Majority {
 const BESIDE = { gap: 8, width: 80, height: 34 };
 
 /**
- * Returns the room for each server's note: below it, or else at its right. The result is empty unless all have room,
- * because readers would take a missing note to mean something.
+ * Returns the room for each server's note: below it, or else at its right. The result is empty
+ * unless all have room, because readers would take a missing note to mean something.
  */
 export function noteBoxes(stage: StageLayout, taken: readonly Box[] = []): Box[] {
   const { nodes, radius, noteRoom, right } = stage;
   if (noteRoom === 0) return [];
+
   const boxes: Box[] = [];
   const isFree = (box: Box): boolean =>
     box.right <= right &&
     nodes.every((node) => distanceToBox(node, box) > radius + 3) &&
     ![...taken, ...boxes].some((other) => overlap(other, box));
+
   for (const { x, y } of nodes) {
     const below = { x, y: y + radius + 13 * badgeOf(radius).scale };
     const beside = { x: x + radius + BESIDE.gap + BESIDE.width / 2, y };
@@ -58,7 +63,9 @@ export interface PlacedMajority extends Majority {
 
 const NAME = { width: 76, height: 34 };
 
-/** Places each majority's name between its servers, or further out if they are too close for that. */
+/**
+ * Places each majority's name between its servers, or further out if they are too close for that.
+ */
 export function placeMajorities(
   majorities: readonly Majority[],
   { nodes, radius }: StageLayout,

@@ -1,7 +1,10 @@
 /** Turns a form into a request. The core decides which requests there are, and their fields. */
 import type { Action, Field, Operation, Verb } from '../engine/core';
 
-/** The form's texts by field name. A field keeps its value in other requests that have the same field. */
+/**
+ * The form's texts by field name. A field keeps its value in other requests that have the same
+ * field.
+ */
 export type FormValues = Record<string, string>;
 
 export const INITIAL_VALUES: FormValues = {
@@ -25,7 +28,10 @@ const LABELS: Record<string, string> = {
   name: 'Setting',
 };
 
-/** The displayed name of each request: its Redis command, if it has one. Scenario files use the core's names. */
+/**
+ * The displayed name of each request: its Redis command, if it has one. Scenario files use the
+ * core's names.
+ */
 const NAMES: Record<string, string> = {
   put: 'SET',
   get: 'GET',
@@ -77,7 +83,8 @@ export function buildRequest(verb: Verb, values: FormValues, inBatch = false): O
     const text = values[field.name] ?? '';
     return text === '' && field.optional ? [] : [[field.name, fieldValue(field, text)]];
   });
-  // The cast is safe: the fields come from the core's own declaration, and the core refuses any other request.
+  // The cast is safe: the fields come from the core's own declaration, and the core refuses any
+  // other request.
   return { do: verb.name, ...Object.fromEntries(entries) } as Operation;
 }
 

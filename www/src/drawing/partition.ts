@@ -1,4 +1,7 @@
-/** Where the sides of a partition have their labels and their dividing line. The core says what each can do. */
+/**
+ * Where the sides of a partition have their labels and their dividing line. The core says what each
+ * can do.
+ */
 import type { StageSide } from '../engine/core';
 import {
   around,
@@ -11,7 +14,10 @@ import {
 } from './geometry';
 import { noteBoxes } from './notes';
 
-/** The label of one side. Its `box` extends that side's colored area if the label does not fit inside. */
+/**
+ * The label of one side. Its `box` extends that side's colored area if the label does not fit
+ * inside.
+ */
 export interface GroupLabel {
   lines: readonly string[];
   box: Box;
@@ -26,7 +32,9 @@ const PADDING = 6;
 /** The room for the ring of a selected server, or its alert. */
 const AROUND_SERVER = 12;
 
-/** The penalty for each flaw of a place, as pixels of extra distance from the middle of the group. */
+/**
+ * The penalty for each flaw of a place, as pixels of extra distance from the middle of the group.
+ */
 const COSTS = { line: 4000, link: 2000, cutLink: 800, foreign: 700, outside: 50, shortened: 60 };
 
 /** How far the dividing line reaches beyond the ring, in radii of a server. */
@@ -35,9 +43,10 @@ const LINE_OVERHANG = 0.9;
 type Line = readonly [Point, Point];
 
 /**
- * Tries a grid of places for each group's label, and takes the cheapest. Each label adjoins the area of its group,
- * beside the routes of messages. A label is undefined if it would cover a server or a client everywhere. Little is
- * lost then, because the area's color also shows what the group can do.
+ * Tries a grid of places for each group's label, and takes the cheapest. Each label adjoins the
+ * area of its group, beside the routes of messages. A label is undefined if it would cover a server
+ * or a client everywhere. Little is lost then, because the area's color also shows what the group
+ * can do.
  */
 export function placeGroupLabels(
   groups: readonly StageSide[],
@@ -51,6 +60,7 @@ export function placeGroupLabels(
   /** The estimated width of a letter. */
   const letter = narrow ? 6.2 : 7;
   const crown = radius + (narrow ? 18 : 26);
+
   const taken: Box[] = [
     // Crowns and badges.
     ...nodes.map((at) => around(at, 28, crown, radius + 12)),
@@ -83,7 +93,8 @@ export function placeGroupLabels(
     if (isDown) return undefined;
     const places = areas[group] ?? [];
     const others = areaTests.filter((_, other) => other !== group);
-    // The forms of the label as lists of lines, from the widest to the narrowest. Later forms cost more.
+    // The forms of the label as lists of lines, from the widest to the narrowest. Later forms cost
+    // more.
     const texts = [[`${share}: ${can}`], [`${share}:`, can], [can], can.split(/ (?=a )/)];
     const middle = {
       x: places.reduce((sum, at) => sum + at.x, 0) / Math.max(1, places.length),
@@ -99,7 +110,9 @@ export function placeGroupLabels(
       const first = room.left + half;
       const last = room.right - half;
       const highest = room.top + tall;
-      // Besides the grid's rows, try the one just above the crown, which suits a group of one server.
+
+      // Besides the grid's rows, try the one just above the crown, which suits a group of one
+      // server.
       const rows = [...steps(highest, room.bottom), Math.max(highest, middle.y - crown - 1)];
       for (const x of [...steps(first, last), last, middle.x]) {
         if (x < first || x > last) continue;
@@ -131,6 +144,7 @@ export function placeGroupLabels(
           const within = edge.filter((point) => areaTests[group]?.(point)).length;
           const outside = within === edge.length ? 0 : COSTS.outside;
           if (within === 0 || away + outside >= lowest) continue;
+
           const foreign = edge.filter((point) => others.some((isIn) => isIn(point))).length;
           const free = grow(box, HALF_MESSAGE);
           const crossed = links.find(({ line }) => crosses(line, free));
@@ -181,7 +195,10 @@ export function crosses([from, to]: Line, { left, right, top, bottom }: Box): bo
   return first <= last;
 }
 
-/** Returns where a route meets the dividing line, from 0 to 1, or its middle if there is no such line. */
+/**
+ * Returns where a route meets the dividing line, from 0 to 1, or its middle if there is no such
+ * line.
+ */
 export function cutOnRoute({ from, to }: Route, line: Line | undefined): number {
   if (line === undefined) return 0.5;
   const [a, b] = line;
@@ -222,7 +239,10 @@ export function distanceToLine([from, to]: Line, { x, y }: Point): number {
   return Math.hypot(x - from.x - dx * along, y - from.y - dy * along);
 }
 
-/** Returns the straight line between exactly two groups, through the middles of their two gaps, if one fits. */
+/**
+ * Returns the straight line between exactly two groups, through the middles of their two gaps, if
+ * one fits.
+ */
 export function dividingLine(
   groups: readonly StageSide[],
   { nodes, radius }: StageLayout,
@@ -230,6 +250,7 @@ export function dividingLine(
   const [one, other] = groups;
   if (groups.length !== 2 || one === undefined || other === undefined || nodes.length < 3)
     return undefined;
+
   const at = (id: number): Point => nodes[id - 1] ?? { x: 0, y: 0 };
   const next = (id: number): number => (id % nodes.length) + 1;
   const gaps = [...one.servers, ...other.servers]
@@ -241,6 +262,7 @@ export function dividingLine(
     });
   const [p, q] = gaps;
   if (gaps.length !== 2 || p === undefined || q === undefined) return undefined;
+
   const length = Math.hypot(q.x - p.x, q.y - p.y) || 1;
   const overhang = (LINE_OVERHANG * radius) / length;
   const by = { x: (q.x - p.x) * overhang, y: (q.y - p.y) * overhang };

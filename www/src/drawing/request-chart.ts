@@ -1,4 +1,7 @@
-/** The layout of the view Requests: a row per client, and a bar per request from its start to its answer. */
+/**
+ * The layout of the view Requests: a row per client, and a bar per request from its start to its
+ * answer.
+ */
 import type { ContradictionView, OperationView, RequestLabel } from '../engine/core';
 import { pixelAt, type Span, type TimeAxis } from './time-axis';
 import { formatDuration, formatTime, shorten } from './words';
@@ -7,7 +10,10 @@ import { formatDuration, formatTime, shorten } from './words';
 const BAR = { thickness: 26, verticalThickness: 22, minSpacing: 4, padding: 6 };
 /** The room for labels above the first row and after the end of the axis, in pixels. */
 const LABEL_ROOM = 36;
-/** By what factor a fitted span exceeds its requests, and where in it they begin or end, from 0 to 1. */
+/**
+ * By what factor a fitted span exceeds its requests, and where in it they begin or end, from 0 to
+ * 1.
+ */
 const FIT = { headroom: 1.08, oldestAt: 0.04, newestAt: 0.94 };
 const MAX_VALUE_LETTERS = 16;
 
@@ -15,15 +21,18 @@ export interface LabeledRequest extends OperationView {
   label: RequestLabel;
 }
 
-/** The factor by which the visible span may be too long before it is fitted again. Its length is a power of `STEP`. */
+/**
+ * The factor by which the visible span may be too long before it is fitted again. Its length is a
+ * power of `STEP`.
+ */
 const SLACK = 1.25;
 const STEP = 1.12;
 /** The shortest span that is shown, in microseconds. */
 const MIN_LENGTH = 20_000;
 
 /**
- * Returns the part that shows the newest requests, as many as have room. Its length changes in steps, so that it
- * seldom changes while time runs.
+ * Returns the part that shows the newest requests, as many as have room. Its length changes in
+ * steps, so that it seldom changes while time runs.
  */
 export function fitRequests(
   all: readonly LabeledRequest[],
@@ -34,12 +43,14 @@ export function fitRequests(
   const past = all.filter(({ began }) => began <= time);
   // Back at a moment that is visible, later requests stay where they are.
   if (past.length < all.length && time >= shown.from && time <= shown.to) return shown;
+
   const newest = past.slice(-room);
   const first = newest[0]?.began;
   if (first === undefined) return undefined;
   const last = Math.max(...newest.map(({ ended }) => Math.min(ended ?? time, time)));
   // Long after the last request, the part stays as it is, and the moment shown lies beyond it.
   const end = Math.min(time, last + (last - first) / 2 + MIN_LENGTH);
+
   const needed = Math.max(MIN_LENGTH, (end - first) * FIT.headroom);
   const before = shown.to - shown.from;
   const length =
@@ -64,7 +75,10 @@ export interface Bar {
 export interface Label {
   operation: LabeledRequest;
   text: string;
-  /** Where the label begins on the time axis, or where it ends if `ends` is set. `across` is the middle of its bar. */
+  /**
+   * Where the label begins on the time axis, or where it ends if `ends` is set. `across` is the
+   * middle of its bar.
+   */
   along: number;
   across: number;
   ends: boolean;
@@ -84,7 +98,10 @@ export interface RequestChart {
   gap: number;
   /** The position of the last lane across the time axis. Lanes are `gap` apart. */
   breadth: number;
-  /** The order that explains the answers, through the moments at which the requests may have taken effect. */
+  /**
+   * The order that explains the answers, through the moments at which the requests may have taken
+   * effect.
+   */
   order: { operation: LabeledRequest; along: number; across: number }[];
 }
 
@@ -101,7 +118,10 @@ const LINE_HEIGHT = 16;
 /** The least length of a bar, so that a short request is still visible. */
 const MIN_BAR = 7;
 
-/** Lays out the chart. `first` and `last` are where the outermost rows may be, `now` is the moment shown. */
+/**
+ * Lays out the chart. `first` and `last` are where the outermost rows may be, `now` is the moment
+ * shown.
+ */
 export function layoutRequests(
   operations: readonly LabeledRequest[],
   axis: TimeAxis,
@@ -140,7 +160,10 @@ export function layoutRequests(
     lane += count;
   });
 
-  /** How far bars are laid out beyond the axis, because the drawing may be panned before its next layout. */
+  /**
+   * How far bars are laid out beyond the axis, because the drawing may be panned before its next
+   * layout.
+   */
   const margin = (axis.end - axis.begin) / 2;
   const farEnd = axis.end + margin;
   const bars = operations.map((operation): Bar => {
@@ -170,7 +193,10 @@ export function layoutRequests(
   };
 }
 
-/** Gives each request a lane in its client's row, so that overlapping requests stand below each other. */
+/**
+ * Gives each request a lane in its client's row, so that overlapping requests stand below each
+ * other.
+ */
 function stack(operations: readonly LabeledRequest[]): Map<LabeledRequest, number> {
   const lanes = new Map<LabeledRequest, number>();
   const busy = new Map<number, number[]>();
@@ -203,9 +229,12 @@ function labelsBeside(row: readonly Bar[], room: number): Label[] {
   return labels;
 }
 
-/** Places a row's labels above its bars, or in them if the rows are close. The newest have priority. */
+/**
+ * Places a row's labels above its bars, or in them if the rows are close. The newest have priority.
+ */
 function labelsAlong(row: readonly Bar[], axis: TimeAxis, gap: number, now: number): Label[] {
   if (gap < GAP_FOR_INNER_LABELS) return [];
+
   const inside = gap < GAP_FOR_LABELS;
   const labels: Label[] = [];
   /** Where the next bar or its label begins. */
@@ -232,10 +261,11 @@ function labelsAlong(row: readonly Bar[], axis: TimeAxis, gap: number, now: numb
 }
 
 /**
- * Returns a linearization point for each request, in the order that the check has found. A request took effect when
- * a server sent its answer. The check says before which answer that was at the latest: if the first answer was
- * lost, the request took effect before the second one was sent. Without any answer, all moments that keep the order
- * are possible, and the middle is easiest to see.
+ * Returns a linearization point for each request, in the order that the check has found. A request
+ * took effect when a server sent its answer. The check says before which answer that was at the
+ * latest: if the first answer was lost, the request took effect before the second one was sent.
+ * Without any answer, all moments that keep the order are possible, and the middle is easiest to
+ * see.
  */
 function orderFound(bars: readonly Bar[], axis: TimeAxis): RequestChart['order'] {
   const found = bars
@@ -244,12 +274,14 @@ function orderFound(bars: readonly Bar[], axis: TimeAxis): RequestChart['order']
       ({ operation: a }, { operation: b }) =>
         (a.pointId ?? 0) - (b.pointId ?? 0) || (a.place ?? 0) - (b.place ?? 0),
     );
+
   const latest: number[] = [];
   let limit = Number.POSITIVE_INFINITY;
   for (const { operation } of found.toReversed()) {
     limit = Math.min(limit, operation.ended ?? operation.point ?? limit);
     latest.unshift(limit);
   }
+
   let earliest = 0;
   return found.map(({ operation, across }, place) => {
     earliest = Math.max(earliest, operation.began);
@@ -269,7 +301,9 @@ export interface Reason {
   text: string;
 }
 
-/** Says why the answers contradict each other, in a few words: `asked 28 ms after blue was written`. */
+/**
+ * Says why the answers contradict each other, in a few words: `asked 28 ms after blue was written`.
+ */
 export function contradictionReason(
   contradiction: ContradictionView,
   operations: readonly LabeledRequest[],
@@ -302,7 +336,9 @@ const OUTCOMES: Record<LabeledRequest['fate'], string> = {
 
 export const outcomeText = (operation: LabeledRequest): string => OUTCOMES[operation.fate];
 
-/** Describes a request for tips: `c1 asked at 0.350 s: SET color red. Answered after 21 ms: OK. …` */
+/**
+ * Describes a request for tips: `c1 asked at 0.350 s: SET color red. Answered after 21 ms: OK. …`
+ */
 export function requestText(request: LabeledRequest): string {
   const answer =
     request.ended === undefined

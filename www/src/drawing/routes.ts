@@ -46,11 +46,13 @@ function findRoute(from: string, to: string, drawn: Drawn): Route | undefined {
   const b = place(to, drawn);
   // A message to its own sender, which a trace can have, gets no route.
   if (a === undefined || b === undefined || from === to) return undefined;
+
   if (from.startsWith('n') && to.startsWith('n')) {
     const pipe = betweenSites.bends(Number(from.slice(1)), Number(to.slice(1)));
     const route = pipe ? routeThrough(a, b, pipe) : straightRoute(a, b);
     return cutLinks.has(`${from}>${to}`) ? { ...route, cut: cutOnRoute(route, divider) } : route;
   }
+
   const others = stage.nodes.filter((node) => node !== a.at && node !== b.at);
   const cards =
     stage.clientSize === 'card' ? stage.clients.filter((at) => at !== a.at && at !== b.at) : [];
@@ -63,8 +65,8 @@ function findRoute(from: string, to: string, drawn: Drawn): Route | undefined {
 }
 
 /**
- * Returns a function that finds a message's route. Routes depend only on the layout and on cuts, so each is
- * computed once.
+ * Returns a function that finds a message's route. Routes depend only on the layout and on cuts, so
+ * each is computed once.
  */
 export function routesIn(
   drawn: Drawn,

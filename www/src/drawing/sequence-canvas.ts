@@ -32,7 +32,10 @@ export interface Palette {
   edges: readonly string[];
 }
 
-/** Reads the theme's colors. A canvas can't use CSS variables, so each is resolved as the color of `probe`. */
+/**
+ * Reads the theme's colors. A canvas can't use CSS variables, so each is resolved as the color of
+ * `probe`.
+ */
 export function readPalette(probe: HTMLElement): Palette {
   const token = (name: string): string => {
     probe.style.color = `var(--${name})`;
@@ -71,9 +74,15 @@ export interface Scene {
 const MAX_STRONG = 300;
 /** With more, they have no heads either. */
 const MAX_HEADS = 1_500;
-/** The least thickness of a band that shows its role, in pixels. A band is a server's time in one role and term. */
+/**
+ * The least thickness of a band that shows its role, in pixels. A band is a server's time in one
+ * role and term.
+ */
 const MIN_NAMED = 15;
-/** The least length of a labeled arrow along the time axis, in pixels. An overview thus has no labels. */
+/**
+ * The least length of a labeled arrow along the time axis, in pixels. An overview thus has no
+ * labels.
+ */
 const MIN_LABELED = 12;
 /** The average distance in pixels below which commits are drawn as thin lines. */
 const MIN_COMMIT_DISTANCE = 24;
@@ -110,6 +119,7 @@ export function drawDiagram(
   ctx.lineJoin = 'round';
   ctx.textBaseline = 'middle';
   drawAxis(ctx, layout, palette);
+
   ctx.save();
   clipToTime(ctx, layout);
   drawRows(ctx, layout, scene, palette);
@@ -119,11 +129,13 @@ export function drawDiagram(
   drawLabels(ctx, layout, labeled, palette);
   drawMarks(ctx, layout, scene, palette, texts);
   drawCuts(ctx, layout, scene, palette);
+
   fadeFuture(ctx, layout, scene, palette);
   drawPointed(ctx, layout, scene, palette);
   drawFailures(ctx, layout, scene, palette);
   drawSelection(ctx, layout, scene, palette);
   ctx.restore();
+
   drawNow(ctx, layout, scene, palette);
 }
 
@@ -174,12 +186,14 @@ const isDown = ({ role }: BandView): boolean =>
 function drawRows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): void {
   const line = (from: number, to: number, across: number): void =>
     drawLines(ctx, [{ from: pointAt(layout, from, across), to: pointAt(layout, to, across) }]);
+
   ctx.lineWidth = 2;
   ctx.strokeStyle = palette.wire;
   layout.lanes.forEach((across, lane) => {
     if (across !== undefined && lane >= layout.servers)
       line(layout.span.from, layout.span.to, across);
   });
+
   ctx.strokeStyle = palette.faint;
   ctx.lineCap = 'round';
   ctx.setLineDash(DOTTED);
@@ -208,7 +222,9 @@ interface Covered {
   to: number;
 }
 
-/** Draws each server's roles as bands in the colors of their terms. Returns where their names are. */
+/**
+ * Draws each server's roles as bands in the colors of their terms. Returns where their names are.
+ */
 function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): Covered[] {
   const { vertical, band: thick } = layout;
   const texts: Covered[] = [];
@@ -217,10 +233,12 @@ function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
     const across = layout.lanes[band.lane];
     if (across === undefined) continue;
     const from = Math.max(layout.begin, pixelAt(layout, band.from));
-    // Extend the newest bands to the moment shown, because during playback they are fetched only at intervals.
+    // Extend the newest bands to the moment shown, because during playback they are fetched only at
+    // intervals.
     const until = band.to === newest ? Math.max(newest, scene.now) : band.to;
     const to = Math.min(layout.end, pixelAt(layout, until));
     if (to <= from) continue;
+
     const name = ROLE_NAMES[band.role];
     const termText = vertical ? `${band.term}` : `term ${band.term}, ${name}`;
     const text = isDown(band) ? name : termText;
@@ -292,7 +310,9 @@ interface Line {
 
 interface Arrow extends Line {
   label: string;
-  /** The end that is a client, if any. A client's arrows are long, so their labels stand near it. */
+  /**
+   * The end that is a client, if any. A client's arrows are long, so their labels stand near it.
+   */
   client: 'from' | 'to' | undefined;
 }
 
@@ -331,6 +351,7 @@ function drawArrows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: 
   const strong = count <= MAX_STRONG;
   const lost = [...colors.values()].flatMap((group) => group.lost);
   drawLost(ctx, lost, palette);
+
   for (const [color, { arrived }] of colors) {
     ctx.strokeStyle = color;
     ctx.fillStyle = color;
@@ -381,6 +402,7 @@ function drawLost(ctx: Context, arrows: readonly Arrow[], palette: Palette): voi
   ctx.setLineDash([1, 5]);
   drawLines(ctx, arrows);
   ctx.setLineDash([]);
+
   ctx.strokeStyle = palette.faint;
   ctx.lineWidth = 1.6;
   ctx.beginPath();
@@ -397,7 +419,10 @@ function drawLost(ctx: Context, arrows: readonly Arrow[], palette: Palette): voi
 /** The offsets from a label's preferred place that are tried, as shares of its arrow. */
 const ALONG = [0, -0.12, 0.12, -0.22, 0.22];
 
-/** Draws each label near the middle of its arrow, unless it would cover another label, an arrowhead or a band. */
+/**
+ * Draws each label near the middle of its arrow, unless it would cover another label, an arrowhead
+ * or a band.
+ */
 function drawLabels(
   ctx: Context,
   layout: DiagramLayout,
@@ -409,9 +434,11 @@ function drawLabels(
   const half = 9;
   const servers = layout.lanes.slice(0, layout.servers).filter((at) => at !== undefined);
   const taken = arrows.map(({ to }) => ({ left: to.x - 7, right: to.x + 7, y: to.y }));
+
   for (const { from, to, label, client } of arrows) {
     const long = layout.vertical ? to.y - from.y : to.x - from.x;
     if (label === '' || long < MIN_LABELED) continue;
+
     const part = LABEL_POSITION[client ?? 'none'];
     const wide = ctx.measureText(label).width / 2 + 4;
     const reach = layout.band / 2 + (layout.vertical ? wide : half);
@@ -428,12 +455,16 @@ function drawLabels(
       return !servers.some((at) => Math.abs(at - across) < reach - 2) && !taken.some(covers);
     });
     if (free === undefined) continue;
+
     taken.push({ left: free.x - wide, right: free.x + wide, y: free.y });
     drawOver(ctx, label, free, palette.ink, palette);
   }
 }
 
-/** Draws commits as lines across the leader's band, and the minor events that the reader asked for as short ticks. */
+/**
+ * Draws commits as lines across the leader's band, and the minor events that the reader asked for
+ * as short ticks.
+ */
 function drawMarks(
   ctx: Context,
   layout: DiagramLayout,
@@ -475,15 +506,18 @@ function drawMarks(
   ctx.lineCap = 'butt';
 
   if (vertical || many || thick < MIN_NAMED) return;
+
   ctx.font = font(12, 600);
   ctx.textAlign = 'left';
   ctx.fillStyle = palette.onTerm;
   const ticks = commits.map(({ lane, time }) => ({ lane, at: pixelAt(layout, time) }));
+
   for (const { lane, time, index } of visible) {
     const band = bands.find(
       (candidate) => candidate.lane === lane && candidate.from <= time && time <= candidate.to,
     );
     if (band?.role !== 'leader') continue;
+
     const text = `commits ${index}`;
     const at = pixelAt(layout, time);
     const wide = ctx.measureText(text).width;
@@ -501,6 +535,7 @@ function drawMarks(
       );
     });
     if (from === undefined) continue;
+
     ctx.fillText(text, from, (layout.lanes[lane] ?? 0) + 0.5);
     texts.push({ lane, from, to: from + wide });
   }
@@ -520,6 +555,7 @@ function drawCuts(ctx: Context, layout: DiagramLayout, { view }: Scene, palette:
     const across = layout.first + (layout.vertical ? 0 : 6);
     const start = pointAt(layout, Math.max(from, layout.span.from), across);
     const end = pointAt(layout, Math.min(to, layout.span.to), across);
+
     ctx.strokeStyle = palette.bad;
     ctx.lineWidth = 2;
     ctx.lineCap = 'round';
@@ -527,6 +563,7 @@ function drawCuts(ctx: Context, layout: DiagramLayout, { view }: Scene, palette:
     drawLines(ctx, [{ from: start, to: end }]);
     ctx.setLineDash([]);
     ctx.lineCap = 'butt';
+
     if (layout.vertical) continue;
     const names = ways.map((way) => way.map((lane) => view.lanes[lane]).join(' to '));
     const whole = ways.length === 1 ? `${names[0]} cut` : 'network cut';
@@ -561,6 +598,7 @@ function drawChain(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
     ctx.strokeStyle = color;
     drawLines(ctx, lines);
   }
+
   ctx.fillStyle = palette.ink;
   ctx.strokeStyle = palette.stage;
   ctx.lineWidth = 2;
@@ -578,6 +616,7 @@ function drawPointed(ctx: Context, layout: DiagramLayout, scene: Scene, palette:
   const { marks } = view;
   ctx.strokeStyle = palette.ink;
   ctx.fillStyle = palette.ink;
+
   if (hovered && 'arrow' in hovered) {
     const ends = arrowEnds(layout, view, hovered.arrow);
     if (ends) {
@@ -586,6 +625,7 @@ function drawPointed(ctx: Context, layout: DiagramLayout, scene: Scene, palette:
       drawHeads(ctx, [ends], HEAD_LENGTH.highlighted);
     }
   }
+
   const pointed = hovered && 'mark' in hovered ? hovered.mark : -1;
   for (const place of new Set([pointed, marks.id.indexOf(scene.event ?? -1)])) {
     const across = markAcross(layout, marks.lane[place] ?? -1);

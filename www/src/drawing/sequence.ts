@@ -12,7 +12,9 @@ export interface DiagramLayout extends TimeAxis {
   last: number;
   /** The thickness of a server's band. */
   band: number;
-  /** How many lanes are servers. They come first in the view, and after the clients in the drawing. */
+  /**
+   * How many lanes are servers. They come first in the view, and after the clients in the drawing.
+   */
   servers: number;
 }
 
@@ -62,11 +64,13 @@ export function layoutDiagram(
   const room = Math.max(1, bottom - top);
   const gap = Math.min(MAX_GAP, room / Math.max(1, shown.length - 1));
   const start = vertical ? top : top + (bottom - top - gap * (shown.length - 1)) / 2;
+
   const lanes: (number | undefined)[] = all.map(() => undefined);
   shown.forEach((lane, at) => {
     lanes[lane] = start + gap * at;
   });
   const low = start + gap * (shown.length - 1);
+
   return {
     width,
     height,
@@ -97,7 +101,10 @@ export type Hit = { arrow: number } | { mark: number };
 
 const HIT_RADIUS = 9;
 
-/** Returns a mark's position across the lanes: on its server's lane, or above all lanes for the network. */
+/**
+ * Returns a mark's position across the lanes: on its server's lane, or above all lanes for the
+ * network.
+ */
 export const markAcross = (layout: DiagramLayout, lane: number): number | undefined =>
   lane < 0 ? layout.first : layout.lanes[lane];
 
@@ -106,6 +113,7 @@ export function hitTest(layout: DiagramLayout, view: WindowView, pointer: Point)
   let best: Hit | undefined;
   let nearest = HIT_RADIUS;
   const { marks, arrows } = view;
+
   for (let at = 0; at < marks.id.length; at += 1) {
     const across = markAcross(layout, marks.lane[at] ?? -1);
     if (across === undefined) continue;
@@ -119,6 +127,7 @@ export function hitTest(layout: DiagramLayout, view: WindowView, pointer: Point)
     }
   }
   if (best !== undefined) return best;
+
   for (let at = 0; at < arrows.id.length; at += 1) {
     const ends = arrowEnds(layout, view, at);
     if (ends === undefined) continue;
@@ -131,7 +140,9 @@ export function hitTest(layout: DiagramLayout, view: WindowView, pointer: Point)
   return best;
 }
 
-/** Returns an arrow's ends, on the edges of two bands, or undefined if one of its lanes is hidden. */
+/**
+ * Returns an arrow's ends, on the edges of two bands, or undefined if one of its lanes is hidden.
+ */
 export function arrowEnds(
   layout: DiagramLayout,
   { arrows }: WindowView,
@@ -155,7 +166,10 @@ export function arrowEnds(
   };
 }
 
-/** Returns the line from a cause to its effect. Within one lane, it follows the band's edge, which has no text. */
+/**
+ * Returns the line from a cause to its effect. Within one lane, it follows the band's edge, which
+ * has no text.
+ */
 export function reasonEnds(
   layout: DiagramLayout,
   view: WindowView,

@@ -1,4 +1,7 @@
-/** Routes the line between two sites (data centers): from a link in one, through the pipe between them, to the other. */
+/**
+ * Routes the line between two sites (data centers): from a link in one, through the pipe between
+ * them, to the other.
+ */
 import { type Box, interpolate, type Point, piecesOf } from './geometry';
 import { distanceToLine } from './partition';
 
@@ -19,7 +22,10 @@ export const linksOf = (servers: readonly Point[]): [Point, Point][] =>
     servers.slice(at + 1).map((other): [Point, Point] => [server, other]),
   );
 
-/** Returns the gate, where the pipe to another area leaves this one. Between neighbors, pipes are level or upright. */
+/**
+ * Returns the gate, where the pipe to another area leaves this one. Between neighbors, pipes are
+ * level or upright.
+ */
 export function gateOf(area: Box, toward: Box, areas: readonly Box[]): Point {
   const left = Math.max(area.left, toward.left);
   const right = Math.min(area.right, toward.right);
@@ -35,8 +41,8 @@ export function gateOf(area: Box, toward: Box, areas: readonly Box[]): Point {
 }
 
 /**
- * Returns the line from the servers of an area to a gate. It begins on one of `links` if one is in reach, because a
- * server at its start would seem to pass on the messages of the others.
+ * Returns the line from the servers of an area to a gate. It begins on one of `links` if one is in
+ * reach, because a server at its start would seem to pass on the messages of the others.
  */
 export function lineToGate(
   gate: Point,
@@ -57,6 +63,7 @@ export function lineToGate(
       .filter((part) => part > 0.3 && part < 0.7)
       .map((part) => interpolate(a, b, part));
   });
+
   const length = ({ x, y }: Point): number => Math.abs(x - gate.x) + Math.abs(y - gate.y);
   const lines = (starts: readonly Point[]): Point[][] =>
     starts
@@ -66,6 +73,7 @@ export function lineToGate(
     piecesOf(line).every((piece) =>
       servers.every((at) => at === line[0] || distanceToLine(piece, at) > radius + 3),
     );
+
   const linked = links.length > 0 ? [...new Set(links.flat())] : servers;
   const opposite = linked.filter((at) => Math.abs(at[along] - gate[along]) < 1);
   return [...lines(onLinks), ...lines(opposite)].find(isClear) ?? lines(linked)[0] ?? [gate];

@@ -1,6 +1,7 @@
 /**
- * Lays out a cluster with sites (data centers). Each site is an area with its servers on a ring. The connection
- * between two sites is drawn as a pipe, which leaves each area at a point called its gate.
+ * Lays out a cluster with sites (data centers). Each site is an area with its servers on a ring.
+ * The connection between two sites is drawn as a pipe, which leaves each area at a point called its
+ * gate.
  */
 import type { StageNetwork } from '../engine/core';
 import {
@@ -29,16 +30,23 @@ export interface Group {
   servers: readonly number[];
 }
 
-/** Returns -1 for a name with "west", 1 for one with "east" and otherwise 0, to order sites as on a map. */
+/**
+ * Returns -1 for a name with "west", 1 for one with "east" and otherwise 0, to order sites as on a
+ * map.
+ */
 const eastward = (name: string): number => Number(/east/i.test(name)) - Number(/west/i.test(name));
 
-/** Returns the groups from left to right, in an order that moving servers doesn't change. Empty without sites. */
+/**
+ * Returns the groups from left to right, in an order that moving servers doesn't change. Empty
+ * without sites.
+ */
 export function groupsOf(network: StageNetwork | undefined, servers: number): Group[] {
   const sites = (network?.sites ?? [])
     .map((site) => ({ name: site.name, servers: site.servers }))
     .sort((a, b) => eastward(a.name) - eastward(b.name) || a.name.localeCompare(b.name, 'en'));
   if (network && sites.length === 3) {
-    // Put the two sites with the longest delay between them outside. A tie keeps the present middle one.
+    // Put the two sites with the longest delay between them outside. A tie keeps the present middle
+    // one.
     const delays = sites.map(({ name }) => {
       const opposite = network.links.find(({ ends }) => ends.from !== name && ends.to !== name);
       return opposite?.own.delay ?? network.usual.delay ?? 0;
@@ -60,7 +68,9 @@ const MARGIN = 12;
 const CACHE_HEIGHT = 30;
 const BADGE = 14;
 const MIN_RADIUS = 12;
-/** How far three servers may spread, in their radii, so that a few stay together in a large area. */
+/**
+ * How far three servers may spread, in their radii, so that a few stay together in a large area.
+ */
 const MAX_SPREAD = 6;
 const MAX_RADIUS = { narrow: 40, normal: 48, projector: 56 };
 /** The space around all sites. */
@@ -80,7 +90,9 @@ const CLIENT_ROW = { fullWidth: 120, nameWidth: 46, minHeightForFull: 440 };
 /** The corner that the eviction model takes, and the distances from its center to the edges. */
 const MODEL = { width: 110, height: 90, right: 52, bottom: 56 };
 
-/** The column and row of each area, from 0 to 1, by the number of areas. More than five use `RING`. */
+/**
+ * The column and row of each area, from 0 to 1, by the number of areas. More than five use `RING`.
+ */
 const CELLS: Readonly<Record<number, readonly (readonly [number, number])[]>> = {
   1: [[0, 0]],
   4: [
@@ -177,7 +189,10 @@ const CLIENT_ROOMS = {
 };
 type Clients = Pick<StageLayout, 'clients' | 'clientSize'>;
 
-/** Places up to two clients midway between two sites: the first above their pipe, and the second below it. */
+/**
+ * Places up to two clients midway between two sites: the first above their pipe, and the second
+ * below it.
+ */
 function clientsBetween([leftSite]: readonly Box[], count: number, gap: number): Clients {
   const { right = 0, top = 0, bottom = 0 } = leftSite ?? {};
   const tall = bottom - top;
@@ -210,7 +225,8 @@ function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
   const count = groups.length;
   if (count === 2 || count === 3) {
     const between = count === 2 ? gap : Math.max(44, gap / 2, Math.min(84, wide / 8));
-    // A site's width grows with its servers. Two need no more than one, because they stand one above the other.
+    // A site's width grows with its servers. Two need no more than one, because they stand one
+    // above the other.
     const weights = groups.map(({ servers }) => Math.sqrt(Math.max(2, servers.length) - 1));
     const unit = (wide - between * (count - 1)) / weights.reduce((sum, weight) => sum + weight);
     let right = room.left - between;
@@ -280,7 +296,10 @@ function placeServers(
   return { nodes, caches, fits };
 }
 
-/** Places the servers of one site. The result has no `caches` if the servers or their caches don't fit. */
+/**
+ * Places the servers of one site. The result has no `caches` if the servers or their caches don't
+ * fit.
+ */
 function placeInArea(
   count: number,
   area: Box,
@@ -291,7 +310,9 @@ function placeInArea(
   const end = radius + BADGE + PADDING;
   const cache = cacheWidth > 0 ? CACHE_HEIGHT + 2 : 0;
   const outward = gates.some(({ x }) => x === area.left) ? 1 : -1;
-  // Try rings that leave height for caches above the servers, and then rings that don't, each in three rotations.
+
+  // Try rings that leave height for caches above the servers, and then rings that don't, each in
+  // three rotations.
   const rings = [cache, 0].flatMap((above) => {
     const inner = {
       left: area.left + radius + MARGIN,
@@ -306,7 +327,9 @@ function placeInArea(
       ringIn(inner, count, turn, turn === 0 ? outward : -outward, radius),
     );
   });
-  // In a narrow area, the second of three moves down, so that its cache is below its link to the third.
+
+  // In a narrow area, the second of three moves down, so that its cache is below its link to the
+  // third.
   const [first, second, third] = rings[0] ?? [];
   if (count === 3 && first && second && third)
     rings.splice(1, 0, [first, { ...second, y: third.y - CACHE_HEIGHT - 4 }, third]);
@@ -325,7 +348,10 @@ function placeInArea(
   return { ring: ringIn(tight, count, 0, outward, radius) };
 }
 
-/** Places each cache below its server, or else above it if no other server is closer. Returns undefined unless all fit. */
+/**
+ * Places each cache below its server, or else above it if no other server is closer. Returns
+ * undefined unless all fit.
+ */
 function placeCaches(
   ring: readonly Point[],
   area: Box,
@@ -363,7 +389,10 @@ function placeCaches(
   return caches;
 }
 
-/** Places servers on a ring. With `turn` at 0, a gap faces the other sites, so that no link to them crosses a server. */
+/**
+ * Places servers on a ring. With `turn` at 0, a gap faces the other sites, so that no link to them
+ * crosses a server.
+ */
 function ringIn(box: Box, count: number, turn: number, outward: number, radius: number): Point[] {
   const angles = Array.from(
     { length: count },
@@ -390,7 +419,10 @@ function ringIn(box: Box, count: number, turn: number, outward: number, radius: 
   return xs.map((x, at) => ({ x, y: ys[at] ?? 0 }));
 }
 
-/** Returns the lines between all sites, and a function that finds the line between two servers of different sites. */
+/**
+ * Returns the lines between all sites, and a function that finds the line between two servers of
+ * different sites.
+ */
 export function siteLines(
   groups: readonly Group[],
   { sites, nodes, radius }: StageLayout,

@@ -1,4 +1,7 @@
-/** Works out which links a stroke would cut or heal. The visitor draws one across links or around servers. */
+/**
+ * Works out which links a stroke would cut or heal. The visitor draws one across links or around
+ * servers.
+ */
 import type { CutView } from '../engine/core';
 import { type Point, piecesOf } from './geometry';
 
@@ -21,7 +24,8 @@ function crossedLinks(path: readonly Point[], servers: readonly Point[], bends?:
   const pairs: Link[] = [];
   servers.forEach((from, a) => {
     servers.slice(a + 1).forEach((to, b) => {
-      // `b` counts from the server after `a`, so the two servers' numbers are `a + 1` and `a + b + 2`.
+      // `b` counts from the server after `a`, so the two servers' numbers are `a + 1` and
+      // `a + b + 2`.
       const pieces = piecesOf([from, ...(bends?.(a + 1, a + b + 2) ?? []), to]);
       const meets = piecesOf(path).some((segment) =>
         pieces.some((other) => intersect(...segment, ...other)),

@@ -37,12 +37,14 @@ export function ticks(
   room = axis.vertical ? TICK_SPACING.vertical : TICK_SPACING.horizontal,
 ): Tick[] {
   const { span, vertical } = axis;
-  // A recording's labels are times of day, which need more room. Only there does `timeOfDay` return a text.
+  // A recording's labels are times of day, which need more room. Only there does `timeOfDay` return
+  // a text.
   const more = !vertical && timeOfDay(0, 0) ? TICK_SPACING.extraForTimeOfDay : 0;
   const least = Math.max(1, timeAt(axis, room + more) - timeAt(axis, 0));
   const power = 10 ** Math.floor(Math.log10(least));
   const every = ([1, 2, 5].find((by) => by * power >= least) ?? 10) * power;
   const digits = Math.max(0, 6 - Math.floor(Math.log10(every)));
+
   // Shift the ticks so that a recording's fall on round times of day.
   const shift = pastMinute();
   const first = Math.ceil((span.from + shift) / every);

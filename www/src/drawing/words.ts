@@ -38,7 +38,10 @@ export const formatCount = (many: number, singular: string, more = `${singular}s
 export const capitalize = (text: string): string =>
   `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 
-/** Cites a source, as in `Raft paper, section 5.2.` A file of the repository is left out: the page can't open it. */
+/**
+ * Cites a source, as in `Raft paper, section 5.2.` A file of the repository is left out: the page
+ * can't open it.
+ */
 export const sourceText = (source: string): string =>
   source.startsWith('docs/') ? '' : `${source}.`;
 
@@ -219,8 +222,8 @@ export function leadersText(nodes: readonly NodeView[], nameOf: NameOf): string 
 }
 
 /**
- * Returns the last entry that the cluster has committed: as its leader knows, or else the running servers. The disk
- * of a server that is down may have the log of another cluster.
+ * Returns the last entry that the cluster has committed: as its leader knows, or else the running
+ * servers. The disk of a server that is down may have the log of another cluster.
  */
 export function lastCommitted(nodes: readonly NodeView[]): number {
   const running = nodes.filter((node) => node.status === 'up');

@@ -4,14 +4,19 @@
  */
 import address from '../wasm/flotilla_web_bg.wasm?url';
 
-/** The file's size in bytes, from the build. `Content-Length` is smaller or missing if the host compresses. */
+/**
+ * The file's size in bytes, from the build. `Content-Length` is smaller or missing if the host
+ * compresses.
+ */
 declare const CORE_SIZE: number;
 
 let received = 0;
 const watchers = new Set<(part: number) => void>();
 const part = (): number => Math.min(1, received / CORE_SIZE);
 
-/** Reports the progress from 0 to 1, now and after each chunk. Returns a function that unsubscribes. */
+/**
+ * Reports the progress from 0 to 1, now and after each chunk. Returns a function that unsubscribes.
+ */
 export function watchDownload(watcher: (part: number) => void): () => void {
   watchers.add(watcher);
   watcher(part());
@@ -42,5 +47,6 @@ async function download(): Promise<WebAssembly.Module> {
 }
 
 export const compiledCore: Promise<WebAssembly.Module> = download();
-// The engine reports a failure. Until there is an engine, the rejection must not count as unhandled.
+// The engine reports a failure. Until there is an engine, the rejection must not count as
+// unhandled.
 compiledCore.catch(() => undefined);

@@ -49,7 +49,9 @@ export interface RunObserver {
 
 /** The seconds of silence after which a worker that owes an answer counts as lost. */
 const MAX_SILENCE = 10;
-/** The extra seconds that are allowed for opening, which are enough to check the largest recording. */
+/**
+ * The extra seconds that are allowed for opening, which are enough to check the largest recording.
+ */
 const MAX_OPENING = 120;
 
 interface PendingRequest {
@@ -64,7 +66,10 @@ export class Engine {
   readonly #onStopped: (reason: CoreStopped) => void;
   #lastId = 0;
   #stopped: CoreStopped | undefined;
-  /** Seconds without an answer. They count only while the page is awake, so that a sleeping machine loses no worker. */
+  /**
+   * Seconds without an answer. They count only while the page is awake, so that a sleeping machine
+   * loses no worker.
+   */
   #silence = 0;
   #silenceTimer: number | undefined;
   /** Whether a `run` request is in progress. */
@@ -97,7 +102,8 @@ export class Engine {
   }
 
   open(scenario: RunSource, options: UpdateOptions): Promise<Update> {
-    // A recording or a trace may take long to open, so the count of silent seconds starts below zero.
+    // A recording or a trace may take long to open, so the count of silent seconds starts below
+    // zero.
     if (typeof scenario !== 'string') this.#silence = -MAX_OPENING;
     return this.#sendForUpdate({ do: 'open', scenario, options });
   }
@@ -122,8 +128,8 @@ export class Engine {
   }
 
   /**
-   * Calls a method until it is done; `options` are for the last update. Returns undefined if the run
-   * was halted.
+   * Calls a method until it is done; `options` are for the last update. Returns undefined if the
+   * run was halted.
    */
   async run<M extends SteppedMethod>(
     options: UpdateOptions,

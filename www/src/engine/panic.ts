@@ -17,7 +17,10 @@ export function guard<T>(call: () => T): T {
   }
 }
 
-/** Captures panic messages for the page, because the core's panic hook writes them only to the console. */
+/**
+ * Captures panic messages for the page, because the core's panic hook writes them only to the
+ * console.
+ */
 export function keepPanicMessages(): void {
   const report = console.error.bind(console);
   console.error = (...args: unknown[]) => {

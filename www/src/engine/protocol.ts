@@ -1,6 +1,7 @@
 /**
- * Messages between the page and the worker that owns the core. Each request has a number, and so has
- * its answer. The methods are those of the core's `Playground`, by name: a new one needs nothing here.
+ * Messages between the page and the worker that owns the core. Each request has a number, and so
+ * has its answer. The methods are those of the core's `Playground`, by name: a new one needs
+ * nothing here.
  */
 import type {
   ActionFacts,
@@ -56,7 +57,9 @@ export type SteppedArgs<M extends SteppedMethod> =
 export interface UpdateOptions {
   /** At most this many changed servers come with their details, those that waited longest first. */
   servers: number;
-  /** The selected server. Its details are always sent, so that its card matches the moment shown. */
+  /**
+   * The selected server. Its details are always sent, so that its card matches the moment shown.
+   */
   server?: number | undefined;
   /** The selected message. */
   message?: number | undefined;
@@ -64,7 +67,10 @@ export interface UpdateOptions {
   newestOnly?: boolean;
 }
 
-/** The text of a scenario, a trace, or a recording of a real cluster. Of a live one, these are the first frames. */
+/**
+ * The text of a scenario, a trace, or a recording of a real cluster. Of a live one, these are the
+ * first frames.
+ */
 export type RunSource = string | { trace: string } | { recording: Uint8Array; isLive: boolean };
 
 export type CoreRequest =
@@ -133,7 +139,7 @@ export type CoreAnswer =
   /** A `run` request is not done yet. */
   | { id: number; progress: RawUpdate }
   /**
-   * An error loses its class between threads. With `stopped`, the core panicked and can't be used any
-   * more. With `isMethodMissing`, the error was a `MethodMissing`.
+   * An error loses its class between threads. With `stopped`, the core panicked and can't be used
+   * any more. With `isMethodMissing`, the error was a `MethodMissing`.
    */
   | { id: number; error: string; stopped: boolean; isMethodMissing: boolean };

@@ -1,8 +1,11 @@
-/** Starts the core's worker before the page itself is loaded, so that both load at the same time. */
+/**
+ * Starts the core's worker before the page itself is loaded, so that both load at the same time.
+ */
 const start = (): Worker => new Worker(new URL('./worker.ts', import.meta.url), { type: 'module' });
 
 let first: Worker | undefined = start();
-// Drop a worker that fails before the engine listens. The engine then starts another, and sees its error.
+// Drop a worker that fails before the engine listens. The engine then starts another, and sees its
+// error.
 first.onerror = () => {
   first = undefined;
 };

@@ -69,7 +69,10 @@ function answer(request: Exclude<CoreRequest, { do: 'run' }>): unknown {
   }
 }
 
-/** Answers a `run` request in slices of time. Returns undefined if halted, since the next command shows another moment. */
+/**
+ * Answers a `run` request in slices of time. Returns undefined if halted, since the next command
+ * shows another moment.
+ */
 async function run(
   id: number,
   request: CoreRequest & { do: 'run' },
@@ -110,7 +113,8 @@ declare const scheduler:
 
 /** Calls `callback` once the messages that the page has sent are handled. */
 function afterMessages(callback: () => void): void {
-  // A message from the worker to itself won't do: Chromium lets those overtake the page's for 50 ms and more.
+  // A message from the worker to itself won't do: Chromium lets those overtake the page's for 50 ms
+  // and more.
   if (typeof scheduler === 'object') void scheduler.postTask(callback, { priority: 'background' });
   else setTimeout(callback);
 }
@@ -156,6 +160,7 @@ function updateWithFile(on: OpenRun, result: unknown, options: UpdateOptions): R
   const changes = on instanceof TracePlayground ? 0 : on.changes();
   if (changes === sentChanges) return next;
   sentChanges = changes;
+
   if (on instanceof TracePlayground) {
     const scenario = on.scenario();
     const trace = on.trace();
@@ -165,6 +170,7 @@ function updateWithFile(on: OpenRun, result: unknown, options: UpdateOptions): R
       scenarioFile: { toml: '', scenario, actionFacts: [], settings: [], trace, hasStory },
     };
   }
+
   const toml = on.toml();
   const recording = on.recording() ?? undefined;
   const scenario = on.scenario();

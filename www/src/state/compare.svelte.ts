@@ -1,6 +1,6 @@
 /**
- * The state of the view Compare: its subject (a scenario or a recording's incident), the settings of the variants A
- * and B, the runs that workers have made of them, and the core's report.
+ * The state of the view Compare: its subject (a scenario or a recording's incident), the settings
+ * of the variants A and B, the runs that workers have made of them, and the core's report.
  */
 import { untrack } from 'svelte';
 import type {
@@ -55,7 +55,10 @@ export class Compare {
   isRunning = $state(false);
   #outcomes: RunOutcome[] = $state.raw([]);
   #changes: SettingChange[] = [];
-  /** The scenario files of the subject, and of its run that was opened last. With any other, the subject is outdated. */
+  /**
+   * The scenario files of the subject, and of its run that was opened last. With any other, the
+   * subject is outdated.
+   */
   #files: string[] = [];
   /** Counts the requests for a subject, so that the answer to an outdated one is ignored. */
   #asked = 0;
@@ -90,28 +93,37 @@ export class Compare {
         if (session.shown.opened > 1 && views.shown === 'compare') views.show('cluster');
       });
     });
+
     $effect(() => {
       const changes = scenarios.linkedChanges;
       if (changes.length > 0) untrack(() => this.openWith(changes));
     });
+
     $effect(() => {
       views.offersCompare = this.subject !== undefined;
     });
+
     $effect(() => {
       const isShown = views.shown === 'compare' && session.shown.scenario !== undefined;
-      // A recording always counts as current, or each update of a live one would restart the comparison.
+      // A recording always counts as current, or each update of a live one would restart the
+      // comparison.
       const isCurrent = this.#files.includes(session.toml()) || session.shown.recording;
       if (isShown && (this.#files.length === 0 || !isCurrent)) untrack(() => void this.#read());
     });
-    // Once the reader leaves the view, a reload continues their run instead of the link's comparison.
+    // Once the reader leaves the view, a reload continues their run instead of the link's
+    // comparison.
     $effect(() => (views.shown === 'compare' ? removeChangesFromAddress : undefined));
+
     scenarios.comparison = () => {
       const toml = views.shown === 'compare' ? this.subject?.toml : undefined;
       return toml == null ? undefined : { toml, changes: this.#changes };
     };
   }
 
-  /** Shows the comparison of the current run. The reader's changes stay until another scenario is opened. */
+  /**
+   * Shows the comparison of the current run. The reader's changes stay until another scenario is
+   * opened.
+   */
   open(): void {
     this.panel.close();
     this.views.show('compare');
@@ -135,7 +147,10 @@ export class Compare {
     this.#openAnew(changes);
   }
 
-  /** Compares two branches, by default with the current one. The faults have their meaning on the older one, so that becomes A. */
+  /**
+   * Compares two branches, by default with the current one. The faults have their meaning on the
+   * older one, so that becomes A.
+   */
   async openBranch(id: number, other = this.#shownBranch() ?? id): Promise<void> {
     const { branches, queue, feedback } = this.session;
     const older = Math.min(id, other);
@@ -188,7 +203,8 @@ export class Compare {
     const asked = this.#asked;
     this.#files = [session.toml()];
     try {
-      // Pause, because Compare hides the run, and the indexes of a recording's incidents must not change.
+      // Pause, because Compare hides the run, and the indexes of a recording's incidents must not
+      // change.
       if (session.playback.playing) session.playback.togglePlay();
       if (session.shown.recording) await incidents.readSummary();
       await session.branches.refresh();
@@ -225,7 +241,10 @@ export class Compare {
     if (this.isEditing) this.refusal = 'Change a value of B, so that it differs from A.';
   }
 
-  /** Runs a ready-made comparison, and puts its changes into the form so that the reader can go on from them. */
+  /**
+   * Runs a ready-made comparison, and puts its changes into the form so that the reader can go on
+   * from them.
+   */
   ask(changes: SettingChange[]): void {
     this.#fillForm(changes, this.subject?.offered ?? []);
     this.#compare(changes);
@@ -281,7 +300,10 @@ export class Compare {
     void this.#readReport();
   }
 
-  /** Adds a row for each setting that a refusal names, because a value may be refused on account of another. */
+  /**
+   * Adds a row for each setting that a refusal names, because a value may be refused on account of
+   * another.
+   */
   #offerNamedIn(refusal: string): void {
     const words = new Set(refusal.match(/\w+[._][\w.]+/g));
     const table = refusal.split('.')[0];
@@ -316,6 +338,7 @@ export class Compare {
       await session.playback.seek(moment);
       session.feedback.notice = `This is run ${name}, on a branch. The view Compare leads back.`;
     };
+
     this.#opener?.stop();
     this.#opener = new Workers((report) =>
       show(report).catch((error: unknown) => {

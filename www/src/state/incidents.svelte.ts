@@ -24,11 +24,20 @@ export const ALL_COMMANDS: SentQuery = {
 
 export class Incidents {
   summary: SummaryView | undefined = $state.raw();
-  /** The periods with failed commands, for the timeline. They are cleared when an action changes the run. */
+  /**
+   * The periods with failed commands, for the timeline. They are cleared when an action changes the
+   * run.
+   */
   failures: readonly FailureSpan[] = $state.raw([]);
-  /** The filter of the list of commands, which a simulation shows only while this is set. `name` labels the filter. */
+  /**
+   * The filter of the list of commands, which a simulation shows only while this is set. `name`
+   * labels the filter.
+   */
   filter: { query: SentQuery; name?: string | undefined } | undefined = $state.raw();
-  /** Whether a recording is still being replayed to its end, which must happen before it is summarized. */
+  /**
+   * Whether a recording is still being replayed to its end, which must happen before it is
+   * summarized.
+   */
   readonly isLoading: boolean = $derived.by(() => {
     const { recording, headTime } = this.session.shown;
     const { target } = this.session.playback;
@@ -106,7 +115,10 @@ export class Incidents {
     this.list({ incident: [incident, how], slowestFirst: how === 'waited', skip: 0 }, name);
   }
 
-  /** Goes to a command's moment and gives it a caption, because no event stands for a single command. */
+  /**
+   * Goes to a command's moment and gives it a caption, because no event stands for a single
+   * command.
+   */
   async showCommand(sender: string, row: { time: number; command: string }): Promise<void> {
     const { session } = this;
     await session.playback.seek(row.time);

@@ -1,4 +1,7 @@
-/** The cache key that the reader follows. It stays on the stage while its panel is open, even below another. */
+/**
+ * The cache key that the reader follows. It stays on the stage while its panel is open, even below
+ * another.
+ */
 import { untrack } from 'svelte';
 import { shorten, withoutPadding } from '../drawing/words';
 import type { KeyName, StageKey } from '../engine/core';

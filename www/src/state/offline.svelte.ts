@@ -10,12 +10,18 @@ export class Offline {
   /** Whether a newer version of the page is available after a reload. */
   newer = $state(false);
   #checkedAt = 0;
-  /** The service worker that answers the page's requests. It may change before `begin` is called. */
+  /**
+   * The service worker that answers the page's requests. It may change before `begin` is called.
+   */
   #controller = navigator.serviceWorker?.controller ?? null;
 
-  /** Registers the worker. Call it once the page is shown, because storing files must not delay that. */
+  /**
+   * Registers the worker. Call it once the page is shown, because storing files must not delay
+   * that.
+   */
   async begin(): Promise<void> {
-    // If a part of the page fails to load, assume that a newer version has replaced its file on the host.
+    // If a part of the page fails to load, assume that a newer version has replaced its file on the
+    // host.
     addEventListener('vite:preloadError', () => {
       this.newer = true;
     });

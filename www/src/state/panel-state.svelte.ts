@@ -99,13 +99,19 @@ const WIDE: readonly (PanelId | undefined)[] = [
 
 export class Panel {
   #open: readonly PanelId[] = $state.raw([]);
-  /** The open section of a server's card. It stays when another server is selected, so that the two can be compared. */
+  /**
+   * The open section of a server's card. It stays when another server is selected, so that the two
+   * can be compared.
+   */
   section: Section | undefined = $state();
   /** The entry that was clicked in the logs; the section Log shows it. */
   entry: number | undefined = $state();
   /** What a client's card shows, once the reader has chosen. */
   clientTab: 'request' | 'command' | 'workload' | undefined = $state();
-  /** The open panels that can be shown. Those that need a simulation are hidden while a trace is open. */
+  /**
+   * The open panels that can be shown. Those that need a simulation are hidden while a trace is
+   * open.
+   */
   readonly #usable = $derived.by(() =>
     this.#session.shown.trace ? this.#open.filter((id) => OF_TRACES.includes(id)) : this.#open,
   );

@@ -26,7 +26,9 @@ export class Presenting {
     });
   }
 
-  /** Starts or stops presenting. If the browser refuses the full screen, the page fills its window. */
+  /**
+   * Starts or stops presenting. If the browser refuses the full screen, the page fills its window.
+   */
   toggle(): void {
     this.isOn = !this.isOn;
     if (this.isOn) {

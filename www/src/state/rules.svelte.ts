@@ -1,4 +1,7 @@
-/** The reader's own versions of Raft's rules: the drafts, those in the open run, and the test of one in random runs. */
+/**
+ * The reader's own versions of Raft's rules: the drafts, those in the open run, and the test of one
+ * in random runs.
+ */
 
 import { untrack } from 'svelte';
 import type { RuleDifference, RuleReport } from '../engine/core';
@@ -26,7 +29,10 @@ interface Test {
   error?: string;
 }
 
-/** Compares two rules without their white space, because the core writes a rule with its own spacing. */
+/**
+ * Compares two rules without their white space, because the core writes a rule with its own
+ * spacing.
+ */
 export const isSameRule = (one: string, other: string): boolean =>
   one.replace(/\s/g, '') === other.replace(/\s/g, '');
 
@@ -75,7 +81,8 @@ export class OwnRules {
       const text = texts[place] ?? '';
       inRun[name] = text;
       if (text === '' || text === this.inRun[name] || isSameRule(text, this.drafts[name])) return;
-      // Keep the field if a failure has opened with the tested rule, because the reader may have edited it since.
+      // Keep the field if a failure has opened with the tested rule, because the reader may have
+      // edited it since.
       if (this.test?.name === name && isSameRule(text, this.test.text)) return;
       this.drafts[name] = text;
       this.shown = name;
@@ -112,12 +119,16 @@ export class OwnRules {
     else if (this.replaced !== undefined) void this.#leaveFailure(test);
   }
 
-  /** Returns to the reader's own run, so that an earlier rule's failure is not shown beside a rule that has survived. */
+  /**
+   * Returns to the reader's own run, so that an earlier rule's failure is not shown beside a rule
+   * that has survived.
+   */
   async #leaveFailure({ name, text }: Test): Promise<void> {
     const draft = this.drafts[name];
     const wasShown = this.#panel.shown === 'rule';
     await this.use(name, text);
-    // Restore the field and the panel, because reopening an exercise shows its task and its earlier rule.
+    // Restore the field and the panel, because reopening an exercise shows its task and its earlier
+    // rule.
     this.drafts[name] = draft;
     if (wasShown) this.#panel.open('rule');
   }
@@ -133,7 +144,9 @@ export class OwnRules {
     if (done) this.#before = { run, opened };
   }
 
-  /** Runs the reader's own scenario with the rule in the field, even if a failure has replaced it. */
+  /**
+   * Runs the reader's own scenario with the rule in the field, even if a failure has replaced it.
+   */
   async use(name: RuleName = this.shown, text: string = this.drafts[name]): Promise<void> {
     const { replaced } = this;
     if (replaced && !(await this.#session.restore(replaced))) return;

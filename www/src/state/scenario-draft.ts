@@ -1,6 +1,6 @@
 /**
- * Stores the editor's draft, which is a text that was not run yet. The session storage has this tab's draft, and
- * the local storage has the newest of all tabs, for the next visit.
+ * Stores the editor's draft, which is a text that was not run yet. The session storage has this
+ * tab's draft, and the local storage has the newest of all tabs, for the next visit.
  */
 
 const KEY = `flotilla.draft ${location.pathname.replace(/[^/]*$/, '')}`;

@@ -1,4 +1,6 @@
-/** The text in the editor. It outlasts the panel, and follows the run until the reader changes it. */
+/**
+ * The text in the editor. It outlasts the panel, and follows the run until the reader changes it.
+ */
 import { errorText } from '../engine/error-text';
 import { forgetDraft, saveDraft, savedDraft } from './scenario-draft';
 import { STARTED_AT } from './session/playback.svelte';

@@ -1,6 +1,6 @@
 /**
- * The state of the failure search, which makes random runs until a check fails and then shrinks that run.
- * `ScenarioTrial` instead runs one given scenario to its end.
+ * The state of the failure search, which makes random runs until a check fails and then shrinks
+ * that run. `ScenarioTrial` instead runs one given scenario to its end.
  */
 import type {
   FailureView,
@@ -69,14 +69,16 @@ export class Search {
   #open: (found: FailureView) => void = () => undefined;
 
   /**
-   * Searches until a check fails, then shrinks that run and passes it to `open`. For a `bug`, it takes the prepared
-   * run, or continues the found one to its harm: a broken guarantee or a wrong answer.
+   * Searches until a check fails, then shrinks that run and passes it to `open`. For a `bug`, it
+   * takes the prepared run, or continues the found one to its harm: a broken guarantee or a wrong
+   * answer.
    */
   start(options: SearchOptions, open: (found: FailureView) => void, bug?: string): void {
     this.#workers.stop();
     this.options = options;
     this.bug = bug;
     this.#open = open;
+
     this.#sum = NOTHING;
     this.tally = NOTHING;
     this.found = undefined;
@@ -85,6 +87,7 @@ export class Search {
     this.note = '';
     this.error = '';
     this.seconds = 0;
+
     this.#startedAt = performance.now();
     this.workerCount = workerCount();
     this.phase = 'hunting';

@@ -8,7 +8,10 @@ export function readSetting(name: string): string | null {
   }
 }
 
-/** Stores a choice. Returns false if the browser doesn't store it. The choice then lasts as long as the page. */
+/**
+ * Stores a choice. Returns false if the browser doesn't store it. The choice then lasts as long as
+ * the page.
+ */
 export function writeSetting(name: string, value: string): boolean {
   try {
     localStorage.setItem(name, value);

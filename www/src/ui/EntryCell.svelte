@@ -1,5 +1,8 @@
 <script lang="ts">
-/** A log entry in a card or panel. As in the log strip, it is pale until committed, and dashed until stored. */
+/**
+ * A log entry in a card or panel. As in the log strip, it is pale until committed, and dashed until
+ * stored.
+ */
 import { termClass } from '../drawing/geometry';
 
 interface Props {

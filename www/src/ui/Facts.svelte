@@ -1,5 +1,7 @@
 <script lang="ts">
-/** A list of names and values in a card, one pair in each row. Rows without a value are left out. */
+/**
+ * A list of names and values in a card, one pair in each row. Rows without a value are left out.
+ */
 
 let { rows }: { rows: readonly (readonly [name: string, value: string | number | undefined])[] } =
   $props();

@@ -1,5 +1,7 @@
 <script lang="ts">
-/** The SVG pattern that marks data of another cluster or server, in the log strip and on the stage. */
+/**
+ * The SVG pattern that marks data of another cluster or server, in the log strip and on the stage.
+ */
 
 let { id }: { id: string } = $props();
 </script>

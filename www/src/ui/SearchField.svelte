@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The field at the top of a long panel that filters it. By default, it gets the focus when the panel opens. */
+/**
+ * The field at the top of a long panel that filters it. By default, it gets the focus when the
+ * panel opens.
+ */
 import { onMount, type Snippet } from 'svelte';
 
 interface Props {

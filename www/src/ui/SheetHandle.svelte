@@ -1,7 +1,7 @@
 <script lang="ts">
 /**
- * The handle of a sheet, which is a panel at the bottom of a phone. A press or a drag upwards enlarges the sheet; a
- * drag downwards makes it small again, and closes a small one.
+ * The handle of a sheet, which is a panel at the bottom of a phone. A press or a drag upwards
+ * enlarges the sheet; a drag downwards makes it small again, and closes a small one.
  */
 
 interface Props {

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The page's tooltip. It shows the `data-tip` of the hovered or focused element, above it or at its `data-tip-side`. */
+/**
+ * The page's tooltip. It shows the `data-tip` of the hovered or focused element, above it or at its
+ * `data-tip-side`.
+ */
 import { Tooltip } from 'bits-ui';
 
 /** How long the pointer or the focus must rest before a tip opens, in milliseconds. */
@@ -28,7 +31,10 @@ function hide(): void {
   clearTimeout(timer);
   at = undefined;
 }
-/** Hides the tip when another element comes under the pointer. That one gets a tip only once the pointer moves. */
+/**
+ * Hides the tip when another element comes under the pointer. That one gets a tip only once the
+ * pointer moves.
+ */
 function leave(event: Event): void {
   if (tipped(event) === known) return;
   hide();

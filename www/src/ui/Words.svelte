@@ -1,5 +1,8 @@
 <script lang="ts" module>
-/** Inline text for captions and panels. Words like `pre-vote` don't break, and "click" becomes "tap" on touch screens. */
+/**
+ * Inline text for captions and panels. Words like `pre-vote` don't break, and "click" becomes "tap"
+ * on touch screens.
+ */
 import { translationBegins } from './translation';
 
 let isTranslated = $state(false);

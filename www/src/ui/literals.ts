@@ -1,4 +1,7 @@
-/** Finds the parts of a sentence that a browser's translation must leave alone, such as names and Redis commands. */
+/**
+ * Finds the parts of a sentence that a browser's translation must leave alone, such as names and
+ * Redis commands.
+ */
 
 /** Words in capitals that usually do not begin a Redis command. */
 const ABBREVIATIONS = 'CPU|FIFO|HTML|JSON|LFU|LRU|OOM|PNG|TLS|TOML|TTL|URL';
@@ -12,7 +15,10 @@ const NAME = String.raw`\b(?:[nc]\d+|Flotilla|OK|nil)\b`;
 const ONLY_NUMBER = String.raw`^\s*\d[\d\s.,:]*(?:%|m?s)?\s*$`;
 const LITERAL = new RegExp(`(${ONLY_NUMBER}|${COMMAND}|${NAME})`);
 
-/** Splits a text into prose and literals: names of servers and clients, and Redis commands with their arguments. */
+/**
+ * Splits a text into prose and literals: names of servers and clients, and Redis commands with
+ * their arguments.
+ */
 export const splitLiterals = (text: string): { text: string; isLiteral: boolean }[] =>
   text
     .split(LITERAL)

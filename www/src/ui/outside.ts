@@ -1,6 +1,12 @@
-/** The addresses of the manual and the source code. The manual lies beside the page, wherever that is served. */
+/**
+ * The addresses of the manual and the source code. The manual lies beside the page, wherever that
+ * is served.
+ */
 
-/** The repository's address, which the build fills in. It is empty until `cargo xtask address` has set it. */
+/**
+ * The repository's address, which the build fills in. It is empty until `cargo xtask address` has
+ * set it.
+ */
 declare const REPOSITORY: string;
 
 export const MANUAL = 'docs/index.html';

@@ -1,4 +1,7 @@
-/** Converts window coordinates to layout ones. While presenting, the page is laid out small and drawn larger. */
+/**
+ * Converts window coordinates to layout ones. While presenting, the page is laid out small and
+ * drawn larger.
+ */
 import type { Point } from '../drawing/geometry';
 
 /** Pixels of the window for one pixel of the layout. */

@@ -1,9 +1,10 @@
 /**
  * Keeps the page true under a browser's translation.
  *
- * Chrome and Edge replace each text node by `<font>` elements. Svelte goes on writing to the node that has left, and
- * looks for it when it removes a block. So each such node is put back without its text, and when Svelte changes
- * anything in its element, the texts there are shown in new elements, which the browser translates again.
+ * Chrome and Edge replace each text node by `<font>` elements. Svelte goes on writing to the node
+ * that has left, and looks for it when it removes a block. So each such node is put back without
+ * its text, and when Svelte changes anything in its element, the texts there are shown in new
+ * elements, which the browser translates again.
  *
  * Until a `<font>` appears, this only looks at the names of the nodes that are added.
  */
@@ -18,9 +19,15 @@ export const translationBegins = new Promise<void>((resolve) => {
 const texts = new WeakMap<Text, string>();
 /** The elements that show such texts. */
 const copies = new WeakSet<Node>();
-/** The elements in which the browser has replaced a text, each with the number of its discarded translations. */
+/**
+ * The elements in which the browser has replaced a text, each with the number of its discarded
+ * translations.
+ */
 const translated = new WeakMap<Node, number>();
-/** The most translations of one text that are discarded, because a browser may add words beside the copies each time. */
+/**
+ * The most translations of one text that are discarded, because a browser may add words beside the
+ * copies each time.
+ */
 const MAX_DISCARDED = 2;
 
 const isFont = (node: Node): boolean => node.nodeName === 'FONT';
@@ -97,7 +104,10 @@ function takeBack(element: Element, changes: MutationRecord[]): void {
   }
 }
 
-/** Removes the text nodes that "Show original" puts in place of the fonts. Svelte doesn't know them, so they would stay. */
+/**
+ * Removes the text nodes that "Show original" puts in place of the fonts. Svelte doesn't know them,
+ * so they would stay.
+ */
 function removeOriginals(changes: MutationRecord[]): void {
   const removed = changes.flatMap(({ removedNodes }) => [...removedNodes]);
   const isOwn = (node: Node): boolean => node instanceof Text && texts.has(node);
@@ -113,6 +123,7 @@ function follow(element: HTMLElement, changes: MutationRecord[]): void {
   const isByBrowser = ofChildren.some(addsFont);
   const discarded = translated.get(element);
   if (!isByBrowser && discarded === undefined) return;
+
   for (const { target } of written) if (target instanceof Text) texts.delete(target);
   if (isByBrowser) takeBack(element, ofChildren);
   else removeOriginals(ofChildren);
@@ -121,8 +132,9 @@ function follow(element: HTMLElement, changes: MutationRecord[]): void {
     showAgain(element);
     return;
   }
-  // Discard a doubtful translation, so that the browser translates fresh copies. The first one may have changed a
-  // name or a command, and a later one may be that of an outdated text.
+
+  // Discard a doubtful translation, so that the browser translates fresh copies. The first one may
+  // have changed a name or a command, and a later one may be that of an outdated text.
   const parts = textGroups(element).flatMap((group) => splitLiterals(joined(group)));
   const isDoubtful = discarded !== undefined || parts.some((part) => part.isLiteral);
   const discards = isDoubtful && (discarded ?? 0) < MAX_DISCARDED;

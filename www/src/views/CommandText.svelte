@@ -1,8 +1,8 @@
 <script lang="ts">
 import type { KeyName } from '../engine/core';
 /**
- * A command as SVG text, in a cell of the logs. A click on its key follows that key; keyboard users have a button
- * for that in a server's section Log.
+ * A command as SVG text, in a cell of the logs. A click on its key follows that key; keyboard users
+ * have a button for that in a server's section Log.
  */
 import { getPage } from '../state/context';
 

@@ -1,5 +1,7 @@
 <script lang="ts">
-/** The progress bar that the views Summary, Requests and Compare show while the core reads the run. */
+/**
+ * The progress bar that the views Summary, Requests and Compare show while the core reads the run.
+ */
 import { getPage } from '../state/context';
 
 const { session } = getPage();

@@ -1,8 +1,8 @@
 <script lang="ts">
 /**
- * A table of the leader's shadow caches, which count the misses that other eviction parameters would cause. It
- * appears in the section Cache. The first row is the baseline. At most `best` others follow: the one in use, and then
- * those with the fewest misses.
+ * A table of the leader's shadow caches, which count the misses that other eviction parameters
+ * would cause. It appears in the section Cache. The first row is the baseline. At most `best`
+ * others follow: the one in use, and then those with the fewest misses.
  */
 import { getPage } from '../state/context';
 

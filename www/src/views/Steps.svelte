@@ -1,5 +1,7 @@
 <script lang="ts">
-/** The panel of a walkthrough or a lesson: its numbered steps, and the buttons that go through them. */
+/**
+ * The panel of a walkthrough or a lesson: its numbered steps, and the buttons that go through them.
+ */
 import Check from '@lucide/svelte/icons/check';
 import type { Snippet } from 'svelte';
 import { on } from 'svelte/events';

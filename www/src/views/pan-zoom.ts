@@ -1,6 +1,6 @@
 /**
- * Moves through time in a view with a time axis. Drag: earlier or later; with Shift or on the axis: show this
- * part. Wheel and pinch: zoom. Keys do the same while the view has the focus.
+ * Moves through time in a view with a time axis. Drag: earlier or later; with Shift or on the axis:
+ * show this part. Wheel and pinch: zoom. Keys do the same while the view has the focus.
  */
 
 import { on } from 'svelte/events';
@@ -51,6 +51,7 @@ export const panAndZoom =
         id === event.pointerId ? [] : [place],
       );
       if (!moved && other === undefined && Math.abs(at - before) < CLICK_DISTANCE) return;
+
       if (!moved) {
         moved = true;
         if (selected === undefined) part.remember();
@@ -84,7 +85,8 @@ export const panAndZoom =
     }
 
     function onwheel(event: WheelEvent): void {
-      // A drawing with more rows than there is room for is scrolled by the wheel, and zoomed with Ctrl.
+      // A drawing with more rows than there is room for is scrolled by the wheel, and zoomed with
+      // Ctrl.
       const scrolls = drawing.scrollHeight > drawing.clientHeight + 1;
       if (scrolls && !event.ctrlKey && !event.shiftKey) return;
       event.preventDefault();

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** Draws whichever menu is open, at its button or where the pointer was. `menus.ts` makes the entries. */
+/**
+ * Draws whichever menu is open, at its button or where the pointer was. `menus.ts` makes the
+ * entries.
+ */
 import Check from '@lucide/svelte/icons/check';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import { DropdownMenu } from 'bits-ui';
@@ -16,7 +19,9 @@ let expanded: Item['expandsTo'] = $state.raw();
 let list: HTMLElement | undefined = $state();
 const shown = $derived(expanded ?? menu.entries);
 const columns = $derived(shown.includes('column'));
-/** Whether the menu aligns with its button's right edge, as it does in the right half of the window. */
+/**
+ * Whether the menu aligns with its button's right edge, as it does in the right half of the window.
+ */
 const atEnd = $derived(
   menu.at instanceof HTMLElement && menu.at.getBoundingClientRect().right > innerWidth / 2,
 );

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The dialog Find anything (Ctrl K): a field, the best results, the matching keys, and a link to the manual. */
+/**
+ * The dialog Find anything (Ctrl K): a field, the best results, the matching keys, and a link to
+ * the manual.
+ */
 import Search from '@lucide/svelte/icons/search';
 import { Dialog } from 'bits-ui';
 import { untrack } from 'svelte';
@@ -16,7 +19,10 @@ const [early = '', ...entered] = page.typed.split('\n');
 page.typed = '';
 let text = $state(early);
 let at = $state(0);
-/** The results among the run's keys and values, which arrive later, with the text that was searched for. */
+/**
+ * The results among the run's keys and values, which arrive later, with the text that was searched
+ * for.
+ */
 let keys: { key: string; found: SearchResult[] } | undefined = $state.raw();
 const inPage = $derived([...search(page, text), ...(keys?.key === text.trim() ? keys.found : [])]);
 const found = $derived(text.trim() === '' ? inPage : [...inPage, manualResult(text)]);

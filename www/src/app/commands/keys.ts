@@ -48,7 +48,8 @@ export function onKey(event: KeyboardEvent, page: Page): void {
       return;
     }
     if (target?.closest('input:not([data-timeline]), select, textarea, [data-editor]')) return;
-    // Home hides the run, so only the key for help works there: the others would change the run unseen.
+    // Home hides the run, so only the key for help works there: the others would change the run
+    // unseen.
     if (page.panel.shown === 'home' && keyOf(event) !== '?') return;
     // A focused control keeps the keys that work it; all others are the page's.
     const pressable = target?.closest('button, a, summary, [role="button"], [role="tab"]');

@@ -5,7 +5,9 @@ import { wordingsOf } from './synonyms';
 /** The words of a question that say nothing about its subject. */
 const FILLER =
   /^(an?|the|of|to|in|on|for|from|with|and|is|are|be|do|does|can|i|my|it|its|if|what|when|how|why|happens?|works?|gets?)$/;
-/** Matches the ending of a word. "story" keeps its ending, because it would otherwise find "store". */
+/**
+ * Matches the ending of a word. "story" keeps its ending, because it would otherwise find "store".
+ */
 const ENDING = /(?<=\p{L}{3})(ions?|ing|ie[sd]|e[sd]?|s|(?<!stor)y)$/u;
 
 /** Returns the words that matter, without their endings, so that "retries" finds "retry". */

@@ -1,4 +1,7 @@
-/** Find anything: commands, servers, clients, events, settings, lessons, scenarios, rules and injected bugs. */
+/**
+ * Find anything: commands, servers, clients, events, settings, lessons, scenarios, rules and
+ * injected bugs.
+ */
 import Activity from '@lucide/svelte/icons/activity';
 import BookOpen from '@lucide/svelte/icons/book-open';
 import Bug from '@lucide/svelte/icons/bug';
@@ -39,6 +42,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
   const leads = node.status === 'up' && node.role === 'leader' ? 'leader' : '';
   const faults = SERVER_FAULTS.flatMap((fault): SearchResult[] => {
     if (!page.commands.isOffered(fault.id)) return [];
+
     const name = faultName(fault, context);
     const { icon, key } = fault;
     const choices = faultChoices(fault, context);
@@ -56,6 +60,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
         },
       ];
     }
+
     return choices.map(({ id, name: choice }) => ({
       name: `${name}${fault.id === 'slow' ? '' : ' of'} n${node.id}: ${choice}`,
       icon,
@@ -101,7 +106,10 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
   ];
 }
 
-/** Returns a result for each of Raft's rules, except in a trace, which runs none, or an exercise, which may ask for one. */
+/**
+ * Returns a result for each of Raft's rules, except in a trace, which runs none, or an exercise,
+ * which may ask for one.
+ */
 function ruleResults({ session, source }: Page): SearchResult[] {
   if (session.shown.trace || session.shown.exercise) return [];
   return Object.entries(SOURCE_RULES).map(([rule, { keywords }]) => ({
@@ -289,6 +297,7 @@ export function search(page: Page, text: string): SearchResult[] {
     const node = page.session.shown.selectedNode;
     // Skip the first result, which selects the server, and offer the next three.
     const own = node ? serverResults(page, node).slice(1, 4) : [];
+
     const again = recentCommands
       .filter((id) => page.commands.isOffered(id))
       .map((id) => {
@@ -301,6 +310,7 @@ export function search(page: Page, text: string): SearchResult[] {
         const { run, ...rest } = page.commands.get(id);
         return { ...rest, run: () => run(page) };
       });
+
     const seen = new Set<string>();
     return [...own, ...again, ...usual]
       .filter(({ name }) => !seen.has(name) && seen.add(name))

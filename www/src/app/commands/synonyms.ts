@@ -1,4 +1,7 @@
-/** What others call things, and Flotilla's words for them. Find anything and the manual's search use this list. */
+/**
+ * What others call things, and Flotilla's words for them. Find anything and the manual's search use
+ * this list.
+ */
 const SYNONYMS: readonly (readonly [RegExp, ...string[]])[] = [
   // The words of the Raft paper and of courses.
   [/\bappend ?entries( rpc)?/, 'an append'],

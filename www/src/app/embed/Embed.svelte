@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The root of the small page that articles embed in a frame. It simulates and draws only while it is in sight. */
+/**
+ * The root of the small page that articles embed in a frame. It simulates and draws only while it
+ * is in sight.
+ */
 import { untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
 import { errorText } from '../../engine/error-text';
@@ -18,8 +21,8 @@ const query = new URLSearchParams(location.search);
 theme.showOnce(query.get('theme'));
 
 /**
- * Whether a story's steps fit. Frames from releases up to 0.3.0 (400 by 480 pixels) fail this, and keep their
- * timeline.
+ * Whether a story's steps fit. Frames from releases up to 0.3.0 (400 by 480 pixels) fail this, and
+ * keep their timeline.
  */
 const hasRoomForStory = new MediaQuery('(min-height: 520px), (min-width: 800px)');
 
@@ -56,7 +59,10 @@ async function begin(): Promise<void> {
   if (!tellsStory && location.hash === '' && !playback.playing) playback.togglePlay();
 }
 
-/** Gives the focus back to the article after a click, so that its keys work. Selected text keeps it, to be copied. */
+/**
+ * Gives the focus back to the article after a click, so that its keys work. Selected text keeps it,
+ * to be copied.
+ */
 function release({ detail, target }: MouseEvent): void {
   const button = target instanceof Element ? target.closest('button') : null;
   // `detail` is 0 if a key pressed the button, and the focus then stays.

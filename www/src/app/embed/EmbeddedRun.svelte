@@ -1,6 +1,8 @@
 <script lang="ts">
 import { formatTime } from '../../drawing/words';
-/** The content of an embedded frame without a story: the cluster or another view, and a timeline. */
+/**
+ * The content of an embedded frame without a story: the cluster or another view, and a timeline.
+ */
 import { getPage } from '../../state/context';
 import Loading from '../../views/stage/Loading.svelte';
 import Problem from '../../views/stage/Problem.svelte';

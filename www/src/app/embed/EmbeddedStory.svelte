@@ -1,6 +1,9 @@
 <script lang="ts">
 import StepText from '../../features/stories/StepText.svelte';
-/** The content of an embedded frame with a story: the cluster, and the current step below or beside it. */
+/**
+ * The content of an embedded frame with a story: the cluster, and the current step below or beside
+ * it.
+ */
 import { getPage } from '../../state/context';
 import FullPageLink from './FullPageLink.svelte';
 import StoryPicture from './StoryPicture.svelte';

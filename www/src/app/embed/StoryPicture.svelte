@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The cluster and its logs in an embedded story. They are inert, so that keys and the pointer work on the article. */
+/**
+ * The cluster and its logs in an embedded story. They are inert, so that keys and the pointer work
+ * on the article.
+ */
 import { getPage } from '../../state/context';
 import EntryFlights from '../../views/EntryFlights.svelte';
 import FittedStage from '../../views/stage/FittedStage.svelte';
@@ -7,7 +10,10 @@ import LogStrip from '../../views/time/LogStrip.svelte';
 
 const page = getPage();
 const { queue } = page.session;
-/** Any `bottom` above 0 selects the stage's layout without room for a caption, which an embedded story lacks. */
+/**
+ * Any `bottom` above 0 selects the stage's layout without room for a caption, which an embedded
+ * story lacks.
+ */
 const inset = { left: 0, right: 0, top: 0, bottom: 1 };
 </script>
 

@@ -1,4 +1,7 @@
-/** Messages between the page and a worker of the failure search or of a comparison. A worker does a single task. */
+/**
+ * Messages between the page and a worker of the failure search or of a comparison. A worker does a
+ * single task.
+ */
 import type {
   CompareSetup,
   FailureView,
@@ -32,7 +35,10 @@ export type Task =
   | ({ do: 'search'; index: number; count: number } & SearchOptions)
   /** Looks for the prepared run of an injected bug. */
   | { do: 'prepared'; bug: string }
-  /** Shrinks a failing run. With `toHarm`, the run first goes on to a broken guarantee or a wrong answer. */
+  /**
+   * Shrinks a failing run. With `toHarm`, the run first goes on to a broken guarantee or a wrong
+   * answer.
+   */
   | { do: 'shrink'; found: FailureView; maxRuns: number; toHarm: boolean }
   | { do: 'run'; toml: string }
   | { do: 'rule'; name: string; text: string; maxRuns: number }
@@ -54,7 +60,10 @@ export type Report =
   | { prepared: HarmView | null }
   | { harm: HarmView }
   | { ran: ScenarioRunReport }
-  /** The progress of a rule's test. With `shrinks`, a run has failed, and only its shrinking is left. */
+  /**
+   * The progress of a rule's test. With `shrinks`, a run has failed, and only its shrinking is
+   * left.
+   */
   | { ruleRuns: number; shrinks: boolean }
   | { ruleTested: RuleReport; difference: RuleDifference | undefined }
   | { setup: CompareSetup }

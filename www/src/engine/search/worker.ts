@@ -1,4 +1,7 @@
-/** Does one task of the failure search or of a comparison in a core of its own, until it is done or terminated. */
+/**
+ * Does one task of the failure search or of a comparison in a core of its own, until it is done or
+ * terminated.
+ */
 import {
   Experiment,
   FailureSearch,
@@ -71,7 +74,10 @@ function testRule({ name, text, maxRuns }: Task & { do: 'rule' }): void {
   send({ ruleTested: ruleSearch.report(), difference: ruleSearch.difference() ?? undefined });
 }
 
-/** Makes every `count`th of the missing runs, starting at `index`. Side 0 is variant A, and side 1 is B. */
+/**
+ * Makes every `count`th of the missing runs, starting at `index`. Side 0 is variant A, and side 1
+ * is B.
+ */
 function compare({ subject, changes, done, index, count }: Task & { do: 'compare' }): void {
   const experiment = new Experiment(subject, changes);
   const setup = experiment.setup();

@@ -1,4 +1,7 @@
-/** Workers of the failure search and of comparisons. Each has a core of its own, so the page stays responsive. */
+/**
+ * Workers of the failure search and of comparisons. Each has a core of its own, so the page stays
+ * responsive.
+ */
 import { compiledCore } from '../download';
 import { errorText } from '../error-text';
 import type { Assignment, Report, SearchOptions, Task } from './protocol';

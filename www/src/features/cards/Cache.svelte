@@ -3,7 +3,9 @@ import { collectionText, FEW_KEYS, keyLabel } from '../../drawing/cache';
 import { ofLogTime } from '../../drawing/time-of-day';
 import { formatCount, formatDuration, formatTime } from '../../drawing/words';
 import type { CacheRowView, FoundKeys, NodeDetail, NodeView } from '../../engine/core';
-/** The section Cache of a server's card: its keys as a table and as a map, and its client sessions. */
+/**
+ * The section Cache of a server's card: its keys as a table and as a map, and its client sessions.
+ */
 import { getPage } from '../../state/context';
 import { REPLACED } from '../../state/session/replaced';
 import Shadows from '../../views/Shadows.svelte';

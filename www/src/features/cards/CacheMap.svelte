@@ -1,7 +1,10 @@
 <script lang="ts">
 import { cacheBlocks, FEW_KEYS, keyLabel } from '../../drawing/cache';
 import { formatBytes, formatCount, formatDuration } from '../../drawing/words';
-/** The map in a server's section Cache. A block for each key shows its size, its use, and its turn to be evicted. */
+/**
+ * The map in a server's section Cache. A block for each key shows its size, its use, and its turn
+ * to be evicted.
+ */
 import type { CacheRowView, CacheView, EvictionPolicy } from '../../engine/core';
 
 let {

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The card of a selected client, with tabs for its Redis prompt, a form for one request, and the workload. */
+/**
+ * The card of a selected client, with tabs for its Redis prompt, a form for one request, and the
+ * workload.
+ */
 import Play from '@lucide/svelte/icons/play';
 import { untrack } from 'svelte';
 import type { ClientView, Operation } from '../../engine/core';
@@ -23,7 +26,10 @@ const TABS = [
 
 /** The request that the lesson wants this client to send, if any. */
 const wanted = $derived(lessons.requestTo(client.id));
-/** The tab that opens first: the prompt, unless it can't do what a lesson asks for or an exercise allows. */
+/**
+ * The tab that opens first: the prompt, unless it can't do what a lesson asks for or an exercise
+ * allows.
+ */
 const firstTab = untrack((): (typeof TABS)[number][0] => {
   if (wanted?.do === 'workload') return 'workload';
   const allowed = session.shown.exercise?.file.exercise.allow ?? [];
@@ -35,7 +41,9 @@ const firstTab = untrack((): (typeof TABS)[number][0] => {
   return needsRequest ? 'request' : 'command';
 });
 const shown = $derived(panel.clientTab ?? firstTab);
-/** The key that was written last on any server. Each cache reports its own as `[log index, key]`. */
+/**
+ * The key that was written last on any server. Each cache reports its own as `[log index, key]`.
+ */
 const lastWritten = $derived(
   session.shown.details
     .flatMap(({ cache }) => (cache?.lastWritten ? [cache.lastWritten] : []))
@@ -63,7 +71,8 @@ async function send(operation: Operation): Promise<void> {
   sent = open;
   showAnswers();
 }
-// Keep the answers in view as they grow: after the first attempts, more lines tell why the request waits.
+// Keep the answers in view as they grow: after the first attempts, more lines tell why the request
+// waits.
 $effect(() => {
   if (!open) sent = false;
   else if (height > 0 && sent) showAnswers();

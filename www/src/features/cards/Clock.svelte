@@ -1,7 +1,10 @@
 <script lang="ts">
 import { clockText, driftText } from '../../drawing/clock';
 import type { NodeView } from '../../engine/core';
-/** The section Clock of a server's card: how far its clock is off, and forms that make it drift or jump. */
+/**
+ * The section Clock of a server's card: how far its clock is off, and forms that make it drift or
+ * jump.
+ */
 import { getPage } from '../../state/context';
 
 let { node }: { node: NodeView } = $props();

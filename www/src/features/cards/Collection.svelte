@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The first members of a hash, list, set, sorted set or stream, and a stream's groups, in a server's table of keys. */
+/**
+ * The first members of a hash, list, set, sorted set or stream, and a stream's groups, in a
+ * server's table of keys.
+ */
 import type { CollectionView } from '../../engine/core';
 
 let { name, collection }: { name: string; collection: CollectionView } = $props();

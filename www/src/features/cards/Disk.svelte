@@ -1,7 +1,10 @@
 <script lang="ts">
 import { groupFiles, indexRange, isDamaged } from '../../drawing/disk';
 import { formatBytes, formatCount, formatTime } from '../../drawing/words';
-/** The section Disk of a server's card: its files, how much of each is synced, and what its last crash lost. */
+/**
+ * The section Disk of a server's card: its files, how much of each is synced, and what its last
+ * crash lost.
+ */
 import type { CrashView, FileView, NodeDetail, NodeView } from '../../engine/core';
 import DiskTools from './DiskTools.svelte';
 

@@ -1,6 +1,9 @@
 <script lang="ts">
 import type { Action, FileView, NodeDetail, NodeView } from '../../engine/core';
-/** The buttons at the end of a server's section Disk. They damage files, crash the server, and save or restore its disk. */
+/**
+ * The buttons at the end of a server's section Disk. They damage files, crash the server, and save
+ * or restore its disk.
+ */
 import { getPage } from '../../state/context';
 import Words from '../../ui/Words.svelte';
 
@@ -19,12 +22,18 @@ let byte = $state(0);
 let cut = $state(10);
 /** What a crash keeps of the unsynced data. With `drawn`, the simulator decides at random. */
 let keep = $state<'nothing' | 'everything' | 'drawn'>('nothing');
-/** The name of the disk copy to restore. It is empty until one is chosen, and the first is then used. */
+/**
+ * The name of the disk copy to restore. It is empty until one is chosen, and the first is then
+ * used.
+ */
 let image = $state('');
 const images = $derived(detail.savedDisks);
 const restored = $derived(image === '' ? images[0]?.name : image);
 const name = $derived(file?.name);
-/** Scrolls the tools into view whenever a file is chosen, because on phones the files fill the panel. */
+/**
+ * Scrolls the tools into view whenever a file is chosen, because on phones the files fill the
+ * panel.
+ */
 function reveal(tools: HTMLElement): void {
   void name;
   tools.scrollIntoView({ block: 'nearest' });
@@ -41,7 +50,9 @@ const act = (action: Action): void => void session.actions.act(action);
     <fieldset {@attach reveal}>
       <legend>
         <span class="mono">{file.name}</span>
-        <!-- The damage is repeated beside the buttons, because the list of files may be out of sight. -->
+        <!--
+          The damage is repeated beside the buttons, because the list of files may be out of sight.
+        -->
         <b class="bad" role="status">{file.damaged ? 'damaged' : ''}</b>
       </legend>
       <div class="row">

@@ -10,7 +10,10 @@ import {
 import { capitalize, numberWord } from '../../drawing/words';
 import type { LinkEnds, LinkValues, StageNetwork } from '../../engine/core';
 import { setCut } from '../../state/commands/cluster';
-/** The card of a link between two servers, or of a connection between two sites: its delay, bandwidth and loss. */
+/**
+ * The card of a link between two servers, or of a connection between two sites: its delay,
+ * bandwidth and loss.
+ */
 import { getPage } from '../../state/context';
 import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
@@ -39,7 +42,10 @@ const connection = $derived.by(() => {
   const [from = '', to = ''] = [ends.from, ends.to].map((id) => siteOf(network, id));
   return find({ from, to });
 });
-/** Returns the value in effect: the link's own, or else its connection's, or else the network's default. */
+/**
+ * Returns the value in effect: the link's own, or else its connection's, or else the network's
+ * default.
+ */
 const used = <K extends keyof LinkValues>(name: K): LinkValues[K] =>
   link?.own[name] ?? connection?.own[name] ?? network.usual[name];
 const bandwidth = $derived(used('bandwidth') ?? UNLIMITED);
@@ -86,7 +92,8 @@ async function set(change: Fields): Promise<string | undefined> {
 
 async function setLoss(text: string): Promise<string | undefined> {
   const refusal = await set({ loss_ppm: withUnit(text, '%') });
-  // The core's refusal states the limits in millionths, but this field takes percent, so it is reworded.
+  // The core's refusal states the limits in millionths, but this field takes percent, so it is
+  // reworded.
   return refusal?.includes('loss_ppm') ? 'Type a percentage from 0 to 100, such as 5%.' : refusal;
 }
 </script>

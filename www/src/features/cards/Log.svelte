@@ -12,7 +12,10 @@ let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
 const page = getPage();
 const MAX_ROWS = 200;
 const last = $derived(detail.log.at(-1)?.index ?? 0);
-/** The newest index that is listed. It stays while time runs, because new rows would move those under the pointer. */
+/**
+ * The newest index that is listed. It stays while time runs, because new rows would move those
+ * under the pointer.
+ */
 let newest = $state(untrack(() => last));
 $effect.pre(() => {
   if (last < newest || !untrack(() => page.session.playback.playing)) newest = last;
@@ -44,7 +47,10 @@ $effect(() => {
 });
 /** The keys that the chosen entry names. */
 let keys: readonly KeyName[] = $state.raw([]);
-/** Identifies the chosen entry by a string, so that its keys are fetched only when the choice really changes. */
+/**
+ * Identifies the chosen entry by a string, so that its keys are fetched only when the choice really
+ * changes.
+ */
 const chosenPlace = $derived(chosen && `${node.id} ${chosen.index} ${chosen.term}`);
 async function findKeys(place: string | undefined): Promise<void> {
   keys = [];

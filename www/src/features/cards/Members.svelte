@@ -8,7 +8,10 @@ import {
   withMemberKind,
 } from '../../drawing/membership';
 import type { NodeView } from '../../engine/core';
-/** The section Members of a server's card: the voters and learners that it knows, and buttons that change them. */
+/**
+ * The section Members of a server's card: the voters and learners that it knows, and buttons that
+ * change them.
+ */
 import { getPage } from '../../state/context';
 import Facts from '../../ui/Facts.svelte';
 
@@ -18,7 +21,9 @@ const { session } = page;
 
 const leader = $derived(leaderOf(session.shown.nodes));
 const membership = $derived(node.membership);
-/** The membership from which a change starts: the leader's, because this server's may be outdated. */
+/**
+ * The membership from which a change starts: the leader's, because this server's may be outdated.
+ */
 const latest = $derived(leader?.membership ?? membership);
 const standing = $derived.by(() => {
   if (latest.voters.includes(node.id) || latest.outgoing.includes(node.id)) return 'voter';

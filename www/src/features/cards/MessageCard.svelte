@@ -2,7 +2,10 @@
 import { KIND_NAMES } from '../../drawing/words';
 import type { MessageDetail } from '../../engine/core';
 import { MESSAGE_FAULTS, messageAction } from '../../state/commands/faults';
-/** The card of a selected message: its fields, and buttons that drop, duplicate, deliver or delay it. */
+/**
+ * The card of a selected message: its fields, and buttons that drop, duplicate, deliver or delay
+ * it.
+ */
 import { getPage } from '../../state/context';
 import Facts from '../../ui/Facts.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';

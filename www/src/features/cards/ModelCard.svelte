@@ -1,7 +1,10 @@
 <script lang="ts">
 import { formatCount, formatDuration } from '../../drawing/words';
 import type { ServiceView } from '../../engine/core';
-/** The card of the model, the service that advises the leader which keys to evict. Its buttons make it misbehave. */
+/**
+ * The card of the model, the service that advises the leader which keys to evict. Its buttons make
+ * it misbehave.
+ */
 import { getPage } from '../../state/context';
 import Facts from '../../ui/Facts.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';

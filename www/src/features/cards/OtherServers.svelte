@@ -1,7 +1,10 @@
 <script lang="ts">
 import { formatBytes } from '../../drawing/words';
 import type { NodeView, ProgressView } from '../../engine/core';
-/** The section Other servers of a server's card: how far each has replicated, and the links to and from it. */
+/**
+ * The section Other servers of a server's card: how far each has replicated, and the links to and
+ * from it.
+ */
 import { getPage } from '../../state/context';
 
 let { node }: { node: NodeView } = $props();

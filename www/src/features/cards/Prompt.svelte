@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The tab Command of a client's card: a line that takes commands as `redis-cli` does, below the earlier replies. */
+/**
+ * The tab Command of a client's card: a line that takes commands as `redis-cli` does, below the
+ * earlier replies.
+ */
 import CornerDownLeft from '@lucide/svelte/icons/corner-down-left';
 import { untrack } from 'svelte';
 import { formatDuration } from '../../drawing/words';
@@ -50,7 +53,10 @@ $effect(() => {
   void [changedAt, session.shown.run, session.shown.scenario?.actions, terminal];
   untrack(() => void prompt.open(number).read());
 });
-/** A value that changes whenever the end of the list does, so that the newest line is scrolled into view. */
+/**
+ * A value that changes whenever the end of the list does, so that the newest line is scrolled into
+ * view.
+ */
 const end = $derived(
   [lines.length, lines.at(-1)?.step, lines.at(-1)?.output, ahead.length, changedAt].join(),
 );
@@ -88,7 +94,10 @@ function onpaste(event: ClipboardEvent): void {
   event.stopPropagation();
   send(text.slice(0, field?.selectionStart ?? 0) + pasted + text.slice(field?.selectionEnd ?? 0));
 }
-/** Focuses the field, except on a touch screen, whose keyboard would cover the cluster and the examples. */
+/**
+ * Focuses the field, except on a touch screen, whose keyboard would cover the cluster and the
+ * examples.
+ */
 function ready(input: HTMLInputElement): () => void {
   // Wait until a dialog that opened this card has given its focus back.
   const timer = setTimeout(() => {

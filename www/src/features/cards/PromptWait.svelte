@@ -1,6 +1,9 @@
 <script lang="ts">
 import { formatTime } from '../../drawing/words';
-/** The note below a prompt's lines that says what the client waits for, with buttons that end the wait. */
+/**
+ * The note below a prompt's lines that says what the client waits for, with buttons that end the
+ * wait.
+ */
 import { getPage } from '../../state/context';
 import { RAISE_LEVEL, type Terminal } from '../../state/prompt/terminal.svelte';
 

@@ -2,8 +2,8 @@
 import { capitalize, ruleText } from '../../drawing/words';
 import type { NodeDetail, NodeView } from '../../engine/core';
 /**
- * The section Recovery of a server's card: what the server found on its disk at the last start, and what it did
- * with it.
+ * The section Recovery of a server's card: what the server found on its disk at the last start, and
+ * what it did with it.
  */
 import { getPage } from '../../state/context';
 import Words from '../../ui/Words.svelte';
@@ -11,7 +11,10 @@ import Words from '../../ui/Words.svelte';
 let { node, detail }: { node: NodeView; detail: NodeDetail } = $props();
 const { recovery } = getPage();
 const steps = $derived(recovery.of(node.id));
-/** The gravest finding. A `gravity` of 0 means intact, up to 2 no sign of lost data, and above that possible loss. */
+/**
+ * The gravest finding. A `gravity` of 0 means intact, up to 2 no sign of lost data, and above that
+ * possible loss.
+ */
 const worst = $derived(
   detail.recovery.reduce<NodeDetail['recovery'][number] | undefined>(
     (most, step) => (most && most.gravity >= step.gravity ? most : step),

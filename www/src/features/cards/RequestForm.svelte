@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The form in a client's tab Request, which sends one request or a batch. The core declares the fields. */
+/**
+ * The form in a client's tab Request, which sends one request or a batch. The core declares the
+ * fields.
+ */
 import Send from '@lucide/svelte/icons/send';
 import X from '@lucide/svelte/icons/x';
 import { untrack } from 'svelte';
@@ -34,7 +37,10 @@ let {
   lastWritten: string | undefined;
   /** The servers that can be asked, with their names. */
   servers: readonly (readonly [id: number, name: string])[];
-  /** Whether sending is not the next thing to do: a request waits for its answer, or a lesson goes on. */
+  /**
+   * Whether sending is not the next thing to do: a request waits for its answer, or a lesson goes
+   * on.
+   */
   waits: boolean;
   send: (operation: Operation) => void;
 } = $props();
@@ -58,12 +64,17 @@ $effect(() => {
 let batch = $state<Operation[]>([]);
 let form = $state<HTMLFormElement>();
 
-/** The operations to choose from. A batch is made of the others. WATCH and its conditions belong to the prompt. */
+/**
+ * The operations to choose from. A batch is made of the others. WATCH and its conditions belong to
+ * the prompt.
+ */
 const single = $derived(
   verbs.filter(({ name }) => !['batch', 'watch', 'unchanged'].includes(name)),
 );
 const chosen = $derived(single.find((verb) => verb.name === name));
-/** Tells whether a field is always shown. The server is, because readers often want to try another. */
+/**
+ * Tells whether a field is always shown. The server is, because readers often want to try another.
+ */
 const isMain = (field: Field): boolean => !field.optional || field.kind === 'server';
 const main = $derived(chosen?.fields.filter(isMain) ?? []);
 const optional = $derived(chosen?.fields.filter((field) => !isMain(field)) ?? []);

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The card of a selected server: buttons for faults, its main indexes, and a row that opens each section. */
+/**
+ * The card of a selected server: buttons for faults, its main indexes, and a row that opens each
+ * section.
+ */
 import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import RefreshCw from '@lucide/svelte/icons/refresh-cw';
 import type { Component } from 'svelte';
@@ -226,7 +229,8 @@ const rows = $derived(
             value={values[id] ?? ''}
             onclick={() => {
               panel.section = id;
-              // The section Log opens at the last committed entry, which offers "Why is it committed?".
+              // The section Log opens at the last committed entry, which offers "Why is it
+              // committed?".
               panel.entry = node.commit;
             }}
           />

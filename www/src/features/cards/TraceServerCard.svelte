@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The card of a server in a trace of a user's own Raft: the state that it reports, and what it has printed. */
+/**
+ * The card of a server in a trace of a user's own Raft: the state that it reports, and what it has
+ * printed.
+ */
 import { untrack } from 'svelte';
 import { formatTime, roleWithTerm } from '../../drawing/words';
 import type { NodeView, PrintedView, TraceView } from '../../engine/core';

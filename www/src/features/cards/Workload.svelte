@@ -2,7 +2,10 @@
 import { formatCount } from '../../drawing/words';
 import type { Action, EvictionPolicy } from '../../engine/core';
 import { writeTenMegabytes } from '../../state/commands/cluster';
-/** The tab Workload of a client's card. It starts random requests, and sets the cache's policy and capacity. */
+/**
+ * The tab Workload of a client's card. It starts random requests, and sets the cache's policy and
+ * capacity.
+ */
 import { getPage } from '../../state/context';
 import HitRate from './HitRate.svelte';
 import { askPolicy } from './policy.svelte';
@@ -69,7 +72,10 @@ function use(preset: (typeof PRESETS)[number]): void {
 const leader = $derived(shown.details.find((detail) => detail.id === shown.leader?.id));
 const cache = $derived(leader?.cache ?? undefined);
 const policy = askPolicy(session, () => leader);
-/** Sets the policy. The action `configure_cache` lacks `volatile-lru`, so a client sets that one as a setting. */
+/**
+ * Sets the policy. The action `configure_cache` lacks `volatile-lru`, so a client sets that one as
+ * a setting.
+ */
 function evictBy(chosen: EvictionPolicy): void {
   void actions.act(
     chosen === 'volatile-lru'

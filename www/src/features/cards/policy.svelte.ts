@@ -2,7 +2,10 @@ import type { NodeDetail, PolicyView } from '../../engine/core';
 import { REPLACED } from '../../state/session/replaced';
 import type { Session } from '../../state/session/session.svelte';
 
-/** Tracks the eviction policy of a server. The core is asked again whenever the server's detail changes. */
+/**
+ * Tracks the eviction policy of a server. The core is asked again whenever the server's detail
+ * changes.
+ */
 export function askPolicy(
   session: Session,
   detail: () => NodeDetail | undefined,

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The form in the view Compare, with the settings of the variants A and B. B follows A until it gets its own value. */
+/**
+ * The form in the view Compare, with the settings of the variants A and B. B follows A until it
+ * gets its own value.
+ */
 import X from '@lucide/svelte/icons/x';
 import { capitalize, settingName } from '../../drawing/words';
 import type { CompareField, CompareSubject } from '../../engine/core';
@@ -17,7 +20,10 @@ const shown = $derived(
 const others = $derived(subject.fields.filter(({ path }) => !compare.paths.includes(path)));
 const groupOf = (path: string): string => /^(.*?)\./.exec(path)?.[1] ?? 'general';
 const all = $derived(session.shown.recording ? (incidents.summary?.incidents ?? []) : []);
-/** Whether a recording's incident is compared. A then has the recorded settings, which can't be changed. */
+/**
+ * Whether a recording's incident is compared. A then has the recorded settings, which can't be
+ * changed.
+ */
 const isIncident = $derived(subject.toml == null);
 /** The field to focus. A phone has none, because its keyboard would cover the view. */
 let wanted = $derived(phone.current ? undefined : compare.focused);

@@ -2,7 +2,10 @@
 import { formatCount } from '../../drawing/words';
 import type { MeasureRow } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
-/** The view Compare, which takes the stage: two variants of a run, A and B, with a chart for each measure. */
+/**
+ * The view Compare, which takes the stage: two variants of a run, A and B, with a chart for each
+ * measure.
+ */
 import { getPage } from '../../state/context';
 import Progress from '../../views/Progress.svelte';
 import CompareForm from './CompareForm.svelte';

@@ -1,19 +1,25 @@
 <script lang="ts">
 /**
- * The chart of one measure in the view Compare, with a line for each variant and a dot for each run. A line's `side`
- * is 0 for A, 1 for B, and absent for what real servers did in a recording.
+ * The chart of one measure in the view Compare, with a line for each variant and a dot for each
+ * run. A line's `side` is 0 for A, 1 for B, and absent for what real servers did in a recording.
  */
 import type { MeasureRow, RunDot } from '../../engine/core';
 
 let { row, onwatch }: { row: MeasureRow; onwatch: (side: number, dot: RunDot) => void } = $props();
 
-/** The vertical offsets in pixels that neighboring dots take in turn, so that they hide less of each other. */
+/**
+ * The vertical offsets in pixels that neighboring dots take in turn, so that they hide less of each
+ * other.
+ */
 const LIFTS = [0, -6, 6];
 /** The distance between columns of dots with the same value, in pixels. */
 const COLUMN = 5;
 const MOVES: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1 };
 
-/** Returns a dot's horizontal offset. Equal dots spread around their value, but never to the left of 0. */
+/**
+ * Returns a dot's horizontal offset. Equal dots spread around their value, but never to the left of
+ * 0.
+ */
 function shift(dots: readonly RunDot[], at: number): number {
   const isTied = ({ value }: RunDot): boolean => value === dots[at]?.value;
   const column = (place: number): number =>

@@ -14,7 +14,10 @@ import type { Field } from './code-mirror';
 const page = getPage();
 const { session, scenarios, editor, story, telling, panel } = page;
 const { shown, queue } = session;
-/** The pause in typing before the text is checked, in milliseconds. An unfinished word is no mistake. */
+/**
+ * The pause in typing before the text is checked, in milliseconds. An unfinished word is no
+ * mistake.
+ */
 const CHECK_AFTER = 500;
 
 let field: Field | undefined = $state.raw();
@@ -23,7 +26,10 @@ let checked: (CheckedText & { text: string }) | undefined = $state.raw();
 const current = $derived(checked?.text === editor.text ? checked : undefined);
 const error = $derived(checked?.error ?? undefined);
 const warning = $derived(checked?.warnings[0]);
-/** Where the last action up to the moment shown stands in the text. Each action is `[time, position]`. */
+/**
+ * Where the last action up to the moment shown stands in the text. Each action is
+ * `[time, position]`.
+ */
 const lastAction = $derived(current?.actions.findLast(([time]) => time <= shown.time)?.[1]);
 
 $effect(() => {

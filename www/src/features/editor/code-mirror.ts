@@ -83,6 +83,7 @@ async function completions(
   const text = context.state.doc.toString();
   const all = await owner.complete(text, context.pos);
   if (all[0] === undefined) return null;
+
   const { from, to } = all[0].replacement;
   return {
     // Skip an opening quote, because the names that are matched have none.
@@ -109,7 +110,8 @@ export class Field {
       return true;
     };
     this.#view = new EditorView({
-      // The site's Content Security Policy allows no `<style>`. In a shadow root, CodeMirror needs none.
+      // The site's Content Security Policy allows no `<style>`. In a shadow root, CodeMirror needs
+      // none.
       parent: host.attachShadow({ mode: 'open' }),
       doc: text,
       extensions: [
@@ -131,7 +133,8 @@ export class Field {
           ...defaultKeymap,
           ...historyKeymap.map((key) => ({ ...key, stopPropagation: true })),
         ]),
-        // Wrap lines only on phones, which would show too little of one. Elsewhere each action stays on one line.
+        // Wrap lines only on phones, which would show too little of one. Elsewhere each action
+        // stays on one line.
         phone.current ? EditorView.lineWrapping : [],
         EditorView.contentAttributes.of({ 'aria-label': 'Scenario', tabindex: '0' }),
         EditorView.updateListener.of(({ docChanged, state }) => {
@@ -143,7 +146,9 @@ export class Field {
     this.#view.focus();
   }
 
-  /** Shows a text. It replaces only what differs, so that the cursor and the scroll position stay. */
+  /**
+   * Shows a text. It replaces only what differs, so that the cursor and the scroll position stay.
+   */
   show(text: string): void {
     const old = this.#view.state.doc.toString();
     if (old === text) return;
@@ -156,7 +161,10 @@ export class Field {
     this.#view.dispatch({ changes: { from, to: old.length - kept, insert } });
   }
 
-  /** Puts the cursor at an action, or else at the end of the fields, where the list of actions belongs. */
+  /**
+   * Puts the cursor at an action, or else at the end of the fields, where the list of actions
+   * belongs.
+   */
   begin(action: number | undefined): void {
     const { doc, selection } = this.#view.state;
     // The reader has already moved the cursor.

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel Make an exercise, which turns the open run into one. The teacher's own actions are its solution. */
+/**
+ * The panel Make an exercise, which turns the open run into one. The teacher's own actions are its
+ * solution.
+ */
 import { untrack } from 'svelte';
 import { capitalize, formatTime } from '../../drawing/words';
 import type { ExerciseChoices, ExerciseFiles, ExerciseTask, GoalChoice } from '../../engine/core';
@@ -17,7 +20,10 @@ import DraftQuestions from './DraftQuestions.svelte';
 import Option from './Option.svelte';
 
 const { session, draft } = getPage();
-/** How many of the last actions can be part of the solution. Earlier actions are always given to the students. */
+/**
+ * How many of the last actions can be part of the solution. Earlier actions are always given to the
+ * students.
+ */
 const MAX_LISTED = 30;
 
 $effect(() => {
@@ -46,17 +52,25 @@ $effect(() => {
     );
   }
 });
-/** Tells whether a goal is chosen. Alerts and hit rates are off by default, as they would rule out other solutions. */
+/**
+ * Tells whether a goal is chosen. Alerts and hit rates are off by default, as they would rule out
+ * other solutions.
+ */
 const isGoal = ({ name, isMetAnyway }: GoalChoice): boolean =>
   draft.goals[name] ?? (!isMetAnyway && !['alerts', 'hit_percent_at_least'].includes(name));
 const goals = $derived(choices.goals.filter(isGoal));
 const isAllowed = ({ name, verbs }: (typeof VERB_GROUPS)[number]): boolean =>
   draft.groups[name] ?? verbs.some((verb) => choices.verbs.includes(verb));
 const ofGroups = $derived(VERB_GROUPS.filter(isAllowed).flatMap(({ verbs }) => verbs));
-/** The kinds of actions (verbs) that the solution uses and no allowed group has. They are allowed too. */
+/**
+ * The kinds of actions (verbs) that the solution uses and no allowed group has. They are allowed
+ * too.
+ */
 const alsoNeeded = $derived(choices.verbs.filter((verb) => !ofGroups.includes(verb)));
 
-/** The injected bugs that students choose from: if exactly one is on, all that share its subject. */
+/**
+ * The injected bugs that students choose from: if exactly one is on, all that share its subject.
+ */
 const bugs = $derived.by(() => {
   const [on, ...more] = session.shown.scenario?.mutants ?? [];
   const subject = session.catalogue.subjects.find(({ mutants }) =>
@@ -82,7 +96,10 @@ function files(): Promise<ExerciseFiles> {
     .then(ofOpenRun);
 }
 
-/** The ways to hand the exercise out, by the `value` of their button. Each returns a message for the teacher. */
+/**
+ * The ways to hand the exercise out, by the `value` of their button. Each returns a message for the
+ * teacher.
+ */
 const OUTPUTS: Record<string, (made: ExerciseFiles, name: string) => Promise<string>> = {
   async teachers({ teachers }, name) {
     saveToml(`${name}-teacher`, teachers);

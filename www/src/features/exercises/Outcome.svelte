@@ -1,5 +1,8 @@
 <script lang="ts">
-/** A goal or an answer in an exercise's task, marked right or wrong. `met` is undefined while nothing is decided. */
+/**
+ * A goal or an answer in an exercise's task, marked right or wrong. `met` is undefined while
+ * nothing is decided.
+ */
 import Check from '@lucide/svelte/icons/check';
 import Circle from '@lucide/svelte/icons/circle-dashed';
 import X from '@lucide/svelte/icons/x';

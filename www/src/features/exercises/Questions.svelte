@@ -1,6 +1,9 @@
 <script lang="ts">
 import type { Exercise } from '../../engine/core';
-/** The questions in the panel of an exercise's task. Once they are answered, it shows the student's predictions. */
+/**
+ * The questions in the panel of an exercise's task. Once they are answered, it shows the student's
+ * predictions.
+ */
 import { getPage } from '../../state/context';
 import Option from './Option.svelte';
 import Outcome from './Outcome.svelte';

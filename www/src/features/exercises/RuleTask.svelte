@@ -1,6 +1,9 @@
 <script lang="ts">
 import { formatCount } from '../../drawing/words';
-/** The part of an exercise's task that shows the rule that a student would hand in, and how its test went. */
+/**
+ * The part of an exercise's task that shows the rule that a student would hand in, and how its test
+ * went.
+ */
 import { getPage } from '../../state/context';
 import type { RuleName } from '../../state/rule-texts';
 import { isSameRule } from '../../state/rules.svelte';

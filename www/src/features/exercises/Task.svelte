@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel of an exercise as a student sees it: the task, the questions, the goals, and the file to hand in. */
+/**
+ * The panel of an exercise as a student sees it: the task, the questions, the goals, and the file
+ * to hand in.
+ */
 import X from '@lucide/svelte/icons/x';
 import { tick } from 'svelte';
 import { capitalize, formatTime } from '../../drawing/words';
@@ -21,7 +24,9 @@ const { session, scenarios, exercises } = getPage();
 const { shown, playback } = session;
 const exercise = $derived(shown.exercise);
 const answer = $derived(exercise?.file.answer ?? {});
-/** The student's own actions. `own_actions` lists their positions in the scenario, counted from 1. */
+/**
+ * The student's own actions. `own_actions` lists their positions in the scenario, counted from 1.
+ */
 const own = $derived(
   shown.scenario?.actions.filter((_, at) => answer.own_actions?.includes(at + 1)) ?? [],
 );

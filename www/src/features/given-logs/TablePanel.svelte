@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel Start from these logs: the field for a table of logs, and what Raft's rules say about that table. */
+/**
+ * The panel Start from these logs: the field for a table of logs, and what Raft's rules say about
+ * that table.
+ */
 import { MediaQuery } from 'svelte/reactivity';
 import { getPage } from '../../state/context';
 import { EXAMPLES } from '../../state/example-logs';
@@ -69,7 +72,10 @@ const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row
     {#each answers.entries as { claim, reason } (claim)}
       <p><b>{claim}</b> {reason}</p>
     {/each}
-    <!-- This list is left out while the logs show the same answers: in a wide window, at the start of the run. -->
+    <!--
+      This list is left out while the logs show the same answers: in a wide window, at the start of
+      the run.
+    -->
     {#if narrow.current || !givenLogs.atRest}
       <ul aria-label="Who can win">
         {#each answers.rows.filter(({ election }) => election) as row (row.id)}

@@ -27,7 +27,10 @@ $effect(() => {
   });
 });
 const current = $derived(shown?.rows.findLastIndex(({ time }) => time <= session.shown.time) ?? -1);
-/** The row of the newest change, which shows its progress on each server even while a later request is open. */
+/**
+ * The row of the newest change, which shows its progress on each server even while a later request
+ * is open.
+ */
 const detailed = $derived(shown?.rows.findLastIndex(({ servers }) => servers.length > 0));
 const reveal = (row: HTMLElement): void => row.scrollIntoView({ block: 'nearest' });
 </script>

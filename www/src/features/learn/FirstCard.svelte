@@ -1,5 +1,7 @@
 <script lang="ts">
-/** The welcome card beside the cluster on a first visit. It appears while the core is still loading. */
+/**
+ * The welcome card beside the cluster on a first visit. It appears while the core is still loading.
+ */
 import ArrowRight from '@lucide/svelte/icons/arrow-right';
 import Power from '@lucide/svelte/icons/power';
 import { getPage } from '../../state/context';

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The goals and questions of a step, in a lesson's panel. `onlyCurrent` shows just the open one, or else the last. */
+/**
+ * The goals and questions of a step, in a lesson's panel. `onlyCurrent` shows just the open one, or
+ * else the last.
+ */
 import Check from '@lucide/svelte/icons/check';
 import { getPage } from '../../state/context';
 import { isQuestion } from '../../state/lessons/lesson';

@@ -16,7 +16,10 @@ interface Box {
   /** What is left out at the bottom, so that the ring does not cross the note of a server. */
   open: number;
 }
-/** The gap between an element and its ring, in pixels. Shapes on the stage have their own, clear of their text. */
+/**
+ * The gap between an element and its ring, in pixels. Shapes on the stage have their own, clear of
+ * their text.
+ */
 const MARGIN = 4;
 /** A smaller gap, because rows of the logs are close to each other. */
 const ROW_MARGIN = 2;
@@ -24,7 +27,9 @@ const ROW_MARGIN = 2;
 const LOGS_SIDE_MARGIN = 6;
 
 let boxes: Box[] = $state.raw([]);
-/** The elements that were scrolled into view. That happens once, so that the learner can scroll on. */
+/**
+ * The elements that were scrolled into view. That happens once, so that the learner can scroll on.
+ */
 const revealed = new WeakSet<Element>();
 
 function measure(): Box[] {
@@ -35,7 +40,9 @@ function measure(): Box[] {
       revealed.add(element);
       element.scrollIntoView({ block: 'nearest' });
     }
-    // Measure a shape's focus ring if it has one, because a leader's glow makes its whole element much larger.
+
+    // Measure a shape's focus ring if it has one, because a leader's glow makes its whole element
+    // much larger.
     const drawn = element?.querySelector('.focus');
     const box = boxOf(drawn ?? element);
     const elementMargin = element?.matches('[data-log]') ? ROW_MARGIN : MARGIN;
@@ -43,6 +50,7 @@ function measure(): Box[] {
     const room = boxOf(body) ?? { top: 0, bottom: innerHeight };
     if (box === undefined || box.width === 0 || box.bottom < room.top || box.top > room.bottom)
       return [];
+
     const side = element?.closest('[aria-label="Logs"]') ? LOGS_SIDE_MARGIN : margin;
     const { left, width } = box;
     const top = Math.max(box.top, room.top);

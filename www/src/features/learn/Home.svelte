@@ -1,5 +1,8 @@
 <script lang="ts">
-/** Home, which covers the stage with all stories, lessons and exercises by topic. The run pauses while it is open. */
+/**
+ * Home, which covers the stage with all stories, lessons and exercises by topic. The run pauses
+ * while it is open.
+ */
 import { onMount } from 'svelte';
 import { newClusterMenu } from '../../state/commands/menus';
 import { getPage, type Page } from '../../state/context';

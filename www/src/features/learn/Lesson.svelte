@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel of the open lesson. While another panel has its place, it is `brief`: only a box above the cluster. */
+/**
+ * The panel of the open lesson. While another panel has its place, it is `brief`: only a box above
+ * the cluster.
+ */
 import { getPage } from '../../state/context';
 import { isQuestion } from '../../state/lessons/lesson';
 import { storyAfter } from '../../state/stories/catalogue';

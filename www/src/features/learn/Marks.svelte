@@ -1,7 +1,7 @@
 <script lang="ts">
 /**
- * Frames over the page around what a lesson's text talks about. One frame holds all that a selector matches, such
- * as an entry in every log.
+ * Frames over the page around what a lesson's text talks about. One frame holds all that a selector
+ * matches, such as an entry in every log.
  */
 import { followLayout } from '../../ui/follow-layout';
 import { boxOf } from '../../ui/scale.svelte';

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The list on Home of the runs that the visitor has changed, in any tab. Without any, it draws nothing. */
+/**
+ * The list on Home of the runs that the visitor has changed, in any tab. Without any, it draws
+ * nothing.
+ */
 import { getPage } from '../../state/context';
 import type { SavedRun } from '../../state/share/saved-run';
 

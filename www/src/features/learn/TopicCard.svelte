@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The card of one topic on Home: its best stories and lessons, its chapter, and the others behind More. */
+/**
+ * The card of one topic on Home: its best stories and lessons, its chapter, and the others behind
+ * More.
+ */
 import ArrowRight from '@lucide/svelte/icons/arrow-right';
 import Check from '@lucide/svelte/icons/check';
 import { getPage } from '../../state/context';

@@ -1,5 +1,7 @@
 <script lang="ts">
-/** Chooses the panel Checks: a trace of a user's own Raft has other checks than a run of Flotilla. */
+/**
+ * Chooses the panel Checks: a trace of a user's own Raft has other checks than a run of Flotilla.
+ */
 import { getPage } from '../../state/context';
 import Checks from './Checks.svelte';
 import TraceChecks from './TraceChecks.svelte';

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel Branches, which lists the run's alternative histories, to show, compare, rename or delete them. */
+/**
+ * The panel Branches, which lists the run's alternative histories, to show, compare, rename or
+ * delete them.
+ */
 import { onMount } from 'svelte';
 import { formatTime } from '../../drawing/words';
 import type { BranchView } from '../../engine/core';

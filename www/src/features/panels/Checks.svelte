@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel Checks: the failed and the passing checks, the servers' alerts, and the scenario's expectations. */
+/**
+ * The panel Checks: the failed and the passing checks, the servers' alerts, and the scenario's
+ * expectations.
+ */
 import Check from '@lucide/svelte/icons/check';
 import Minus from '@lucide/svelte/icons/minus';
 import X from '@lucide/svelte/icons/x';

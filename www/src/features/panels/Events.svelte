@@ -1,7 +1,10 @@
 <script lang="ts">
 import { WEIGHTS } from '../../drawing/words';
 import type { EventView, Weight } from '../../engine/core';
-/** The panel Events, which lists the events around the moment shown. A click on one goes to its moment. */
+/**
+ * The panel Events, which lists the events around the moment shown. A click on one goes to its
+ * moment.
+ */
 import { getPage } from '../../state/context';
 import { REPLACED } from '../../state/session/replaced';
 import Words from '../../ui/Words.svelte';
@@ -20,7 +23,10 @@ const MAX_CAUSES = 40;
 /** How long the list stays still after a touch, in milliseconds. */
 const TAP_TIME = 400;
 
-/** The least important events to list: `story` is only key events, `detail` adds more, and `trace` is all. */
+/**
+ * The least important events to list: `story` is only key events, `detail` adds more, and `trace`
+ * is all.
+ */
 let weight = $state<Weight>('story');
 let more = $state(0);
 let list: HTMLElement | undefined = $state();
@@ -28,20 +34,29 @@ let past: readonly EventView[] = $state.raw([]);
 let future: readonly EventView[] = $state.raw([]);
 let drawnAt = 0;
 
-/** Whether a pointer holds the list still while time runs, so that the row it aims at stays in place. */
+/**
+ * Whether a pointer holds the list still while time runs, so that the row it aims at stays in
+ * place.
+ */
 let held = $state(false);
 let releaseTimer = 0;
 function hold(): void {
   clearTimeout(releaseTimer);
   held = true;
 }
-/** Lets the list move again. After a touch it waits, because a finger leaves before its tap counts as a click. */
+/**
+ * Lets the list move again. After a touch it waits, because a finger leaves before its tap counts
+ * as a click.
+ */
 function release({ pointerType }: PointerEvent): void {
   clearTimeout(releaseTimer);
   releaseTimer = window.setTimeout(() => (held = false), pointerType === 'mouse' ? 0 : TAP_TIME);
 }
 
-/** Returns the events of single requests and their answers. They belong to the story, unlike those of a workload. */
+/**
+ * Returns the events of single requests and their answers. They belong to the story, unlike those
+ * of a workload.
+ */
 function singleRequests(events: readonly EventView[]): ReadonlySet<number> {
   const sent = new Set(
     session.shown.markers.filter(({ kind }) => kind === 'request').map(({ time }) => time),
@@ -64,6 +79,7 @@ $effect(() => {
   void weight;
   if (moving && (held || performance.now() - drawnAt < UPDATE_EVERY)) return;
   drawnAt = performance.now();
+
   const single = singleRequests([...known.past, ...known.future]);
   const isShown = (event: EventView): boolean =>
     weight === 'trace' ||
@@ -75,9 +91,11 @@ $effect(() => {
     const event = known.past[at];
     if (event !== undefined && isShown(event)) before.push(event);
   }
+
   past = before.reverse();
   future = moving ? [] : known.future.filter(isShown).slice(0, ROWS_AFTER);
-  // Scroll in the next frame, when the new rows are laid out. While time runs, the list shows its end anyway.
+  // Scroll in the next frame, when the new rows are laid out. While time runs, the list shows its
+  // end anyway.
   if (!moving) requestAnimationFrame(scrollToCurrent);
 });
 
@@ -108,7 +126,10 @@ $effect(() => {
   };
 });
 const hidden = $derived(session.shown.history.past.length > past.length);
-/** Returns the name of the event's server or client if the caption begins with it, or else an empty string. */
+/**
+ * Returns the name of the event's server or client if the caption begins with it, or else an empty
+ * string.
+ */
 function named({ caption, place }: EventView): string {
   const name = session.shown.nameOf(place);
   return caption.startsWith(name) ? name : '';

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel Find a failure, which chooses faults and injected bugs, and searches random runs for a failed check. */
+/**
+ * The panel Find a failure, which chooses faults and injected bugs, and searches random runs for a
+ * failed check.
+ */
 import { SvelteSet } from 'svelte/reactivity';
 import type { FailureView } from '../../engine/core';
 import { getPage } from '../../state/context';

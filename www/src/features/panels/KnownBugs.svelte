@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel Injected bugs, which switches deliberate mistakes (mutants) on, and finds a run that shows each. */
+/**
+ * The panel Injected bugs, which switches deliberate mistakes (mutants) on, and finds a run that
+ * shows each.
+ */
 import { onDestroy } from 'svelte';
 import { formatTime } from '../../drawing/words';
 import type { FailureView } from '../../engine/core';
@@ -17,7 +20,10 @@ const trial = new ScenarioTrial();
 let find = $state('');
 onDestroy(() => trial.stop());
 
-/** The run that the search found, while it is open. It shows the bug's harm, whereas the trial stops at the first check. */
+/**
+ * The run that the search found, while it is open. It shows the bug's harm, whereas the trial stops
+ * at the first check.
+ */
 const opened: FailureView | undefined = $derived(
   session.shown.scenario && search.found?.toml === session.toml() ? search.found : undefined,
 );

@@ -2,7 +2,10 @@
 import { formatCount, formatTime } from '../../drawing/words';
 import type { SavedTest } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
-/** The section of the panel Share that saves the run as a test, which expects what is true at the run's end. */
+/**
+ * The section of the panel Share that saves the run as a test, which expects what is true at the
+ * run's end.
+ */
 import { getPage } from '../../state/context';
 import { ofOpenRun } from '../../state/session/replaced';
 import { saveToml, stem } from '../../state/share/files';

@@ -1,5 +1,7 @@
 <script lang="ts" module>
-/** The progress and the result of a failure search, in the panels Find a failure and Injected bugs. */
+/**
+ * The progress and the result of a failure search, in the panels Find a failure and Injected bugs.
+ */
 
 /** The page's names for the core's kinds of faults. */
 export const FAULT_NAMES: Record<string, string> = {
@@ -47,7 +49,10 @@ const covered = $derived(
     .sort((a, b) => b.count - a.count),
 );
 const unseen = $derived(covered.filter((situation) => situation.count === 0).length);
-/** Whether the run was prepared for an injected bug instead of found by a search. It then has no kind of faults. */
+/**
+ * Whether the run was prepared for an injected bug instead of found by a search. It then has no
+ * kind of faults.
+ */
 const isPrepared: boolean = $derived(search.found?.mode === '');
 const statusText = $derived.by(() => {
   const { phase, tally, found } = search;

@@ -1,6 +1,9 @@
 <script lang="ts">
 import { defaultAndLimits, readableValue, settingName } from '../../drawing/words';
-/** One setting in the panel Settings: its field, its description, and the core's refusal of a bad value. */
+/**
+ * One setting in the panel Settings: its field, its description, and the core's refusal of a bad
+ * value.
+ */
 import type { SettingView } from '../../engine/core';
 import type { Settings } from '../../state/session/settings.svelte';
 

@@ -1,5 +1,7 @@
 <script lang="ts">
-/** The panel Settings, a searchable list of the run's settings. A change runs the scenario again. */
+/**
+ * The panel Settings, a searchable list of the run's settings. A change runs the scenario again.
+ */
 import { onMount, untrack } from 'svelte';
 import { settingName } from '../../drawing/words';
 import type { SettingView } from '../../engine/core';
@@ -29,7 +31,10 @@ onMount(() => {
   });
 });
 
-/** The settings that had been changed when the panel opened. They stay first while the reader changes others. */
+/**
+ * The settings that had been changed when the panel opened. They stay first while the reader
+ * changes others.
+ */
 const notAtDefault = new Set(untrack(() => settings.changed.map(({ path }) => path)));
 const isFirst = ({ path }: SettingView): boolean => notAtDefault.has(path);
 
@@ -41,7 +46,9 @@ const showsPaper = $derived(
   page.commands.isOffered('as-in-paper') &&
     wanted.every((word) => 'as in the paper'.includes(word)),
 );
-/** The tables to show: first the settings that match the search, then any with a draft or a refusal. */
+/**
+ * The tables to show: first the settings that match the search, then any with a draft or a refusal.
+ */
 const tables = $derived.by(() => {
   const matches = (setting: SettingView): boolean => {
     const text = `${setting.path} ${settingName(setting.name)} ${setting.about}`.toLowerCase();

@@ -1,7 +1,10 @@
 <script lang="ts">
 import { formatCount } from '../../drawing/words';
 import { errorText } from '../../engine/error-text';
-/** The panel Share, which exports the run as a link, a frame, a file, a test or a picture, and opens pasted text. */
+/**
+ * The panel Share, which exports the run as a link, a frame, a file, a test or a picture, and opens
+ * pasted text.
+ */
 import { getPage } from '../../state/context';
 import { REPLACED } from '../../state/session/replaced';
 import { copy, save, saveToml, stem } from '../../state/share/files';

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel Checks for a trace of a user's own Raft. The checks cover the whole trace, up to its first failure. */
+/**
+ * The panel Checks for a trace of a user's own Raft. The checks cover the whole trace, up to its
+ * first failure.
+ */
 import Check from '@lucide/svelte/icons/check';
 import Minus from '@lucide/svelte/icons/minus';
 import type { TraceView } from '../../engine/core';

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel "Why?": the reason for an event with its numbers, and the chain of its causes, newest first. */
+/**
+ * The panel "Why?": the reason for an event with its numbers, and the chain of its causes, newest
+ * first.
+ */
 import Undo from '@lucide/svelte/icons/undo-2';
 import { onMount } from 'svelte';
 import { formatTime, ruleText } from '../../drawing/words';
@@ -18,7 +21,10 @@ import ShowRule from '../../views/ShowRule.svelte';
 import Printed from '../../views/trace/Printed.svelte';
 
 const KEY_EVENTS = 3;
-/** The kinds of timeline markers that are not offered, because they are no events of the run or only follow from one. */
+/**
+ * The kinds of timeline markers that are not offered, because they are no events of the run or only
+ * follow from one.
+ */
 const NOT_EXPLAINED: ReadonlySet<MarkerKind> = new Set(['request', 'violation', 'alert']);
 
 const { focus, session, panel } = getPage();

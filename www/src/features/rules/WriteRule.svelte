@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel Write a rule, in which the reader replaces one of Raft's rules by an expression, and tests it. */
+/**
+ * The panel Write a rule, in which the reader replaces one of Raft's rules by an expression, and
+ * tests it.
+ */
 import { tick } from 'svelte';
 import type { RuleError, RuleInfo } from '../../engine/core';
 import { getPage } from '../../state/context';
@@ -10,7 +13,9 @@ import PanelHeader from '../../views/PanelHeader.svelte';
 import RuleResult from './RuleResult.svelte';
 
 const { session, rules, exercises } = getPage();
-/** The pause in typing before an error is shown, in milliseconds. An unfinished rule is no mistake. */
+/**
+ * The pause in typing before an error is shown, in milliseconds. An unfinished rule is no mistake.
+ */
 const ERROR_AFTER = 900;
 /** The limit of the field, which is far more than the longest rule needs. */
 const MAX_CHARACTERS = 2_000;

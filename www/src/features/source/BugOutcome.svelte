@@ -3,7 +3,10 @@ import { formatTime } from '../../drawing/words';
 import { getPage } from '../../state/context';
 import { ScenarioTrial } from '../../state/search.svelte';
 
-/** Runs the open scenario to its end. Leads to the check that fails, or else to a search with the bug. */
+/**
+ * Runs the open scenario to its end. Leads to the check that fails, or else to a search with the
+ * bug.
+ */
 let { bug }: { bug: string } = $props();
 const { session, search, panel } = getPage();
 const trial = new ScenarioTrial();

@@ -1,7 +1,10 @@
 <script lang="ts">
 import type { DecisionView, QuotedLine } from '../../engine/core';
 
-/** The Rust source of a rule. The lines that decided an event are marked, with the values that they compared. */
+/**
+ * The Rust source of a rule. The lines that decided an event are marked, with the values that they
+ * compared.
+ */
 let { lines, decision }: { lines: QuotedLine[]; decision: DecisionView | undefined } = $props();
 
 const COMMENT = /^\s*\/{2,3}/;

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The question and the text of a story's current step, in the story's panel or in an embedded frame. */
+/**
+ * The question and the text of a story's current step, in the story's panel or in an embedded
+ * frame.
+ */
 import { getPage } from '../../state/context';
 import Choices from '../../ui/Choices.svelte';
 import Prose from '../../ui/Prose.svelte';

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel with the steps of a story, of an incident or of what follows an action, and the buttons that lead on. */
+/**
+ * The panel with the steps of a story, of an incident or of what follows an action, and the buttons
+ * that lead on.
+ */
 import { untrack } from 'svelte';
 import { getPage } from '../../state/context';
 import { TURNS } from '../../state/lessons/catalogue';
@@ -17,7 +20,10 @@ import StepText from './StepText.svelte';
 const page = getPage();
 const { story, telling, ownWrites, recovery, session, scenarios, lessons, panel, views, figure } =
   page;
-/** Which run is shown: the story as written (`told`), its "What if", or one that the visitor has `changed`. */
+/**
+ * Which run is shown: the story as written (`told`), its "What if", or one that the visitor has
+ * `changed`.
+ */
 const run = $derived(story.view?.run);
 const whatIf = $derived(story.isOver && run === 'told' ? story.view?.whatIf : undefined);
 /** The id of the story, if it comes with the page. */

@@ -1,6 +1,9 @@
 <script lang="ts">
 import type { StoryStepView } from '../../engine/core';
-/** A step in the panel that tells a trace's failure. The last one says what is wrong. Texts are never read as markup. */
+/**
+ * A step in the panel that tells a trace's failure. The last one says what is wrong. Texts are
+ * never read as markup.
+ */
 import { getPage } from '../../state/context';
 import { flat, phone } from '../../ui/phone';
 import ReadWhy from '../../ui/ReadWhy.svelte';

@@ -1,7 +1,7 @@
 <script lang="ts">
 /**
- * The view Requests as a table, for a recording or an incident: the commands around the moment shown, or the
- * slowest. Those that a search finds are in the order of the log.
+ * The view Requests as a table, for a recording or an incident: the commands around the moment
+ * shown, or the slowest. Those that a search finds are in the order of the log.
  */
 import ArrowDown from '@lucide/svelte/icons/arrow-down';
 import KeyRound from '@lucide/svelte/icons/key-round';
@@ -53,7 +53,8 @@ $effect(() => {
     void read();
   });
 });
-// Fetch the rows around a new moment, unless it is that of a listed row, so that a click moves no rows.
+// Fetch the rows around a new moment, unless it is that of a listed row, so that a click moves no
+// rows.
 $effect(() => {
   const { time } = session.shown;
   const { moving } = session.playback;
@@ -129,7 +130,10 @@ function change(changes: Partial<SentQuery>): void {
               <td class="time num soft">
                 {formatTime(row.time)}
                 {#if row.blocks && row.took >= 1_000 && query.text !== ''}
-                  <!-- A blocking command shows its end, because it may have got what a later command added. -->
+                  <!--
+                    A blocking command shows its end, because it may have got what a later command
+                    added.
+                  -->
                   <p class="small">to {formatTime(row.time + row.took)}</p>
                 {/if}
               </td>

@@ -10,7 +10,10 @@ import { REPLACED } from '../../state/session/replaced';
 const { session, incidents } = getPage();
 const { playback } = session;
 
-/** How long the replay takes, in real microseconds: until the reply, and then until the last server has applied it. */
+/**
+ * How long the replay takes, in real microseconds: until the reply, and then until the last server
+ * has applied it.
+ */
 const TO_REPLY = 6_000_000;
 const TO_LAST_SERVER = 2_000_000;
 

@@ -1,6 +1,9 @@
 <script lang="ts">
 import { withoutPadding } from '../../drawing/words';
-/** A paragraph in the view Summary or above the list of commands. A count of commands in it links to their list. */
+/**
+ * A paragraph in the view Summary or above the list of commands. A count of commands in it links to
+ * their list.
+ */
 import type { Affected, Phrase } from '../../engine/core';
 import { press } from '../../ui/press';
 
@@ -14,7 +17,9 @@ const withUnits = (text: string): string =>
   text.replace(/(\d) (?=m?s\b|connection|[KMG]iB|[kMG]?bit)/g, '$1\u00a0');
 </script>
 
-<!-- This is a span, because a button would split its sentence, for line breaks and for a translation. -->
+<!--
+  This is a span, because a button would split its sentence, for line breaks and for a translation.
+-->
 {#snippet link(text: string, onclick: () => void)}
   <span class="link" role="button" tabindex="0" {onclick} onkeydown={press(onclick)}>{text}</span>
 {/snippet}

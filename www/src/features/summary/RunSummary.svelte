@@ -1,7 +1,10 @@
 <script lang="ts">
 import { timeOfDay } from '../../drawing/time-of-day';
 import { formatCount, formatTime } from '../../drawing/words';
-/** The view Summary: a chart of the slowest replies, and the run's incidents, such as crashes, with their effects. */
+/**
+ * The view Summary: a chart of the slowest replies, and the run's incidents, such as crashes, with
+ * their effects.
+ */
 import { getPage } from '../../state/context';
 import Progress from '../../views/Progress.svelte';
 import Phrases from './Phrases.svelte';

@@ -2,8 +2,8 @@
 import { ticks } from '../../drawing/time-axis';
 import { formatDuration, formatTime, withThousands } from '../../drawing/words';
 /**
- * The chart in the view Summary. Each period of the run has a bar for its slowest reply, and one below for its
- * failed commands. The highest bar of an incident has that incident's number.
+ * The chart in the view Summary. Each period of the run has a bar for its slowest reply, and one
+ * below for its failed commands. The highest bar of an incident has that incident's number.
  */
 import type { SummaryView } from '../../engine/core';
 import { pointIn } from '../../ui/scale.svelte';
@@ -12,7 +12,10 @@ let { summary, ontime }: { summary: SummaryView; ontime: (time: number) => void 
 
 const LEFT = 56;
 const TOP = 22;
-/** The height of the bars of failed commands, and that of their whole row with its title and numbers. */
+/**
+ * The height of the bars of failed commands, and that of their whole row with its title and
+ * numbers.
+ */
 const FAILED_HEIGHT = 30;
 const FAILED_ROOM = 82;
 /** The width of a number above the bars, in pixels. */

@@ -1,4 +1,7 @@
-/** The commands that change the cluster itself: its servers, its sites (data centers), its links and its data. */
+/**
+ * The commands that change the cluster itself: its servers, its sites (data centers), its links and
+ * its data.
+ */
 import Building from '@lucide/svelte/icons/building-2';
 import Cable from '@lucide/svelte/icons/cable';
 import Database from '@lucide/svelte/icons/database';
@@ -136,7 +139,10 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
   },
 ];
 
-/** Returns the entries of a server's menu that replace, remove or move it. Their names leave out the server. */
+/**
+ * Returns the entries of a server's menu that replace, remove or move it. Their names leave out the
+ * server.
+ */
 export function memberItems({ session }: Page, node: NodeView): Item[] {
   const { leader, stage } = session.shown;
   const sites = sitesOf(session);

@@ -24,7 +24,10 @@ export interface CommandTable {
   get(id: string): Command;
   /** Tells whether a command can work in this run. Menus and Find anything leave out the others. */
   isOffered(id: string): boolean;
-  /** Tells whether a command's shortcut is active. In a recording all are, so that they can say what to do instead. */
+  /**
+   * Tells whether a command's shortcut is active. In a recording all are, so that they can say what
+   * to do instead.
+   */
   hasKey(id: string): boolean;
 }
 

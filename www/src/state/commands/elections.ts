@@ -1,4 +1,6 @@
-/** The commands that let a visitor decide elections: held timers, the paper's rules, and given logs. */
+/**
+ * The commands that let a visitor decide elections: held timers, the paper's rules, and given logs.
+ */
 import FileText from '@lucide/svelte/icons/file-text';
 import Table from '@lucide/svelte/icons/table';
 import TimerOff from '@lucide/svelte/icons/timer-off';
@@ -14,8 +16,8 @@ export function isAsInPaper({ shown }: Session): boolean {
 }
 
 /**
- * Switches the paper's rules on or off, and runs the scenario again from its start. After a change in the middle, an
- * earlier lease would still be in use.
+ * Switches the paper's rules on or off, and runs the scenario again from its start. After a change
+ * in the middle, an earlier lease would still be in use.
  */
 export async function toggleAsInPaper(session: Session): Promise<void> {
   const isOn = !isAsInPaper(session);

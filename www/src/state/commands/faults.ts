@@ -223,7 +223,10 @@ export const faultChoices = (
 ): readonly Choice[] | undefined =>
   id === 'hang' && hasHangingDisk(machine) ? undefined : choices;
 
-/** Returns a fault's name for this server. Some faults are undone by using them again, so their name changes. */
+/**
+ * Returns a fault's name for this server. Some faults are undone by using them again, so their name
+ * changes.
+ */
 export function faultName({ id, name }: ServerFault, context: FaultContext): string {
   if ((id === 'crash' || id === 'kill') && context.node.status !== 'up') return 'Restart';
   if (id === 'pause' && context.node.paused) return 'Resume';
@@ -235,7 +238,10 @@ export function faultName({ id, name }: ServerFault, context: FaultContext): str
 export const needsRunning = ({ id }: ServerFault): boolean =>
   ['pause', 'snapshot', 'time_out'].includes(id);
 
-/** Returns the actions that cause or undo a fault, or a sentence that says why that is impossible now. */
+/**
+ * Returns the actions that cause or undo a fault, or a sentence that says why that is impossible
+ * now.
+ */
 export function serverActions(
   fault: ServerFault,
   choice: string,

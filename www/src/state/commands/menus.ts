@@ -1,4 +1,7 @@
-/** Builds the entries of each menu, mostly from the table in `commands.ts`. `Menu.svelte` draws them. */
+/**
+ * Builds the entries of each menu, mostly from the table in `commands.ts`. `Menu.svelte` draws
+ * them.
+ */
 import Ellipsis from '@lucide/svelte/icons/ellipsis';
 import Plus from '@lucide/svelte/icons/plus';
 import type { Point } from '../../drawing/geometry';
@@ -305,6 +308,7 @@ export function linkMenu(page: Page, link: LinkEnds): MenuEntry[] {
   const { session } = page;
   const { cuts, stage, isReplay } = session.shown;
   if (isReplay) return simulationItems(page);
+
   const directions = directionsOf(link, stage?.network);
   const cut = directions.filter((direction) => isCut(cuts, direction)).length;
   return [

@@ -81,7 +81,8 @@ export class FaultTool {
     // A foreign snapshot is chosen for the steps of its recovery.
     if (!(await session.actions[fault.id === 'foreign' ? 'actAndExplain' : 'act'](...actions)))
       return;
-    // Sum up the healing: each link has an action of its own, and the caption would tell only of the last.
+    // Sum up the healing: each link has an action of its own, and the caption would tell only of
+    // the last.
     if (actions.length > 1 && fault.id === 'isolate')
       session.feedback.notice = `n${node.id} is connected again.`;
   }

@@ -1,4 +1,7 @@
-/** The exercise that a teacher is writing. It outlasts its panel, so that the run can change meanwhile. */
+/**
+ * The exercise that a teacher is writing. It outlasts its panel, so that the run can change
+ * meanwhile.
+ */
 import type { SvelteMap } from 'svelte/reactivity';
 import type { Question } from '../../engine/core';
 

@@ -25,8 +25,8 @@ export class Exercises {
   /** Shows the task when an exercise opens, and when its questions hold the run. Call it once. */
   follow(): void {
     const { session, panel } = this;
-    // The number of the run that has the exercise. `opened` is untracked, because it changes before the new run is
-    // shown, and would begin the previous run's exercise again.
+    // The number of the run that has the exercise. `opened` is untracked, because it changes before
+    // the new run is shown, and would begin the previous run's exercise again.
     const openedWith = $derived(session.shown.exercise && untrack(() => session.shown.opened));
     $effect(() => {
       if (openedWith !== undefined) untrack(() => this.#begin());
@@ -45,7 +45,9 @@ export class Exercises {
     this.chosen.clear();
   }
 
-  /** Whether an exercise is open, or the run in which its rule failed has replaced it for a while. */
+  /**
+   * Whether an exercise is open, or the run in which its rule failed has replaced it for a while.
+   */
   get hasTask(): boolean {
     const { session, rules } = this;
     return (
@@ -66,7 +68,8 @@ export class Exercises {
     const name = rules.shown;
     const text = rules.drafts[rules.shown];
     await rules.use();
-    // Restore the student's text: reopening the exercise has filled the field with its rule from before the test.
+    // Restore the student's text: reopening the exercise has filled the field with its rule from
+    // before the test.
     rules.drafts[name] = text;
   }
 

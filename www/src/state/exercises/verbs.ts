@@ -35,7 +35,10 @@ const WORDS: Readonly<Record<string, string>> = {
 export const verbList = (verbs: readonly string[]): string =>
   [...new Set(verbs.map((verb) => WORDS[verb] ?? verb.replaceAll('_', ' ')))].join(', ');
 
-/** The groups in which a teacher allows actions. Each has an action together with those that undo it. */
+/**
+ * The groups in which a teacher allows actions. Each has an action together with those that undo
+ * it.
+ */
 export const VERB_GROUPS: readonly { name: string; verbs: readonly string[] }[] = [
   { name: 'Crash and restart servers', verbs: ['crash', 'kill', 'shut_down', 'restart'] },
   { name: 'Pause and slow down servers', verbs: ['pause', 'resume', 'slow_server', 'slow_disk'] },

@@ -1,4 +1,7 @@
-/** The lesson on eviction. The leader learns how to evict; then a model service chooses the keys, and gives bad advice. */
+/**
+ * The lesson on eviction. The leader learns how to evict; then a model service chooses the keys,
+ * and gives bad advice.
+ */
 import type { NodeView, ServiceMode } from '../../engine/core';
 import { act, all, happened, inFlight, MODEL, messageElement, PLAY, server } from './conditions';
 import type { Condition, DemoStep, Lesson, Note, RunState } from './lesson';
@@ -28,8 +31,8 @@ const hitRate = (
 };
 
 /**
- * Says how full the leader's cache is. Followers get no note: while time runs, the servers' details are of
- * different moments, and equal caches would seem to differ.
+ * Says how full the leader's cache is. Followers get no note: while time runs, the servers' details
+ * are of different moments, and equal caches would seem to differ.
  */
 function cacheNote({ id, role }: NodeView, { details }: RunState): Note | undefined {
   const cache = details.find((detail) => detail.id === id)?.cache;

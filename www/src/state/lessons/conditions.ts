@@ -317,7 +317,9 @@ export const BREAK = element('[data-break]');
 
 // Notes below servers.
 
-/** Says whom a server voted for. For a crashed one it adds the stored term, which has no badge then. */
+/**
+ * Says whom a server voted for. For a crashed one it adds the stored term, which has no badge then.
+ */
 export function voteNote(node: NodeView): Note {
   const vote = node.votedFor == null ? 'no vote' : `voted for n${node.votedFor}`;
   return { text: up(node) ? vote : `term ${node.term}, ${vote}` };

@@ -1,6 +1,6 @@
 /**
- * The two overlapping majorities that `story-crash.ts` draws. They are read from the run, because the learner may
- * crash the leader at any moment.
+ * The two overlapping majorities that `story-crash.ts` draws. They are read from the run, because
+ * the learner may crash the leader at any moment.
  */
 
 import type { Majority } from '../../drawing/notes';
@@ -8,7 +8,10 @@ import type { NodeView } from '../../engine/core';
 import { leader } from './conditions';
 import type { Note, RunState } from './lesson';
 
-/** Returns the servers by which the last entry before the election was committed, and those that voted in it. */
+/**
+ * Returns the servers by which the last entry before the election was committed, and those that
+ * voted in it.
+ */
 export function majorities(run: RunState): readonly Majority[] {
   const elected = leader(run);
   const commit = run.stage?.inherited;
@@ -19,7 +22,8 @@ export function majorities(run: RunState): readonly Majority[] {
   return [
     {
       servers,
-      // `recentTerms` ends with the term of the last entry, so the position counts back from its end.
+      // `recentTerms` ends with the term of the last entry, so the position counts back from its
+      // end.
       term: elected.recentTerms.at(index - elected.last - 1) ?? 0,
       entry: index,
       lines: ['first to store', `entry ${index}`],

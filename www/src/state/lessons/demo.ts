@@ -41,7 +41,9 @@ export class Demo {
     this.#controls.play();
   }
 
-  /** Carries out a step. Returns whether that has changed the run, so that `context` is outdated. */
+  /**
+   * Carries out a step. Returns whether that has changed the run, so that `context` is outdated.
+   */
   #act(step: DemoStep, context: GoalContext): boolean {
     const node = step.select?.(context);
     if (node !== undefined) this.#controls.select({ node: node.id });

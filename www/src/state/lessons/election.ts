@@ -124,7 +124,8 @@ export const lesson: Lesson = {
             when: happened('quorum-lost'),
             says: 'Nearly: the old leader has noticed that it is alone, just before another server was elected. Try again: isolate it, then choose Break something, All faults, Spread timers.',
           },
-          // Spread the timers, because with random ones the old leader may step down before a new one is elected.
+          // Spread the timers, because with random ones the old leader may step down before a new
+          // one is elected.
           show: [
             playUntil(exists(leader)),
             onServer(leader, 'isolate'),

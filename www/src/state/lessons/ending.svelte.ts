@@ -1,4 +1,7 @@
-/** The event that a lesson's step has ended on. The caption tells it for as long as that moment is shown. */
+/**
+ * The event that a lesson's step has ended on. The caption tells it for as long as that moment is
+ * shown.
+ */
 
 import { untrack } from 'svelte';
 import type { EventView } from '../../engine/core';
@@ -14,7 +17,9 @@ export class StepEnding {
     private readonly shown: ShownRun,
     lessons: Lessons,
   ) {
-    /** The step whose goals were open at the last change: one that is only read again does not end. */
+    /**
+     * The step whose goals were open at the last change: one that is only read again does not end.
+     */
     let open: Step | undefined;
     $effect(() => {
       const { step, stepDone } = lessons;
@@ -32,7 +37,8 @@ export class StepEnding {
     const ended = this.#ended;
     const { run, step, history } = this.shown;
     if (ended?.run !== run || ended.step !== step) return undefined;
-    // Look the event up again, because the run may now be on another branch, with other events at this step.
+    // Look the event up again, because the run may now be on another branch, with other events at
+    // this step.
     return history.past.findLast(
       ({ id, kind }) => id === ended.event?.id && kind === ended.event.kind,
     );

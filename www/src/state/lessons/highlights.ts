@@ -9,8 +9,8 @@ export function highlightsOf(goal: Goal | Question | undefined, run: RunState): 
 }
 
 /**
- * Moves the highlight from a server to the button that meets the goal, if its card is open. Once the server is
- * isolated, the highlight moves to Play, because the same button would undo that.
+ * Moves the highlight from a server to the button that meets the goal, if its card is open. Once
+ * the server is isolated, the highlight moves to Play, because the same button would undo that.
  */
 function inCard(selector: string | undefined, goal: Goal, run: RunState): string | undefined {
   const node = run.nodes.find(({ id }) => selector === `[data-node="${id}"]`);

@@ -43,7 +43,10 @@ const followerAt =
   (run) =>
     run.nodes.filter((node) => node.id !== leader(run)?.id)[place];
 
-/** The shortest election timer of the scenario, in microseconds. It is a full bar, for the lease too. */
+/**
+ * The shortest election timer of the scenario, in microseconds. It is a full bar, for the lease
+ * too.
+ */
 const FULL_BAR = 300_000;
 
 /** Says how long a leader's lease lasts, and how long every other server votes for no new one. */

@@ -1,6 +1,6 @@
 /**
- * The runs of one lesson. A step belongs to the run that it opens, else to that of the step before. This
- * opens them, one request after the other, and keeps each as it was left.
+ * The runs of one lesson. A step belongs to the run that it opens, else to that of the step before.
+ * This opens them, one request after the other, and keeps each as it was left.
  */
 
 import type { Session } from '../session/session.svelte';
@@ -10,7 +10,9 @@ import type { Moment } from './place';
 /** The lessons' scenario files. Each is loaded when a lesson needs it. */
 const SCENARIOS = import.meta.glob<string>('./stages/*.toml', { query: '?raw', import: 'default' });
 
-/** How often the way to a new run's first moment is resumed after a key press has interrupted it. */
+/**
+ * How often the way to a new run's first moment is resumed after a key press has interrupted it.
+ */
 const MAX_INTERRUPTIONS = 20;
 
 export async function scenarioText(name: string): Promise<string> {
@@ -48,7 +50,10 @@ export class LessonRuns {
     return this.#requests > 0;
   }
 
-  /** Whether the session has opened a run that is not the lesson's. Unknown while the lesson opens one. */
+  /**
+   * Whether the session has opened a run that is not the lesson's. Unknown while the lesson opens
+   * one.
+   */
   get replaced(): boolean {
     return this.#shown !== undefined && this.#shown.opened !== this.session.shown.opened;
   }
@@ -59,8 +64,9 @@ export class LessonRuns {
   }
 
   /**
-   * Shows the run of step `at`, at `moment`. Without a moment, a newly opened run starts where its `Opening` says.
-   * With `toml`, the run is that file, and `byHand` names the learner's actions in it.
+   * Shows the run of step `at`, at `moment`. Without a moment, a newly opened run starts where its
+   * `Opening` says. With `toml`, the run is that file, and `byHand` names the learner's actions in
+   * it.
    */
   show(
     at: number,
@@ -77,13 +83,16 @@ export class LessonRuns {
           await session.playback.seek(moment.time, moment.step);
         return true;
       }
+
       if (shown !== undefined) this.left.set(shown, session.toml());
       const opening = lesson.steps[opener]?.open ?? lesson.opening;
-      // Pass the text as a promise, so that this run is queued now, before any that the learner opens while it loads.
+      // Pass the text as a promise, so that this run is queued now, before any that the learner
+      // opens while it loads.
       const text = toml ?? this.left.get(opener) ?? scenarioText(opening.scenario);
       this.left.delete(opener);
       if (!(await session.open(text, { byHand }, undefined, "This lesson can't continue")))
         return false;
+
       this.#shown = { opener, opened: session.shown.opened };
       if (shown !== undefined) session.feedback.notice = '';
       await this.#runTo(moment?.time ?? opening.at ?? 0, moment?.step);
@@ -91,7 +100,10 @@ export class LessonRuns {
     });
   }
 
-  /** Queues an action, which returns whether it worked. It is skipped if the lesson no longer has the session by then. */
+  /**
+   * Queues an action, which returns whether it worked. It is skipped if the lesson no longer has
+   * the session by then.
+   */
   request(action: () => Promise<boolean>): Promise<void> {
     this.#requests += 1;
     this.arrived = this.arrived.then(async () => {

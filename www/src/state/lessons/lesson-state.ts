@@ -1,6 +1,7 @@
 /**
- * Keeps track of one lesson: which step is open, and which goals are met. A met goal stays met, even if the
- * learner goes back in time, until what met it is deleted. This knows nothing of the page.
+ * Keeps track of one lesson: which step is open, and which goals are met. A met goal stays met,
+ * even if the learner goes back in time, until what met it is deleted. This knows nothing of the
+ * page.
  */
 import type { EventView } from '../../engine/core';
 import { type GoalContext, isQuestion, type Lesson, type RunState, type Step } from './lesson';
@@ -54,7 +55,10 @@ export class LessonState {
     this.progress = { at: 0, met: lesson.steps.map(() => 0), answers: {}, over: false };
   }
 
-  /** Restores the progress of a link. The lesson may have had other steps and goals when the link was made. */
+  /**
+   * Restores the progress of a link. The lesson may have had other steps and goals when the link
+   * was made.
+   */
   static resumed(lesson: Lesson, { at, met, answers }: Omit<Progress, 'over'>): LessonState {
     const state = new LessonState(lesson);
     const fitted = lesson.steps.map((step, place) => Math.min(met[place] ?? 0, step.goals.length));
@@ -116,12 +120,16 @@ export class LessonState {
     this.#before = undefined;
   }
 
-  /** Checks the current goal against the run. If it is met, moves on to the next one and returns true. */
+  /**
+   * Checks the current goal against the run. If it is met, moves on to the next one and returns
+   * true.
+   */
   update(run: RunState): boolean {
     const previous = this.#latest ?? run;
     const context = this.contextOf(run);
     const { goal } = this;
-    // No goal is met before `STARTED_AT`, because servers that have not started yet look like crashed ones.
+    // No goal is met before `STARTED_AT`, because servers that have not started yet look like
+    // crashed ones.
     if (goal === undefined || isQuestion(goal) || run.time < STARTED_AT) return false;
     if (!goal.when(context)) return false;
     this.#completeGoal(previous);
@@ -192,7 +200,10 @@ export class LessonState {
     return true;
   }
 
-  /** Marks the goal as met. The next one counts from the previous update, because one update can meet several goals. */
+  /**
+   * Marks the goal as met. The next one counts from the previous update, because one update can
+   * meet several goals.
+   */
   #completeGoal(previous: RunState): void {
     const { at, met } = this.progress;
     const now = met.map((count, place) => (place === at ? count + 1 : count));

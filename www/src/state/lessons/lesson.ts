@@ -78,7 +78,9 @@ export interface Goal {
   /** How "Show me" does it; without steps, time only has to run. */
   readonly show?: readonly DemoStep[];
   readonly highlight?: readonly FindElement[];
-  /** A near miss, in which chance was against the learner, and what to say then beside "Try again". */
+  /**
+   * A near miss, in which chance was against the learner, and what to say then beside "Try again".
+   */
   readonly missed?: { readonly when: Condition; readonly says: string };
 }
 
@@ -121,9 +123,15 @@ export interface Step {
   /** Returns the note to draw below a server. */
   readonly note?: (node: NodeView, run: RunState) => Note | undefined;
   readonly majorities?: (run: RunState) => readonly Majority[];
-  /** What the text talks about. Unlike what a goal highlights, it stays marked when the step is done. */
+  /**
+   * What the text talks about. Unlike what a goal highlights, it stays marked when the step is
+   * done.
+   */
   readonly marks?: readonly FindElement[];
-  /** Kinds of events. When the step is done, the caption tells the last of them, whatever else has happened. */
+  /**
+   * Kinds of events. When the step is done, the caption tells the last of them, whatever else has
+   * happened.
+   */
   readonly endsOn?: readonly EventKind[];
   /** A scenario to open for this step. */
   readonly open?: Opening;
@@ -140,7 +148,10 @@ export interface Lesson {
   readonly id: string;
   readonly title: string;
   readonly opening: Opening;
-  /** Whether a client's card opens on Request, as lessons about its server, its retries or its answers need. */
+  /**
+   * Whether a client's card opens on Request, as lessons about its server, its retries or its
+   * answers need.
+   */
   readonly needsRequests?: boolean;
   /** Whether the stage leaves out the clients until one has a request. */
   readonly hidesClients?: boolean;

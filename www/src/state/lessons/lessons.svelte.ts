@@ -149,7 +149,10 @@ export class Lessons implements StepList {
     return !asks && !this.memory.greeted && this.memory.done.length === 0;
   }
 
-  /** Starts to download the first visit's scenario while the core loads. Returns a function that opens it. */
+  /**
+   * Starts to download the first visit's scenario while the core loads. Returns a function that
+   * opens it.
+   */
   prepareFirst(): () => Promise<boolean> {
     const text = scenarioText('first-screen');
     // `open` reports a failure.
@@ -198,13 +201,17 @@ export class Lessons implements StepList {
     };
   }
 
-  /** Continues a lesson with the run and at the moment where it was left. Returns whether that opens. */
+  /**
+   * Continues a lesson with the run and at the moment where it was left. Returns whether that
+   * opens.
+   */
   async resume(
     place: LessonPlace,
     { toml, time = 0, step = 0, byHand }: KeptRun,
   ): Promise<boolean> {
     const lesson = await this.#load(place.id);
     if (lesson === undefined) return false;
+
     const state = LessonState.resumed(lesson, place);
     const { at } = state.progress;
     this.isResumed = true;
@@ -212,6 +219,7 @@ export class Lessons implements StepList {
     this.#begins = new Map(Object.entries(place.begins));
     for (const [opener, left] of Object.entries(place.runs)) runs.left.set(Number(opener), left);
     this.#goalStart = { ...place.goalStart, key: state.goalKey, actions: [] };
+
     void runs.show(at, place.goalStart, toml, byHand);
     // A goal compares the run with what it was when the goal was set.
     void runs.request(async () => {
@@ -222,7 +230,9 @@ export class Lessons implements StepList {
     return this.#runs === runs;
   }
 
-  /** Loads a lesson. Returns undefined if that fails, or if another lesson is asked for meanwhile. */
+  /**
+   * Loads a lesson. Returns undefined if that fails, or if another lesson is asked for meanwhile.
+   */
   async #load(id: string): Promise<Lesson | undefined> {
     const entry = lessonEntry(id);
     if (entry === undefined) return undefined;
@@ -268,8 +278,8 @@ export class Lessons implements StepList {
   }
 
   /**
-   * Opens the next step for 1, the previous one for -1, in its run and at the moment at which it begins: if time
-   * has run on meanwhile, what the step waits for may have passed.
+   * Opens the next step for 1, the previous one for -1, in its run and at the moment at which it
+   * begins: if time has run on meanwhile, what the step waits for may have passed.
    */
   async go(by: number): Promise<void> {
     const session = this.#session;
@@ -329,7 +339,10 @@ export class Lessons implements StepList {
     else this.wrong = choice;
   }
 
-  /** Waits until the run is the one that the current goal is about. Undefined if the goal is another by then. */
+  /**
+   * Waits until the run is the one that the current goal is about. Undefined if the goal is another
+   * by then.
+   */
   async #stateOnArrival(): Promise<LessonState | undefined> {
     const { goal } = this;
     await this.#runs?.arrived;
@@ -341,7 +354,9 @@ export class Lessons implements StepList {
     this.#updateNow();
   }
 
-  /** Returns to the moment at which the current goal was set, and takes back what was done since. */
+  /**
+   * Returns to the moment at which the current goal was set, and takes back what was done since.
+   */
   tryAgain(): void {
     this.#stopShowing();
     const state = this.#state;
@@ -357,10 +372,12 @@ export class Lessons implements StepList {
     if (goal === undefined) return;
     const session = this.#session;
     if (session.shown.step !== this.#goalStart?.step) this.tryAgain();
+
     if (isQuestion(goal)) {
       if ((await this.#stateOnArrival())?.reveal(this.#runNow())) this.#onAnswered();
       return;
     }
+
     // The demo begins with the first update, and none comes before the run has reached its moment.
     this.#demo = new Demo(goal.show ?? [], {
       act: (action) => {
@@ -479,14 +496,15 @@ export class Lessons implements StepList {
   }
 
   /**
-   * Returns to a goal if the learner has taken back the action that met it. After a switch of branches, restores
-   * the progress that the learner had on that branch.
+   * Returns to a goal if the learner has taken back the action that met it. After a switch of
+   * branches, restores the progress that the learner had on that branch.
    */
   #followActions(state: LessonState, actions: readonly string[]): void {
     const before = this.#actions;
     this.#actions = actions;
     if (actions.join() !== before.join())
       this.#places.set(before.join(), { progress: state.progress, done: this.#done });
+
     const place = this.#switched ? this.#places.get(actions.join()) : undefined;
     this.#switched = false;
     if (place) {
@@ -495,7 +513,9 @@ export class Lessons implements StepList {
       this.#enterStep();
       return;
     }
-    // After a change in the past, actions are missing and there is a new one: then the lesson goes on.
+
+    // After a change in the past, actions are missing and there is a new one: then the lesson goes
+    // on.
     if (actions.length >= before.length || !actions.every((action) => before.includes(action)))
       return;
     const at = this.#done.findIndex((record) =>
@@ -519,7 +539,10 @@ export class Lessons implements StepList {
     if (state.progress.over) this.complete(state.lesson.id);
   }
 
-  /** Records that step `at` begins where the one before ended. A question takes no time, so it ends where it was asked. */
+  /**
+   * Records that step `at` begins where the one before ended. A question takes no time, so it ends
+   * where it was asked.
+   */
   #setBeginOf(at: number): void {
     const next = this.lesson?.steps[at];
     if (next === undefined || next.open !== undefined || this.#goalStart === undefined) return;
@@ -527,7 +550,9 @@ export class Lessons implements StepList {
     this.#begins.set(goalKey(at, 0), { time, step });
   }
 
-  /** Whether a lesson or a story is completed. A lesson counts for the story that has replaced it. */
+  /**
+   * Whether a lesson or a story is completed. A lesson counts for the story that has replaced it.
+   */
   isDone(id: string): boolean {
     return this.memory.done.some((done) => (storyOfLesson(done) ?? done) === id);
   }

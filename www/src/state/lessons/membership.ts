@@ -1,4 +1,6 @@
-/** The lesson on adding and removing servers: learners, joint consensus, a leader that is removed. */
+/**
+ * The lesson on adding and removing servers: learners, joint consensus, a leader that is removed.
+ */
 import type { NodeView } from '../../engine/core';
 import {
   act,

@@ -3,7 +3,10 @@ import { readSetting, writeSetting } from '../stored-setting';
 
 const KEY = 'flotilla.lessons';
 
-/** The stored progress. Its form must stay, because browsers have it from earlier versions of the page. */
+/**
+ * The stored progress. Its form must stay, because browsers have it from earlier versions of the
+ * page.
+ */
 export interface LessonMemory {
   /** Ids of completed lessons. */
   readonly done: readonly string[];

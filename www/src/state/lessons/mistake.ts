@@ -1,4 +1,6 @@
-/** The lesson Find the bug. Its servers have an injected bug, which the learner exposes and names. */
+/**
+ * The lesson Find the bug. Its servers have an injected bug, which the learner exposes and names.
+ */
 import {
   act,
   any,

@@ -20,7 +20,10 @@ import {
 } from './conditions';
 import type { Condition, Lesson, RunState } from './lesson';
 
-/** Returns the groups of servers that can exchange messages in both directions, directly or through others. */
+/**
+ * Returns the groups of servers that can exchange messages in both directions, directly or through
+ * others.
+ */
 function groups(run: RunState): number[][] {
   const cut = (one: number, other: number): boolean =>
     run.cuts.some(
@@ -133,7 +136,8 @@ export const lesson: Lesson = {
           show: [
             act((run) => {
               const side = groups(run).find((group) => group.length === 2);
-              // If time has run, the old leader has stepped down, so ask the first server of the smaller side.
+              // If time has run, the old leader has stepped down, so ask the first server of the
+              // smaller side.
               const node = oldLeader(run)?.id ?? side?.toSorted()[0];
               return node === undefined ? undefined : { do: 'get', client: 1, key: 'color', node };
             }),

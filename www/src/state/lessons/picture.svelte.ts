@@ -16,7 +16,10 @@ export class LessonPicture {
     this.#lessons = lessons;
   }
 
-  /** Whether any step of the lesson has notes. Their room is then kept, so that servers don't move between steps. */
+  /**
+   * Whether any step of the lesson has notes. Their room is then kept, so that servers don't move
+   * between steps.
+   */
   get hasNotes(): boolean {
     return this.#lessons.lesson?.steps.some(({ note }) => note) ?? false;
   }

@@ -1,4 +1,6 @@
-/** Where a learner is in a lesson, as links hold it. Old links stay valid: fields may only be added. */
+/**
+ * Where a learner is in a lesson, as links hold it. Old links stay valid: fields may only be added.
+ */
 import type { Answer } from './lesson-state';
 
 export interface Moment {
@@ -37,8 +39,8 @@ export function parsePlace(json: string): LessonPlace {
 }
 
 /**
- * Renumbers the steps of an old link. Links of 0.1.0 and 0.2.0 count five steps in the lesson on eviction, without
- * today's first one.
+ * Renumbers the steps of an old link. Links of 0.1.0 and 0.2.0 count five steps in the lesson on
+ * eviction, without today's first one.
  */
 function withAddedStep(place: LessonPlace): LessonPlace {
   if (place.id !== 'advisor' || place.met.length !== 5) return place;

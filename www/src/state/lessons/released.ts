@@ -1,4 +1,7 @@
-/** Redirects lessons of earlier releases to the stories that replaced them, so that their links and progress still work. */
+/**
+ * Redirects lessons of earlier releases to the stories that replaced them, so that their links and
+ * progress still work.
+ */
 
 /** The story of each such lesson, and the step at which the lesson's subject begins. */
 const REPLACED_LESSONS: ReadonlyMap<string, { story: string; step?: number }> = new Map([

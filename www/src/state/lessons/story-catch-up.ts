@@ -50,7 +50,10 @@ const entryDropped = (node: NodeView, run: RunState): boolean => {
   return known !== undefined && node.first > known.matched + 1;
 };
 
-/** Says where the leader's log begins, and the next entry of a server that is down or needs an earlier one. */
+/**
+ * Says where the leader's log begins, and the next entry of a server that is down or needs an
+ * earlier one.
+ */
 function gapNote(node: NodeView, run: RunState): Note | undefined {
   const leads = leader(run);
   if (node.id === leads?.id) return { text: `log starts at ${node.first}` };

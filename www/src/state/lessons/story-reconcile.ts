@@ -17,7 +17,10 @@ import {
 import type { FindElement, FindServer, Lesson } from './lesson';
 
 const third = server(3);
-/** A voter with a new incarnation: it had lost its data, and the entry that restores its vote is committed. */
+/**
+ * A voter with a new incarnation: it had lost its data, and the entry that restores its vote is
+ * committed.
+ */
 const renewedVoter: FindServer = (run) =>
   run.nodes.find(
     ({ status, incarnation, standing, membership }) =>

@@ -2,8 +2,8 @@ import type { EventView, PromptState } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
 
 /**
- * Returns a caption of what a prompt has sent or got, if that says more than the event: it is newer, or the event
- * is only a request that the prompt's server makes for its command.
+ * Returns a caption of what a prompt has sent or got, if that says more than the event: it is
+ * newer, or the event is only a request that the prompt's server makes for its command.
  */
 export function promptCaption(
   prompts: readonly PromptState[],

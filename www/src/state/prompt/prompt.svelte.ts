@@ -1,4 +1,7 @@
-/** The Redis prompts of all clients. After a typed line, the run plays until no prompt expects a further reply. */
+/**
+ * The Redis prompts of all clients. After a typed line, the run plays until no prompt expects a
+ * further reply.
+ */
 import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
 import type { Session } from '../session/session.svelte';
@@ -8,7 +11,10 @@ import { RAISE_LEVEL, Terminal } from './terminal.svelte';
 const MAX_HISTORY = 100;
 /** Skipping to a reply ends after this time, in microseconds. */
 const MAX_WAIT = 120_000_000;
-/** A command plays slowly for at most this time, in microseconds. Without a fault, its reply comes earlier. */
+/**
+ * A command plays slowly for at most this time, in microseconds. Without a fault, its reply comes
+ * earlier.
+ */
 const SLOW_FOR = 60_000;
 
 export class Prompt {
@@ -81,7 +87,10 @@ export class Prompt {
     await this.#advance();
   }
 
-  /** Raises the cluster to the compatibility level that Redis commands need, after the reader has agreed. */
+  /**
+   * Raises the cluster to the compatibility level that Redis commands need, after the reader has
+   * agreed.
+   */
   async raiseLevel(client: number): Promise<void> {
     const terminal = this.open(client);
     terminal.ahead = [RAISE_LEVEL, ...terminal.ahead];
@@ -103,6 +112,7 @@ export class Prompt {
   /** Sends all typed lines that can be sent now, and then starts or stops the playback. */
   async #advance(): Promise<void> {
     if (this.holdsTime) return;
+
     const { session } = this;
     let last: Terminal | undefined;
     this.holdsTime = true;
@@ -114,11 +124,13 @@ export class Prompt {
     } finally {
       this.holdsTime = false;
     }
+
     this.#isFollowing ||= last !== undefined;
     if (!this.#isFollowing) return;
     const expecting = session.shown.connections?.prompts.find((prompt) => prompt.expectsMore);
     if (expecting === undefined || this.hasSteps()) return this.#stopFollowing();
     session.playback.awaitedClient = expecting.client;
+
     if (!last?.state?.expectsMore) return;
     session.playback.slowUntil = last.ahead.length === 0 ? session.shown.time + SLOW_FOR : 0;
     if (session.playback.playing) return;

@@ -19,15 +19,20 @@ const utf8 = (bytes: string): string =>
 /** Formats one or more RESP2 values. `reply` has a character for each byte. */
 export function replyText(reply: string): string {
   let at = 0;
-  /** Parses the value at `at`, moves past it, and returns its lines. An array calls this for each element. */
+  /**
+   * Parses the value at `at`, moves past it, and returns its lines. An array calls this for each
+   * element.
+   */
   function lines(): string[] {
     const end = reply.indexOf('\r\n', at);
     const kind = reply[at];
     const text = reply.slice(at + 1, end);
     at = end + 2;
+
     if (kind === '+') return [utf8(text)];
     if (kind === '-') return [`(error) ${utf8(text)}`];
     if (kind === ':') return [`(integer) ${text}`];
+
     const length = Number(text);
     if (length < 0) return ['(nil)'];
     if (kind === '$') {

@@ -21,8 +21,8 @@ function promptClient({ selected, clients }: ShownRun): number | undefined {
 }
 
 /**
- * Adds a result that sends `text`, if that is a Redis command. Words like "select" also find other results, which
- * come first unless the command is in capitals.
+ * Adds a result that sends `text`, if that is a Redis command. Words like "select" also find other
+ * results, which come first unless the command is in capitals.
  */
 export function withRedisCommand(
   page: Page,

@@ -1,6 +1,7 @@
 /**
- * The prompt of one client in one run. Each line is an action on the client's connection, and the core tells what came
- * of it, so both follow the timeline. As in a terminal, a line that is typed while the client waits is sent after the reply.
+ * The prompt of one client in one run. Each line is an action on the client's connection, and the
+ * core tells what came of it, so both follow the timeline. As in a terminal, a line that is typed
+ * while the client waits is sent after the reply.
  */
 
 import type { Action, PromptState, TranscriptLine } from '../../engine/core';
@@ -40,7 +41,8 @@ export class Terminal {
     private readonly table: () => readonly CommandRow[],
   ) {}
 
-  // The core's state of this prompt. It is a getter, because a `$derived` would end with the card that opened it.
+  // The core's state of this prompt. It is a getter, because a `$derived` would end with the card
+  // that opened it.
   get state(): PromptState | undefined {
     return this.session.shown.connections?.prompts.find(({ client }) => client === this.client);
   }
@@ -55,7 +57,10 @@ export class Terminal {
       .sort((a, b) => a.step - b.step);
   }
 
-  /** Whether the next line waits for the reader's consent to raise the cluster's compatibility level. */
+  /**
+   * Whether the next line waits for the reader's consent to raise the cluster's compatibility
+   * level.
+   */
   get asksForLevel(): boolean {
     const row = commandOf(this.table(), this.ahead[0] ?? '');
     const { connections, isReplay } = this.session.shown;
@@ -78,7 +83,10 @@ export class Terminal {
     this.#sentAt = Math.min(this.#sentAt, this.session.shown.step);
   }
 
-  /** Drops the unsent lines when the reader goes back in time or to another branch, for which they were not meant. */
+  /**
+   * Drops the unsent lines when the reader goes back in time or to another branch, for which they
+   * were not meant.
+   */
   dropOutdated(): void {
     const { step } = this.session.shown;
     const { branches } = this.session;
@@ -91,12 +99,14 @@ export class Terminal {
     const { step } = session.shown;
     const [input = '', ...later] = this.ahead;
     this.ahead = later;
+
     this.#own = this.#own.filter((line) => line.step <= step);
     this.#clearedAt = Math.min(this.#clearedAt, step);
     const print = (content: Partial<Line>): void => {
       const line: Line = { step, label, input, waits: false, isError: false, ...content };
       this.#own = [...this.#own, line].slice(-MAX_OWN_LINES);
     };
+
     const help = /^(?:help|\?)(?:\s+(.*))?$/i.exec(input);
     if (help) print({ output: helpText(this.table(), help[1] ?? '') });
     else if (input.toLowerCase() === 'clear') {
@@ -111,7 +121,10 @@ export class Terminal {
     }
   }
 
-  /** Sends a line. Only the last of several uses `act`, whose step-by-step explanation would pause the run. */
+  /**
+   * Sends a line. Only the last of several uses `act`, whose step-by-step explanation would pause
+   * the run.
+   */
   #send(line: string): Promise<boolean> {
     const { actions } = this.session;
     const action: Action = { do: 'send', client: this.client, lines: [line] };

@@ -1,4 +1,7 @@
-/** Changes the run by hand: adds the visitor's actions, such as a crash or a request, moves them and takes them back. */
+/**
+ * Changes the run by hand: adds the visitor's actions, such as a crash or a request, moves them and
+ * takes them back.
+ */
 
 import type { Action, ActionView } from '../../engine/core';
 import { type Args, NOT_OF_TRACES } from '../../engine/protocol';
@@ -9,7 +12,10 @@ import type { Feedback } from './feedback.svelte';
 import type { Playback } from './playback.svelte';
 import type { ShownRun } from './shown-run.svelte';
 
-/** The longest that a visitor's action is delayed by other events of the same instant, in microseconds. */
+/**
+ * The longest that a visitor's action is delayed by other events of the same instant, in
+ * microseconds.
+ */
 export const ACTION_WAITS = 10;
 
 /** An action, or a pause between two actions in microseconds. */
@@ -28,7 +34,10 @@ export class Actions {
   listener: ActionListener | undefined;
   /** Returns further actions that must come first. */
   actionsBefore: ((actions: readonly Action[]) => Action[]) | undefined;
-  /** Carries out an action on the real cluster, or says why it can't. Only a live recording sets this. */
+  /**
+   * Carries out an action on the real cluster, or says why it can't. Only a live recording sets
+   * this.
+   */
   actOnCluster: ((action: Action) => Promise<boolean>) | undefined = $state.raw();
   /** Actions that the scenario file lacks, because the core has not answered them yet. */
   pending: readonly Action[] = [];
@@ -44,8 +53,8 @@ export class Actions {
   ) {}
 
   /**
-   * Carries out the visitor's actions, and then opens or offers the steps that explain them. Returns whether all
-   * worked.
+   * Carries out the visitor's actions, and then opens or offers the steps that explain them.
+   * Returns whether all worked.
    */
   act(...actions: Action[]): Promise<boolean> {
     return this.#actAndTell(actions, false);
@@ -69,7 +78,9 @@ export class Actions {
     return true;
   }
 
-  /** Like `act`, but opens no steps. It closes any open ones, because they would no longer be true. */
+  /**
+   * Like `act`, but opens no steps. It closes any open ones, because they would no longer be true.
+   */
   carryOut(...actions: Action[]): Promise<boolean> {
     this.listener?.onOutdated();
     return this.#actAll(actions);
@@ -112,12 +123,14 @@ export class Actions {
           this.feedback.notice = forbiddenNotice(exercise.file.exercise.allow ?? []);
           return false;
         }
+
         this.current = copy;
         const update = await this.queue.engine
           .go(this.playback.updateOptions(), 'act', copy)
           .finally(() => {
             this.current = undefined;
           });
+
         this.feedback.problem = undefined;
         const left = update.result;
         const before = this.#byHand;
@@ -154,7 +167,10 @@ export class Actions {
   );
   /** The action that the visitor added last. */
   readonly lastByHand = $derived(this.#byHand.toSorted((a, b) => a.id - b.id).at(-1));
-  /** The visitor's next action after the moment shown. It happens again on Play, unless the run is changed. */
+  /**
+   * The visitor's next action after the moment shown. It happens again on Play, unless the run is
+   * changed.
+   */
   readonly comesAgain = $derived.by(() =>
     this.#byHand.find(({ time }) => time > this.shown.time && time <= this.shown.headTime),
   );
@@ -175,7 +191,8 @@ export class Actions {
     const { playing } = this.playback;
     const { opened } = this.shown;
     const changed = this.playback.execute(method, ...args);
-    // Both commands are queued at once, so that no query reaches the run before it has come this far again.
+    // Both commands are queued at once, so that no query reaches the run before it has come this
+    // far again.
     const shown = this.playback.seek(wanted);
     const left = await changed;
     await shown;
@@ -193,7 +210,10 @@ function forbiddenNotice(allowed: readonly string[]): string {
   return `This exercise doesn't allow that. You may only: ${verbList(allowed)}.`;
 }
 
-/** Returns the notice that the old run is now the branch `left`, which alone keeps the `dropped` later actions. */
+/**
+ * Returns the notice that the old run is now the branch `left`, which alone keeps the `dropped`
+ * later actions.
+ */
 function branchNotice(left: string | undefined, dropped: readonly ActionView[] = []): string {
   if (left === undefined) return '';
   const [first, ...others] = dropped;

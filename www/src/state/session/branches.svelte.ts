@@ -1,4 +1,7 @@
-/** The branches of the run, and how two of them differ. The core makes a branch when the visitor changes the past. */
+/**
+ * The branches of the run, and how two of them differ. The core makes a branch when the visitor
+ * changes the past.
+ */
 
 import type { BranchComparison, BranchView, SettingChange } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
@@ -18,7 +21,10 @@ export class Branches {
   /** The branch that was just left, by an action in the past. */
   readonly left = $derived.by(() => this.list.find((branch) => branch.name === this.feedback.left));
 
-  /** Whether another branch is being opened. The visitor has not chosen the moments that are shown on the way. */
+  /**
+   * Whether another branch is being opened. The visitor has not chosen the moments that are shown
+   * on the way.
+   */
   switching = $state(false);
 
   constructor(
@@ -61,10 +67,13 @@ export class Branches {
       return update.result;
     });
     if (branch === undefined) return;
+
     this.comparison = undefined;
     await this.refresh();
-    // Run to the branch's newest moment, and then back to where it was left. `seeks` counts the calls of `seek`, so
-    // any extra call means that the reader has chosen another moment, which then stays.
+
+    // Run to the branch's newest moment, and then back to where it was left. `seeks` counts the
+    // calls of `seek`, so any extra call means that the reader has chosen another moment, which
+    // then stays.
     if (playback.seeks !== seeks) return;
     await playback.seek(branch.head);
     if (playback.seeks !== seeks + 1 || this.shown.time !== branch.head) return;

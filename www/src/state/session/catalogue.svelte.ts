@@ -1,4 +1,7 @@
-/** The core's lists of checks, injected bugs (mutants) and kinds of faults. They never change, so they are read once. */
+/**
+ * The core's lists of checks, injected bugs (mutants) and kinds of faults. They never change, so
+ * they are read once.
+ */
 import type { CheckInfo, ModeInfo, MutantInfo } from '../../engine/core';
 import type { SearchOptions } from '../../engine/search/protocol';
 import type { CommandQueue } from './command-queue.svelte';
@@ -37,7 +40,10 @@ export class Catalogue {
     ]);
   }
 
-  /** Returns options to search for `bug` under all faults that Raft survives, because few bugs show without faults. */
+  /**
+   * Returns options to search for `bug` under all faults that Raft survives, because few bugs show
+   * without faults.
+   */
   searchFor(bug: string): SearchOptions {
     const faults = this.modes.filter((mode) => mode.survivable && mode.name !== 'calm');
     return { modes: faults.map((mode) => mode.name), mutants: [bug], firstSeed: 0 };

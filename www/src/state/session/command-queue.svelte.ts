@@ -1,4 +1,6 @@
-/** Passes commands to the core one after the other. It knows neither what they do nor what is drawn. */
+/**
+ * Passes commands to the core one after the other. It knows neither what they do nor what is drawn.
+ */
 
 import { CoreStopped, Engine } from '../../engine/engine';
 import { errorText } from '../../engine/error-text';
@@ -30,13 +32,18 @@ export class CommandQueue {
   });
 
   #engine = new Engine((reason) => this.onCoreStopped(reason));
-  /** The value of `ShownRun.opened` for the run on the screen, which is the run that a new command is meant for. */
+  /**
+   * The value of `ShownRun.opened` for the run on the screen, which is the run that a new command
+   * is meant for.
+   */
   #onScreen = 0;
   /** Resolves when the last command is done. */
   #queue: Promise<unknown> = Promise.resolve();
   /** The number of commands that have not begun. */
   #queued = 0;
-  /** The result of the last command, if that has not begun and is meant for the run on the screen. */
+  /**
+   * The result of the last command, if that has not begun and is meant for the run on the screen.
+   */
   #last: Promise<unknown> | undefined;
 
   constructor(
@@ -59,7 +66,10 @@ export class CommandQueue {
     return this.#queued > 0;
   }
 
-  /** Whether the command with this result can still be changed: it is the last one, and has not begun. */
+  /**
+   * Whether the command with this result can still be changed: it is the last one, and has not
+   * begun.
+   */
   isLastWaiting(result: Promise<unknown>): boolean {
     return result === this.#last;
   }
@@ -115,7 +125,10 @@ export class CommandQueue {
     return done;
   }
 
-  /** Like `runInTurn`, but skips the command and returns undefined if another scenario opens before its turn. */
+  /**
+   * Like `runInTurn`, but skips the command and returns undefined if another scenario opens before
+   * its turn.
+   */
   runCommand<T>(title: string, command: () => Promise<T>): Promise<T | undefined> {
     const meantFor = this.#onScreen;
     const done = this.runInTurn(title, async (): Promise<T | undefined> => {
@@ -150,5 +163,7 @@ export class CommandQueue {
   }
 }
 
-/** Returns a plain copy, because workers can't receive the proxies by which Svelte tracks changes. */
+/**
+ * Returns a plain copy, because workers can't receive the proxies by which Svelte tracks changes.
+ */
 export const withoutProxies = <T>(value: T): T => $state.snapshot(value) as T;

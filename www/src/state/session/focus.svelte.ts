@@ -13,7 +13,10 @@ import type { Session } from './session.svelte';
 
 /** An event's number is its step times this, plus its place in the step. */
 const EVENTS_PER_STEP = 1_000;
-/** The most causes that the core returns. Repetitions are folded, so a few rows can stand for many causes. */
+/**
+ * The most causes that the core returns. Repetitions are folded, so a few rows can stand for many
+ * causes.
+ */
 const MAX_CAUSES = 400;
 /** How many rows are shown at first. */
 const CHAIN_LENGTH = 12;
@@ -36,7 +39,10 @@ export class Focus {
   answer: WhyView | undefined = $state.raw();
   /** The question that `answer` answers. Not every event has one. */
   question: string | undefined = $state();
-  /** Whether the core has replied. If the current branch has no such event, `answer` is still undefined. */
+  /**
+   * Whether the core has replied. If the current branch has no such event, `answer` is still
+   * undefined.
+   */
   answered = $state(false);
 
   /** The faults that led to the event, newest first. */
@@ -81,7 +87,10 @@ export class Focus {
     this.#maxRows += 2 * CHAIN_LENGTH;
   }
 
-  /** Keeps the answer up to date until the returned function is called. An answer that no one watches is not read. */
+  /**
+   * Keeps the answer up to date until the returned function is called. An answer that no one
+   * watches is not read.
+   */
   watch(): () => void {
     this.#panels += 1;
     this.refresh();

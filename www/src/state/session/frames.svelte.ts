@@ -8,7 +8,10 @@ export interface Ticking {
   tick(now: number): void;
 }
 
-/** Ticks on each frame while playing, as long as the calling component lives. A paused page leaves the processor idle. */
+/**
+ * Ticks on each frame while playing, as long as the calling component lives. A paused page leaves
+ * the processor idle.
+ */
 export function tickWhile(isPlaying: () => boolean, ticking: Ticking): void {
   $effect(() => {
     if (!isPlaying()) return;

@@ -1,4 +1,6 @@
-/** A gesture on the stage: dragging a message, or drawing a stroke across links or around servers. */
+/**
+ * A gesture on the stage: dragging a message, or drawing a stroke across links or around servers.
+ */
 
 import { type DragEffect, dragEffect, timelineDropEffect } from '../../drawing/drag';
 import type { Point, Route } from '../../drawing/geometry';
@@ -129,7 +131,10 @@ export class Gesture {
     }
   }
 
-  /** Cuts or heals the crossed links. A partition is one action; links within a group are cut one by one. */
+  /**
+   * Cuts or heals the crossed links. A partition is one action; links within a group are cut one by
+   * one.
+   */
   async #applyStroke({ crossed, heals, groups }: StrokeEffect): Promise<void> {
     const group = (server: number): number => groups.findIndex((group) => group.includes(server));
     const partitions = !heals && groups.length > 1;

@@ -23,6 +23,7 @@ export function updateHistory(before: History, frame: Frame): History {
     const past = [...known.past, ...frame.events].slice(-MAX_EVENTS);
     return { past, future: known.future.filter((event) => event.id > last.id) };
   }
+
   const all = [...known.past, ...known.future];
   const oldest = all[0];
   // If the known events don't adjoin the frame's, start anew, so that the list has no gap.
@@ -30,6 +31,7 @@ export function updateHistory(before: History, frame: Frame): History {
     const future = frame.step === 0 ? all : [];
     return { past: frame.events, future };
   }
+
   const newest = all.at(-1);
   const joined = newest !== undefined && newest.step >= first.step;
   const earlier = joined ? all.filter((event) => event.id < first.id) : [];
@@ -37,7 +39,10 @@ export function updateHistory(before: History, frame: Frame): History {
   return { past: [...earlier, ...frame.events].slice(-MAX_EVENTS), future };
 }
 
-/** Drops the events beyond the frame's last step, because an action in the past replaces everything after it. */
+/**
+ * Drops the events beyond the frame's last step, because an action in the past replaces everything
+ * after it.
+ */
 function withoutReplacedFuture(known: History, frame: Frame): History {
   const last = known.future.at(-1);
   if (last === undefined || last.step <= frame.headStep) return known;
@@ -63,7 +68,10 @@ const ALSO_SHOWN: ReadonlySet<string> = new Set<EventKind>([
 
 /** The kinds of events that follow from a more informative event of the same step. */
 const CONSEQUENCES: readonly string[] = ['alert', 'recovered', 'restarted'] satisfies EventKind[];
-/** The kinds of events that a rule decides. They say more than the message or the new term before them. */
+/**
+ * The kinds of events that a rule decides. They say more than the message or the new term before
+ * them.
+ */
 const DECISIONS: ReadonlySet<string> = new Set<EventKind>([
   'pre-vote-granted',
   'pre-vote-refused',
@@ -83,8 +91,9 @@ function news({ kind }: EventView): number {
 }
 
 /**
- * Returns the most important event of the step shown, or the last important one if time has run here. A fault that
- * concerns several servers matters more than what each of them does in the same step.
+ * Returns the most important event of the step shown, or the last important one if time has run
+ * here. A fault that concerns several servers matters more than what each of them does in the same
+ * step.
  */
 export function currentEvent(history: History, hasRun: boolean): EventView | undefined {
   const event = importantEvent(history, hasRun);
@@ -95,8 +104,9 @@ export function currentEvent(history: History, hasRun: boolean): EventView | und
 }
 
 /**
- * Whether the drawing has moved on from an event. A client shows its own request, so what it did is outdated by
- * whatever follows. What a server did is outdated when it does the same again: it commits the next entry.
+ * Whether the drawing has moved on from an event. A client shows its own request, so what it did is
+ * outdated by whatever follows. What a server did is outdated when it does the same again: it
+ * commits the next entry.
  */
 export function isOutdated(event: EventView, { past }: History): boolean {
   if (event.place.startsWith('c')) return true;

@@ -1,4 +1,6 @@
-/** Reads the servers' metrics for the charts: as series over time, or side by side at one moment. */
+/**
+ * Reads the servers' metrics for the charts: as series over time, or side by side at one moment.
+ */
 
 import { untrack } from 'svelte';
 import type { ComparisonView, SeriesView } from '../../engine/core';

@@ -1,8 +1,8 @@
 import type { Frame, MessageView } from '../../engine/core';
 
 /**
- * Returns the messages in flight after a frame, sorted by their numbers. An unchanged message stays the same
- * object, so that only its position is drawn again.
+ * Returns the messages in flight after a frame, sorted by their numbers. An unchanged message stays
+ * the same object, so that only its position is drawn again.
  */
 export function updateMessages(
   known: readonly MessageView[],

@@ -28,16 +28,25 @@ import type { ShownRun } from './shown-run.svelte';
 
 /** How long the core may work on a tick before moments in between are shown, in milliseconds. */
 const FIRST_UPDATE_PLAYING = 33;
-/** Like `FIRST_UPDATE_PLAYING`, during a seek or a search. It is longer because each update costs time. */
+/**
+ * Like `FIRST_UPDATE_PLAYING`, during a seek or a search. It is longer because each update costs
+ * time.
+ */
 const FIRST_UPDATE_SEEKING = 100;
-/** The most real time that counts between two ticks, in milliseconds, so that a tab that slept does not jump ahead. */
+/**
+ * The most real time that counts between two ticks, in milliseconds, so that a tab that slept does
+ * not jump ahead.
+ */
 const MAX_TICK = 100;
 /** While no message is in flight, time may pass faster by this factor. */
 const IDLE_SPEEDUP = 8;
 /** The moment at which a run is first shown, in microseconds. Its servers have started by then. */
 export const STARTED_AT = 1_000;
 
-/** How far playback may lag a live recording, in microseconds. The lag hides that the recording grows in bursts. */
+/**
+ * How far playback may lag a live recording, in microseconds. The lag hides that the recording
+ * grows in bursts.
+ */
 const LIVE_DELAY = 400_000;
 const DEFAULT_SPEED = 1 / 50;
 
@@ -219,7 +228,10 @@ export class Playback {
     this.reached = undefined;
   };
 
-  /** Runs `method`, and calls `onShown` after showing each moment in between. Returns false if it was halted. */
+  /**
+   * Runs `method`, and calls `onShown` after showing each moment in between. Returns false if it
+   * was halted.
+   */
   async #runAndShow<M extends SteppedMethod>(
     options: UpdateOptions,
     onShown: () => void,
@@ -326,12 +338,16 @@ export class Playback {
 
   async #runSeek({ time, step }: QueuedSeek): Promise<void> {
     if (!(await this.#runTo(time))) return;
-    // Several steps can share one instant, so go back if running to that time has passed the wanted one.
+    // Several steps can share one instant, so go back if running to that time has passed the wanted
+    // one.
     if (step !== undefined && this.shown.step > step)
       this.show(await this.queue.engine.go(this.updateOptions(), 'goToStep', step));
   }
 
-  /** Runs to `time`, and returns false if it was halted. Shows progress only if the run takes a while. */
+  /**
+   * Runs to `time`, and returns false if it was halted. Shows progress only if the run takes a
+   * while.
+   */
   async #runTo(time: number): Promise<boolean> {
     const showProgress = (): void => {
       if (this.underway) return;
@@ -370,7 +386,9 @@ export class Playback {
     this.#tickedAt = now;
   }
 
-  /** Runs as far as simulated time should be by now. At the highest speed, runs until it is halted. */
+  /**
+   * Runs as far as simulated time should be by now. At the highest speed, runs until it is halted.
+   */
   async #play(now: number): Promise<void> {
     const speed = this.#currentSpeed();
     const unlimited = !Number.isFinite(speed);
@@ -380,7 +398,8 @@ export class Playback {
     const isLive = isRecorded && recording?.isLive === true;
     const followsLive = isLive && speed >= 1;
 
-    // Idle time passes faster. That tick stops at the next message, so that even a slow machine skips none.
+    // Idle time passes faster. That tick stops at the next message, so that even a slow machine
+    // skips none.
     const mayHurry = this.hurry && !this.#autoPause && !followsLive && !unlimited;
     const skipsIdle = mayHurry && messages.length === 0;
     const speedup = skipsIdle ? IDLE_SPEEDUP : 1;

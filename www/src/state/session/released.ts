@@ -1,4 +1,7 @@
-/** Defines `window.flotilla`, for tests, scripts and the browser's console. It has every name that a release had. */
+/**
+ * Defines `window.flotilla`, for tests, scripts and the browser's console. It has every name that a
+ * release had.
+ */
 
 import type { Session } from './session.svelte';
 
@@ -22,6 +25,7 @@ export function publish(session: Session): void {
   add(session, 'origin', 'former', 'changedByHand', 'panic', 'catalogue', 'branches', 'select');
   add(session, 'open', 'reopen', 'startAgain', 'reseed', 'configure', 'setMutants', 'setRule');
   add(session, 'switchRun', 'extendRecording', 'showKeys', 'checkIsScenario', 'toml', 'finalToml');
+
   add(shown, 'opened', 'run', 'scenario', 'actionFacts', 'settings', 'recording', 'exercise');
   add(shown, 'time', 'step', 'headTime', 'endTime', 'thinnedBefore', 'isReplay', 'present');
   add(shown, 'nodes', 'logs', 'clients', 'connections', 'stage', 'service', 'found', 'messages');
@@ -29,6 +33,7 @@ export function publish(session: Session): void {
   add(shown, 'message', 'selected', 'selectedNode', 'leader', 'placeOf');
   add(feedback, 'notice', 'left', 'problem');
   add(queue, 'busy', 'library', 'ask');
+
   add(playback, 'playing', 'playsTo', 'underway', 'moving', 'target', 'reached', 'progress');
   add(playback, 'heldAt', 'timesHeld', 'seeks', 'speed', 'hurry', 'stops', 'awaitedClient');
   add(playback, 'slowUntil', 'cancel', 'togglePlay', 'playTo', 'tick', 'resume');
@@ -36,6 +41,7 @@ export function publish(session: Session): void {
   addAs('go', playback, 'execute');
   addAs('way', playback, 'search');
   addAs('goTo', playback, 'seek');
+
   add(actions, 'actOnCluster', 'pending', 'lastByHand', 'comesAgain');
   add(actions, 'removeAction', 'moveAction', 'undo');
   Object.assign(globalThis, { flotilla });

@@ -1,4 +1,7 @@
-/** The requests that the view Requests shows: the core keeps all, the page reads those of the visible part. */
+/**
+ * The requests that the view Requests shows: the core keeps all, the page reads those of the
+ * visible part.
+ */
 
 import { fitRequests, type LabeledRequest } from '../../drawing/request-chart';
 import type { HistoryView } from '../../engine/core';
@@ -23,11 +26,17 @@ export class RequestHistory extends VisiblePart {
   contradiction: number | undefined = $state();
   /** How many requests have room for their names. */
   room = $state(30);
-  /** Whether the view fits itself to the newest requests, as it does until the reader chooses a part. */
+  /**
+   * Whether the view fits itself to the newest requests, as it does until the reader chooses a
+   * part.
+   */
   #fits = $state(true);
   /** The latest start of a request that is needed, or undefined to read the newest ones. */
   readonly until = $derived(this.#fits ? undefined : Math.ceil(this.span.to));
-  /** The run, actions and filters that `operations` were read for. If one changes, none of them are kept. */
+  /**
+   * The run, actions and filters that `operations` were read for. If one changes, none of them are
+   * kept.
+   */
   #basis: readonly unknown[] = [];
   #asked = 0;
   #readAt = 0;
@@ -108,6 +117,7 @@ export class RequestHistory extends VisiblePart {
     });
     // Only the answer to the last question is shown.
     if (answer === REPLACED || asked !== this.#asked) return;
+
     const { history: view, labels } = answer;
     const labeled = view.operations.flatMap((operation, at) =>
       labels[at] ? [{ ...operation, label: labels[at] }] : [],
@@ -115,6 +125,7 @@ export class RequestHistory extends VisiblePart {
     const basis = [session.shown.run, session.shown.scenario?.actions, key, contradiction];
     const isSame = basis.every((input, place) => input === this.#basis[place]);
     const later = isSame ? this.#laterThan(session.shown.time) : [];
+
     this.#basis = basis;
     this.view = view;
     const replaced = new Set(later.map(({ id }) => id));

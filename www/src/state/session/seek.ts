@@ -16,7 +16,10 @@ export const seekPrevious = (session: Session, filter: EventFilter): Promise<voi
 export const runUntilIdle = (session: Session): Promise<void> =>
   showResult(session, session.playback.search('runUntilIdle'));
 
-/** Shows the result as a notice, unless the caption says it or another command has halted the search. */
+/**
+ * Shows the result as a notice, unless the caption says it or another command has halted the
+ * search.
+ */
 async function showResult(session: Session, search: Promise<boolean>): Promise<void> {
   session.feedback.notice = SEARCHING;
   const result = (await search) ? await session.queue.ask('searchResult') : undefined;

@@ -53,7 +53,10 @@ export class SequenceDiagram extends VisiblePart {
     return hidden;
   });
 
-  /** What `view` was fetched for. `key` stands for the filters, and `version` for the state of the run. */
+  /**
+   * What `view` was fetched for. `key` stands for the filters, and `version` for the state of the
+   * run.
+   */
   #fetched: { key: string; version: string; span: Span } | undefined;
   /** The run that the pending query is about. If the run was replaced, no answer comes. */
   #askedRun: number | undefined;
@@ -112,7 +115,8 @@ export class SequenceDiagram extends VisiblePart {
     if (known === undefined || known.key !== key || known.version !== version || this.reading)
       return false;
     const { from, to } = this.span;
-    // The core merges arrows in a crowded span, so fetch again after zooming in on less than an eighth of it.
+    // The core merges arrows in a crowded span, so fetch again after zooming in on less than an
+    // eighth of it.
     const coarse = (known.span.to - known.span.from) / Math.max(1, to - from) > 8;
     const exact = this.view?.mergedWithin === 0;
     return known.span.from <= from && known.span.to >= to && (exact || !coarse);
@@ -122,6 +126,7 @@ export class SequenceDiagram extends VisiblePart {
     const { run } = this.session.shown;
     this.#askedRun = run;
     this.#askedAt = performance.now();
+
     const margin = (this.span.to - this.span.from) / 2;
     const span = {
       from: Math.max(0, Math.floor(this.span.from - margin)),
@@ -132,6 +137,7 @@ export class SequenceDiagram extends VisiblePart {
       (group) => group.kinds,
     );
     const without = kinds.flatMap((kind, index) => (hidden.includes(kind) ? [index] : []));
+
     try {
       const query = { ...span, limit: MAX_ARROWS_AND_MARKS, without, traces: this.traces };
       const view = await this.session.queue.ask('window', query);

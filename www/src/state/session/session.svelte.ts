@@ -1,9 +1,10 @@
 /**
- * `Session` is the run that the page shows. This file opens runs and restarts them, also after the core has
- * stopped.
+ * `Session` is the run that the page shows. This file opens runs and restarts them, also after the
+ * core has stopped.
  *
- * Its first fields have the other jobs: `shown` holds the data on the screen, `queue` talks to the core, `playback`
- * moves through time, and `actions` changes the run. Each depends only on the fields declared before it.
+ * Its first fields have the other jobs: `shown` holds the data on the screen, `queue` talks to the
+ * core, `playback` moves through time, and `actions` changes the run. Each depends only on the
+ * fields declared before it.
  */
 
 import { formatTime } from '../../drawing/words';
@@ -28,7 +29,10 @@ interface Opening {
   changed?: boolean;
   /** The built-in scenario that it comes from, if that is not its origin. */
   basis?: string | undefined;
-  /** The numbers of the file's actions that the visitor has done, in that order. All others count as scripted. */
+  /**
+   * The numbers of the file's actions that the visitor has done, in that order. All others count as
+   * scripted.
+   */
   byHand?: readonly number[] | undefined;
   /** Whether the moment is so near that nothing needs to be drawn before it. */
   isNear?: boolean;
@@ -77,7 +81,10 @@ export class Session {
 
   /** Why the core has stopped. */
   panic: Problem | undefined = $state.raw();
-  /** What was opened, before anything was done by hand: a built-in scenario or exercise by its name, or a text. */
+  /**
+   * What was opened, before anything was done by hand: a built-in scenario or exercise by its name,
+   * or a text.
+   */
   origin: string | undefined = $state();
   /** The run that this one has replaced, if that was changed by hand. */
   former: KeptRun | undefined = $state.raw();
@@ -96,7 +103,9 @@ export class Session {
   /** Whether the file already had changes by the visitor when it was opened. */
   #openedChanged = $state(false);
 
-  /** Whether the file has work of the visitor: an action, an answer, a setting, a seed or a rule. */
+  /**
+   * Whether the file has work of the visitor: an action, an answer, a setting, a seed or a rule.
+   */
   get isEdited(): boolean {
     return !this.#givenFiles.includes(this.shown.toml);
   }
@@ -210,11 +219,13 @@ export class Session {
       this.changedByHand && this.isEdited && !this.shown.recording ? this.kept : undefined;
 
     const loading = Promise.resolve(text);
-    // If it fails, the command below handles that: until then, the error must not count as unhandled.
+    // If it fails, the command below handles that: until then, the error must not count as
+    // unhandled.
     loading.catch(() => undefined);
     const opened = await this.queue.runInTurn(title, async () => {
       const content = await loading;
-      // `servers: 0` leaves out the servers' details, which `#showNewRun` fetches once they have started.
+      // `servers: 0` leaves out the servers' details, which `#showNewRun` fetches once they have
+      // started.
       const first = await this.queue.engine.open(content, { servers: 0 });
       this.origin = origin ?? (typeof content === 'string' ? content : undefined);
       this.recordingOrTrace = typeof content === 'string' ? undefined : content;
@@ -257,7 +268,10 @@ export class Session {
     if (stage !== REPLACED) this.shown.showStage(stage);
   }
 
-  /** Continues with another run of the story. Its settings may differ, and with them the number of clients. */
+  /**
+   * Continues with another run of the story. Its settings may differ, and with them the number of
+   * clients.
+   */
   async switchRun(method: 'openWhatIf' | 'returnToStory'): Promise<void> {
     this.playback.halt();
     await this.queue.runCommand("Can't open this branch", async () => {
@@ -294,8 +308,8 @@ export class Session {
   }
 
   /**
-   * Runs the same scenario with other settings up to the moment shown, and keeps the former run as a branch. If the
-   * core refuses a setting, returns why, and the current run stays.
+   * Runs the same scenario with other settings up to the moment shown, and keeps the former run as
+   * a branch. If the core refuses a setting, returns why, and the current run stays.
    */
   async configure(changes: SettingChange[]): Promise<SettingRefusal | undefined> {
     const copy = withoutProxies(changes);
@@ -351,7 +365,10 @@ export class Session {
     });
   }
 
-  /** Offers to return to the branch `name`, unless it is still shown. Call this inside a queued command. */
+  /**
+   * Offers to return to the branch `name`, unless it is still shown. Call this inside a queued
+   * command.
+   */
   async #offerWayBack(name: string | undefined): Promise<void> {
     this.branches.list = await this.queue.engine.ask('branches');
     if (this.branches.list.some((branch) => branch.name === name && !branch.shown))
@@ -376,7 +393,10 @@ export class Session {
     });
   }
 
-  /** Runs the scenario again with the reader's expression for a rule. An empty one restores Raft's rule. */
+  /**
+   * Runs the scenario again with the reader's expression for a rule. An empty one restores Raft's
+   * rule.
+   */
   async setRule(name: string, text: string): Promise<void> {
     const wanted = this.playback.target ?? this.shown.time;
     const { selected } = this.shown;
@@ -391,8 +411,8 @@ export class Session {
   }
 
   /**
-   * Shows a new run at `time`, given its `first` update at time 0. The card of `toClose` closes; one that was
-   * opened while the run loaded stays, if the run has its server or client.
+   * Shows a new run at `time`, given its `first` update at time 0. The card of `toClose` closes;
+   * one that was opened while the run loaded stays, if the run has its server or client.
    */
   async #showNewRun(first: Update, toClose: Selected, time: number = STARTED_AT): Promise<void> {
     this.shown.run += 1;
@@ -403,6 +423,7 @@ export class Session {
       time,
       MAX_START_STEPS,
     );
+
     this.queue.onRunShown();
     this.playback.target = undefined;
     this.shown.clear();
@@ -410,6 +431,7 @@ export class Session {
     this.branches.reset();
     this.playback.show(first);
     this.playback.show(started);
+
     const { selected } = this.shown;
     const isClient =
       selected &&

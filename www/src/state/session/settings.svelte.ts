@@ -1,6 +1,6 @@
 /**
- * The settings as the reader edits them. Changed settings are tried together, because some depend on
- * one another: a refused one is applied as soon as the others suit it.
+ * The settings as the reader edits them. Changed settings are tried together, because some depend
+ * on one another: a refused one is applied as soon as the others suit it.
  */
 import { SvelteMap } from 'svelte/reactivity';
 import type { SettingView } from '../../engine/core';
@@ -60,8 +60,8 @@ export class Settings {
   }
 
   /**
-   * Tries all drafts together; `path` was written last. A refused draft does not keep the others from
-   * being applied. If drafts contradict each other, the last one is also tried alone.
+   * Tries all drafts together; `path` was written last. A refused draft does not keep the others
+   * from being applied. If drafts contradict each other, the last one is also tried alone.
    */
   apply(path: string): Promise<void> {
     this.#queue = this.#queue.then(() => this.#apply(path));
@@ -90,10 +90,12 @@ export class Settings {
       this.status ||= sentence;
       return path;
     }
+
     for (const { path, value } of changes) {
       // Keep a draft that the reader has changed meanwhile.
       if (this.drafts.get(path) === value) this.drafts.delete(path);
     }
+
     const [first] = changes;
     this.status ||=
       changes.length === 1

@@ -1,4 +1,7 @@
-/** The state of the run at the moment shown. All of it comes from the core's updates. Times are in microseconds. */
+/**
+ * The state of the run at the moment shown. All of it comes from the core's updates. Times are in
+ * microseconds.
+ */
 
 import { setCalendar } from '../../drawing/time-of-day';
 import type {
@@ -46,7 +49,10 @@ const DETAIL_EVERY = 40;
 export class ShownRun {
   /** Counts the scenarios opened. */
   opened = $state(0);
-  /** Counts the runs, including reruns with other settings or seeds. Answers about an earlier one are ignored. */
+  /**
+   * Counts the runs, including reruns with other settings or seeds. Answers about an earlier one
+   * are ignored.
+   */
   run = $state(0);
   /** The scenario file of the moment shown. */
   toml = '';
@@ -63,10 +69,14 @@ export class ShownRun {
   exercise: ExerciseView | undefined = $state.raw();
   time = $state(0);
   step = $state(0);
-  /** The latest moment that the run has reached. It is after `time` when the visitor has gone back. */
+  /**
+   * The latest moment that the run has reached. It is after `time` when the visitor has gone back.
+   */
   headTime = $state(0);
   endTime = $state(0);
-  /** The time before which the core keeps fewer states, to save memory. Going there takes longer. */
+  /**
+   * The time before which the core keeps fewer states, to save memory. Going there takes longer.
+   */
   thinnedBefore: number | undefined = $state();
   nodes: readonly NodeView[] = $state.raw([]);
   /** The rows of the log strip, and the servers' recoveries. */
@@ -119,7 +129,10 @@ export class ShownRun {
   );
   #detailsAt = 0;
 
-  /** Returns a server's name, given its number or an address such as `n1`. Only a trace has names of its own. */
+  /**
+   * Returns a server's name, given its number or an address such as `n1`. Only a trace has names of
+   * its own.
+   */
   nameOf = (place: number | string): string => {
     const address = typeof place === 'number' ? `n${place}` : place;
     return this.trace?.names[Number(address.slice(1)) - 1] ?? address;
@@ -141,7 +154,10 @@ export class ShownRun {
     return { node, detail, machine, servers: this.nodes.length, cuts: this.cuts };
   }
 
-  /** Returns what the next update should contain: all details if `full`, and only a few while time runs. */
+  /**
+   * Returns what the next update should contain: all details if `full`, and only a few while time
+   * runs.
+   */
   updateOptions(full: boolean): UpdateOptions {
     const selected = this.selected;
     const message = selected && 'message' in selected ? selected.message : undefined;
@@ -196,8 +212,10 @@ export class ShownRun {
     this.connections = this.trace ? undefined : (connections ?? this.connections);
     this.service = frame.service;
     this.found = frame.hits;
+
     this.messages = updateMessages(this.messages, frame);
-    // Here and below, an empty list is not replaced by another empty one, which would cause a redraw.
+    // Here and below, an empty list is not replaced by another empty one, which would cause a
+    // redraw.
     if (frame.cuts.length > 0 || this.cuts.length > 0) this.cuts = frame.cuts;
     this.history = updateHistory(this.history, frame);
     this.markers = updateMarkers(this.markers, frame);
@@ -205,6 +223,7 @@ export class ShownRun {
     if (frame.expectations.length > 0 || this.expectations.length > 0)
       this.expectations = frame.expectations;
     this.details = mergeById(this.details, details, servers);
+
     const selected = this.selected;
     const open = selected && 'message' in selected && message?.view.id === selected.message;
     this.message = open ? message : undefined;

@@ -13,7 +13,10 @@ export class ThemeChoice {
     showTheme(this.theme);
   }
 
-  /** Shows a theme without storing it. In an embedded frame, the article's choice overrides the reader's. */
+  /**
+   * Shows a theme without storing it. In an embedded frame, the article's choice overrides the
+   * reader's.
+   */
   showOnce(name: string | null): void {
     this.theme = themeNamed(name);
     showTheme(this.theme);

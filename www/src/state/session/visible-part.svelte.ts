@@ -5,7 +5,9 @@ import type { Session } from './session.svelte';
 /** The moment shown stays between these shares of the length. */
 const MAX_POSITION = 0.82;
 const MIN_POSITION = 0.1;
-/** The real time in seconds that playing takes to cross the visible part, until the reader zooms. */
+/**
+ * The real time in seconds that playing takes to cross the visible part, until the reader zooms.
+ */
 const SECONDS_SHOWN = 4;
 const MAX_BACK_STEPS = 50;
 
@@ -49,7 +51,9 @@ export class VisiblePart {
     if (time < this.span.from || time > this.span.to) this.#following = false;
   }
 
-  /** Zooms by one of the many small steps of a wheel or a pinch, which `back` does not return to. */
+  /**
+   * Zooms by one of the many small steps of a wheel or a pinch, which `back` does not return to.
+   */
   zoom(factor: number, about = this.#middle()): void {
     this.#own = true;
     this.span = zoomSpan(this.span, about, factor, this.whole);

@@ -11,7 +11,10 @@ const HIT_DISTANCE = 16;
 const MIN_LENGTH = 1_000_000;
 /** The timeline grows when this share of it was played. */
 const MAX_FILLED = 0.9;
-/** The lengths that the timeline takes, times a power of ten. It grows in steps so that marks stay in place. */
+/**
+ * The lengths that the timeline takes, times a power of ten. It grows in steps so that marks stay
+ * in place.
+ */
 const STEPS = [1, 1.25, 1.6, 2, 2.5, 3.2, 4, 5, 6.4, 8, 10];
 
 function lengthFor(time: number): number {
@@ -27,7 +30,10 @@ export class Zoom {
   dropTime: number | undefined = $state();
   /** The span that the reader has zoomed to, or undefined if all that was played is visible. */
   #part: Span | undefined = $state.raw();
-  /** The length that the timeline keeps while the pointer is on it, so that marks don't move away. Otherwise 0. */
+  /**
+   * The length that the timeline keeps while the pointer is on it, so that marks don't move away.
+   * Otherwise 0.
+   */
   #heldLength = $state(0);
 
   /** The fixed length of a recorded file or a trace, after whose end nothing happens. */
@@ -42,7 +48,10 @@ export class Zoom {
       this.#recordedLength ??
       Math.max(this.session.shown.endTime, lengthFor(this.session.shown.headTime)),
   }));
-  /** The length of `#played`. It is derived apart, so that the span, on which much depends, changes only with it. */
+  /**
+   * The length of `#played`. It is derived apart, so that the span, on which much depends, changes
+   * only with it.
+   */
   readonly #playedLength = $derived.by(() => {
     const { headTime } = this.session.shown;
     return (

@@ -15,7 +15,10 @@ const SAVE_EVERY = 400;
 export const isReloaded = (): boolean => history.state !== null;
 
 export class Autosave {
-  /** The serial number (`session.shown.opened`) of a changed run that the browser has refused to store. */
+  /**
+   * The serial number (`session.shown.opened`) of a changed run that the browser has refused to
+   * store.
+   */
   refused: number | undefined = $state();
 
   readonly #database = new RunDatabase();
@@ -25,7 +28,10 @@ export class Autosave {
   #last: { run: SavedRun; opened: number } | undefined;
   /** The run that was written last, as JSON. */
   #written = '';
-  /** Whether saving has begun. It stays false in an article's frame, which neither saves nor continues runs. */
+  /**
+   * Whether saving has begun. It stays false in an article's frame, which neither saves nor
+   * continues runs.
+   */
   #isOn = false;
 
   constructor(
@@ -71,14 +77,16 @@ export class Autosave {
     if (isReload && (left?.lesson || left?.replay) && left.fragment === location.hash) return left;
     const ofTab = left?.replay ? undefined : left && { ...left, lesson: undefined };
 
-    // This tab's run gives way to the newest work on the same exercise, unless it was changed and is reloaded.
+    // This tab's run gives way to the newest work on the same exercise, unless it was changed and
+    // is reloaded.
     const own = isReload && ofTab?.changed ? ofTab : (workOn(ofTab?.origin, runs) ?? ofTab);
     if (location.hash !== '') return ofTab?.fragment === location.hash ? own : undefined;
     if (isReload && own) return own;
 
     const query = new URLSearchParams(location.search);
     if (RUN_PARAMETERS.some((name) => query.has(name))) return undefined;
-    // Prefer this tab's run if it is changed, then the newest changed run, then this tab's, then the newest.
+    // Prefer this tab's run if it is changed, then the newest changed run, then this tab's, then
+    // the newest.
     return [own, ...runs].find((run) => run?.changed) ?? own ?? runs[0];
   }
 
@@ -115,7 +123,8 @@ export class Autosave {
     this.#last = { run, opened };
     if (run.changed) this.#changedAt.set(run.toml, run.at);
 
-    // While a run opens or seeks, save only edits: its passing moment would replace the one at which it was left.
+    // While a run opens or seeks, save only edits: its passing moment would replace the one at
+    // which it was left.
     const isOnItsWay = before === undefined || this.session.playback.target !== undefined;
     const text = JSON.stringify(run);
     if (text === this.#written || (isOnItsWay && !isEdit)) return;
@@ -137,7 +146,8 @@ export class Autosave {
     this.#save();
     const { pending } = this.session.actions;
     const run = pending.length > 0 && this.#current() && this.#last?.run;
-    // The actions join the file when the run is opened again, where they take about as much room as in JSON.
+    // The actions join the file when the run is opened again, where they take about as much room as
+    // in JSON.
     if (!run || tooLargeToSave(run.toml + JSON.stringify(pending))) return;
     writeRunOfTab({ ...run, pending });
     this.#written = '';

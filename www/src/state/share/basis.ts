@@ -4,7 +4,10 @@ import type { ScenarioInfo } from '../../engine/core';
 /** The basis of the first screen's run. */
 export const FIRST_SCREEN = 'first-screen';
 
-/** Finds the basis of a run in a released format that has none: a link, a file, or a saved run up to 0.6.0. */
+/**
+ * Finds the basis of a run in a released format that has none: a link, a file, or a saved run up to
+ * 0.6.0.
+ */
 export function basisOfReleased(
   name: string | undefined,
   builtIn: readonly ScenarioInfo[],

@@ -24,13 +24,19 @@ export function saveToml(name: string, toml: string): void {
   save(`${name}.toml`, new Blob([toml], { type: 'application/toml' }));
 }
 
-/** Tells whether a file looks like a scenario. An invalid one counts, so that the page can say what is wrong. */
+/**
+ * Tells whether a file looks like a scenario. An invalid one counts, so that the page can say what
+ * is wrong.
+ */
 async function isScenario(file: File): Promise<boolean> {
   if (/\.toml$/i.test(file.name)) return true;
   return /flotilla["']?\s*=/.test(await file.slice(0, MAX_SCENARIO_BYTES).text());
 }
 
-/** Reads a file that is no recording and no trace. @throws Error when it is no scenario, too large, or not text. */
+/**
+ * Reads a file that is no recording and no trace. @throws Error when it is no scenario, too large,
+ * or not text.
+ */
 export async function readFile(file: File): Promise<string> {
   if (!(await isScenario(file))) {
     throw new Error(

@@ -1,6 +1,9 @@
 /** The sizes and the HTML of the `<iframe>` that embeds the page in an article. */
 
-/** A frame's height in pixels. It can't resize itself, so a story's has room for its longest step on a phone. */
+/**
+ * A frame's height in pixels. It can't resize itself, so a story's has room for its longest step on
+ * a phone.
+ */
 export const HEIGHT = { story: 640, run: 480 };
 /** The height of a story in a chapter. A phone adds to it. */
 export const CHAPTER_HEIGHT = 528;

@@ -1,10 +1,10 @@
 /**
- * A run as the fragment of a link: `#s1=<scenario, deflated, base64url>&t=<µs>&n=<step>`. In a lesson,
- * `&l=<its place as JSON, deflated with the scenario as dictionary, base64url>` follows. In a comparison,
- * `&c=<the changes of A and B as JSON, deflated, base64url>` does.
- * `&p=<place>` names the steps that are open, as `WalkthroughPlace` does.
- * The trace of a user's own Raft is `#r1=<trace, deflated, base64url>&t=<µs>`.
- * The number after `s` or `r` is the version of this format; the scenario has a version of its own.
+ * A run as the fragment of a link: `#s1=<scenario, deflated,
+ * base64url>&t=<µs>&n=<step>`. In a lesson, `&l=<its place as JSON, deflated with the scenario as
+ * dictionary, base64url>` follows. In a comparison, `&c=<the changes of A and B as JSON, deflated,
+ * base64url>` does. `&p=<place>` names the steps that are open, as `WalkthroughPlace` does. The trace of a user's own Raft is `#r1=<trace,
+ * deflated, base64url>&t=<µs>`. The number after `s` or `r` is the version of this format; the
+ * scenario has a version of its own.
  */
 import {
   type DeflateOptions,
@@ -28,7 +28,10 @@ interface SharedRun extends Pick<Location, 'toml' | 'time' | 'step' | 'lesson' |
 /** The greatest length of the fragment, in characters. */
 const MAX_LINK_LENGTH = 64 << 10;
 
-/** The longest trace that is tried, in characters. A longer one never fits, and deflating it would take seconds. */
+/**
+ * The longest trace that is tried, in characters. A longer one never fits, and deflating it would
+ * take seconds.
+ */
 const MAX_LINKED_TRACE = 8 << 20;
 const VERSION = 1;
 const DAMAGED = 'The link is damaged. Copy it again, up to its end.';
@@ -73,19 +76,23 @@ export function fromTraceFragment(fragment: string): { trace: string; time: numb
   };
 }
 
-/** Checks a fragment's length and version, and splits it into its packed text and its parameters. */
+/**
+ * Checks a fragment's length and version, and splits it into its packed text and its parameters.
+ */
 function split(fragment: string): [string, URLSearchParams] {
   if (fragment.length > MAX_LINK_LENGTH) {
     throw new Error(
       `the link is too long: ${kib(fragment.length)} where at most ${kib(MAX_LINK_LENGTH)} are read`,
     );
   }
+
   const found = /^#[sr](\d{1,9})=([^&]*)((?:&.*)?)$/s.exec(fragment);
   if (found === null) {
     throw new Error(
       `the link holds no session: it must begin with #s${VERSION}=, but begins with ${fragment.slice(0, 24)}`,
     );
   }
+
   const [, version = '', text = '', rest = ''] = found;
   if (Number(version) !== VERSION) {
     throw new Error(
@@ -95,7 +102,10 @@ function split(fragment: string): [string, URLSearchParams] {
   return [text, new URLSearchParams(rest)];
 }
 
-/** Decodes a run. Returns undefined for an empty fragment. Throws an error that says what is wrong with the link. */
+/**
+ * Decodes a run. Returns undefined for an empty fragment. Throws an error that says what is wrong
+ * with the link.
+ */
 export function fromFragment(fragment: string): SharedRun | undefined {
   if (fragment.length < 2) return undefined;
   const [text, parameters] = split(fragment);
@@ -192,6 +202,7 @@ function inflate(
     parts.push(part.slice());
     complete = last;
   });
+
   try {
     const piece = 256;
     for (let at = 0; at < packed.length; at += piece) {

@@ -1,4 +1,7 @@
-/** Says where the visitor is, and goes there again. Links, Back and the saved runs each keep parts of this record. */
+/**
+ * Says where the visitor is, and goes there again. Links, Back and the saved runs each keep parts
+ * of this record.
+ */
 import { lessonEntry } from '../lessons/catalogue';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { LessonPlace } from '../lessons/place';
@@ -52,7 +55,9 @@ export class Locator {
     };
   }
 
-  /** Goes to a location, and says what it can't restore. Returns whether its run could be opened. */
+  /**
+   * Goes to a location, and says what it can't restore. Returns whether its run could be opened.
+   */
   async open(location: Location): Promise<boolean> {
     const { session, lessons } = this;
     const { lesson, steps } = location;

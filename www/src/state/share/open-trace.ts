@@ -16,7 +16,10 @@ async function textOf(file: Blob): Promise<string> {
   );
 }
 
-/** Reads a trace, or returns undefined if the file is none. Throws if it is too large, without reading all of it. */
+/**
+ * Reads a trace, or returns undefined if the file is none. Throws if it is too large, without
+ * reading all of it.
+ */
 export async function readTrace(file: File): Promise<string | undefined> {
   if (/\.toml$/i.test(file.name)) return undefined;
   const fits = file.size <= MAX_TRACE_BYTES;

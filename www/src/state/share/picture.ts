@@ -1,6 +1,6 @@
 /**
- * Saves what the view shows as a picture. Styles become attributes, because the page's style sheets don't apply
- * within an image.
+ * Saves what the view shows as a picture. Styles become attributes, because the page's style sheets
+ * don't apply within an image.
  */
 
 /** Styles that are also SVG attributes. */
@@ -130,6 +130,7 @@ export async function toPng(elements: readonly Element[]): Promise<Blob> {
   const boxes = elements.map(visibleBox);
   const left = Math.min(...boxes.map((box) => box.left));
   const top = Math.min(...boxes.map((box) => box.top));
+
   const canvas = document.createElement('canvas');
   const width = Math.max(...boxes.map((box) => box.right)) - left;
   const height = Math.max(...boxes.map((box) => box.bottom)) - top;
@@ -137,6 +138,7 @@ export async function toPng(elements: readonly Element[]): Promise<Blob> {
   canvas.height = Math.round(height * PIXELS_PER_UNIT);
   const ctx = canvas.getContext('2d');
   if (ctx === null) throw new Error('This browser draws no pictures.');
+
   ctx.scale(PIXELS_PER_UNIT, PIXELS_PER_UNIT);
   ctx.translate(-left, -top);
   for (const element of elements) {
@@ -144,10 +146,12 @@ export async function toPng(elements: readonly Element[]): Promise<Blob> {
     await draw(ctx, element);
     ctx.restore();
   }
+
   ctx.resetTransform();
   ctx.globalCompositeOperation = 'destination-over';
   ctx.fillStyle = toHex(backgroundOf(elements[0])).color;
   ctx.fillRect(0, 0, canvas.width, canvas.height);
+
   const blob = await new Promise<Blob | null>((done) => canvas.toBlob(done, 'image/png'));
   if (blob === null) throw new Error("This browser can't write the picture.");
   return blob;
@@ -169,6 +173,7 @@ async function loadImage(svg: string): Promise<HTMLImageElement> {
 function inlineStyles(element: Element): Element | undefined {
   const style = getComputedStyle(element);
   if (element.namespaceURI !== SVG || style.display === 'none') return undefined;
+
   const copy = document.createElementNS(SVG, element.localName);
   for (const { name, value } of element.attributes) {
     if (GEOMETRY.test(name) && !STYLES.some((known) => known === name)) {
@@ -178,6 +183,7 @@ function inlineStyles(element: Element): Element | undefined {
   if (!copy.hasAttribute('transform') && style.transform !== 'none') {
     copy.setAttribute('transform', style.transform);
   }
+
   const isText = element.localName === 'text' || element.localName === 'tspan';
   for (const name of STYLES) {
     const value = style.getPropertyValue(name);
@@ -185,6 +191,7 @@ function inlineStyles(element: Element): Element | undefined {
     if (COLORS.includes(name) && value !== 'none') copyColor(copy, name, value);
     else if (value !== '' && value !== DEFAULTS[name]) copy.setAttribute(name, value);
   }
+
   for (const child of element.childNodes) {
     if (child instanceof Text) copy.append(child.data);
     else if (child instanceof Element) copy.append(...[inlineStyles(child) ?? []].flat());

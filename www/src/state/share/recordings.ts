@@ -8,7 +8,9 @@ import example from './examples/leader-killed.flotilla?url';
 import { readFile } from './files';
 import { readTrace } from './open-trace';
 
-/** The core's size limit. It is repeated here so that a larger file is refused before it is read. */
+/**
+ * The core's size limit. It is repeated here so that a larger file is refused before it is read.
+ */
 const MAX_BYTES = 300_000_000;
 /** The first bytes of a recording. The later frames of a live one never begin with them. */
 const MAGIC = 'FLOTCLU';
@@ -26,7 +28,10 @@ const REAL_ACTIONS: Record<string, string> = {
 const startsWith = (bytes: Uint8Array, text: string): boolean =>
   new TextDecoder().decode(bytes.subarray(0, text.length)) === text;
 
-/** Tells whether a file looks like a recording. An invalid one counts, so that the core can say what is wrong. */
+/**
+ * Tells whether a file looks like a recording. An invalid one counts, so that the core can say what
+ * is wrong.
+ */
 async function isRecording(file: File): Promise<boolean> {
   const start = new Uint8Array(
     await file
@@ -34,7 +39,8 @@ async function isRecording(file: File): Promise<boolean> {
       .arrayBuffer()
       .catch(() => new ArrayBuffer(0)),
   );
-  // A name such as `x.flotilla.toml` is a scenario's. `FLOTREC` begins the recording of a single server.
+  // A name such as `x.flotilla.toml` is a scenario's. `FLOTREC` begins the recording of a single
+  // server.
   return (
     /\.flotilla(\.\w+)?$/i.test(file.name.replace(/\.toml$/i, ' ')) ||
     startsWith(start, MAGIC) ||
@@ -52,8 +58,8 @@ async function read(file: Blob): Promise<{ recording: Uint8Array; isLive: false 
 }
 
 /**
- * Opens a scenario, a trace or a recording, and returns whether it could. A recording is replayed to its end, so that the
- * summary and the timeline have all of it.
+ * Opens a scenario, a trace or a recording, and returns whether it could. A recording is replayed
+ * to its end, so that the summary and the timeline have all of it.
  */
 export async function openAnyFile(
   session: Session,
@@ -128,7 +134,8 @@ async function follow(session: Session, token: string, frames: string): Promise<
           () => false,
         ));
       if (fits) continue;
-      // The recording has become too large, or this tab has slept. Begin anew, unless the reader is studying it.
+      // The recording has become too large, or this tab has slept. Begin anew, unless the reader is
+      // studying it.
       if (!session.playback.playing || !session.shown.isReplay)
         throw new Error('It has no room for more. Reload the page to follow the cluster again.');
       await openLive(session, token);
@@ -151,6 +158,7 @@ async function act(session: Session, token: string, action: Action): Promise<boo
       'Real servers can be crashed, paused and restarted. For more, continue as a simulation.';
     return false;
   }
+
   try {
     await ask(`live/${token}/${verb}/${action.node}`, 'POST');
   } catch (error) {
@@ -160,6 +168,7 @@ async function act(session: Session, token: string, action: Action): Promise<boo
     };
     return false;
   }
+
   // The action happens now, not at the moment shown, so playback must catch up.
   session.playback.speed = Math.max(1, session.playback.speed);
   if (!session.playback.playing) session.playback.togglePlay();

@@ -14,7 +14,10 @@ export interface SavedRun extends Omit<Location, 'file'> {
   time: number;
   /** Whether the visitor has changed it. */
   changed: boolean;
-  /** Set in the place of a recording or a trace, which are not stored. Only the example can be fetched again. */
+  /**
+   * Set in the place of a recording or a trace, which are not stored. Only the example can be
+   * fetched again.
+   */
   replay?: 'example' | 'file' | undefined;
   /** Actions that the core had not answered when the page closed. */
   pending: readonly Action[];
@@ -24,7 +27,10 @@ export interface SavedRun extends Omit<Location, 'file'> {
   at: number;
 }
 
-/** A run as it may be found in the storage. Releases up to 0.5.0 stored one run for each tab, without a name. */
+/**
+ * A run as it may be found in the storage. Releases up to 0.5.0 stored one run for each tab,
+ * without a name.
+ */
 type StoredRun = Omit<SavedRun, 'name'> & { name?: string };
 
 /** The number of runs that are kept. The newest one of each exercise stays beyond that. */
@@ -61,8 +67,8 @@ export class RunDatabase {
   );
 
   /**
-   * Reads all runs, the newest first. There are none if the storage is forbidden. It also deletes surplus runs and
-   * duplicates, and moves those of older releases to their present keys.
+   * Reads all runs, the newest first. There are none if the storage is forbidden. It also deletes
+   * surplus runs and duplicates, and moves those of older releases to their present keys.
    */
   async read(): Promise<SavedRun[]> {
     try {

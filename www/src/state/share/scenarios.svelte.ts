@@ -1,4 +1,6 @@
-/** Opens, saves and shares scenarios: built-in ones, links, files, and the run of the last visit. */
+/**
+ * Opens, saves and shares scenarios: built-in ones, links, files, and the run of the last visit.
+ */
 
 import type { ScenarioInfo, SettingChange } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
@@ -26,7 +28,10 @@ import { fetchExample, liveToken, openAnyFile, openLive } from './recordings';
 import { isUnansweredExercise, type SavedRun } from './saved-run';
 import { checkFileSize, tooLargeToSave } from './size';
 
-/** The opening times of scenarios that begin with seconds of writes: shortly before something else happens. */
+/**
+ * The opening times of scenarios that begin with seconds of writes: shortly before something else
+ * happens.
+ */
 const OPENS_AT: Record<string, number> = {
   'another-life': 7_950_000,
   'another-life-believed': 7_950_000,
@@ -88,8 +93,8 @@ export class Scenarios {
   }
 
   /**
-   * Starts saving, and returns the run of the last visit. A link to a comparison or a live view wins over it. So does
-   * a link to a lesson or a trace, unless the page was reloaded there.
+   * Starts saving, and returns the run of the last visit. A link to a comparison or a live view
+   * wins over it. So does a link to a lesson or a trace, unless the page was reloaded there.
    */
   async find(): Promise<SavedRun | undefined> {
     const saved = await this.autosave.begin();
@@ -114,12 +119,16 @@ export class Scenarios {
     const file = await this.#fileOf(run);
     if ((run.replay && !file) || !(await this.#locator.open({ ...run, file }))) return false;
     if (run.pending?.length) await this.#session.actions.carryOut(...run.pending);
-    // Use the moment shown instead of the saved one, because a pending action may have advanced the time.
+    // Use the moment shown instead of the saved one, because a pending action may have advanced the
+    // time.
     if (!run.lesson && !run.replay) this.#continuedAt = this.#session.shown.time;
     return true;
   }
 
-  /** Gets the recording or the trace of a saved run again, if it is the example or stands in the address. */
+  /**
+   * Gets the recording or the trace of a saved run again, if it is the example or stands in the
+   * address.
+   */
   async #fileOf({ replay }: SavedRun): Promise<RunSource | undefined> {
     if (replay === 'example') return fetchExample().catch(() => undefined);
     return replay && isOfTrace(location.hash)
@@ -192,10 +201,13 @@ count = 2
     return true;
   }
 
-  /** Opens the run in a link's fragment. Returns false if there is none, or if it can't be opened. */
+  /**
+   * Opens the run in a link's fragment. Returns false if there is none, or if it can't be opened.
+   */
   async openLink(fragment = location.hash): Promise<boolean> {
     const token = liveToken(fragment);
     if (token !== undefined) return openLive(this.#session, token);
+
     let opened = false;
     let isContinued = false;
     await this.#showErrors("Can't open this link", async () => {
@@ -222,7 +234,8 @@ count = 2
   }
 
   chooseFile(): void {
-    // The input is kept, because the browser closes the dialog of an element that nothing refers to.
+    // The input is kept, because the browser closes the dialog of an element that nothing refers
+    // to.
     this.#picker ??= document.createElement('input');
     const picker = this.#picker;
     // It has no `accept`: iOS disables all files whose extensions it doesn't know.
@@ -282,7 +295,10 @@ count = 2
     return opened;
   }
 
-  /** Returns a link to this moment in the current view and lesson; with `embed`, to the small form of the page. */
+  /**
+   * Returns a link to this moment in the current view and lesson; with `embed`, to the small form
+   * of the page.
+   */
   link(embed = false): string {
     // Reuse a trace's fragment from the address, which is where an embedded frame got the trace.
     if (this.#session.shown.trace && isOfTrace(location.hash))
@@ -324,7 +340,10 @@ count = 2
     return stem(this.#session.shown.scenario?.name ?? 'scenario');
   }
 
-  /** Clears the address. A trace, which is not saved, gets its link there if that fits, so that a reload opens it. */
+  /**
+   * Clears the address. A trace, which is not saved, gets its link there if that fits, so that a
+   * reload opens it.
+   */
   async #renewAddress(): Promise<void> {
     this.#clearAddress();
     const { shown } = this.#session;

@@ -1,4 +1,7 @@
-/** The size limits of scenario files and traces. The core reads nothing larger, so the page writes nothing larger. */
+/**
+ * The size limits of scenario files and traces. The core reads nothing larger, so the page writes
+ * nothing larger.
+ */
 
 /** The same limit as `bounds::TEXT` of the core. */
 export const MAX_SCENARIO_BYTES = 256 << 10;

@@ -48,6 +48,7 @@ export class RuleSource {
   async skip(): Promise<void> {
     const { decision, event } = this.shown;
     if (!decision?.bug || !event || this.isBranching) return;
+
     const { playback, branches, feedback, shown } = this.session;
     const { opened } = shown;
     this.isBranching = true;

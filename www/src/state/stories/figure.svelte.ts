@@ -1,4 +1,7 @@
-/** Chooses the figure on the stage for a story's step or for "Why?": evidence (what a server compared), or a chart. */
+/**
+ * Chooses the figure on the stage for a story's step or for "Why?": evidence (what a server
+ * compared), or a chart.
+ */
 import { untrack } from 'svelte';
 import { type Additions, chartSize, evidenceSize, roomForAll } from '../../drawing/figure';
 import type { EventView, Evidence, LagView } from '../../engine/core';

@@ -1,6 +1,6 @@
 /**
- * Goes through the steps of the open walkthrough, which `Telling` chooses: the scenario's story, or generated ones.
- * The moment shown decides which step is current.
+ * Goes through the steps of the open walkthrough, which `Telling` chooses: the scenario's story, or
+ * generated ones. The moment shown decides which step is current.
  */
 
 import { untrack } from 'svelte';
@@ -13,7 +13,10 @@ import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
 import type { StepList } from '../telling/steps';
 
-/** The way to the next step is played at this speed, unless that takes more real microseconds than `LONGEST_WAY`. */
+/**
+ * The way to the next step is played at this speed, unless that takes more real microseconds than
+ * `LONGEST_WAY`.
+ */
 const SPEED = 1 / 150;
 const LONGEST_WAY = 3_000_000;
 
@@ -38,7 +41,9 @@ export class Story implements StepList {
   single: StoryStepView | undefined = $state.raw();
   /** What the reader has chosen, by question. */
   readonly answers = new SvelteMap<string, string>();
-  /** The step before which the story has stopped at this time: it has a question, or never comes. */
+  /**
+   * The step before which the story has stopped at this time: it has a question, or never comes.
+   */
   #stopped: { at: number; time: number } | undefined = $state.raw();
   /** The step that was gone to last. It tells apart several steps of one moment. */
   #chosen: Pick<StoryStepView, 'time' | 'position'> | undefined = $state.raw();
@@ -65,7 +70,10 @@ export class Story implements StepList {
   /** Whether a walkthrough is open, even below another panel. The stage then keeps its layout. */
   readonly isOpen: boolean = $derived.by(() => this.panel.has('story'));
   readonly openSteps: readonly StoryStepView[] = $derived(this.isOpen ? this.steps : []);
-  /** Whether the steps on the screen tell a story or follow an action. The page then hides what they don't explain. */
+  /**
+   * Whether the steps on the screen tell a story or follow an action. The page then hides what they
+   * don't explain.
+   */
   readonly isTold: boolean = $derived.by(
     () =>
       this.isOpen &&
@@ -155,8 +163,8 @@ export class Story implements StepList {
   }
 
   /**
-   * Forgets the last run. If the new one `isTold`, goes to its first step, unless it opens at a later `time`.
-   * Before that, it tells `onReady` whether the reader has moved meanwhile.
+   * Forgets the last run. If the new one `isTold`, goes to its first step, unless it opens at a
+   * later `time`. Before that, it tells `onReady` whether the reader has moved meanwhile.
    */
   onOpened(isTold: boolean, time: number | undefined, onReady: (hasMoved: boolean) => void): void {
     const { shown, playback, queue } = this.session;
@@ -177,7 +185,10 @@ export class Story implements StepList {
     if (!this.steps[0]?.step.ask) await this.show(0);
   }
 
-  /** Goes to the step that an address names, if any: a number, or `what-if`. Its scenario may still be `opening`. */
+  /**
+   * Goes to the step that an address names, if any: a number, or `what-if`. Its scenario may still
+   * be `opening`.
+   */
   async showNamed(query: URLSearchParams, opening?: Promise<void>): Promise<void> {
     const name = query.get('step');
     this.#awaitsNamed = name !== null;
@@ -239,7 +250,8 @@ export class Story implements StepList {
 
   async #forward(): Promise<void> {
     const { session } = this;
-    // Wait until the first step is reached. The panel already shows it, so the reader means the second.
+    // Wait until the first step is reached. The panel already shows it, so the reader means the
+    // second.
     if (this.reached < 0) await this.#begun;
     if (session.playback.playsTo !== undefined) {
       this.#skipped = this.#place;

@@ -1,4 +1,7 @@
-/** The visitor's own writes. On the first screen, the built-in client rests meanwhile, so that they stand out. */
+/**
+ * The visitor's own writes. On the first screen, the built-in client rests meanwhile, so that they
+ * stand out.
+ */
 import type { Action } from '../../engine/core';
 import type { Session } from '../session/session.svelte';
 import { FIRST_SCREEN } from '../share/basis';

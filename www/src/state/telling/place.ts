@@ -1,5 +1,6 @@
 /**
- * Names the open walkthrough, for a link or a saved run. The moment shown tells which of its steps is current.
+ * Names the open walkthrough, for a link or a saved run. The moment shown tells which of its steps
+ * is current.
  *
  * - `own.4.5` and `actions.4.5` follow the scenario's actions with these numbers.
  * - `from.1500000.4` begins with the recovery at that time, and follows the fourth action too.

@@ -1,6 +1,6 @@
 /**
- * Shows a server's recovery from its disk. Its stages (read, compare, decide) are steps of a walkthrough that share
- * one moment, and the present step says which of them is drawn.
+ * Shows a server's recovery from its disk. Its stages (read, compare, decide) are steps of a
+ * walkthrough that share one moment, and the present step says which of them is drawn.
  */
 import { untrack } from 'svelte';
 import { lastOf } from '../../drawing/log-axis';
@@ -48,12 +48,17 @@ export class Recovery {
     return this.view !== undefined && node.id === this.#present?.server && this.#stage < DECIDE;
   }
 
-  /** Returns the log rows that the present stage shows for a server, or undefined to draw its actual log. */
+  /**
+   * Returns the log rows that the present stage shows for a server, or undefined to draw its actual
+   * log.
+   */
   rowsOf(node: NodeView): LogRow[] | undefined {
     return node.id === this.#present?.server ? this.phase?.rows : undefined;
   }
 
-  /** Starts to watch the run. While `stops` returns true, the run stops at each notable recovery. */
+  /**
+   * Starts to watch the run. While `stops` returns true, the run stops at each notable recovery.
+   */
   follow(stops: () => boolean): void {
     const { shown, playback } = this.session;
     $effect(() => {
@@ -76,7 +81,10 @@ export class Recovery {
     });
   }
 
-  /** Clears the notice of a check that fails at this moment, which would give away how the recovery ends. */
+  /**
+   * Clears the notice of a check that fails at this moment, which would give away how the recovery
+   * ends.
+   */
   #hideOutcome(): void {
     this.session.feedback.notice = '';
   }
@@ -89,8 +97,8 @@ export class Recovery {
   }
 
   /**
-   * Opens the steps of a server's latest recovery at a stage, and stays at the moment shown. Returns false if there
-   * is no such stage. The one after the decision stands for all later steps.
+   * Opens the steps of a server's latest recovery at a stage, and stays at the moment shown.
+   * Returns false if there is no such stage. The one after the decision stands for all later steps.
    */
   async openAt(server: number, stage: number): Promise<boolean> {
     const found = this.of(server);
@@ -126,7 +134,8 @@ export class Recovery {
     const server = this.#present?.server;
     if (view === undefined || server === undefined) return;
 
-    // Both commands are queued at once, so that no query reaches the run before it has come this far again.
+    // Both commands are queued at once, so that no query reaches the run before it has come this
+    // far again.
     const [left] = await Promise.all([
       playback.execute('trustSnapshots', !view.trusted),
       playback.seek(view.time),

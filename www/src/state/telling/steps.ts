@@ -9,8 +9,8 @@ import type { Story } from '../stories/story.svelte';
 import type { Telling } from './telling.svelte';
 
 /**
- * A list of steps that the reader goes through. In a walkthrough, the moment shown decides which is current. In a
- * lesson, the goals that are met do.
+ * A list of steps that the reader goes through. In a walkthrough, the moment shown decides which is
+ * current. In a lesson, the goals that are met do.
  */
 export interface StepList {
   readonly titles: readonly string[];
@@ -27,7 +27,10 @@ export interface StepList {
 }
 
 export class Steps {
-  /** The queue of moves. Without it, a key that is pressed during a search would end the search and be lost. */
+  /**
+   * The queue of moves. Without it, a key that is pressed during a search would end the search and
+   * be lost.
+   */
   #turns: Promise<void> = Promise.resolve();
 
   constructor(
@@ -45,12 +48,18 @@ export class Steps {
     return lessons.lesson && lessons;
   }
 
-  /** Whether the buttons go by single events: a trace has no steps, and some goals wait for a short moment. */
+  /**
+   * Whether the buttons go by single events: a trace has no steps, and some goals wait for a short
+   * moment.
+   */
   get goesByEvents(): boolean {
     return this.lessons.needsEvents || this.session.shown.trace !== undefined;
   }
 
-  /** Goes to the next step for the key Enter, unless that gives away a solution or another panel covers the story. */
+  /**
+   * Goes to the next step for the key Enter, unless that gives away a solution or another panel
+   * covers the story.
+   */
   next(): void {
     const open = this.#open;
     if (open === this.lessons ? this.lessons.stepDone : this.story.isShown) void open?.forward();

@@ -1,6 +1,7 @@
 /**
- * Owns what is being told: the task, and the open walkthrough. Every change goes through `transition`. This store
- * feeds it, fetches the steps from the core, and keeps their panel open for exactly as long as the walkthrough.
+ * Owns what is being told: the task, and the open walkthrough. Every change goes through
+ * `transition`. This store feeds it, fetches the steps from the core, and keeps their panel open
+ * for exactly as long as the walkthrough.
  */
 import { untrack } from 'svelte';
 import type { Action, ActionView, NextExperiment, SequelView } from '../../engine/core';
@@ -25,7 +26,10 @@ import {
 
 /** How many simulation steps one call looks ahead. The core answers other queries between calls. */
 const STEPS_PER_CALL = 1_000;
-/** The stored choice whether steps open by themselves: `on`, `off`, or absent until the visitor's first action. */
+/**
+ * The stored choice whether steps open by themselves: `on`, `off`, or absent until the visitor's
+ * first action.
+ */
 const SETTING = 'flotilla.steps';
 
 export class Telling implements ActionListener {
@@ -117,7 +121,10 @@ export class Telling implements ActionListener {
     return walkthrough !== undefined;
   }
 
-  /** Lets the core look ahead, and shows the steps. Returns false if there are none, or others are wanted by then. */
+  /**
+   * Lets the core look ahead, and shows the steps. Returns false if there are none, or others are
+   * wanted by then.
+   */
   async #lookAhead(begin: () => Promise<unknown>): Promise<boolean> {
     const { queue } = this.session;
     const change = this.#changes;
@@ -141,8 +148,8 @@ export class Telling implements ActionListener {
   #raise(): void {
     const { panel, actionWalkthrough } = this;
     if (actionWalkthrough) {
-      // Close the card, or the next fault would hit its server while the steps hide it. Only the sender's card stays,
-      // for its next command.
+      // Close the card, or the next fault would hit its server while the steps hide it. Only the
+      // sender's card stays, for its next command.
       const { selected, actionFacts } = this.session.shown;
       const actor = actionFacts.get(actionWalkthrough.ids.at(-1) ?? 0)?.place;
       const isSender = selected && 'client' in selected && actor === `c${selected.client}`;
@@ -155,7 +162,8 @@ export class Telling implements ActionListener {
   /** `time` is the moment at which the run opens, if it has one of its own. */
   #onOpened(time: number | undefined): void {
     const { panel, session } = this;
-    // A panel that has opened a run at some moment, such as the failure search, is still needed there.
+    // A panel that has opened a run at some moment, such as the failure search, is still needed
+    // there.
     const hasStory = session.shown.hasStory && (time === undefined || panel.shown === undefined);
     const earlier = panel.stack.filter((id) => id !== 'story');
     void this.#dispatch({ is: 'opened', task: this.#taskNow(), hasStory });

@@ -1,4 +1,7 @@
-/** Decides which walkthrough is open after each thing that the visitor does. It knows nothing of the page. */
+/**
+ * Decides which walkthrough is open after each thing that the visitor does. It knows nothing of the
+ * page.
+ */
 import type { StoryStepView } from '../../engine/core';
 
 export type Task = 'free' | 'lesson' | 'exercise';
@@ -31,8 +34,8 @@ export interface Acted {
   is: 'acted';
   ids: readonly number[];
   /**
-   * When the steps open: `always` also pauses a run that plays, `paused` leaves such a run alone, `continued` only
-   * adds to the steps of earlier actions, and `never` only offers them.
+   * When the steps open: `always` also pauses a run that plays, `paused` leaves such a run alone,
+   * `continued` only adds to the steps of earlier actions, and `never` only offers them.
    */
   opens: 'always' | 'paused' | 'continued' | 'never';
   /** Whether a button has promised the steps. They then open in a lesson too. */
@@ -47,7 +50,9 @@ export type Input =
   /** Another run has opened. */
   | { is: 'opened'; task: Task; hasStory: boolean }
   | { is: 'taskChanged'; task: Task }
-  /** An action was taken back or moved, or another branch is shown. `ids` are the run's actions now. */
+  /**
+   * An action was taken back or moved, or another branch is shown. `ids` are the run's actions now.
+   */
   | { is: 'actionsChanged'; ids: readonly number[] }
   /** The run has changed in a way that generated steps don't follow, such as by another seed. */
   | { is: 'outdated' }

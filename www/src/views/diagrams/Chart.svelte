@@ -3,7 +3,10 @@ import { layoutChart, measureText, spanAt } from '../../drawing/charts';
 import { pixelAt, type Span, ticks } from '../../drawing/time-axis';
 import { timeOfDay } from '../../drawing/time-of-day';
 import { formatTime } from '../../drawing/words';
-/** One chart in the view Charts: a metric over time, with a line for each server and a mark for each fault. */
+/**
+ * One chart in the view Charts: a metric over time, with a line for each server and a mark for each
+ * fault.
+ */
 import type { ChartView, EventView } from '../../engine/core';
 import { pointIn } from '../../ui/scale.svelte';
 
@@ -23,7 +26,10 @@ interface Props {
   faults: readonly EventView[];
   /** Whether the chosen server is down at the moment shown. */
   isDown: boolean;
-  /** The value of all servers, from the start to the moment shown. It takes the place of the large number. */
+  /**
+   * The value of all servers, from the start to the moment shown. It takes the place of the large
+   * number.
+   */
   overall: number | undefined;
   ontime: (time: number) => void;
   ontable: () => void;
@@ -42,7 +48,10 @@ const width = $derived(Math.max(1, boxWidth - NAMES));
 const drawn = $derived(layoutChart(chart, until, servers, span, { width, height }));
 const value = $derived(chart.servers[servers.indexOf(chosen)]?.[spanAt(until, time)]);
 const large = $derived(overall ?? value);
-/** Says which period the large number covers, so that a current value is not taken for that of the whole run. */
+/**
+ * Says which period the large number covers, so that a current value is not taken for that of the
+ * whole run.
+ */
 const covers = $derived.by(() => {
   if (overall === undefined) return value == null ? '' : 'now';
   return value == null ? 'overall' : `overall, ${measureText(value, chart.unit)} now`;
@@ -51,8 +60,9 @@ const axis = $derived({ span, begin: 0, end: width, vertical: false });
 const now = $derived(pixelAt(axis, time));
 /** The ticks of the axis. Times with many digits need more room. */
 const times = $derived(
-  // `timeOfDay` returns a text only in a recording, whose labels are times of day. Only one of those would fit in
-  // full, so take the shortened labels of a vertical axis. Otherwise allow 8 pixels for each character.
+  // `timeOfDay` returns a text only in a recording, whose labels are times of day. Only one of
+  // those would fit in full, so take the shortened labels of a vertical axis. Otherwise allow 8
+  // pixels for each character.
   timeOfDay(0, 0)
     ? ticks({ ...axis, vertical: true }, SHORT_TICK_ROOM)
     : ticks(axis, Math.max(TICK_ROOM, 8 * (ticks(axis, TICK_ROOM).at(-1)?.text.length ?? 0))),

@@ -1,7 +1,9 @@
 <script lang="ts">
 import { measureText } from '../../drawing/charts';
 import { formatTime } from '../../drawing/words';
-/** The values of one chart as a table, which replaces the charts after a click on a chart's title. */
+/**
+ * The values of one chart as a table, which replaces the charts after a click on a chart's title.
+ */
 import type { SeriesView } from '../../engine/core';
 
 interface Props {

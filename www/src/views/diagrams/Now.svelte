@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The tab Now of the view Charts: a table of all servers' metrics, and how each differs from the leader's. */
+/**
+ * The tab Now of the view Charts: a table of all servers' metrics, and how each differs from the
+ * leader's.
+ */
 import { untrack } from 'svelte';
 import { withThousands } from '../../drawing/words';
 import type { CellView, ComparisonRow } from '../../engine/core';

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The tab Over time of the view Charts. The vertical line in each chart is the moment shown, and can be dragged. */
+/**
+ * The tab Over time of the view Charts. The vertical line in each chart is the moment shown, and
+ * can be dragged.
+ */
 import { untrack } from 'svelte';
 import { hitRate } from '../../drawing/hits';
 import { formatTime } from '../../drawing/words';
@@ -22,7 +25,10 @@ let outdated = false;
 let table: string | undefined = $state();
 
 const MAX_FAULTS = 100;
-/** How many faults are listed below the charts: the last ones until the moment shown, or else the first ones. */
+/**
+ * How many faults are listed below the charts: the last ones until the moment shown, or else the
+ * first ones.
+ */
 const NAMED_FAULTS = 3;
 let allFaults: readonly EventView[] = $state.raw([]);
 const faults = $derived(

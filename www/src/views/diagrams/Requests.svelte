@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The view Requests: a bar for each request until its answer, and a line for one order that explains all answers. */
+/**
+ * The view Requests: a bar for each request until its answer, and a line for one order that
+ * explains all answers.
+ */
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import List from '@lucide/svelte/icons/list';
 import { untrack } from 'svelte';
@@ -51,7 +54,9 @@ const times = $derived(ticks(axis));
 const room = $derived(
   vertical ? { first: 26, last: width - 84 } : { first: 64, last: height - 56 },
 );
-/** What was laid out last. While time runs, that drawing is only shifted until new requests come. */
+/**
+ * What was laid out last. While time runs, that drawing is only shifted until new requests come.
+ */
 let drawn = $state.raw({
   span: requests.span,
   time: session.shown.time,
@@ -73,7 +78,10 @@ const drawnAxis = $derived({ ...axis, span: drawn.span });
 const chart = $derived(layoutRequests(drawn.operations, drawnAxis, room, drawn.time));
 /** How far the drawing has moved, in pixels. */
 const shift = $derived(pixelAt(axis, drawn.span.from) - axis.begin);
-/** Whether there are so many rows that they are drawn plainly. Round corners and dashes take most of the time. */
+/**
+ * Whether there are so many rows that they are drawn plainly. Round corners and dashes take most of
+ * the time.
+ */
 const thin = $derived(chart.gap < 24);
 const dotSize = $derived.by(() => {
   if (thin) return 4;

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The view Sequence: a diagram on a canvas, with a lane for each server and client and an arrow for each message. */
+/**
+ * The view Sequence: a diagram on a canvas, with a lane for each server and client and an arrow for
+ * each message.
+ */
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import { untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';

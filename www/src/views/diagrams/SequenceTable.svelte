@@ -1,7 +1,9 @@
 <script lang="ts">
 import type { Span } from '../../drawing/time-axis';
 import { formatTime, KIND_NAMES } from '../../drawing/words';
-/** The visible messages and events of the view Sequence as a table, which can replace its canvas. */
+/**
+ * The visible messages and events of the view Sequence as a table, which can replace its canvas.
+ */
 import type { WindowView } from '../../engine/core';
 import { type Focus, firstEventOf } from '../../state/session/focus.svelte';
 
@@ -41,6 +43,7 @@ const rows = $derived.by(() => {
     const sentAt = arrows.sentAt[at] ?? 0;
     const endedAt = arrows.endedAt[at] ?? 0;
     if (hidden.has(from) || hidden.has(to) || sentAt > span.to || endedAt < span.from) return;
+
     const step = arrows.endedStep[at] ?? 0;
     const kind = view.kinds[arrows.kind[at] ?? 0] ?? 'other';
     const count = arrows.count[at] ?? 1;

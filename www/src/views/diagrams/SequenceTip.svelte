@@ -29,7 +29,10 @@ interface Tip {
 
 const tip: Tip = $derived('arrow' in hovered ? arrowTip(hovered.arrow) : markTip(hovered.mark));
 
-/** Describes the message at index `place`. `arrows` has an array for each field, and `fate` is 0, 1 or 2. */
+/**
+ * Describes the message at index `place`. `arrows` has an array for each field, and `fate` is 0, 1
+ * or 2.
+ */
 function arrowTip(place: number): Tip {
   const { arrows } = view;
   const kind = view.kinds[arrows.kind[place] ?? 0] ?? 'other';

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The top of the views Charts and Requests: their controls, and two lines that say how to read the drawing. */
+/**
+ * The top of the views Charts and Requests: their controls, and two lines that say how to read the
+ * drawing.
+ */
 import type { Snippet } from 'svelte';
 
 let { children, explains }: { children: Snippet; explains: string } = $props();

@@ -9,8 +9,9 @@ import {
 import type { EventView } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
 /**
- * The caption, which is one line of text on the stage. It shows a problem, the chosen fault, progress, a message of
- * the view, or the current event. A notice stands beside it, so that both can be read.
+ * The caption, which is one line of text on the stage. It shows a problem, the chosen fault,
+ * progress, a message of the view, or the current event. A notice stands beside it, so that both
+ * can be read.
  */
 import { getPage } from '../../state/context';
 import { promptCaption } from '../../state/prompt/caption';
@@ -28,7 +29,10 @@ const { shown, feedback } = session;
 
 /** How long a notice stays, in milliseconds. Its buttons need time to be read and reached. */
 const HIDE_NOTICE_AFTER = 12_000;
-/** How long an event stays while time runs, and how long a reader needs to react to one, in milliseconds. */
+/**
+ * How long an event stays while time runs, and how long a reader needs to react to one, in
+ * milliseconds.
+ */
 const MIN_EVENT_TIME = 1_500;
 const REACTION_TIME = 600;
 /** From this speed on, events pass faster than they can be read. */
@@ -43,7 +47,10 @@ const instruction = $derived.by(() => {
   if (fault?.on === 'message') return 'Click a message.';
   return touch.current ? 'Click a server.' : 'Click a server or press its number.';
 });
-/** The branch that the visitor has just left by changing the past. The notice offers to return to it. */
+/**
+ * The branch that the visitor has just left by changing the past. The notice offers to return to
+ * it.
+ */
 const left = $derived(session.branches.left);
 /** Whether the notice's button replaces "Why?", because a phone has room for only one. */
 const replacesWhy = $derived(
@@ -59,7 +66,10 @@ $effect(() => {
   return () => clearTimeout(timer);
 });
 
-/** The event that is told. While time runs, each stays long enough to be read, unless the drawing contradicts it. */
+/**
+ * The event that is told. While time runs, each stays long enough to be read, unless the drawing
+ * contradicts it.
+ */
 let event: EventView | undefined = $state.raw();
 let former: EventView | undefined;
 let shownAt = 0;
@@ -81,12 +91,17 @@ $effect(() => {
   show();
   return undefined;
 });
-/** Returns the event that "Why?" is about. A click just after the sentence has changed means the one before. */
+/**
+ * Returns the event that "Why?" is about. A click just after the sentence has changed means the one
+ * before.
+ */
 const asked = (): EventView | undefined =>
   session.playback.moving && performance.now() - shownAt < REACTION_TIME
     ? (former ?? event)
     : event;
-/** The state of the cluster, which is shown at high speeds instead of an event that has long passed. */
+/**
+ * The state of the cluster, which is shown at high speeds instead of an event that has long passed.
+ */
 const summary = $derived.by(() => {
   if (
     !session.playback.playing ||
@@ -95,7 +110,8 @@ const summary = $derived.by(() => {
     recovery.view
   )
     return undefined;
-  // "Play slowly" replays a write of a real cluster at its own low speed, so its events can be read.
+  // "Play slowly" replays a write of a real cluster at its own low speed, so its events can be
+  // read.
   if (session.actions.actOnCluster && session.playback.playsTo !== undefined) return undefined;
   const catchUp = shown.stage?.servers.find((server) => server.catchUp)?.catchUp;
   if (catchUp) return catchUp.sentence;
@@ -104,8 +120,9 @@ const summary = $derived.by(() => {
   return `${leadersText(shown.nodes, shown.nameOf)}${committed}`;
 });
 /**
- * The server whose recovery from its disk gets a button that explains it step by step. That is the one that recovered
- * in the current event, or else one that may have lost data and so can't vote yet.
+ * The server whose recovery from its disk gets a button that explains it step by step. That is the
+ * one that recovered in the current event, or else one that may have lost data and so can't vote
+ * yet.
  */
 const offered = $derived.by(() => {
   if (page.telling.actionWalkthrough && recovery.view) return undefined;
@@ -116,11 +133,15 @@ const offered = $derived.by(() => {
   const told = all.find(({ steps }) => steps.step === event?.step);
   return told ?? all.find(({ node }) => node.standing === 'voteOnHold');
 });
-/** The text to show. A notable recovery wins over the usual events of a restart, which would hide it. */
+/**
+ * The text to show. A notable recovery wins over the usual events of a restart, which would hide
+ * it.
+ */
 const sentence = $derived.by(() => {
   const isUsual = hasKind(event, 'recovered', 'restarted');
   const hidden = isUsual && offered?.steps.step === event?.step ? offered?.steps : undefined;
-  // A recovery's phases are read, compare, decide and catch up. The second says what was wrong with the disk.
+  // A recovery's phases are read, compare, decide and catch up. The second says what was wrong with
+  // the disk.
   const phase = recovery.phase ?? (hidden?.isKeyEvent ? hidden.phases[1] : undefined);
   const ofPrompt = event && promptCaption(shown.connections?.prompts ?? [], event);
   return (
@@ -304,7 +325,10 @@ button {
 select {
   height: 32px;
 }
-/* The notice is above the event, which keeps its place. On phones, its text is below and its button beside the event. */
+/*
+ * The notice is above the event, which keeps its place. On phones, its text is below and its button
+ * beside the event.
+ */
 .notice {
   position: absolute;
   bottom: calc(100% + 4px);

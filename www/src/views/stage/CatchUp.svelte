@@ -1,7 +1,10 @@
 <script lang="ts">
 import { widthOf } from '../../drawing/fit';
 import type { Point, StageLayout } from '../../drawing/geometry';
-/** The progress bar of a server that is catching up. It stands above that server on the stage, unless its cache does. */
+/**
+ * The progress bar of a server that is catching up. It stands above that server on the stage,
+ * unless its cache does.
+ */
 import type { CatchUpView } from '../../engine/core';
 
 interface Props {

@@ -1,7 +1,10 @@
 <script lang="ts">
 import { CARD, type Point, type StageLayout } from '../../drawing/geometry';
 import { shorten } from '../../drawing/words';
-/** A client on the stage. Depending on the room, it is a card with its last command, a box, a name or a dot. */
+/**
+ * A client on the stage. Depending on the room, it is a card with its last command, a box, a name
+ * or a dot.
+ */
 import type { ClientView, PromptState, StageClient } from '../../engine/core';
 import { press } from '../../ui/press';
 import ClientSays from './ClientSays.svelte';

@@ -3,7 +3,10 @@ import { CLIENT_LINE } from '../../drawing/figure';
 import { cutTo } from '../../drawing/fit';
 import type { StageLayout } from '../../drawing/geometry';
 import { answerColor, shorten, withoutPadding } from '../../drawing/words';
-/** The clients' commands and answers as lines below the cluster, on a stage that has no room for their cards. */
+/**
+ * The clients' commands and answers as lines below the cluster, on a stage that has no room for
+ * their cards.
+ */
 import type { StageClient } from '../../engine/core';
 import { getPage } from '../../state/context';
 

@@ -2,7 +2,10 @@
 import { cutTo } from '../../drawing/fit';
 import { CARD } from '../../drawing/geometry';
 import { answerColor, withoutPadding } from '../../drawing/words';
-/** The text inside a client's card on the stage: its state (`word`), its last command, and the reply (`told`). */
+/**
+ * The text inside a client's card on the stage: its state (`word`), its last command, and the reply
+ * (`told`).
+ */
 import type { StageClient } from '../../engine/core';
 
 let { says, word }: { says: StageClient; word: string } = $props();

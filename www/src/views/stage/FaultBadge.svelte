@@ -1,5 +1,8 @@
 <script lang="ts">
-/** A badge on the edge of a server's circle that says what is wrong with its disk, clock or messages. */
+/**
+ * A badge on the edge of a server's circle that says what is wrong with its disk, clock or
+ * messages.
+ */
 import Clock from '@lucide/svelte/icons/clock';
 import Funnel from '@lucide/svelte/icons/funnel';
 import HardDrive from '@lucide/svelte/icons/hard-drive';
@@ -17,7 +20,9 @@ const Icon = $derived({ disk: HardDrive, clock: Clock, messages: Funnel }[part])
 /** Whether the word is shown. A small server has room for the icon alone. */
 const worded = $derived(radius > 40 && part !== 'messages');
 const half = $derived(word.length > 4 ? 22 : 18);
-/** The badge ends before the cache beside its server begins, and stays above the word for the role. */
+/**
+ * The badge ends before the cache beside its server begins, and stays above the word for the role.
+ */
 const x = $derived((part === 'disk' ? -1 : 1) * (radius + (worded ? 18 - half : 2)));
 const place = $derived(
   part === 'messages' ? `${-radius * 0.6} ${-radius * 0.9}` : `${x} ${worded ? -12 : 0}`,

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** A wrapper around `Stage` that scales it down where a small screen has no room for what a step speaks of. */
+/**
+ * A wrapper around `Stage` that scales it down where a small screen has no room for what a step
+ * speaks of.
+ */
 import type { ComponentProps } from 'svelte';
 import { arrangeWith, ringHeight } from '../../drawing/figure';
 import { groupsOf } from '../../drawing/sites';
@@ -13,9 +16,15 @@ let { fits, page, inset, ...rest }: Props = $props();
 const { shown } = $derived(page.session);
 
 const SCALES: readonly number[] = [1, 0.92, 0.85, 0.78, 0.7];
-/** The width of a phone's stage, in pixels. On a narrower one, caches take the place of the messages' labels. */
+/**
+ * The width of a phone's stage, in pixels. On a narrower one, caches take the place of the
+ * messages' labels.
+ */
 const MIN_WIDTH = 372;
-/** The least height of the ring, in server radii. In a lower one, a message between two servers touches the third. */
+/**
+ * The least height of the ring, in server radii. In a lower one, a message between two servers
+ * touches the third.
+ */
 const MIN_RING = 2.2;
 /** More than three servers need this height, in pixels. */
 const MIN_HEIGHT = 200;
@@ -24,7 +33,10 @@ let width = $state(0);
 let height = $state(0);
 const servers = $derived(shown.nodes.length);
 const clients = $derived(shown.clients.length);
-/** Whether a client holds a lock. The layout then needs the clients' cards, because only those show it. */
+/**
+ * Whether a client holds a lock. The layout then needs the clients' cards, because only those show
+ * it.
+ */
 const hasLock = $derived(shown.stage?.clients.some(({ lock }) => lock));
 /** The sites as JSON, so that only a real change causes a new layout. */
 const groups = $derived(JSON.stringify(groupsOf(shown.stage?.network, servers)));

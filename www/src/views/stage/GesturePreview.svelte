@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The preview of a gesture on the stage: the stroke that is being drawn, or where the dragged message will be. */
+/**
+ * The preview of a gesture on the stage: the stroke that is being drawn, or where the dragged
+ * message will be.
+ */
 import { flightProgress } from '../../drawing/drag';
 import { pointOnRoute, routePath } from '../../drawing/geometry';
 import { MESSAGE_SHAPES } from '../../drawing/kinds';

@@ -1,5 +1,7 @@
 <script lang="ts">
-/** A line on the stage between the cards of two clients that both believe that they hold the lock. */
+/**
+ * A line on the stage between the cards of two clients that both believe that they hold the lock.
+ */
 import { CARD, type Point } from '../../drawing/geometry';
 
 let { one, other, color }: { one: Point; other: Point; color: string } = $props();

@@ -1,7 +1,10 @@
 <script lang="ts">
 import { cutTo } from '../../drawing/fit';
 import type { StageLayout } from '../../drawing/geometry';
-/** A line below the cluster with the first key's value on each server, on a stage that has no room for caches. */
+/**
+ * A line below the cluster with the first key's value on each server, on a stage that has no room
+ * for caches.
+ */
 import { getPage } from '../../state/context';
 
 let { stage }: { stage: StageLayout } = $props();

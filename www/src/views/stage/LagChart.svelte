@@ -1,6 +1,9 @@
 <script lang="ts">
 import { formatDuration } from '../../drawing/words';
-/** A story's chart on the stage, with two lines: what the cluster has committed, and what one server has stored. */
+/**
+ * A story's chart on the stage, with two lines: what the cluster has committed, and what one server
+ * has stored.
+ */
 import type { LagPoint, LagView } from '../../engine/core';
 
 interface Props {

@@ -8,12 +8,18 @@ import { getPage } from '../../state/context';
 interface Props {
   servers: readonly Point[];
   radius: number;
-  /** Whether a line divides the groups of a partition. The cut links between them are then not drawn. */
+  /**
+   * Whether a line divides the groups of a partition. The cut links between them are then not
+   * drawn.
+   */
   divided: boolean;
   /** Links that the current gesture would cut or heal. */
   crossed: readonly Link[];
   heals: boolean;
-  /** Returns the corners of a link between two sites, which runs through the pipe that connects them. */
+  /**
+   * Returns the corners of a link between two sites, which runs through the pipe that connects
+   * them.
+   */
   bends: Bends;
   /** Tells whether the whole pipe between two servers' sites is cut. */
   isPipeCut: (one: number, other: number) => boolean;
@@ -49,7 +55,8 @@ const links = $derived(
         !anyLeads || leads(session.shown.nodes[at]) || leads(session.shown.nodes[at + next + 1]);
       const pipe = bends(one, other);
       const line = [a, ...(pipe ?? []), b].map(({ x, y }) => `${x},${y}`).join(' ');
-      // A pipe stands for all links between two sites, so a link that is cut alone gets a line of its own.
+      // A pipe stands for all links between two sites, so a link that is cut alone gets a line of
+      // its own.
       const isInPipe =
         pipe !== undefined && (directions.every(({ cut }) => !cut) || isPipeCut(one, other));
       return { key: `${one}-${other}`, one, other, a, b, directions, busy, line, isInPipe };
@@ -59,7 +66,10 @@ const links = $derived(
 const isCrossed = (one: number, other: number): boolean =>
   crossed.some(([a, b]) => a === one && b === other);
 
-/** Returns a point on the line from `a` to `b`: `along` is measured from its start, or from its end if negative. */
+/**
+ * Returns a point on the line from `a` to `b`: `along` is measured from its start, or from its end
+ * if negative.
+ */
 function pointOn({ a, b }: { a: Point; b: Point }, along: number, aside: number): string {
   const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
   const x = (b.x - a.x) / length;

@@ -1,7 +1,9 @@
 <script lang="ts">
 import { arrangeStage } from '../../drawing/arrangement';
 import { CARD, USUAL_SERVERS } from '../../drawing/geometry';
-/** The placeholder for `Stage` until a run is open. The servers' rings fill as the core downloads. */
+/**
+ * The placeholder for `Stage` until a run is open. The servers' rings fill as the core downloads.
+ */
 import { watchDownload } from '../../engine/download';
 
 interface Props {

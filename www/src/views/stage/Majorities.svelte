@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The majorities that a lesson draws on the stage, as translucent areas in the colors of their terms. */
+/**
+ * The majorities that a lesson draws on the stage, as translucent areas in the colors of their
+ * terms.
+ */
 import { areaPath, termClass } from '../../drawing/geometry';
 import type { PlacedMajority } from '../../drawing/notes';
 

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** A canvas over the stage that draws messages as plain shapes, when there are too many for an SVG element each. */
+/**
+ * A canvas over the stage that draws messages as plain shapes, when there are too many for an SVG
+ * element each.
+ */
 import { MediaQuery } from 'svelte/reactivity';
 import { HIT_RADIUS } from '../../drawing/kinds';
 import type { PlacedMessage } from '../../drawing/message-positions';

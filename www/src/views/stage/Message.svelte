@@ -22,7 +22,10 @@ interface Props {
   selected: boolean;
   /** Whether a step is shown that is not about this message. */
   muted: boolean;
-  /** Its label, if that covers nothing. Otherwise it has one only while it is selected or under the pointer. */
+  /**
+   * Its label, if that covers nothing. Otherwise it has one only while it is selected or under the
+   * pointer.
+   */
   readable: Label | undefined;
   stage: StageLayout;
 }

@@ -1,7 +1,10 @@
 <script lang="ts">
 import type { Point } from '../../drawing/geometry';
 import { hitRateCurve } from '../../drawing/hits';
-/** The model on the stage, which is the service that advises the leader on evictions, with the hit rate below it. */
+/**
+ * The model on the stage, which is the service that advises the leader on evictions, with the hit
+ * rate below it.
+ */
 import type { HitsView, ServiceView } from '../../engine/core';
 import { press } from '../../ui/press';
 
@@ -18,7 +21,10 @@ let { service, found, narrow, at, selected, tabindex, onclick }: Props = $props(
 const works = $derived(service.mode === 'works');
 /** The length of the shape's upper edge. On phones, a wider model would touch the leader. */
 const edge = $derived(narrow ? 44 : 68);
-/** The size of the hit rate's curve, which shows how good the advice is. Phones have room for the number alone. */
+/**
+ * The size of the hit rate's curve, which shows how good the advice is. Phones have room for the
+ * number alone.
+ */
 const CURVE = { width: 80, height: 28 };
 const hits = $derived(found && hitRateCurve(found, CURVE.width, CURVE.height));
 </script>

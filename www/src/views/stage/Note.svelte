@@ -1,5 +1,8 @@
 <script lang="ts">
-/** A lesson's note at a server on the stage: a few words, and perhaps a bar for the time that is left. */
+/**
+ * A lesson's note at a server on the stage: a few words, and perhaps a bar for the time that is
+ * left.
+ */
 import { type Box, NOTE } from '../../drawing/geometry';
 import { shorten } from '../../drawing/words';
 import type { Note } from '../../state/lessons/lesson';

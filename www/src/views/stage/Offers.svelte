@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The buttons on the stage that suggest what to do next, such as Step by step. They stay in place while events pass. */
+/**
+ * The buttons on the stage that suggest what to do next, such as Step by step. They stay in place
+ * while events pass.
+ */
 import X from '@lucide/svelte/icons/x';
 import { getPage } from '../../state/context';
 

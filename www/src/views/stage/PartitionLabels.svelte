@@ -1,6 +1,9 @@
 <script lang="ts">
 import type { GroupLabel } from '../../drawing/partition';
-/** The labels on the stage that say what each side of a partition can do. They lie underneath all messages. */
+/**
+ * The labels on the stage that say what each side of a partition can do. They lie underneath all
+ * messages.
+ */
 import type { StageSide } from '../../engine/core';
 
 interface Props {

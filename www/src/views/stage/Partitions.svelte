@@ -1,7 +1,10 @@
 <script lang="ts">
 import { areaPath, type StageLayout } from '../../drawing/geometry';
 import { AREA_MARGIN, type dividingLine } from '../../drawing/partition';
-/** The sides of a partition on the stage: a pale area behind each, and the dividing line. Small areas lie on large ones. */
+/**
+ * The sides of a partition on the stage: a pale area behind each, and the dividing line. Small
+ * areas lie on large ones.
+ */
 import type { StageSide } from '../../engine/core';
 
 interface Props {

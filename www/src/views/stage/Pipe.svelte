@@ -1,5 +1,8 @@
 <script lang="ts">
-/** A pipe on the stage: the connection between two sites, or a link with its own limits. It fills as bandwidth is used. */
+/**
+ * A pipe on the stage: the connection between two sites, or a link with its own limits. It fills as
+ * bandwidth is used.
+ */
 import { isBetweenSites, linkName, type PlacedPipe } from '../../drawing/links';
 import { press } from '../../ui/press';
 

@@ -1,5 +1,7 @@
 <script lang="ts">
-/** The error box on the stage, which takes the caption's place when a command or a file is refused. */
+/**
+ * The error box on the stage, which takes the caption's place when a command or a file is refused.
+ */
 import type { Problem } from '../../state/session/feedback.svelte';
 
 let { problem, onclose }: { problem: Problem; onclose: () => void } = $props();

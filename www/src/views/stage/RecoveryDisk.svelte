@@ -1,7 +1,10 @@
 <script lang="ts">
 import type { Box, Point } from '../../drawing/geometry';
 import { lastOf } from '../../drawing/log-axis';
-/** A small card beside a recovering server on the stage, with the snapshot or log on its disk that matters most. */
+/**
+ * A small card beside a recovering server on the stage, with the snapshot or log on its disk that
+ * matters most.
+ */
 import type { LogRow } from '../../engine/core';
 import Hatch from '../../ui/Hatch.svelte';
 

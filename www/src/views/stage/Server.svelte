@@ -4,7 +4,10 @@ import { cutName, widthOf } from '../../drawing/fit';
 import { badgeOf, CROWN, crownScale, type Point, termClass } from '../../drawing/geometry';
 import { nodeText, roleText } from '../../drawing/words';
 import type { DiskView, NodeView, StageServer, StageView } from '../../engine/core';
-/** A server on the stage: a circle in its term's color. Its ring is the election timer, and a crown marks the leader. */
+/**
+ * A server on the stage: a circle in its term's color. Its ring is the election timer, and a crown
+ * marks the leader.
+ */
 import { hasHangingDisk } from '../../state/commands/faults';
 import { press } from '../../ui/press';
 import FaultBadge from './FaultBadge.svelte';
@@ -12,7 +15,10 @@ import FaultBadge from './FaultBadge.svelte';
 interface Props {
   node: NodeView;
   name: string;
-  /** The fields that a trace reports of its servers, which have no timers. It is undefined in other runs. */
+  /**
+   * The fields that a trace reports of its servers, which have no timers. It is undefined in other
+   * runs.
+   */
   reported: readonly string[] | undefined;
   disk: DiskView | undefined;
   /** The faults of the server's machine, and its progress in catching up. */
@@ -55,7 +61,9 @@ let {
   onclick,
 }: Props = $props();
 
-/** The radius that each kind of role needs to be written out. Smaller circles show the name alone. */
+/**
+ * The radius that each kind of role needs to be written out. Smaller circles show the name alone.
+ */
 const MIN_ROLE_RADIUS = { short: 28, long: 34, candidate: 46 };
 
 const up = $derived(node.status === 'up' && !recovering);
@@ -103,8 +111,9 @@ const share = (part: number, whole: number): number =>
   Math.max(0, Math.min(1, part / Math.max(1, whole)));
 const timer = $derived(up && voter && !leads ? node.timer : undefined);
 /**
- * The share of the election timer that is left. It is rounded to about a pixel, to avoid a redraw in each frame.
- * Without a timer, the ring is full in a trace or while timers are held, and otherwise empty.
+ * The share of the election timer that is left. It is rounded to about a pixel, to avoid a redraw
+ * in each frame. Without a timer, the ring is full in a trace or while timers are held, and
+ * otherwise empty.
  */
 const left = $derived(
   timer

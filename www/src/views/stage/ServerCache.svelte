@@ -3,7 +3,10 @@ import { CACHE, cacheBox, cacheHeight } from '../../drawing/arrangement';
 import { cutTo, widthOf } from '../../drawing/fit';
 import { type Box, type Point, termClass } from '../../drawing/geometry';
 import { formatCount, withoutPadding } from '../../drawing/words';
-/** The small cache beside a server on the stage: a few keys, with the values that this server has applied. */
+/**
+ * The small cache beside a server on the stage: a few keys, with the values that this server has
+ * applied.
+ */
 import type { KeyName, StageCache, StageKey } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { keyText } from '../../state/keys.svelte';

@@ -2,7 +2,10 @@
 import { cutTo, widthOf, wrapTo } from '../../drawing/fit';
 import { crownScale, type Point, type StageLayout } from '../../drawing/geometry';
 import type { Group } from '../../drawing/sites';
-/** The sites (data centers) on the stage: an area for each, with what it can do in a partition, and their lines. */
+/**
+ * The sites (data centers) on the stage: an area for each, with what it can do in a partition, and
+ * their lines.
+ */
 import type { StageNetwork } from '../../engine/core';
 
 interface Props {
@@ -17,7 +20,10 @@ let { groups, stage, lines, network, narrow }: Props = $props();
 const [size, inset] = $derived(narrow ? [12, 9] : [14, 18]);
 const lineHeight = $derived(size + (narrow ? 4 : 5));
 
-/** Returns a site's title in one line if it fits. Otherwise the shortest label goes below the name, if there is room. */
+/**
+ * Returns a site's title in one line if it fits. Otherwise the shortest label goes below the name,
+ * if there is room.
+ */
 function title(name: string, labels: readonly string[], width: number, height: number): string[] {
   const titles = labels.map((label) => `${name}: ${label}`);
   const whole = titles.find((title) => widthOf(title, size) <= width);

@@ -3,8 +3,9 @@ import { untrack } from 'svelte';
 import { cubicInOut } from 'svelte/easing';
 import { prefersReducedMotion, Tween } from 'svelte/motion';
 /**
- * The stage: the drawing of servers, clients, links and messages in the middle of the page. `drawing/` computes the
- * positions, and this file stacks the layers. `inset` is how much panels cover; the servers move into the rest.
+ * The stage: the drawing of servers, clients, links and messages in the middle of the page.
+ * `drawing/` computes the positions, and this file stacks the layers. `inset` is how much panels
+ * cover; the servers move into the rest.
  */
 import { between } from '../../drawing/between';
 import { arrangeWith } from '../../drawing/figure';
@@ -87,7 +88,9 @@ const MAX_MESSAGES = 48;
 const MAX_LABELS = 12;
 const MAX_LABELS_ON_PHONES = 4;
 const MAX_CLIENTS = 64;
-/** The caption's height with its margin, in pixels. It is at the bottom, or on phones at the top. */
+/**
+ * The caption's height with its margin, in pixels. It is at the bottom, or on phones at the top.
+ */
 const CAPTION_HEIGHT = 64;
 /** The height of the view switch at the top right of a wide stage. */
 const VIEW_SWITCH_HEIGHT = 56;
@@ -99,7 +102,10 @@ let height = $state(0);
 let drawing = $state<SVGSVGElement>();
 
 const showsRecovery = $derived(recovery.view !== undefined);
-/** Whether the run began from logs that were typed in, and no client has written yet. Its caches are then hidden. */
+/**
+ * Whether the run began from logs that were typed in, and no client has written yet. Its caches are
+ * then hidden.
+ */
 const isAboutLogs = $derived(Boolean(shown.stage?.table) && shown.stage?.keys.length === 0);
 let hadRequest = false;
 /** Whether the walkthrough is about logs or a recovery alone, and names no client. */
@@ -165,12 +171,13 @@ const fitted = $derived(
 const arranged = $derived(fitted.layout);
 const partition = $derived(network?.sides ?? []);
 /**
- * The sides as JSON. They are new objects in each frame, and placing their labels is slow, so the layout below
- * depends on this text instead.
+ * The sides as JSON. They are new objects in each frame, and placing their labels is slow, so the
+ * layout below depends on this text instead.
  */
 const partitionText = $derived(JSON.stringify(partition));
 const { layout, groupLabels } = $derived.by(() => {
   if (hasSites) return { layout: arranged, groupLabels: [] };
+
   void partitionText;
   const sides = untrack(() => partition);
   const narrowTop = inset.bottom === 0 ? CAPTION_HEIGHT : 8;
@@ -182,7 +189,9 @@ const { layout, groupLabels } = $derived.by(() => {
   };
   const caches = fitted.place ? [...arranged.caches, fitted.place.box] : arranged.caches;
   const labels = placeGroupLabels(sides, { ...arranged, caches }, room, narrow);
-  // If a label has no room, drop the caches for it, except in a story or a lesson, whose text says the same.
+
+  // If a label has no room, drop the caches for it, except in a story or a lesson, whose text says
+  // the same.
   const isFixed = story.isShown || lessons.lesson || fitted.place;
   if (isFixed || sides.every(({ isDown }, at) => isDown || labels[at]))
     return { layout: arranged, groupLabels: labels };
@@ -255,7 +264,10 @@ const routeOf = (message: MessageView): Route | undefined =>
   routeBetween(forwarded.get(message.id) ?? message);
 const promptOf = (id: number): PromptState | undefined =>
   shown.connections?.prompts.find(({ client }) => client === id);
-/** Returns the route from a client to the server of its connection, or else the route of its request. */
+/**
+ * Returns the route from a client to the server of its connection, or else the route of its
+ * request.
+ */
 function clientRoute({ id, current, lastAnswer, target }: ClientView): Route | undefined {
   const name = `c${id}`;
   const prompt = promptOf(id);

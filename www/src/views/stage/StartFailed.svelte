@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The error that replaces `Stage` if the core or its worker did not load. `reason` is in the browser's words. */
+/**
+ * The error that replaces `Stage` if the core or its worker did not load. `reason` is in the
+ * browser's words.
+ */
 
 let { reason }: { reason: string } = $props();
 </script>

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The switch between the views, at the top right of the stage. If `small`, it is one button with a menu. */
+/**
+ * The switch between the views, at the top right of the stage. If `small`, it is one button with a
+ * menu.
+ */
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import { viewMenu } from '../../state/commands/menus';
 import { getPage } from '../../state/context';

@@ -32,7 +32,10 @@ interface Drawn {
   routeOf(message: MessageView): Route | undefined;
 }
 
-/** Returns the event handlers for the stage's `<svg>`. Call it in a component, because it creates effects. */
+/**
+ * Returns the event handlers for the stage's `<svg>`. Call it in a component, because it creates
+ * effects.
+ */
 export function pointerHandlers(
   page: Page,
   gesture: Gesture,
@@ -69,6 +72,7 @@ export function pointerHandlers(
     const [node, client, message, link, pipe] = ['node', 'client', 'message', 'link', 'pipe'].map(
       name,
     );
+
     // A pipe wins over its messages, which would leave no place to click a full one.
     if (pipe) return { link: drawn.pipes()[Number(pipe)]?.link.ends };
     if (message) return { message: shown.messages.find(({ id }) => id === Number(message)) };
@@ -89,7 +93,10 @@ export function pointerHandlers(
   let longPressTimer = 0;
   let isLongPress = false;
 
-  /** On a phone, the menu of a long press may open below the finger. Lifting it must not choose an entry. */
+  /**
+   * On a phone, the menu of a long press may open below the finger. Lifting it must not choose an
+   * entry.
+   */
   function ontouchend(event: TouchEvent): void {
     if (isLongPress && event.cancelable) event.preventDefault();
   }
@@ -99,6 +106,7 @@ export function pointerHandlers(
     isLongPress = false;
     clearTimeout(longPressTimer);
     if (!event.isPrimary || event.button !== 0) return;
+
     if (event.pointerType === 'touch') {
       longPressTimer = window.setTimeout(() => {
         ignoreClick = true;
@@ -107,6 +115,7 @@ export function pointerHandlers(
         openMenu(event);
       }, LONG_PRESS);
     }
+
     if (shown.trace) return;
     const { message, node, client } = targetOf(event);
     if (message) {

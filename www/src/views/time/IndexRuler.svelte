@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The ruler of the log strip in a run from given logs: the indexes above the cells, and the legend for safe entries. */
+/**
+ * The ruler of the log strip in a run from given logs: the indexes above the cells, and the legend
+ * for safe entries.
+ */
 import { GAP, type LogAxis } from '../../drawing/log-axis';
 
 let { axis, hasSafe }: { axis: LogAxis; hasSafe: boolean } = $props();

@@ -12,7 +12,10 @@ import {
   textWidth,
 } from '../../drawing/log-axis';
 import { withoutPadding } from '../../drawing/words';
-/** One row of the log strip: cells for entries, and bars for snapshots and other files. It is drawn from y = 0. */
+/**
+ * One row of the log strip: cells for entries, and bars for snapshots and other files. It is drawn
+ * from y = 0.
+ */
 import type { BarView, LogRow, StageEntry, StageTable } from '../../engine/core';
 import CommandText from '../CommandText.svelte';
 
@@ -113,7 +116,9 @@ const radius = $derived(height < 16 ? 4 : 5);
         <text x={middle} y={baseline}>{text}</text>
       {/if}
       {#if percent != null}
-        <!-- This nested SVG clips the bar to what has arrived, so the label changes its color there. -->
+        <!--
+          This nested SVG clips the bar to what has arrived, so the label changes its color there.
+        -->
         <svg class="arrived" {x} width={(width * percent) / 100} {height} aria-hidden="true">
           <rect {width} {height} rx={radius} />
           <text x={middle - x} y={baseline}>{text}</text>
@@ -121,7 +126,10 @@ const radius = $derived(height < 16 ? 4 : 5);
       {/if}
     </g>
   {/each}
-  <!-- A folded cell stands for many entries. Its key is negative, to differ from that of a single entry's cell. -->
+  <!--
+    A folded cell stands for many entries. Its key is negative, to differ from that of a single
+    entry's cell.
+  -->
   {#each cells as cell (cell.folded ? -cell.first : cell.first)}
     {@const { x, width, last, folded } = cell}
     {@const entry = folded ? undefined : carried?.(last, cell.term)}

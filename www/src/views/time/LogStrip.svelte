@@ -1,7 +1,7 @@
 <script lang="ts">
 /**
- * The log strip below the stage: the logs and snapshots of all servers, aligned by index. With `explains`, it has a
- * legend for dashed entries, for first visitors.
+ * The log strip below the stage: the logs and snapshots of all servers, aligned by index. With
+ * `explains`, it has a legend for dashed entries, for first visitors.
  */
 import { prefersReducedMotion } from 'svelte/motion';
 import { fly } from 'svelte/transition';
@@ -81,7 +81,10 @@ function stateOf(node: NodeView): { text: string; tone: string } {
   return { text: node.role === 'leader' ? text : '', tone: 'plain' };
 }
 
-/** Adds the term of a row's last entry to its note if the leader's differs, since the ruler has only the leader's terms. */
+/**
+ * Adds the term of a row's last entry to its note if the leader's differs, since the ruler has only
+ * the leader's terms.
+ */
 function withTerm(row: Row): Row {
   const { logs, leader } = session.shown;
   const end = row.entries.at(-1);
@@ -95,8 +98,8 @@ function withTerm(row: Row): Row {
 }
 
 /**
- * Fits a row to a run from given logs. Without a leader, no log is the right one, so no entry is marked as differing,
- * and the note says whether the server can win an election.
+ * Fits a row to a run from given logs. Without a leader, no log is the right one, so no entry is
+ * marked as differing, and the note says whether the server can win an election.
  */
 function ofTable(row: Row, node: NodeView): Row {
   if (session.shown.leader) return row;
@@ -178,7 +181,10 @@ const servers = $derived.by(() => {
     return { node, state: stateOf(node), rows: placed, top, height: y - top };
   });
 });
-/** While time runs, rows come and go. The strip doesn't shrink then, so that the cluster stands still. */
+/**
+ * While time runs, rows come and go. The strip doesn't shrink then, so that the cluster stands
+ * still.
+ */
 let tallest = 0;
 const height = $derived.by(() => {
   if (count === 0) return RULER + USUAL_SERVERS * pitch;
@@ -196,7 +202,10 @@ const current = $derived.by(() => {
   const own = (running.length > 0 ? running : servers).flatMap(({ rows }) => rows[0]?.row ?? []);
   return own.filter((row) => !isForeign(row));
 });
-/** The indexes at which the bars of snapshots and files end. `last || []` skips those without an index. */
+/**
+ * The indexes at which the bars of snapshots and files end. `last || []` skips those without an
+ * index.
+ */
 const barEnds = $derived(allRows.flatMap(({ bars }) => bars.flatMap(({ last }) => last || [])));
 const extent: Extent = $derived({
   head: Math.max(0, ...current.map(lastOf)),
@@ -204,7 +213,10 @@ const extent: Extent = $derived({
   focus: recovery.focus,
   shortestBar: barEnds.length > 0 ? Math.min(...barEnds) : undefined,
 });
-/** The indexes that get narrow cells in a story, because all logs have only unmarked internal entries there. */
+/**
+ * The indexes that get narrow cells in a story, because all logs have only unmarked internal
+ * entries there.
+ */
 const housekeeping = $derived.by(() => {
   const entries = story.isTold ? (session.shown.stage?.entries ?? []) : [];
   return [...new Set(entries.map(({ index }) => index))].filter(
@@ -221,7 +233,10 @@ const marked = $derived.by((): number[] => {
   const conflicts = current.flatMap(({ entries }) => entries.find((entry) => entry.differs) ?? []);
   return conflicts.map(({ first }) => first).filter((first) => first > extent.head - RECENT);
 });
-/** The axis whose cells show commands. It is not used for given logs or compared files, whose commands are unknown. */
+/**
+ * The axis whose cells show commands. It is not used for given logs or compared files, whose
+ * commands are unknown.
+ */
 const wideAxis = $derived.by((): LogAxis | undefined => {
   const hasForeignLog = allRows.some((row) => isForeign(row) && row.entries.length > 0);
   if (table || recovery.view || hasForeignLog) return undefined;
@@ -301,8 +316,8 @@ const leaders = $derived(
   ),
 );
 /**
- * The labels above the rows: the terms of the leader's log, or else of the longest. The cluster is named too if a
- * disk has data of another one, or the run is about recovery.
+ * The labels above the rows: the terms of the leader's log, or else of the longest. The cluster is
+ * named too if a disk has data of another one, or the run is about recovery.
  */
 const ruler = $derived.by(() => {
   const leader = servers.find(({ node }) => node.id === session.shown.leader?.id)?.rows[0]?.row;
@@ -316,6 +331,7 @@ const ruler = $derived.by(() => {
       x: axis.end(Math.max(first - 1, axis.lastFolded)),
       text: `term ${term}${leaders.has(term) ? `, ${session.shown.nameOf(leaders.get(term) ?? 0)} ${term === session.shown.leader?.term ? 'leads' : 'led'}` : ''}`,
     }));
+
   const cluster = `this cluster: ${session.shown.logs?.cluster}`;
   const [first, ...later] = terms;
   const named =

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The menu of the time bar's speed button: a slider for the speed, and jumps to the next event of each kind. */
+/**
+ * The menu of the time bar's speed button: a slider for the speed, and jumps to the next event of
+ * each kind.
+ */
 import { Popover } from 'bits-ui';
 import { speedText } from '../../drawing/words';
 import { goMenu } from '../../state/commands/menus';
@@ -9,7 +12,9 @@ let { at }: { at: HTMLElement } = $props();
 const page = getPage();
 const { session } = page;
 
-/** The slider shows the exponent: speeds from 1/1000 to 100. One step more is as fast as possible. */
+/**
+ * The slider shows the exponent: speeds from 1/1000 to 100. One step more is as fast as possible.
+ */
 const MIN = -3;
 const MAX = 2;
 const STEP = 0.05;

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The bar at the bottom of the page: Play and the step buttons, the timeline, the speed, and Break something. */
+/**
+ * The bar at the bottom of the page: Play and the step buttons, the timeline, the speed, and Break
+ * something.
+ */
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import ChevronLeft from '@lucide/svelte/icons/chevron-left';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';

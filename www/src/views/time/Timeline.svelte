@@ -1,7 +1,8 @@
 <script lang="ts">
 /**
- * The timeline in the time bar. A click goes to a moment, a drag of the position moves through time, and a drag
- * from anywhere else chooses the part to show. Marks of actions can be dragged to another moment.
+ * The timeline in the time bar. A click goes to a moment, a drag of the position moves through
+ * time, and a drag from anywhere else chooses the part to show. Marks of actions can be dragged to
+ * another moment.
  */
 import { untrack } from 'svelte';
 import type { Span } from '../../drawing/time-axis';
@@ -28,7 +29,10 @@ const NAME_OVERHANG = 12;
 const NAME_GAP = 10;
 const NAME_HEIGHT = 14;
 const SHOW_ALL_WIDTH = 76;
-/** The least width of the bracket for the sequence diagram's span. A shorter one looks like part of the position. */
+/**
+ * The least width of the bracket for the sequence diagram's span. A shorter one looks like part of
+ * the position.
+ */
 const MIN_BRACKET = 40;
 
 /** Where marks are close, the one with the highest weight is named. */
@@ -60,7 +64,10 @@ const isRecovery = ({ kind, node, time }: Marker): boolean =>
   kind === 'disk' &&
   recoveries.some((recovery) => recovery.server === node && recovery.time === time);
 
-/** Tells whether an action caused a marker: it has the same kind and place, and came at most a moment earlier. */
+/**
+ * Tells whether an action caused a marker: it has the same kind and place, and came at most a
+ * moment earlier.
+ */
 function leadsTo(
   action: ActionView,
   { kind, node, time }: Pick<Marker, 'kind' | 'node' | 'time'>,
@@ -133,7 +140,10 @@ const againFrom = $derived.by(() => {
   const middle = again ? pixelAt(again.time) : 0;
   return Math.max(0, Math.min(middle - againWidth / 2, againRoom - againWidth));
 });
-/** The marks whose names have room, each with its name's offset. The most important go first, then the newest. */
+/**
+ * The marks whose names have room, each with its name's offset. The most important go first, then
+ * the newest.
+ */
 const names = $derived.by(() => {
   const shown = new Map<Mark, number>();
   const end = zoom.zoomed ? width - SHOW_ALL_WIDTH : width + NAME_OVERHANG;
@@ -141,6 +151,7 @@ const names = $derived.by(() => {
     ? [{ at: pixelAt(again.time), from: againFrom, to: againFrom + againWidth }]
     : [];
   const newest = marks.filter(({ actions }) => !again || !actions.includes(again)).toReversed();
+
   for (const mark of newest.sort((a, b) => b.weight - a.weight)) {
     const at = pixelAt(mark.time);
     const half = halfWidth(mark);
@@ -239,7 +250,10 @@ function onpointerup(event: PointerEvent): void {
   release();
 }
 
-/** Opens the menu of the clicked actions. If it opened on `pointerup`, it would lie under the finger and get the click. */
+/**
+ * Opens the menu of the clicked actions. If it opened on `pointerup`, it would lie under the finger
+ * and get the click.
+ */
 function onclick(event: MouseEvent): void {
   if (clickedActions.length === 0) return;
   page.menu = {

@@ -1,7 +1,7 @@
 <script lang="ts">
 /**
- * What a user's own Raft printed in one step of its trace, if anything. It appears on the stage, in stories and in
- * "Why?".
+ * What a user's own Raft printed in one step of its trace, if anything. It appears on the stage, in
+ * stories and in "Why?".
  */
 import { type Snippet, untrack } from 'svelte';
 import type { PrintedView } from '../../engine/core';

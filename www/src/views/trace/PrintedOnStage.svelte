@@ -1,5 +1,8 @@
 <script lang="ts">
-/** What a trace's program printed in the step shown, on the stage: beside its server, or else below the cluster. */
+/**
+ * What a trace's program printed in the step shown, on the stage: beside its server, or else below
+ * the cluster.
+ */
 import type { Snippet } from 'svelte';
 import type { StageLayout } from '../../drawing/geometry';
 import { getPage } from '../../state/context';

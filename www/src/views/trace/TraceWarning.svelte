@@ -1,5 +1,8 @@
 <script lang="ts">
-/** A warning about a trace, in the caption or in Checks. Field names become code, and quotations stay as they are. */
+/**
+ * A warning about a trace, in the caption or in Checks. Field names become code, and quotations
+ * stay as they are.
+ */
 
 let { text }: { text: string } = $props();
 // Split at quoted strings too, so that backticks inside one are not taken for code.
