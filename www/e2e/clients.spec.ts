@@ -128,9 +128,9 @@ test('dragging and keys show earlier requests', async ({ page }) => {
   await page.mouse.down();
   await page.mouse.move(x + 700, y, { steps: 4 });
   await page.mouse.up();
-
   expect(await from()).toBeLessThan(newest);
   expect(await time(page), 'a drag is no click').toBe(end);
+
   await requests(page).getByRole('group').focus();
   for (let press = 0; press < 8; press += 1) await page.keyboard.press('PageUp');
   await expect(lastBar(page)).toHaveCount(0);

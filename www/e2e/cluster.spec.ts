@@ -144,9 +144,9 @@ test('after a cut, one click shows what clients get, also when other events have
   const write = page.getByRole('button', { name: 'Send a write' });
   const place = await write.boundingBox();
   await page.keyboard.press('Space');
-
   await expect(page.locator(`[data-state="leader"]:not([data-node="${old}"])`)).toHaveCount(1);
   expect(await write.boundingBox()).toEqual(place);
+
   await write.click();
   await expect(write).toHaveCount(0);
   await expect(client).toHaveAccessibleName(/waiting for: SET color/);
@@ -166,9 +166,9 @@ test('each client keeps its own request form, until another run opens', async ({
   await asked.selectOption('n3');
   await page.keyboard.press('Escape');
   await page.locator('[data-client="2"]').click();
-
   await expect(operation).toHaveValue('put');
   await expect(key).toHaveValue('color');
+
   await operation.selectOption('get');
   await expect(asked).toHaveValue('');
 
@@ -191,8 +191,8 @@ test('a client sets a key and reads it @main', async ({ page }) => {
   await panel(page).getByRole('textbox', { name: 'Key' }).fill('fruit');
   await panel(page).getByRole('textbox', { name: 'Value' }).fill('pear');
   await send.click();
-
   await expect(page.locator('[data-paused]')).toContainText('Play to get the answer');
+
   await playUntil(page, () => expect(panel(page)).toContainText('written'));
   await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('get');
   await send.click();
@@ -300,8 +300,8 @@ test('on a phone, what each side of a partition can do covers no server', async 
             return [...out, ...over];
           });
         });
-
       await expect.poll(covered, { message: `n${id} of ${servers} is isolated` }).toEqual([]);
+
       await command(page, 'Heal network');
       await expect(page.locator('[data-part]')).toHaveCount(0);
     }

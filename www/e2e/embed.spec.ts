@@ -117,8 +117,8 @@ test('a frame simulates only while it is in sight', async ({ page }) => {
   };
   await frame.locator('main[aria-label="Cluster"]').waitFor({ state: 'attached' });
   await page.evaluate(() => Reflect.get(frames[0] ?? {}, 'flotilla').library('scenarios'));
-
   expect([await standsStill(), await timeIn(page)]).toEqual([true, 0]);
+
   await page.locator('iframe').scrollIntoViewIfNeeded();
   await expect.poll(() => timeIn(page)).toBeGreaterThan(1_000);
 

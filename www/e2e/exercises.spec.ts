@@ -91,8 +91,8 @@ test('a teacher makes an exercise of a run, and its link has neither solution no
   await page.getByLabel('Choices').fill('n2\nn3\n');
   await page.getByRole('combobox', { name: 'Right answer' }).selectOption('n3');
   await page.getByLabel('Why "n2" is wrong').fill('It asks later.');
-
   await expect(page.getByLabel('At least 2 terms with a leader')).toBeChecked();
+
   await accessible(page);
   const teachers = await saved(page, 'Save your copy');
   for (const line of [
@@ -133,9 +133,9 @@ test('Home opens each exercise, and a hidden bug is not named', async ({ page })
     await expect(task(page)).toBeVisible();
   }
   await command(page, 'Exercise: Name the bug');
-
   await expect.poll(() => time(page)).toBe(900_000);
   await expect(button(page, 'All checks pass')).toBeVisible();
+
   await command(page, 'Isolate n3');
   await goTo(page, 2_500_000);
   await command(page, 'Crash n1');

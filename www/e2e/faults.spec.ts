@@ -218,7 +218,6 @@ test.describe('a message', () => {
     await page.mouse.click(before.x, before.y);
     const sentence = page.locator('[data-sentence]');
     const says = await sentence.textContent();
-
     await expect.poll(async () => (await middle(ring)).x).toBeLessThan(before.x);
 
     const at = await middle(ring);
@@ -324,8 +323,8 @@ test('the stage has a menu: partition, heal, election timers, messages', async (
   await pick('Partition');
   await page.keyboard.press('3');
   await page.getByRole('button', { name: 'Partition', exact: true }).click();
-
   await expect(page.locator('[data-part="3"]')).toBeVisible();
+
   await pick('Heal network');
   await expect(cuts(page)).toHaveCount(0);
 

@@ -105,8 +105,8 @@ test('a message that is dragged aside is dropped', async () => {
   await page.mouse.move(x, y);
   await page.mouse.down();
   await page.mouse.move(x, y + 100, { steps: 6 });
-
   await expect.poll(() => text('p.told')).toBe('Drop');
+
   await page.mouse.up();
   await expect.poll(() => page.$(`[data-message="${id}"]`)).toBeNull();
 });

@@ -74,8 +74,8 @@ test('the line in the charts is the position of the timeline, and can be dragged
   await page.mouse.down();
   await page.mouse.move(plot.x + 60, y, { steps: 5 });
   await page.mouse.up();
-
   await expect.poll(() => time(page)).toBeLessThan(2_500_000);
+
   await settled(page);
   const after = await line.boundingBox();
   expect(Math.abs((after?.x ?? 0) - plot.x - 60)).toBeLessThan(3);

@@ -129,8 +129,8 @@ test('a version that arrives incomplete is not used', async ({ page, context }) 
         const { installing, waiting } = await navigator.serviceWorker.ready;
         return installing !== null || waiting !== null;
       });
-
     await expect.poll(left).toBe(false);
+
     await page.reload();
     await expect(page.locator('[data-node="1"]')).toBeVisible();
     expect(await version(page)).toBeNull();

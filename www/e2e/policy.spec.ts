@@ -40,8 +40,8 @@ alone(
       await page.getByRole('button', { name: 'Back', exact: true }).click();
     }
     await page.keyboard.press(',');
-
     await expect(page.getByRole('searchbox', { name: 'Find a setting' })).toBeVisible();
+
     await page.keyboard.press('Escape');
     await page.keyboard.press('?');
     await expect(page.getByRole('dialog', { name: 'Keys and shapes' })).toBeVisible();

@@ -198,9 +198,9 @@ test('the recorded incident shows in every view, continues as a simulation, and 
     await fits(page, view);
   }
   await command(page, 'Select n1');
-
   await expect(panel(page)).toContainText('Last entry');
   await expect(panel(page).locator('[data-fault]')).toHaveCount(0);
+
   await page.keyboard.press('c');
   await expect(notice(page)).toContainText('This is a recording');
 

@@ -118,7 +118,6 @@ test('a recording shows its rules, and Find anything lists all', async ({ page }
   await settled(page);
   await page.keyboard.press('w');
   await button(page, 'Show the rule').click();
-
   await expect(marked(page, 'Election::Won')).toBeVisible();
   await expect(panel(page)).toContainText('the decision of a real server');
 

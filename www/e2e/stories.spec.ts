@@ -204,8 +204,8 @@ test('a phone draws the messages and the key that a step speaks of', async ({ pa
   }
   await button(page, 'Next').click();
   await atStep(page, 5);
-
   await expect(page.locator('[data-cached="color"] .value')).toHaveText(['blue', 'blue', 'blue']);
+
   await button(page, 'Next').click();
   await expect(page.locator('[data-cached] .value')).toHaveText(['3', '3']);
 

@@ -41,7 +41,7 @@ function addressOf(name: string, fragment: string): string {
 export class Address {
   readonly #page: Page;
   /** The runs as they were left, by the numbers in their history entries. */
-  readonly #left = new Map<number, Location>();
+  readonly #leftRuns = new Map<number, Location>();
   /** What the page showed when the address was written last. */
   #written = { run: 0, name: '', opened: 0, isHome: false };
   /** `session.shown.opened` of the first screen's run. */
@@ -168,13 +168,14 @@ export class Address {
     const { run } = this.#written;
     // A live view has an address, and a simulation after a recording leads back to the recording.
     if (shown.recording && (shown.recording.isLive || !shown.isReplay)) return;
-    this.#left.delete(run);
+    this.#leftRuns.delete(run);
     if (shown.opened === this.#firstOpened && !here.changed && here.lesson === undefined) return;
     // A recording or a trace can have many megabytes, so only the last one is kept.
-    for (const [other, { file }] of here.file ? this.#left : []) if (file) this.#left.delete(other);
-    this.#left.set(run, here);
-    const [oldest = run] = this.#left.keys();
-    if (this.#left.size > MAX_LEFT_RUNS) this.#left.delete(oldest);
+    for (const [other, { file }] of here.file ? this.#leftRuns : [])
+      if (file) this.#leftRuns.delete(other);
+    this.#leftRuns.set(run, here);
+    const [oldest = run] = this.#leftRuns.keys();
+    if (this.#leftRuns.size > MAX_LEFT_RUNS) this.#leftRuns.delete(oldest);
 
     // Only this effect runs in every frame. It ends when the location is read again.
     $effect(() => {
@@ -234,7 +235,7 @@ export class Address {
     views.followAddress();
     if (isShown) return;
 
-    const left = this.#left.get(run ?? 0);
+    const left = this.#leftRuns.get(run ?? 0);
     const lesson = query.get('lesson');
     if (left) await locator.open(left);
     else if (location.hash !== '') await scenarios.openLink();

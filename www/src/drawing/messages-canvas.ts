@@ -14,7 +14,7 @@ const TAIL_LENGTH = 20;
 const REACH = TAIL_LENGTH + 8;
 
 export class MessagePainter {
-  readonly #looks = new Map<string, OffscreenCanvas>();
+  readonly #sprites = new Map<string, OffscreenCanvas>();
 
   /** `scale` is how many pixels of the canvas a pixel of the page has. */
   constructor(
@@ -25,28 +25,28 @@ export class MessagePainter {
   paint(ctx: CanvasRenderingContext2D, messages: readonly PlacedMessage[]): void {
     for (const placed of messages) {
       const { x, y } = placed.at;
-      ctx.drawImage(this.#lookOf(placed), x - REACH, y - REACH, 2 * REACH, 2 * REACH);
+      ctx.drawImage(this.#spriteOf(placed), x - REACH, y - REACH, 2 * REACH, 2 * REACH);
     }
   }
 
-  #lookOf({ message: { kind, term }, route: { direction } }: PlacedMessage): OffscreenCanvas {
+  #spriteOf({ message: { kind, term }, route: { direction } }: PlacedMessage): OffscreenCanvas {
     const color = term ? (term - 1) % TERM_COLORS : undefined;
     const key = `${kind} ${color} ${direction.x.toFixed(2)} ${direction.y.toFixed(2)}`;
-    const known = this.#looks.get(key);
+    const known = this.#sprites.get(key);
     if (known) return known;
     const look = new OffscreenCanvas(2 * REACH * this.scale, 2 * REACH * this.scale);
     const ctx = look.getContext('2d');
     if (ctx) {
       ctx.scale(this.scale, this.scale);
       ctx.translate(REACH, REACH);
-      this.#paintLook(ctx, kind, color, direction);
+      this.#paintSprite(ctx, kind, color, direction);
     }
-    this.#looks.set(key, look);
+    this.#sprites.set(key, look);
     return look;
   }
 
   /** Paints one shape with its tail. Messages from and to clients have no term, and no color. */
-  #paintLook(
+  #paintSprite(
     ctx: OffscreenCanvasRenderingContext2D,
     kind: MessageKind,
     color: number | undefined,

@@ -61,7 +61,7 @@ export class Compare {
    */
   #files: string[] = [];
   /** Counts the requests for a subject, so that the answer to an outdated one is ignored. */
-  #asked = 0;
+  #requestCount = 0;
   readonly #workers = new Workers((report) => this.#onReport(report));
   /** The worker that repeats the run of a clicked dot, so that it can be opened. */
   #opener: Workers | undefined;
@@ -131,7 +131,7 @@ export class Compare {
 
   openIncident(at: number): void {
     this.incident = at;
-    this.#openAnew([]);
+    this.#reopen([]);
   }
 
   openLink({ from, to }: LinkEnds): void {
@@ -139,12 +139,12 @@ export class Compare {
     const route =
       typeof from === 'number' ? `link.n${ends.join('-n')}` : `connection.${ends.join('-')}`;
     const paths = ['delay', 'bandwidth', 'loss'].map((quality) => `${route}.${quality}`);
-    this.#openAnew([], paths);
+    this.#reopen([], paths);
   }
 
   /** Compares the current run with these changes. */
   openWith(changes: readonly SettingChange[]): void {
-    this.#openAnew(changes);
+    this.#reopen(changes);
   }
 
   /**
@@ -158,14 +158,14 @@ export class Compare {
     const changes = await queue.ask('changesToBranch', Math.max(id, other));
     if (changes === REPLACED) return;
     feedback.clear();
-    this.#openAnew(changes);
+    this.#reopen(changes);
   }
 
   #shownBranch(): number | undefined {
     return this.session.branches.list.find(({ shown }) => shown)?.id;
   }
 
-  #openAnew(changes: readonly SettingChange[], paths: string[] = []): void {
+  #reopen(changes: readonly SettingChange[], paths: string[] = []): void {
     this.#fillForm(changes, paths);
     this.#changes = withoutProxies([...changes]);
     this.focused = paths[0];
@@ -188,7 +188,7 @@ export class Compare {
   #forget(): void {
     this.stop();
     this.#opener?.stop();
-    this.#asked += 1;
+    this.#requestCount += 1;
     this.subject = undefined;
     this.setup = undefined;
     this.report = undefined;
@@ -200,7 +200,7 @@ export class Compare {
   async #read(): Promise<void> {
     const { session, incidents } = this;
     this.#forget();
-    const asked = this.#asked;
+    const asked = this.#requestCount;
     this.#files = [session.toml()];
     try {
       // Pause, because Compare hides the run, and the indexes of a recording's incidents must not
@@ -209,7 +209,7 @@ export class Compare {
       if (session.shown.recording) await incidents.readSummary();
       await session.branches.refresh();
       const subject = await session.queue.ask('compareSubject', this.incident);
-      if (asked !== this.#asked) return;
+      if (asked !== this.#requestCount) return;
       if (subject === REPLACED) return this.#read();
       const isKnown = (path: string): boolean =>
         subject.fields.some((field) => field.path === path);

@@ -26,7 +26,7 @@ export class GivenLogs {
   text: string = $state(EXAMPLES[0].text);
   answers: LogAnswers | undefined = $state.raw();
   /** Resolves when the core has answered every edit so far. */
-  #turns: Promise<void> = Promise.resolve();
+  #editQueue: Promise<void> = Promise.resolve();
 
   /** Whether the open run started from the typed table. An exercise gets no answers. */
   readonly isOfRun: boolean = $derived.by(() => {
@@ -40,7 +40,7 @@ export class GivenLogs {
     return holds ? this.answers : undefined;
   });
   /** The table of the open run, unless that is an exercise. */
-  readonly #ofRun: string | undefined = $derived.by(() => {
+  readonly #runTable: string | undefined = $derived.by(() => {
     const { stage, exercise } = this.session.shown;
     return exercise ? undefined : stage?.table?.text;
   });
@@ -53,7 +53,7 @@ export class GivenLogs {
   ) {
     // A link, a file or a story can bring a table too.
     $effect(() => {
-      const table = this.#ofRun;
+      const table = this.#runTable;
       untrack(() => {
         if (table === undefined) panel.drop('table');
         else if (!this.isOfRun) void this.#adopt(table);
@@ -77,7 +77,7 @@ export class GivenLogs {
   async open(): Promise<void> {
     const { session, panel, views } = this;
     const isPlayable = this.answers?.possible === true;
-    await this.type(isPlayable ? this.text : (this.#ofRun ?? EXAMPLES[0].text));
+    await this.type(isPlayable ? this.text : (this.#runTable ?? EXAMPLES[0].text));
     if (session.shown.hasStory) await this.startOver();
     panel.close();
     panel.open('table');
@@ -98,9 +98,9 @@ export class GivenLogs {
       const { possible } = await this.#answer();
       if (possible && !this.isOfRun) await this.startOver();
     };
-    const earlier = this.#turns;
-    this.#turns = this.session.queue.whileBusy(() => earlier.then(update).catch(reportError));
-    return this.#turns;
+    const earlier = this.#editQueue;
+    this.#editQueue = this.session.queue.whileBusy(() => earlier.then(update).catch(reportError));
+    return this.#editQueue;
   }
 
   /** Opens a new run from the table. */
@@ -110,7 +110,7 @@ export class GivenLogs {
 
   /** Elects a server that lacks an entry. All servers run for that, so that every copy is lost. */
   async watchLoss(): Promise<void> {
-    await this.#turns;
+    await this.#editQueue;
     const { loss, rows = [] } = this.answers ?? {};
     if (!loss) return;
 

@@ -57,7 +57,7 @@ export class Incidents {
       untrack(() => {
         this.summary = undefined;
         this.filter = undefined;
-        this.#told = undefined;
+        this.#caption = undefined;
         if (isFile) views.show('summary');
         else if (wasFile && views.shown === 'summary') views.show('cluster');
         wasFile = isFile;
@@ -122,16 +122,16 @@ export class Incidents {
   async showCommand(sender: string, row: { time: number; command: string }): Promise<void> {
     const { session } = this;
     await session.playback.seek(row.time);
-    this.#told = {
+    this.#caption = {
       time: row.time,
       text: `${shorten(sender, 24)} sends ${shorten(row.command, 48)}`,
     };
   }
 
-  #told: { time: number; text: string } | undefined = $state.raw();
+  #caption: { time: number; text: string } | undefined = $state.raw();
 
   /** The caption, while the moment of a chosen command is shown. */
   get caption(): string | undefined {
-    return this.#told?.time === this.session.shown.time ? this.#told.text : undefined;
+    return this.#caption?.time === this.session.shown.time ? this.#caption.text : undefined;
   }
 }

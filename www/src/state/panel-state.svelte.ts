@@ -145,7 +145,7 @@ export class Panel {
 
   /** Closes all panels except that of a story. */
   clear = (): void => {
-    this.#keep((id) => id === 'story');
+    this.#retain((id) => id === 'story');
     this.section = undefined;
     this.#session.select(undefined);
   };
@@ -169,7 +169,7 @@ export class Panel {
     this.drop('story');
   };
 
-  #keep(stays: (id: PanelId) => boolean): void {
+  #retain(stays: (id: PanelId) => boolean): void {
     const hadSteps = this.has('story');
     this.#open = this.#open.filter(stays);
     if (hadSteps && !this.has('story')) this.onStepsClosed?.();
@@ -177,7 +177,7 @@ export class Panel {
 
   /** Closes the panels that belong to one run, even below another panel. */
   closeOfRun(): void {
-    this.#keep((id) => !OF_ONE_RUN.includes(id));
+    this.#retain((id) => !OF_ONE_RUN.includes(id));
   }
 
   /** Opens the card if something is selected, and closes it otherwise. */
@@ -190,7 +190,7 @@ export class Panel {
 
   /** Closes one panel, also below another. */
   drop(id: PanelId | undefined): void {
-    this.#keep((known) => known !== id);
+    this.#retain((known) => known !== id);
     if (id === 'card' && this.#session.shown.selected !== undefined)
       this.#session.select(undefined);
   }

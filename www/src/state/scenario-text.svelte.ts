@@ -11,18 +11,18 @@ export class ScenarioText {
   /** What was typed and not run yet. */
   #draft: string | undefined = $state(savedDraft());
   /** The run as the core writes it, and as the reader has written it, if that was run. */
-  #ofRun: { written: string; typed: string } | undefined = $state.raw();
+  #runText: { written: string; typed: string } | undefined = $state.raw();
   /** What the core had written when the draft began. */
   #draftOf: string | undefined = $state();
   /** Why the last button did nothing. */
   refusal = $state('');
   isStored = $state(true);
 
-  readonly text: string | undefined = $derived(this.#draft ?? this.#ofRun?.typed);
+  readonly text: string | undefined = $derived(this.#draft ?? this.#runText?.typed);
   readonly isChanged: boolean = $derived(this.#draft !== undefined);
   /** Whether the draft began as another run, or before something was done by hand. */
   readonly isOfOtherRun: boolean = $derived(
-    this.isChanged && this.#draftOf !== this.#ofRun?.written,
+    this.isChanged && this.#draftOf !== this.#runText?.written,
   );
 
   constructor(private readonly session: Session) {}
@@ -31,18 +31,18 @@ export class ScenarioText {
   async read(typed?: string): Promise<void> {
     const written = await this.session.queue.ask('text');
     if (written === REPLACED) return;
-    if (typed !== undefined || written !== this.#ofRun?.written)
-      this.#ofRun = { written, typed: typed ?? written };
+    if (typed !== undefined || written !== this.#runText?.written)
+      this.#runText = { written, typed: typed ?? written };
   }
 
   change(text: string): void {
     if (text === this.text) return;
     this.refusal = '';
-    if (text === this.#ofRun?.typed) {
+    if (text === this.#runText?.typed) {
       this.discard();
       return;
     }
-    if (!this.isChanged) this.#draftOf = this.#ofRun?.written;
+    if (!this.isChanged) this.#draftOf = this.#runText?.written;
     this.#draft = text;
     this.isStored = saveDraft(text);
   }
@@ -66,7 +66,7 @@ export class ScenarioText {
     await this.read(text);
     // Keep the draft if the reader has changed it meanwhile.
     if (this.#draft === text) this.discard();
-    this.#draftOf = this.#ofRun?.written;
+    this.#draftOf = this.#runText?.written;
     if (time > STARTED_AT) await session.playback.seek(time);
     else if (!session.playback.playing) session.playback.togglePlay();
   }

@@ -63,7 +63,7 @@ export class Search {
 
   readonly #workers = new Workers((report) => this.#onReport(report));
   /** The current sums, which are copied to `tally` at intervals. */
-  #sum: Tally = NOTHING;
+  #runningTally: Tally = NOTHING;
   #startedAt = 0;
   #updatedAt = 0;
   #open: (found: FailureView) => void = () => undefined;
@@ -79,7 +79,7 @@ export class Search {
     this.bug = bug;
     this.#open = open;
 
-    this.#sum = NOTHING;
+    this.#runningTally = NOTHING;
     this.tally = NOTHING;
     this.found = undefined;
     this.shrinking = undefined;
@@ -126,8 +126,8 @@ export class Search {
   }
 
   #add(report: SearchReport): void {
-    const before = this.#sum;
-    this.#sum = {
+    const before = this.#runningTally;
+    this.#runningTally = {
       runs: before.runs + report.runs,
       steps: before.steps + report.steps,
       simulated: before.simulated + report.simulated,
@@ -148,7 +148,7 @@ export class Search {
 
   #update(): void {
     this.#updatedAt = performance.now();
-    this.tally = this.#sum;
+    this.tally = this.#runningTally;
     if (this.phase === 'hunting') this.seconds = (this.#updatedAt - this.#startedAt) / 1000;
   }
 

@@ -44,7 +44,7 @@ export class LessonState {
   #latest: RunState | undefined;
   #wentBack = false;
   /** Events since the current goal was set. */
-  #since: EventView[] = [];
+  #eventsSinceGoal: EventView[] = [];
   /** Events that were new at the last update. */
   #newEvents: EventView[] = [];
   /** The number of the newest known event. */
@@ -143,22 +143,22 @@ export class LessonState {
     this.#addNewEvents(run);
     if (this.#latest !== undefined && run.step < this.#latest.step) this.#wentBack = true;
     this.#latest = run;
-    return { ...run, since: this.#since, before, wentBack: this.#wentBack };
+    return { ...run, since: this.#eventsSinceGoal, before, wentBack: this.#wentBack };
   }
 
   #setGoal(run: RunState): RunState {
     this.#before = run;
     this.#wentBack = false;
     this.#latest = undefined;
-    this.#since = [];
+    this.#eventsSinceGoal = [];
     this.#lastEvent = run.past.at(-1)?.id ?? -1;
     return run;
   }
 
   /** Forgets the events after `step`, which have not happened yet after going back in time. */
   #dropFutureEvents(step: number): void {
-    if ((this.#since.at(-1)?.step ?? 0) > step) {
-      this.#since = this.#since.filter((event) => event.step <= step);
+    if ((this.#eventsSinceGoal.at(-1)?.step ?? 0) > step) {
+      this.#eventsSinceGoal = this.#eventsSinceGoal.filter((event) => event.step <= step);
     }
   }
 
@@ -173,7 +173,8 @@ export class LessonState {
     }
     this.#lastEvent = newest;
     this.#newEvents = added.reverse();
-    if (added.length > 0) this.#since = [...this.#since, ...added].slice(-MAX_EVENTS);
+    if (added.length > 0)
+      this.#eventsSinceGoal = [...this.#eventsSinceGoal, ...added].slice(-MAX_EVENTS);
   }
 
   /** Answers the current question; returns whether the choice is right. */
@@ -210,6 +211,6 @@ export class LessonState {
     this.progress = { ...this.progress, met: now, over: allMet(this.lesson, now) };
     this.#before = previous;
     this.#wentBack = false;
-    this.#since = this.#newEvents;
+    this.#eventsSinceGoal = this.#newEvents;
   }
 }

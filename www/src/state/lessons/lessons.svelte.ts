@@ -88,9 +88,9 @@ export class Lessons implements StepList {
   /** The run when the current goal was set. */
   #goalStart: (Moment & { key: string; toml: string; actions: readonly string[] }) | undefined;
   /** When each goal was set, by `goalKey`. */
-  #begins = new Map<string, Moment>();
+  #goalStartTimes = new Map<string, Moment>();
   /** What the learner did for each met goal. */
-  #done: readonly DoneGoal[] = [];
+  #doneGoals: readonly DoneGoal[] = [];
   /** Where the learner was when the run had other actions: on the branches that were left. */
   #places = new Map<string, { progress: Progress; done: readonly DoneGoal[] }>();
   /** Whether the learner has switched branches since the last update. */
@@ -195,7 +195,7 @@ export class Lessons implements StepList {
       at,
       met,
       answers,
-      begins: Object.fromEntries(this.#begins),
+      begins: Object.fromEntries(this.#goalStartTimes),
       runs: Object.fromEntries(runs.left),
       goalStart: { time: start.time, step: start.step, toml: start.toml },
     };
@@ -216,7 +216,7 @@ export class Lessons implements StepList {
     const { at } = state.progress;
     this.isResumed = true;
     const runs = this.#start(state);
-    this.#begins = new Map(Object.entries(place.begins));
+    this.#goalStartTimes = new Map(Object.entries(place.begins));
     for (const [opener, left] of Object.entries(place.runs)) runs.left.set(Number(opener), left);
     this.#goalStart = { ...place.goalStart, key: state.goalKey, actions: [] };
 
@@ -258,7 +258,7 @@ export class Lessons implements StepList {
     this.highlights = [];
     this.missed = undefined;
     this.#goalStart = undefined;
-    this.#begins.clear();
+    this.#goalStartTimes.clear();
     this.#forgetActions();
     this.#enterStep();
     return this.#runs;
@@ -293,7 +293,8 @@ export class Lessons implements StepList {
     if (!sameRun) this.#forgetActions();
     this.#goalStart = undefined;
     this.#enterStep();
-    const begin = this.#begins.get(state.goalKey) ?? this.#begins.get(goalKey(at, 0));
+    const begin =
+      this.#goalStartTimes.get(state.goalKey) ?? this.#goalStartTimes.get(goalKey(at, 0));
     await runs.show(at, begin);
     if (sameRun && begin?.step === session.shown.step && Math.abs(from.time - begin.time) > FAR)
       session.feedback.notice = `This step begins at ${formatTime(begin.time)}.`;
@@ -412,7 +413,7 @@ export class Lessons implements StepList {
   /** Forgets the learner's actions, which belong to one run. */
   #forgetActions(): void {
     this.#places.clear();
-    this.#done = [];
+    this.#doneGoals = [];
   }
 
   #stopShowing(): void {
@@ -476,7 +477,7 @@ export class Lessons implements StepList {
       if (!state.update(run)) break;
       const before = this.#goalStart?.actions ?? actions;
       const done = actions.filter((action) => !before.includes(action));
-      this.#done = [...this.#done, { step: at, goal, actions: done }];
+      this.#doneGoals = [...this.#doneGoals, { step: at, goal, actions: done }];
       met = true;
     }
 
@@ -484,7 +485,7 @@ export class Lessons implements StepList {
     const { time, step } = run;
     if (this.#goalStart?.key !== key) {
       this.#goalStart = { key, toml: this.#session.toml(), time, step, actions };
-      if (goal !== undefined) this.#begins.set(key, { time, step });
+      if (goal !== undefined) this.#goalStartTimes.set(key, { time, step });
     }
     if (met) this.#onGoalMet();
     else if (!state.stepDone) this.#demo?.update(state.contextOf(run));
@@ -503,12 +504,12 @@ export class Lessons implements StepList {
     const before = this.#actions;
     this.#actions = actions;
     if (actions.join() !== before.join())
-      this.#places.set(before.join(), { progress: state.progress, done: this.#done });
+      this.#places.set(before.join(), { progress: state.progress, done: this.#doneGoals });
 
     const place = this.#switched ? this.#places.get(actions.join()) : undefined;
     this.#switched = false;
     if (place) {
-      this.#done = place.done;
+      this.#doneGoals = place.done;
       state.restore(place.progress);
       this.#enterStep();
       return;
@@ -518,12 +519,12 @@ export class Lessons implements StepList {
     // on.
     if (actions.length >= before.length || !actions.every((action) => before.includes(action)))
       return;
-    const at = this.#done.findIndex((record) =>
+    const at = this.#doneGoals.findIndex((record) =>
       record.actions.some((action) => !actions.includes(action)),
     );
-    const undone = this.#done[at];
+    const undone = this.#doneGoals[at];
     if (undone === undefined) return;
-    this.#done = this.#done.slice(0, at);
+    this.#doneGoals = this.#doneGoals.slice(0, at);
     state.reopen(undone.step, undone.goal);
     this.#enterStep();
   }
@@ -547,7 +548,7 @@ export class Lessons implements StepList {
     const next = this.lesson?.steps[at];
     if (next === undefined || next.open !== undefined || this.#goalStart === undefined) return;
     const { time, step } = this.#goalStart;
-    this.#begins.set(goalKey(at, 0), { time, step });
+    this.#goalStartTimes.set(goalKey(at, 0), { time, step });
   }
 
   /**

@@ -29,7 +29,7 @@ export class Terminal {
   ahead: readonly string[] = $state.raw([]);
   #transcript: readonly Line[] = $state.raw([]);
   /** Lines that went to no server. */
-  #own: readonly Line[] = $state.raw([]);
+  #localLines: readonly Line[] = $state.raw([]);
   /** CLEAR hides the lines up to this step. */
   #clearedAt = $state(-1);
   /** The step of the line that was sent last. */
@@ -52,7 +52,7 @@ export class Terminal {
   }
 
   get lines(): Line[] {
-    return [...this.#transcript.filter(({ step }) => step > this.#clearedAt), ...this.#own]
+    return [...this.#transcript.filter(({ step }) => step > this.#clearedAt), ...this.#localLines]
       .filter(({ step }) => step <= this.session.shown.step)
       .sort((a, b) => a.step - b.step);
   }
@@ -100,17 +100,17 @@ export class Terminal {
     const [input = '', ...later] = this.ahead;
     this.ahead = later;
 
-    this.#own = this.#own.filter((line) => line.step <= step);
+    this.#localLines = this.#localLines.filter((line) => line.step <= step);
     this.#clearedAt = Math.min(this.#clearedAt, step);
     const print = (content: Partial<Line>): void => {
       const line: Line = { step, label, input, waits: false, isError: false, ...content };
-      this.#own = [...this.#own, line].slice(-MAX_OWN_LINES);
+      this.#localLines = [...this.#localLines, line].slice(-MAX_OWN_LINES);
     };
 
     const help = /^(?:help|\?)(?:\s+(.*))?$/i.exec(input);
     if (help) print({ output: helpText(this.table(), help[1] ?? '') });
     else if (input.toLowerCase() === 'clear') {
-      this.#own = [];
+      this.#localLines = [];
       this.#clearedAt = step;
     } else if (!(await session.queue.library('canSend', input)))
       print({ output: 'Invalid argument(s)', isError: true });

@@ -38,7 +38,7 @@ export class RequestHistory extends VisiblePart {
    * kept.
    */
   #basis: readonly unknown[] = [];
-  #asked = 0;
+  #requestCount = 0;
   #readAt = 0;
   #timer = 0;
 
@@ -106,8 +106,8 @@ export class RequestHistory extends VisiblePart {
 
   async #read(): Promise<void> {
     this.#readAt = performance.now();
-    this.#asked += 1;
-    const asked = this.#asked;
+    this.#requestCount += 1;
+    const asked = this.#requestCount;
     const { key, contradiction, until, session } = this;
     const answer = await session.queue.ask('labeledHistory', {
       key: key === '' ? undefined : key,
@@ -116,7 +116,7 @@ export class RequestHistory extends VisiblePart {
       limit: LIMIT,
     });
     // Only the answer to the last question is shown.
-    if (answer === REPLACED || asked !== this.#asked) return;
+    if (answer === REPLACED || asked !== this.#requestCount) return;
 
     const { history: view, labels } = answer;
     const labeled = view.operations.flatMap((operation, at) =>

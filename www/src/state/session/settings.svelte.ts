@@ -73,15 +73,15 @@ export class Settings {
     this.status = '';
     const together = new Set(this.drafts.keys());
     while (together.size > 0) {
-      const refused = await this.#try([...together]);
+      const refused = await this.#applyDrafts([...together]);
       if (refused === undefined || !together.delete(refused)) break;
     }
     const waits = this.drafts.has(path) && !this.refusals.has(path);
-    if (waits && this.drafts.size > 1) await this.#try([path]);
+    if (waits && this.drafts.size > 1) await this.#applyDrafts([path]);
   }
 
   /** Applies the drafts at `paths` together. Returns the path that the core refuses, if any. */
-  async #try(paths: string[]): Promise<string | undefined> {
+  async #applyDrafts(paths: string[]): Promise<string | undefined> {
     const changes = paths.map((path) => ({ path, value: this.drafts.get(path) ?? '' }));
     const refusal = await this.#session.configure(changes);
     if (refusal !== undefined) {

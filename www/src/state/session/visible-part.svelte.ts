@@ -18,14 +18,14 @@ export class VisiblePart {
   /** Whether the view moves along with the moment shown. */
   #following = true;
   /** Whether the reader chose how much is shown. */
-  #own = false;
-  #back: Span[] = $state.raw([]);
+  #isUserChosen = false;
+  #previousSpans: Span[] = $state.raw([]);
 
   readonly whole: Span = $derived.by(() => ({
     from: 0,
     to: Math.max(this.session.shown.headTime, this.session.shown.time, 50_000) * 1.02,
   }));
-  readonly canGoBack = $derived(this.#back.length > 0);
+  readonly canGoBack = $derived(this.#previousSpans.length > 0);
 
   /** `initialLength` is the length of the span shown at first, in microseconds. */
   constructor(
@@ -37,14 +37,14 @@ export class VisiblePart {
 
   reset(): void {
     this.span = { from: 0, to: this.initialLength };
-    this.#back = [];
-    this.#own = false;
+    this.#previousSpans = [];
+    this.#isUserChosen = false;
     this.#following = true;
   }
 
   /** Shows another part. `back` returns to the current one. */
   show(span: Span): void {
-    this.#own = true;
+    this.#isUserChosen = true;
     this.remember();
     this.span = clampSpan(span, this.whole);
     const { time } = this.session.shown;
@@ -55,7 +55,7 @@ export class VisiblePart {
    * Zooms by one of the many small steps of a wheel or a pinch, which `back` does not return to.
    */
   zoom(factor: number, about = this.#middle()): void {
-    this.#own = true;
+    this.#isUserChosen = true;
     this.span = zoomSpan(this.span, about, factor, this.whole);
   }
 
@@ -74,13 +74,13 @@ export class VisiblePart {
 
   /** Makes `back` return to the current part. */
   remember(): void {
-    this.#back = [...this.#back, this.span].slice(-MAX_BACK_STEPS);
+    this.#previousSpans = [...this.#previousSpans, this.span].slice(-MAX_BACK_STEPS);
   }
 
   back(): void {
-    const last = this.#back.at(-1);
+    const last = this.#previousSpans.at(-1);
     if (last === undefined) return;
-    this.#back = this.#back.slice(0, -1);
+    this.#previousSpans = this.#previousSpans.slice(0, -1);
     this.span = last;
   }
 
@@ -101,7 +101,7 @@ export class VisiblePart {
     const { from, to } = this.span;
     this.#following ||= time >= from && time <= to;
     if (!this.#following) return;
-    const length = this.#own ? to - from : this.usualLength;
+    const length = this.#isUserChosen ? to - from : this.usualLength;
     const position = (time - from) / length;
     if (position > MAX_POSITION) this.#moveTo(time - length * MAX_POSITION, length);
     else if (position < MIN_POSITION) this.#moveTo(time - length * MIN_POSITION, length);

@@ -71,7 +71,7 @@ export function toTraceFragment(trace: string, time: number | undefined): string
 export function fromTraceFragment(fragment: string): { trace: string; time: number | undefined } {
   const [text, parameters] = split(fragment);
   return {
-    trace: inflate(decodeBase64(text), {}, [MAX_TRACE_BYTES, 'a trace']),
+    trace: inflate(decodeBase64(text), {}, MAX_TRACE_BYTES, 'a trace'),
     time: parseWholeNumber('t', parameters.get('t')),
   };
 }
@@ -191,7 +191,8 @@ function decodeBase64(text: string): Uint8Array {
 function inflate(
   packed: Uint8Array,
   options: InflateStreamOptions = {},
-  [maxBytes, what] = [MAX_SCENARIO_BYTES, 'a scenario'],
+  maxBytes = MAX_SCENARIO_BYTES,
+  contentName = 'a scenario',
 ): string {
   const parts: Uint8Array[] = [];
   let size = 0;
@@ -211,7 +212,7 @@ function inflate(
   } catch (error) {
     if (error instanceof TooLarge) {
       throw new Error(
-        `the link unfolds to more than ${kib(maxBytes)}, the most that ${what} may have`,
+        `the link unfolds to more than ${kib(maxBytes)}, the most that ${contentName} may have`,
       );
     }
     throw new Error(DAMAGED);

@@ -15,7 +15,7 @@ import type { Story } from './story.svelte';
 export class Figure {
   /** Whether the page has a panel for the steps. An embedded story has none. */
   hasPanel = false;
-  #ofWhy: Evidence | undefined = $state.raw();
+  #whyEvidence: Evidence | undefined = $state.raw();
   /** The event that Why? explains, or the cause of it that the reader has chosen. */
   readonly #explained: EventView | undefined = $derived.by(() => {
     if (this.panel.shown !== 'why' || this.session.shown.trace) return undefined;
@@ -33,7 +33,7 @@ export class Figure {
   /** The card on the stage. */
   readonly evidence: Evidence | undefined = $derived.by(() => {
     const { isShown, asks, present, single } = this.story;
-    if (this.#explained) return this.#ofWhy;
+    if (this.#explained) return this.#whyEvidence;
     const isTold = isShown ? !asks && !this.isInPanel : present === single;
     return isTold ? present?.evidence : undefined;
   });
@@ -68,13 +68,13 @@ export class Figure {
   ) {
     $effect(() => {
       const event = this.#explained;
-      this.#ofWhy = undefined;
+      this.#whyEvidence = undefined;
       if (event) untrack(() => void this.#read(event));
     });
   }
 
   async #read(event: EventView): Promise<void> {
     const evidence = await this.session.queue.ask('evidence', event.id);
-    if (evidence !== REPLACED && event === this.#explained) this.#ofWhy = evidence;
+    if (evidence !== REPLACED && event === this.#explained) this.#whyEvidence = evidence;
   }
 }

@@ -52,7 +52,7 @@ export class Story implements StepList {
   /** Whether the steps stay hidden until the one that the address names is reached. */
   #awaitsNamed = $state(false);
   /** Resolves when a story that has opened is at its first step. */
-  #begun: Promise<void> | undefined;
+  #ready: Promise<void> | undefined;
   /** The step whose motion is being skipped. It stays current until its moment is shown. */
   #skipped: number | undefined = $state();
   /** The queue of moves forward, so that each of several quick clicks counts. */
@@ -172,7 +172,7 @@ export class Story implements StepList {
     this.answers.clear();
     const { opened } = shown;
     const hasOwnMoment = time !== undefined && (time > STARTED_AT || shown.trace !== undefined);
-    this.#begun = queue.whileBusy(async () => {
+    this.#ready = queue.whileBusy(async () => {
       await this.#read();
       if (!isTold || opened !== shown.opened) return;
       const hasMoved = shown.time > STARTED_AT || playback.target !== undefined;
@@ -194,7 +194,7 @@ export class Story implements StepList {
     this.#awaitsNamed = name !== null;
     try {
       await opening;
-      await this.#begun;
+      await this.#ready;
       if (name !== null) await this.#goToNamed(name);
     } finally {
       this.#awaitsNamed = false;
@@ -252,7 +252,7 @@ export class Story implements StepList {
     const { session } = this;
     // Wait until the first step is reached. The panel already shows it, so the reader means the
     // second.
-    if (this.reached < 0) await this.#begun;
+    if (this.reached < 0) await this.#ready;
     if (session.playback.playsTo !== undefined) {
       this.#skipped = this.#place;
       await this.show(this.#skipped);
@@ -289,8 +289,8 @@ export class Story implements StepList {
   async openWhatIf(): Promise<void> {
     if (!this.view?.whatIf) return;
     await this.#switchRun('openWhatIf');
-    this.#begun = this.#begin();
-    await this.#begun;
+    this.#ready = this.#begin();
+    await this.#ready;
   }
 
   async returnToStory(): Promise<void> {

@@ -31,7 +31,7 @@ export class Steps {
    * The queue of moves. Without it, a key that is pressed during a search would end the search and
    * be lost.
    */
-  #turns: Promise<void> = Promise.resolve();
+  #moveQueue: Promise<void> = Promise.resolve();
 
   constructor(
     private readonly session: Session,
@@ -67,11 +67,11 @@ export class Steps {
 
   /** Does what Page Down and Page Up do while presenting. They also turn the steps of a lesson. */
   turn(forward: boolean): Promise<void> {
-    return this.#inTurn(() => {
+    return this.#enqueue(() => {
       const open = this.#open;
       if (open) this.panel.clear();
       if (open === undefined || (open === this.story && this.telling.actionWalkthrough))
-        return this.#go(forward, false);
+        return this.#navigate(forward, false);
       return forward ? open.forward() : open.back();
     });
   }
@@ -79,7 +79,7 @@ export class Steps {
   /** Does what the buttons beside Play do. Where nothing else happens, they follow one write. */
   move(forward: boolean): Promise<void> {
     if (this.goesByEvents) return this.moveByEvent(forward);
-    return this.#inTurn(() => this.#go(forward, true));
+    return this.#enqueue(() => this.#navigate(forward, true));
   }
 
   /** Handles an arrow key. The stages of a recovery count as events, although they share one. */
@@ -94,17 +94,17 @@ export class Steps {
 
   /** Handles the key N, which goes to the same steps as `move`, but skips ordinary writes. */
   skip(forward: boolean): Promise<void> {
-    return this.#inTurn(() => this.#go(forward, false));
+    return this.#enqueue(() => this.#navigate(forward, false));
   }
 
-  #inTurn(go: () => Promise<void>): Promise<void> {
-    const earlier = this.#turns;
-    this.#turns = this.session.queue.whileBusy(() => earlier.then(go).catch(reportError));
-    return this.#turns;
+  #enqueue(go: () => Promise<void>): Promise<void> {
+    const earlier = this.#moveQueue;
+    this.#moveQueue = this.session.queue.whileBusy(() => earlier.then(go).catch(reportError));
+    return this.#moveQueue;
   }
 
   /** Goes through the list that is open, and beyond its ends through the steps of the run. */
-  async #go(forward: boolean, withWrites: boolean): Promise<void> {
+  async #navigate(forward: boolean, withWrites: boolean): Promise<void> {
     const { session, story, telling } = this;
     if (session.shown.trace) return (forward ? seekNext : seekPrevious)(session, 'keyEvent');
 

@@ -117,7 +117,7 @@ export class Telling implements ActionListener {
 
     // Steps that only follow a change stay below a panel that covers them.
     if (walkthrough === undefined) this.panel.drop('story');
-    else if (pauses || input.is === 'requested' || !this.panel.has('story')) this.#raise();
+    else if (pauses || input.is === 'requested' || !this.panel.has('story')) this.#raisePanel();
     return walkthrough !== undefined;
   }
 
@@ -145,7 +145,7 @@ export class Telling implements ActionListener {
   }
 
   /** Puts the panel of the steps on top. */
-  #raise(): void {
+  #raisePanel(): void {
     const { panel, actionWalkthrough } = this;
     if (actionWalkthrough) {
       // Close the card, or the next fault would hit its server while the steps hide it. Only the
