@@ -109,10 +109,11 @@ test('sizes until the first cluster runs', async ({ page }) => {
     (end) =>
       performance
         .getEntriesByType('resource')
-        .filter((one) => one.startTime < end)
-        .map((one) => one.name),
+        .filter((resource) => resource.startTime < end)
+        .map((resource) => resource.name),
     alive,
   );
+
   const size = (ending: string): number =>
     names
       .filter((name) => name.endsWith(ending))
@@ -120,7 +121,8 @@ test('sizes until the first cluster runs', async ({ page }) => {
       // The font is compressed already.
       .map((file) => (ending === '.js' ? gzipSync(file, { level: 9 }) : file).length)
       .reduce((sum, length) => sum + length, 0);
-  const [js, font] = [size('.js'), size('.woff2')];
+  const js = size('.js');
+  const font = size('.woff2');
   row('JavaScript until the first cluster runs, gzip', kb(js), '120 kB', js <= 120_000);
   row('font', kb(font), '50 kB', font <= 50_000);
 });
@@ -153,6 +155,7 @@ test('cold start at 10 Mbit/s', async ({ browser }) => {
       downloadThroughput: 10e6 / 8,
       uploadThroughput: 10e6 / 8,
     });
+
     await page.addInitScript(() => {
       let drawn: number | undefined;
       let before: string | null | undefined;
@@ -169,6 +172,7 @@ test('cold start at 10 Mbit/s', async ({ browser }) => {
       };
       requestAnimationFrame(look);
     });
+
     await page.goto(host.address);
     const start = await page.waitForFunction(() => Reflect.get(window, 'start'));
     // During the first visit, the host compresses its files.
@@ -176,17 +180,19 @@ test('cold start at 10 Mbit/s', async ({ browser }) => {
     await context.close();
   }
   host.close();
-  for (const [what, times, aim] of [
+  for (const [measure, times, aim] of [
     ['drawing', visits.map(({ drawn }) => drawn), 1_000],
     ['end of the download', visits.map(({ arrived }) => arrived), 2_000],
     ['first moving message', visits.map(({ moved }) => moved), 2_500],
   ] as const) {
     const found = `${ms(median(times))} (slowest of 5: ${ms(most(times))})`;
-    row(`${what}, cold, 10 Mbit/s`, found, `${aim} ms`, median(times) <= aim);
+    row(`${measure}, cold, 10 Mbit/s`, found, `${aim} ms`, median(times) <= aim);
   }
 });
 
-/** Processor time of the page's thread so far, in seconds: without what the browser draws elsewhere. */
+/**
+ * Processor time of the page's thread so far, in seconds: without what the browser draws elsewhere.
+ */
 async function processorTime(devtools: CDPSession): Promise<number> {
   const { metrics } = await devtools.send('Performance.getMetrics');
   return metrics.find(({ name }) => name === 'TaskDuration')?.value ?? 0;
@@ -215,6 +221,7 @@ test('frames', async ({ browser }) => {
         requestAnimationFrame(draw);
       }),
   );
+
   const work = (1000 * ((await processorTime(devtools)) - before)) / gaps.length;
   row("the page's own work for a frame", ms(work), '16 ms', work <= 16);
   // The first frames compile what the rest uses.
@@ -253,6 +260,7 @@ test('steps', async ({ browser }) => {
     }
     return list;
   });
+
   const steady = times.slice(30);
   const slow = sorted(steady)[Math.floor(steady.length * 0.95)] ?? 0;
   const found = `${ms(median(steady))} (19 of 20 within ${ms(slow)})`;
@@ -286,11 +294,14 @@ test('seeking', async ({ browser }) => {
         slider.value = String(wanted);
         slider.dispatchEvent(new Event('input', { bubbles: true }));
       });
+
       list.push(performance.now() - begun);
       await new Promise(requestAnimationFrame);
     }
+
     return list;
   });
+
   const found = `${ms(median(times))} (slowest of ${times.length}: ${ms(most(times))})`;
   row(`a seek among ${events.toLocaleString('en')} events`, found, '100 ms', most(times) <= 100);
   const { all } = await memory(page, await page.context().newCDPSession(page));
@@ -299,8 +310,8 @@ test('seeking', async ({ browser }) => {
 });
 
 /**
- * Megabytes of the page's process and of its JavaScript, after what is garbage has been taken out. The program
- * of the browser itself, about 120 MB, is left out: all tabs share it.
+ * Megabytes of the page's process and of its JavaScript, after what is garbage has been taken out.
+ * The program of the browser itself, about 120 MB, is left out: all tabs share it.
  */
 async function memory(page: Page, devtools: CDPSession): Promise<{ all: number; js: number }> {
   await devtools.send('HeapProfiler.collectGarbage');
@@ -326,6 +337,7 @@ test('the sequence of a hundred thousand events', async ({ browser }) => {
   // Each message is two events: it is sent and it arrives. The others are marks.
   const events = async (): Promise<number> =>
     2 * (await number('messages')) + (await number('marks'));
+
   await expect.poll(events, { timeout: 60_000 }).toBeGreaterThan(100_000);
   await field.hover();
   const times: number[] = [];
@@ -337,6 +349,7 @@ test('the sequence of a hundred thousand events', async ({ browser }) => {
     );
     times.push(await number('drawn'));
   }
+
   const found = `${ms(median(times))} (longest of ${times.length}: ${ms(most(times))})`;
   row(`sequence of ${await events()} events, drawn in`, found, '32 ms', median(times) <= 32);
   await page.close();
@@ -344,7 +357,8 @@ test('the sequence of a hundred thousand events', async ({ browser }) => {
 
 test('recording', async ({ page }) => {
   test.setTimeout(600_000);
-  const [seconds, rate] = [60, 1_000];
+  const seconds = 60;
+  const rate = 1_000;
   const cluster = await RealCluster.start(2);
   const file = join(cluster.dir, 'minute.flotilla');
   try {
@@ -384,6 +398,7 @@ test('memory', async ({ browser }) => {
       flotilla.speed = 1;
       flotilla.togglePlay();
     });
+
   await play();
   const until = Date.now() + MINUTES * 60_000;
   let early: { all: number; js: number } | undefined;
@@ -395,6 +410,7 @@ test('memory', async ({ browser }) => {
     // The first fifth fills caches.
     if (early === undefined && until - Date.now() < MINUTES * 48_000) early = now;
   }
+
   const begun = early ?? now;
   const told = `${begun.all.toFixed(0)} to ${now.all.toFixed(0)} MB, JavaScript ${begun.js.toFixed(1)} to ${now.js.toFixed(1)} MB`;
   const flat = now.all <= begun.all * 1.1 && now.js <= begun.js * 1.1 + 1;
@@ -414,11 +430,13 @@ test('as fast as possible, under load', async ({ browser }) => {
     // The first seconds compile what the rest uses.
     await page.waitForTimeout(3_000);
     return page.evaluate(async (wait) => {
-      const [begun, from] = [performance.now(), flotilla.time];
+      const begun = performance.now();
+      const from = flotilla.time;
       await new Promise((done) => setTimeout(done, wait));
       return (flotilla.time - from) / 1e3 / (performance.now() - begun);
     }, seconds * 1_000);
   };
+
   const light = await run(LOAD.replace('rate = 1000', 'rate = 100'), 10);
   row('simulated seconds a second, 100 requests/s', light.toFixed(1), '20', light >= 20);
   const heavy = await run(LOAD, 10);
@@ -435,6 +453,7 @@ test('as fast as possible, under load', async ({ browser }) => {
     }
     return list;
   });
+
   const waited = `${ms(median(waits))} (longest of ${waits.length}: ${ms(most(waits))})`;
   row('an input meanwhile, until its answer is drawn', waited, '50 ms', most(waits) <= 50);
   await page.waitForTimeout(Math.max(0, 2 * 60_000 - 20_000));
@@ -445,16 +464,20 @@ test('as fast as possible, under load', async ({ browser }) => {
 });
 
 test.afterAll(() => {
-  const wide = (pick: (one: Row) => string): number => most(rows.map((one) => pick(one).length));
-  const [what, found, aim] = [wide((r) => r.what), wide((r) => r.found), wide((r) => r.aim)];
-  const lines = rows.map((one) =>
+  const wide = (pick: (one: Row) => string): number =>
+    most(rows.map((result) => pick(result).length));
+  const what = wide((r) => r.what);
+  const found = wide((r) => r.found);
+  const aim = wide((r) => r.aim);
+  const lines = rows.map((result) =>
     [
-      one.what.padEnd(what),
-      one.found.padEnd(found),
-      one.aim.padStart(aim),
-      one.met ? 'met' : 'NOT MET',
+      result.what.padEnd(what),
+      result.found.padEnd(found),
+      result.aim.padStart(aim),
+      result.met ? 'met' : 'NOT MET',
     ].join('  '),
   );
+
   const head = ['measured'.padEnd(what), 'found'.padEnd(found), 'aim'.padStart(aim)].join('  ');
   process.stdout.write(`\n${[head, ...lines].join('\n')}\n`);
 });

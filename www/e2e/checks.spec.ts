@@ -55,9 +55,11 @@ test('a failed check says what went wrong, and Show goes there', async ({ page }
   const complete = check(page, 'Leader Completeness');
   await expect(complete).toHaveAttribute('data-standing', 'brokenEarlier');
   await expect(complete).toContainText('lacks the committed entry');
+
   await complete.getByRole('button', { name: 'Show' }).click();
   await expect(complete).toHaveAttribute('data-standing', 'brokenHere');
   expect(await time(page)).toBeLessThan(end);
+
   // One event before, it passed.
   await page.keyboard.press('ArrowLeft');
   await expect(complete).not.toHaveAttribute('data-standing', /broken/);
@@ -97,7 +99,7 @@ test('checks are read by keyboard', async ({ page }) => {
   await page.keyboard.press('Enter');
   const election = check(page, 'Election Safety');
   for (let presses = 0; presses < 30; presses += 1) {
-    if (await election.evaluate((one) => one === document.activeElement)) break;
+    if (await election.evaluate((element) => element === document.activeElement)) break;
     await page.keyboard.press('Tab');
   }
   await page.keyboard.press('Enter');
@@ -123,4 +125,19 @@ test("a scenario's text offers to turn its injected bug off", async ({ page }) =
   await expect(status(page)).toHaveText('Injected bug is on');
   await page.getByRole('button', { name: 'Turn the injected bug off' }).click();
   await expect(status(page)).toHaveText('All checks pass');
+});
+
+test('the status of an injected bug fits the header of a phone', async ({ page }) => {
+  await open(page, '?scenario=another-life-believed');
+  await expect(status(page)).toHaveAccessibleName('Injected bug is on');
+
+  // The narrowest phone shows only the icon. The text appears from 700 pixels on.
+  for (const width of [320, 700]) {
+    await page.setViewportSize({ width, height: 568 });
+    await fits(page, `${width} pixels`);
+    await expect(status(page)).toBeInViewport({ ratio: 1 });
+    expect(await status(page).evaluate((button) => button.scrollWidth - button.clientWidth)).toBe(
+      0,
+    );
+  }
 });

@@ -1,4 +1,7 @@
-/** The view Requests: what clients asked, from request to answer, and answers that contradict each other. */
+/**
+ * The view Requests: what clients asked, from request to answer, and answers that contradict each
+ * other.
+ */
 import type { Page } from '@playwright/test';
 import { HEADER } from '../src/state/share/newest-level';
 import {
@@ -103,7 +106,8 @@ test('a click between requests goes to that moment', async ({ page }) => {
   await openRequests(page);
   await page.keyboard.press('End');
   await expect(bars(page)).toHaveCount(4);
-  const [before, after] = [bars(page).nth(1), bars(page).nth(2)];
+  const before = bars(page).nth(1);
+  const after = bars(page).nth(2);
   const x = ((await edge(before, 'right')) + (await edge(after, 'left'))) / 2;
   const { y } = await boxOf(before);
   await page.mouse.click(x, y - 60);
@@ -117,7 +121,8 @@ test('dragging and keys show earlier requests', async ({ page }) => {
   const from = async (): Promise<number> => Number(await drawing.getAttribute('data-from'));
   const newest = await from();
   const box = await boxOf(drawing);
-  const [x, y] = [box.x + 300, box.y + 40];
+  const x = box.x + 300;
+  const y = box.y + 40;
   const end = await time(page);
   await page.mouse.move(x, y);
   await page.mouse.down();
@@ -125,9 +130,11 @@ test('dragging and keys show earlier requests', async ({ page }) => {
   await page.mouse.up();
   expect(await from()).toBeLessThan(newest);
   expect(await time(page), 'a drag is no click').toBe(end);
+
   await requests(page).getByRole('group').focus();
   for (let press = 0; press < 8; press += 1) await page.keyboard.press('PageUp');
   await expect(lastBar(page)).toHaveCount(0);
+
   await menu(page).click();
   await choose(page, 'Newest requests');
   await expect(lastBar(page)).toHaveCount(1);
@@ -163,6 +170,7 @@ test('a contradiction says why, and can be shown alone', async ({ page }) => {
   await expect(requests(page)).toContainText('asked 10 ms after blue was written');
   await expect(page.locator('[data-fate="contradicted"]')).toHaveCount(1);
   await expect(bars(page)).toHaveCount(4);
+
   await page.getByRole('button', { name: 'Show only these two' }).click();
   await expect(bars(page)).toHaveCount(2);
   await page.locator('[data-fate="contradicted"]').click();
@@ -172,6 +180,7 @@ test('a contradiction says why, and can be shown alone', async ({ page }) => {
     'data-standing',
     'brokenHere',
   );
+
   await page.keyboard.press('Escape');
   await page.getByRole('button', { name: 'Show all', exact: true }).click();
   await expect(bars(page)).toHaveCount(4);
@@ -187,19 +196,25 @@ test('64 clients have a row each', async ({ page }) => {
 count = 64
 `,
   );
+
   await openRequests(page);
   await page.getByRole('slider', { name: 'Timeline' }).fill('900000');
   const names = requests(page).locator('.name');
   await expect(names).toHaveCount(64);
-  const tops = await names.evaluateAll((all) => all.map((one) => one.getBoundingClientRect().top));
+  const tops = await names.evaluateAll((all) =>
+    all.map((element) => element.getBoundingClientRect().top),
+  );
   const gaps = tops.slice(1).map((top, at) => Math.round(top - (tops[at] ?? 0)));
   expect(new Set(gaps)).toEqual(new Set([14]));
+
   // Only what is scrolled into view is drawn.
   const rows = async (): Promise<number> =>
-    new Set(await bars(page).evaluateAll((all) => all.map((one) => one.getAttribute('y')))).size;
+    new Set(await bars(page).evaluateAll((all) => all.map((element) => element.getAttribute('y'))))
+      .size;
   expect(await rows()).toBeLessThan(40);
   const last = bars(page).and(page.locator('[data-tip^="c64 "]'));
   await expect(last).toHaveCount(0);
+
   await names.last().scrollIntoViewIfNeeded();
   await expect(last.first()).toBeVisible();
 });

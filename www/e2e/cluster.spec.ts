@@ -48,7 +48,9 @@ test('a leader is elected while time runs', async ({ page }) => {
 test('one event back returns to the same picture', async ({ page }) => {
   await open(page);
   await stepUntil(page, '[data-message]');
-  const [before, at, drawn] = [await step(page), await time(page), await picture(page)];
+  const before = await step(page);
+  const at = await time(page);
+  const drawn = await picture(page);
   for (let steps = 0; steps < 5; steps += 1) await page.keyboard.press('ArrowRight');
   expect(await step(page)).toBe(before + 5);
   expect(await time(page)).toBeGreaterThan(at);
@@ -144,6 +146,7 @@ test('after a cut, one click shows what clients get, also when other events have
   await page.keyboard.press('Space');
   await expect(page.locator(`[data-state="leader"]:not([data-node="${old}"])`)).toHaveCount(1);
   expect(await write.boundingBox()).toEqual(place);
+
   await write.click();
   await expect(write).toHaveCount(0);
   await expect(client).toHaveAccessibleName(/waiting for: SET color/);
@@ -165,11 +168,14 @@ test('each client keeps its own request form, until another run opens', async ({
   await page.locator('[data-client="2"]').click();
   await expect(operation).toHaveValue('put');
   await expect(key).toHaveValue('color');
+
   await operation.selectOption('get');
   await expect(asked).toHaveValue('');
+
   await page.locator('[data-client="1"]').click();
   await expect(key).toHaveValue('fruit');
   await expect(asked).toHaveValue('3');
+
   await drop(page, 'small.toml', SMALL);
   await page.keyboard.press('Shift+1');
   await expect(key).toHaveValue('color');
@@ -186,18 +192,21 @@ test('a client sets a key and reads it @main', async ({ page }) => {
   await panel(page).getByRole('textbox', { name: 'Value' }).fill('pear');
   await send.click();
   await expect(page.locator('[data-paused]')).toContainText('Play to get the answer');
+
   await playUntil(page, () => expect(panel(page)).toContainText('written'));
   await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('get');
   await send.click();
   await playUntil(page, () => expect(panel(page)).toContainText('GET fruit: "pear"'));
   await card(page, Number(await leader(page).getAttribute('data-node')), 'Cache');
   await expect(page.locator('[data-key="fruit"]')).toContainText('pear');
+
   // A section stays open only on the way from server to server.
   await server(page, 2).click();
   await expect(page.locator('[data-key="fruit"]')).toContainText('pear');
   await page.locator('[data-client="1"]').click();
   await server(page, 2).click();
   await expect(panel(page).locator('[data-fault="crash"]')).toBeVisible();
+
   // Both requests belong to the story of the run.
   await page.keyboard.press('e');
   await expect(panel(page).locator('[data-kind="answered"]')).toHaveCount(2);
@@ -225,10 +234,12 @@ test('the card of a message says what it is, delays it, duplicates it and drops 
   const message = await inFlight(page);
   await message.locator('.reach').click();
   await expect(page.locator('[data-sentence]')).toBeVisible();
+
   const arrives = panel(page).locator('dt:text("arrives") + dd');
   const before = await arrives.textContent();
   await panel(page).getByRole('button', { name: 'Delay by' }).click();
   await expect(arrives).not.toHaveText(before ?? '');
+
   await panel(page).getByRole('button', { name: 'Duplicate' }).click();
   await expect(present(page)).toHaveAttribute('data-present', 'duplicated');
   await panel(page).getByRole('button', { name: 'Drop' }).click();
@@ -273,8 +284,11 @@ test('on a phone, what each side of a partition can do covers no server', async 
       const covered = (): Promise<string[]> =>
         page.evaluate(() => {
           const boxes = (selector: string) =>
-            [...document.querySelectorAll(selector)].map((one) => one.getBoundingClientRect());
-          const [labels, nodes] = [boxes('[data-part]'), boxes('[data-node] .focus')];
+            [...document.querySelectorAll(selector)].map((element) =>
+              element.getBoundingClientRect(),
+            );
+          const labels = boxes('[data-part]');
+          const nodes = boxes('[data-node] .focus');
           return labels.flatMap((label) => {
             const out = label.left < 0 || label.right > innerWidth ? ['the edge'] : [];
             const over = nodes.flatMap((node, at) => {
@@ -287,6 +301,7 @@ test('on a phone, what each side of a partition can do covers no server', async 
           });
         });
       await expect.poll(covered, { message: `n${id} of ${servers} is isolated` }).toEqual([]);
+
       await command(page, 'Heal network');
       await expect(page.locator('[data-part]')).toHaveCount(0);
     }
@@ -297,6 +312,7 @@ test('every scenario runs to its end and meets what it expects', async ({ page }
   await open(page);
   const all = await page.evaluate(() => flotilla.library('scenarios'));
   expect(all.length).toBeGreaterThanOrEqual(20);
+
   const status = page.locator('[data-status]');
   await status.click();
   for (const { id } of all) {
@@ -319,6 +335,7 @@ test('the keyboard reaches everything, opens a card, and closes it', async ({ pa
   await open(page);
   await page.keyboard.press('?');
   await expect(page.getByRole('dialog')).toBeVisible();
+
   await page.keyboard.press('Escape');
   await expect(page.getByRole('dialog')).toHaveCount(0);
   const seen = new Set<string>();
@@ -333,10 +350,12 @@ test('the keyboard reaches everything, opens a card, and closes it', async ({ pa
       ),
     );
   }
+
   for (const place of ['The cluster', 'View', 'Logs', 'Time']) expect([...seen]).toContain(place);
   await server(page, 1).focus();
   await page.keyboard.press('ArrowRight');
   await expect(server(page, 2)).toBeFocused();
+
   await page.keyboard.press('Enter');
   await expect(panel(page).getByRole('button', { name: 'Crash', exact: true })).toBeVisible();
   await page.keyboard.press('Escape');

@@ -1,4 +1,6 @@
-/** Firefox runs the page, too: the first cluster, a lesson, a link, and a message that is dragged. */
+/**
+ * Firefox runs the page, too: the first cluster, a lesson, a link, and a message that is dragged.
+ */
 import { expect, test } from '@playwright/test';
 import puppeteer, { type Browser, type Page } from 'puppeteer-core';
 import { ADDRESS, AS_FILE } from './browser';
@@ -71,7 +73,9 @@ test('a link opens the moment at which it was made', async () => {
   await press('Share');
   await press('Copy link');
   await expect.poll(() => page.evaluate(() => location.hash)).toMatch(/^#s\d+=/);
-  const [link, shown] = [await page.evaluate(() => location.href), await moment()];
+
+  const link = await page.evaluate(() => location.href);
+  const shown = await moment();
   await page.browserContext().close();
   const other = await firefox.createBrowserContext();
   page = await other.newPage();
@@ -91,15 +95,18 @@ test('a message that is dragged aside is dropped', async () => {
     await flotilla.goTo((sentAt + arrivesAt) / 2);
     return id;
   });
+
   const message = await page.waitForSelector(`[data-message="${id}"] .reach`);
   await message?.evaluate(stopsMoving);
   const box = await message?.boundingBox();
   if (!box) throw new Error('the message has no place');
-  const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
+  const x = box.x + box.width / 2;
+  const y = box.y + box.height / 2;
   await page.mouse.move(x, y);
   await page.mouse.down();
   await page.mouse.move(x, y + 100, { steps: 6 });
   await expect.poll(() => text('p.told')).toBe('Drop');
+
   await page.mouse.up();
   await expect.poll(() => page.$(`[data-message="${id}"]`)).toBeNull();
 });

@@ -60,15 +60,15 @@ test.describe('with keys only', () => {
   async function send(
     page: Page,
     client: number,
-    what: string,
+    wanted: string,
     ...fields: string[]
   ): Promise<void> {
     await press(page, `Shift+${client}`);
     const operation = page.getByRole('combobox', { name: 'Operation' });
     await expect(operation).toBeFocused();
     const chosen = operation.locator('option:checked');
-    if ((await chosen.textContent()) !== what) await page.keyboard.type(what);
-    await expect(chosen).toHaveText(what);
+    if ((await chosen.textContent()) !== wanted) await page.keyboard.type(wanted);
+    await expect(chosen).toHaveText(wanted);
     for (const field of fields) {
       await press(page, 'Tab', 'ControlOrMeta+a');
       await page.keyboard.type(field);
@@ -109,6 +109,7 @@ test.describe('with keys only', () => {
     await at(page, 6);
     // The same moment in every run: the first leader has just been elected.
     await press(page, 'Home');
+
     for (let events = 0; events < 20; events += 1) {
       if ((await page.locator('[data-present="leader"]').count()) > 0) break;
       await press(page, 'n');
@@ -159,11 +160,16 @@ test('a leader on the smaller side, with the mouse', async ({ page }) => {
     for (const node of side) await page.locator(`[data-node="${node}"]`).click();
     await page.getByRole('button', { name: 'Partition', exact: true }).click();
   };
-  const ask = async (client: number, what: string, name: string, value: string): Promise<void> => {
+  const ask = async (
+    client: number,
+    operation: string,
+    name: string,
+    value: string,
+  ): Promise<void> => {
     await page.locator(`[data-client="${client}"]`).click();
-    await page.getByRole('combobox', { name: 'Operation' }).selectOption(what);
+    await page.getByRole('combobox', { name: 'Operation' }).selectOption(operation);
     await page.getByRole('textbox', { name: 'Key' }).fill('color');
-    if (what === 'SET') await page.getByRole('textbox', { name }).fill(value);
+    if (operation === 'SET') await page.getByRole('textbox', { name }).fill(value);
     else {
       // The form shows the options that the lesson asks for.
       await page.getByRole('combobox', { name }).selectOption(value);
@@ -196,6 +202,7 @@ test('a leader on the smaller side, with the mouse', async ({ page }) => {
   await partition(now, old);
   await partition(beside);
   await met(page, 0);
+
   for (const node of majority) {
     await expect(page.locator(`[data-node="${node}"]`)).not.toHaveAttribute('data-state', 'down');
   }

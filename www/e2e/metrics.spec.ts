@@ -32,10 +32,11 @@ test('ten charts fit the stage, and show the numbers of the moment shown', async
   await busy(page);
   await page.keyboard.press('g');
   await expect(page.locator('[data-chart]')).toHaveCount(10);
+
   const stage = await page.locator('main').boundingBox();
   const caption = await page.locator('[data-present]').boundingBox();
-  for (const one of await page.locator('[data-chart]').all()) {
-    const box = await one.boundingBox();
+  for (const chart of await page.locator('[data-chart]').all()) {
+    const box = await chart.boundingBox();
     expect(box?.height).toBeGreaterThan(120);
     expect((box?.y ?? 0) + (box?.height ?? 0)).toBeLessThanOrEqual(caption?.y ?? 0);
     expect((box?.x ?? 0) + (box?.width ?? 0)).toBeLessThan((stage?.x ?? 0) + (stage?.width ?? 0));
@@ -43,11 +44,13 @@ test('ten charts fit the stage, and show the numbers of the moment shown', async
   await expect(chart(page, 'term').locator('[data-tick]')).toHaveText(['0 s', '2 s', '4 s']);
   await expect(chart(page, 'disk').locator('[data-fault]')).toHaveCount(2);
   await expect(page.getByRole('list', { name: 'Faults' })).toContainText('2.000 s n3 crashes');
+
   const newest = await number(page, 'committed').textContent();
   expect(Number(newest)).toBeGreaterThan(20);
   await goTo(page, 1_000_000);
   await expect(number(page, 'committed')).not.toHaveText(newest ?? '');
   await expect(number(page, 'hits')).toHaveText(/^\d+%$/);
+
   await goTo(page, 300_000);
   await expect(number(page, 'hits')).toHaveText('–');
   await goTo(page, 2_900_000);
@@ -72,6 +75,7 @@ test('the line in the charts is the position of the timeline, and can be dragged
   await page.mouse.move(plot.x + 60, y, { steps: 5 });
   await page.mouse.up();
   await expect.poll(() => time(page)).toBeLessThan(2_500_000);
+
   await settled(page);
   const after = await line.boundingBox();
   expect(Math.abs((after?.x ?? 0) - plot.x - 60)).toBeLessThan(3);
@@ -124,10 +128,12 @@ test('servers are compared with their leader', async ({ page }) => {
   await expect(cell(page, 'Term', 3)).toHaveText('–');
   const sent = cell(page, 'Messages sent', id === 2 ? 1 : 2);
   await expect(sent).toContainText('−');
+
   await sent.getByRole('button').focus();
   await expect(page.locator('[data-exact]')).toContainText(
     /Messages sent of n\d: .* less than the leader/,
   );
+
   const all = await page.locator('[data-measure]').count();
   await page.getByRole('checkbox', { name: 'Only differences from the leader' }).check();
   expect(await page.locator('[data-measure]').count()).toBeLessThan(all);

@@ -2,22 +2,22 @@
 import { expect, test } from '@playwright/test';
 import {
   type Acted,
+  type ActionWalkthrough,
   type Input,
   type Outcome,
-  type Sequel,
   STORY,
   type TellingState,
   transition,
   type Walkthrough,
 } from '../src/state/telling/transition';
 
-const own = (ids: number[], before?: Walkthrough): Sequel => ({
+const own = (ids: number[], before?: Walkthrough): ActionWalkthrough => ({
   of: 'actions',
   ids,
   areOwn: true,
   before,
 });
-const RECOVERY: Sequel = { of: 'actions', ids: [], areOwn: false, from: 5 };
+const RECOVERY: ActionWalkthrough = { of: 'actions', ids: [], areOwn: false, from: 5 };
 const INCIDENT: Walkthrough = { of: 'incident', title: 'An outage', steps: [] };
 
 const acted = (changes: Partial<Acted> = {}): Acted => ({
@@ -36,7 +36,10 @@ const LESSON = { task: 'lesson' } as const;
 const EXERCISE = { task: 'exercise' } as const;
 const AT_RECOVERY: Input = { is: 'reachedRecovery', time: 5 };
 
-/** The state before, the input, and the outcome. What they leave out is as in free play without steps. */
+/**
+ * The state before, the input, and the outcome. What they leave out is as in free play without
+ * steps.
+ */
 const TABLE: Record<string, [Partial<TellingState>, Input, Partial<Outcome>]> = {
   'a run opens its story': [
     open(own([1])),

@@ -1,4 +1,7 @@
-/** Lays out the lines and names in the view Charts. The core chooses the charts and calculates their values. */
+/**
+ * Lays out the lines and names in the view Charts. The core chooses the charts and calculates their
+ * values.
+ */
 import type { ChartView } from '../engine/core';
 import type { Span } from './time-axis';
 import { formatBytes, withThousands } from './words';
@@ -8,7 +11,8 @@ export function measureText(value: number | null | undefined, unit: string): str
   if (value === null || value === undefined) return '–';
   if (unit === 'bytes') return formatBytes(Math.round(value)).replace(/(\d{2,})\.\d /, '$1 ');
   const number = withThousands(value < 9.95 ? Number(value.toFixed(1)) : Math.round(value));
-  return unit === '%' ? `${number}%` : unit === '' ? number : `${number}\u00a0${unit}`;
+  if (unit === '%') return `${number}%`;
+  return unit === '' ? number : `${number}\u00a0${unit}`;
 }
 
 /** Returns the index of the span that contains `time`, given the ends of a series' spans. */
@@ -24,10 +28,15 @@ export interface ChartLine {
   name: { x: number; y: number } | undefined;
 }
 
+/** The top of a chart, as a multiple of its highest value. */
+const HEADROOM = 1.06;
 const NAME_HEIGHT = 13;
 const NAME_WIDTH = 20;
 
-/** Returns a line for each server, the highest visible value, and the function that maps a value to its y. */
+/**
+ * Returns a line for each server, the highest visible value, and the function that maps a value to
+ * its y.
+ */
 export function layoutChart(
   { servers: values }: ChartView,
   until: readonly number[],
@@ -40,8 +49,8 @@ export function layoutChart(
   const visible = values.flatMap((row) => row.filter((_, place) => isVisible(place)));
   const most = Math.max(0, ...visible.map((value) => value ?? 0));
   // Leave 6% of room above the highest value. If all values are 0, divide by 1.
-  const heightOf = (value: number): number => height - (height * value) / (most * 1.06 || 1);
-  const x = (place: number): number => (((until[place] ?? 0) - from) / (to - from)) * width;
+  const heightOf = (value: number): number => height - (height * value) / (most * HEADROOM || 1);
+  const x = (place: number): number => (((until[place] ?? 0) - from) / (to - from || 1)) * width;
 
   const lines = values.map((row, at): ChartLine => {
     let path = '';
@@ -53,6 +62,7 @@ export function layoutChart(
       path += `${follows ? 'L' : 'M'}${x(place).toFixed(1)} ${heightOf(value).toFixed(1)}`;
       end = place;
     });
+
     const last = row[end];
     const name =
       last === undefined ? undefined : { x: Math.min(x(end), width) + 7, y: heightOf(last) + 4 };

@@ -1,7 +1,8 @@
 /**
- * Finds room on the stage for a story's figure, which is a small card or chart about one server. It stands near
- * that server if it covers nothing there. Otherwise the cluster gives up a column at its side, or a strip below it.
- * All figures of a walkthrough share one place, so that nothing moves from step to step.
+ * Finds room on the stage for a story's figure, which is a small card or chart about one server. It
+ * stands near that server if it covers nothing there. Otherwise the cluster gives up a column at
+ * its side, or a strip below it. All figures of a walkthrough share one place, so that nothing
+ * moves from step to step.
  */
 import type { Evidence, LagView } from '../engine/core';
 import { arrangeStage, roomOf, viewSwitchOf } from './arrangement';
@@ -10,6 +11,7 @@ import {
   around,
   type Box,
   distanceToBox,
+  modelBox,
   overlap,
   type Point,
   type StageArea,
@@ -46,14 +48,26 @@ const MAX_CLIENT_LINES = 2;
 /** The rows that fit into a strip. More rows stand side by side, in a higher strip. */
 export const STRIP_ROWS = 3;
 const MARGIN = 8;
+/** The gap between a server and the line to its figure. */
+const POINTER_GAP = 4;
 /** The least room that the cluster keeps, in pixels. `wide` is its width on a wide stage. */
 const MIN_CLUSTER = { width: 400, wide: 760, height: 130 };
+/** A ring of fewer server radii than this in height counts as low. */
+const LOW_RING = 3;
+/** The least distance from a figure to a server. */
+const SERVER_CLEARANCE = 20;
+/** The sizes of an evidence card. `frame` is its height without rows. */
+const EVIDENCE = { minWidth: 236, fontSize: 13, padding: 26, frame: 60, row: 23 };
+const STRIP_HEIGHT = { normal: 66, high: 88 };
 
 export const evidenceSize = ({ server, rows, verdict }: Evidence): FigureSize => ({
   server,
-  width: Math.max(236, Math.ceil(widthOf(verdict, 13)) + 26),
-  height: 60 + 23 * rows.length,
-  strip: rows.length > STRIP_ROWS ? 88 : 66,
+  width: Math.max(
+    EVIDENCE.minWidth,
+    Math.ceil(widthOf(verdict, EVIDENCE.fontSize)) + EVIDENCE.padding,
+  ),
+  height: EVIDENCE.frame + EVIDENCE.row * rows.length,
+  strip: rows.length > STRIP_ROWS ? STRIP_HEIGHT.high : STRIP_HEIGHT.normal,
 });
 export const chartSize = ({ server }: LagView): FigureSize => ({
   server,
@@ -84,8 +98,9 @@ export function arrangeWith(
 ): Arranged {
   const within = (rest: StageArea, place?: FigurePlace): Arranged => {
     const layout = arrangeStage(rest, servers, clients, groups);
-    // In a low ring, messages and partition labels would cover the servers, so the clients give up their cards.
-    const isLow = ringHeight(layout) < 3;
+    // In a low ring, messages and partition labels would cover the servers, so the clients give up
+    // their cards.
+    const isLow = ringHeight(layout) < LOW_RING;
     if (!tellsOfClients || !rest.narrow || (layout.clientSize === 'card' && !isLow))
       return { layout, place, clientLines: 0 };
     const clientLines = Math.min(clients, MAX_CLIENT_LINES);
@@ -140,13 +155,13 @@ function placeNear(size: FigureSize, area: StageArea, stage: StageLayout): Figur
   const cards = [
     ...stage.caches,
     ...stage.clients.map((at) => around(at, clientRoom.side, clientRoom.above, clientRoom.above)),
-    ...(area.model ? [around(stage.model, 50, 30, 60)] : []),
+    ...(area.model ? [modelBox(stage.model)] : []),
   ];
   const crowns = nodes.map((at) => around(at, 28, radius * 1.4, radius + 12));
   const taken = [...cards, ...crowns, ...stage.sites, ...viewSwitchOf(area)];
-  const links = nodes.flatMap((one, at) => nodes.slice(at + 1).map((to) => [one, to] as const));
+  const links = nodes.flatMap((node, at) => nodes.slice(at + 1).map((to) => [node, to] as const));
   const isFree = (box: Box): boolean =>
-    nodes.every((node) => distanceToBox(node, box) > radius + 20 + stage.noteRoom) &&
+    nodes.every((node) => distanceToBox(node, box) > radius + SERVER_CLEARANCE + stage.noteRoom) &&
     !taken.some((other) => overlap(other, grow(box, MARGIN))) &&
     !links.some((link) => crosses(link, grow(box, 3 * MARGIN)));
 
@@ -178,8 +193,13 @@ export function pointerTo(
   const { left, right, top, bottom } = grow(box, -MARGIN);
   const x = Math.max(left, Math.min(right, server.x)) - server.x;
   const y = Math.max(top, Math.min(bottom, server.y)) - server.y;
+  const length = Math.hypot(x, y);
+  const start = radius + POINTER_GAP;
+  // A figure takes its place at once, while the servers glide to theirs and may pass underneath it.
+  if (length <= start) return undefined;
+
   const along = (part: number): Point => ({ x: server.x + x * part, y: server.y + y * part });
-  const line = [along((radius + 4) / Math.hypot(x, y)), along(1)] as const;
+  const line = [along(start / length), along(1)] as const;
 
   const others = nodes
     .filter((node) => node !== server)

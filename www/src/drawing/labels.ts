@@ -15,6 +15,13 @@ import {
 import { isHeartbeat } from './kinds';
 import { shorten, withoutPadding } from './words';
 
+/** The vertical offsets of a label from its message, in pixels. */
+const OFFSET = { above: -19, farAbove: -37, below: 11 };
+/** The vertical offsets of a label beside its message, best first. */
+const OFFSETS_BESIDE = [5, -5, 15, -15] as const;
+/** A route counts as level if it rises by less than this share of its length. */
+const MAX_LEVEL_RISE = 0.3;
+
 const MAX_LETTERS = 28;
 /** The font size of a label. All sizes here are in pixels. */
 const FONT_SIZE = 14;
@@ -35,11 +42,16 @@ export interface Label {
   anchor: 'start' | 'middle' | 'end';
 }
 
-/** Tells whether a message gets a label. A heartbeat does only if the core gives it one, and its answer never does. */
+/**
+ * Tells whether a message gets a label. A heartbeat does only if the core gives it one, and its
+ * answer never does.
+ */
 export const hasLabel = ({ kind, label }: MessageView): boolean =>
   kind === 'heartbeat' ? label !== '' : !isHeartbeat(kind);
 
-/** Returns the forms of a label, widest first: `no, my log ends at 3` in one line, in two, and `no`. */
+/**
+ * Returns the forms of a label, widest first: `no, my log ends at 3` in one line, in two, and `no`.
+ */
 export function labelTexts(label: string, letters: number): readonly [string, ...string[]] {
   const whole = withoutPadding(label);
   // The first clause: up to a comma, or up to and including a question mark.
@@ -57,8 +69,8 @@ const textsOf = (message: MessageView): readonly [string, ...string[]] =>
   hasLabel(message) ? labelTexts(message.label, MAX_LETTERS) : [''];
 
 /**
- * Returns where a label may stand, best first: above a message that moves horizontally, else on its outer side. It
- * is never cut off.
+ * Returns where a label may stand, best first: above a message that moves horizontally, else on its
+ * outer side. It is never cut off.
  */
 function labelPlaces(
   text: string,
@@ -67,11 +79,12 @@ function labelPlaces(
   { middle, left, right: end }: Pick<StageLayout, 'middle' | 'left' | 'right'>,
 ): readonly [Label, ...Label[]] {
   const { width, height } = sizeOf(text);
-  const below = 11 + height;
-  const [first, last] = [left + width / 2 + EDGE, end - width / 2 - EDGE];
+  const below = OFFSET.below + height;
+  const first = left + width / 2 + EDGE;
+  const last = end - width / 2 - EDGE;
   const x = Math.max(first, Math.min(last, at.x)) - at.x;
-  const above: Label = { text, x, y: -19, anchor: 'middle' };
-  if (Math.abs(direction.y) < 0.3) {
+  const above: Label = { text, x, y: OFFSET.above, anchor: 'middle' };
+  if (Math.abs(direction.y) < MAX_LEVEL_RISE) {
     const shifted = [width / 3, -width / 3].map((by): Label => ({ ...above, x: x + by }));
     return [above, { ...above, y: below }, ...shifted];
   }
@@ -84,14 +97,14 @@ function labelPlaces(
   });
   const outer =
     at.x >= middle ? at.x + BESIDE + width + EDGE <= end : at.x - BESIDE - width - EDGE < left;
-  const others = [outer, !outer].flatMap((right) => [5, -5, 15, -15].map((y) => beside(right, y)));
+  const others = [outer, !outer].flatMap((right) => OFFSETS_BESIDE.map((y) => beside(right, y)));
   // Also try places above and below, because a long label has no room beside a short link.
-  const farther = [-19, below, -37].flatMap((y) =>
+  const farther = [OFFSET.above, below, OFFSET.farAbove].flatMap((y) =>
     [x, first - at.x, last - at.x]
       .filter((shift) => Math.abs(shift) <= width / 2 + BESIDE)
       .map((shift): Label => ({ ...above, x: shift, y })),
   );
-  return [beside(outer, 5), ...others, ...farther];
+  return [beside(outer, OFFSETS_BESIDE[0]), ...others, ...farther];
 }
 export const placeLabel = (
   message: MessageView,
@@ -101,8 +114,8 @@ export const placeLabel = (
 ): Label => labelPlaces(textsOf(message)[0], at, direction, stage)[0];
 
 /**
- * Returns, by message, the labels that can be placed without covering a server, a client, a message, one of the
- * `others` or an earlier label.
+ * Returns, by message, the labels that can be placed without covering a server, a client, a
+ * message, one of the `others` or an earlier label.
  */
 export function readableLabels(
   messages: readonly MessageView[],
@@ -121,7 +134,7 @@ export function readableLabels(
     ...nodes.map((at) => around(at, radius * 0.4, radius * 1.4, radius + 12)),
   ];
   const isFree = (box: Box): boolean =>
-    !taken.some((one) => overlap(one, box)) &&
+    !taken.some((obstacle) => overlap(obstacle, box)) &&
     nodes.every(
       ({ x, y }) =>
         Math.hypot(

@@ -9,7 +9,10 @@ export interface PlacedMessage {
   at: Point;
 }
 
-/** Places the messages at `time`. Leaves out lost messages, and those from or to a client that is not drawn. */
+/**
+ * Places the messages at `time`. Leaves out lost messages, and those from or to a client that is
+ * not drawn.
+ */
 export function placeMessages(
   messages: readonly MessageView[],
   routeOf: (message: MessageView) => Route | undefined,
@@ -23,16 +26,23 @@ export function placeMessages(
   });
 }
 
-/** Returns the nearest message within a distance. In a tie it is the last one, which is drawn on top. */
+/**
+ * Returns the nearest message within a distance. In a tie it is the last one, which is drawn on
+ * top.
+ */
 export function nearestMessage(
   placed: readonly PlacedMessage[],
   to: Point,
   within: number,
 ): MessageView | undefined {
-  let [found, shortest]: [MessageView | undefined, number] = [undefined, within];
+  let found: MessageView | undefined;
+  let shortest = within;
   for (const { message, at } of placed) {
     const distance = Math.hypot(at.x - to.x, at.y - to.y);
-    if (distance <= shortest) [found, shortest] = [message, distance];
+    if (distance <= shortest) {
+      found = message;
+      shortest = distance;
+    }
   }
   return found;
 }

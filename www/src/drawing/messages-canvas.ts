@@ -1,6 +1,7 @@
 /**
- * Draws many messages on a canvas, each only as a shape with a tail. Each look (a kind, color and direction) is
- * painted once and then copied, because painting every message anew would take longer than a frame lasts.
+ * Draws many messages on a canvas, each only as a shape with a tail. Each look (a kind, color and
+ * direction) is painted once and then copied, because painting every message anew would take longer
+ * than a frame lasts.
  */
 import type { MessageKind } from '../engine/core';
 import { type Point, TERM_COLORS } from './geometry';
@@ -13,7 +14,7 @@ const TAIL_LENGTH = 20;
 const REACH = TAIL_LENGTH + 8;
 
 export class MessagePainter {
-  readonly #looks = new Map<string, OffscreenCanvas>();
+  readonly #sprites = new Map<string, OffscreenCanvas>();
 
   /** `scale` is how many pixels of the canvas a pixel of the page has. */
   constructor(
@@ -24,28 +25,28 @@ export class MessagePainter {
   paint(ctx: CanvasRenderingContext2D, messages: readonly PlacedMessage[]): void {
     for (const placed of messages) {
       const { x, y } = placed.at;
-      ctx.drawImage(this.#lookOf(placed), x - REACH, y - REACH, 2 * REACH, 2 * REACH);
+      ctx.drawImage(this.#spriteOf(placed), x - REACH, y - REACH, 2 * REACH, 2 * REACH);
     }
   }
 
-  #lookOf({ message: { kind, term }, route: { direction } }: PlacedMessage): OffscreenCanvas {
+  #spriteOf({ message: { kind, term }, route: { direction } }: PlacedMessage): OffscreenCanvas {
     const color = term ? (term - 1) % TERM_COLORS : undefined;
     const key = `${kind} ${color} ${direction.x.toFixed(2)} ${direction.y.toFixed(2)}`;
-    const known = this.#looks.get(key);
+    const known = this.#sprites.get(key);
     if (known) return known;
     const look = new OffscreenCanvas(2 * REACH * this.scale, 2 * REACH * this.scale);
     const ctx = look.getContext('2d');
     if (ctx) {
       ctx.scale(this.scale, this.scale);
       ctx.translate(REACH, REACH);
-      this.#paintLook(ctx, kind, color, direction);
+      this.#paintSprite(ctx, kind, color, direction);
     }
-    this.#looks.set(key, look);
+    this.#sprites.set(key, look);
     return look;
   }
 
   /** Paints one shape with its tail. Messages from and to clients have no term, and no color. */
-  #paintLook(
+  #paintSprite(
     ctx: OffscreenCanvasRenderingContext2D,
     kind: MessageKind,
     color: number | undefined,
@@ -54,6 +55,7 @@ export class MessagePainter {
     const { palette } = this;
     const edge = palette.edges[color ?? -1] ?? palette.faint;
     const { path, answer } = MESSAGE_SHAPES[kind];
+
     ctx.strokeStyle = edge;
     ctx.lineWidth = isHeartbeat(kind) ? 2 : 4;
     ctx.lineCap = 'round';
@@ -63,6 +65,7 @@ export class MessagePainter {
     ctx.lineTo(-direction.x * TAIL_LENGTH, -direction.y * TAIL_LENGTH);
     ctx.stroke();
     ctx.globalAlpha = 1;
+
     const shape = new Path2D(`M0 0${path}`);
     ctx.fillStyle = answer ? palette.stage : (palette.terms[color ?? -1] ?? palette.soft);
     ctx.fill(shape);

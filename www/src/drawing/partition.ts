@@ -1,4 +1,7 @@
-/** Where the sides of a partition have their labels and their dividing line. The core says what each can do. */
+/**
+ * Where the sides of a partition have their labels and their dividing line. The core says what each
+ * can do.
+ */
 import type { StageSide } from '../engine/core';
 import {
   around,
@@ -11,7 +14,10 @@ import {
 } from './geometry';
 import { noteBoxes } from './notes';
 
-/** The label of one side. Its `box` extends that side's colored area if the label does not fit inside. */
+/**
+ * The label of one side. Its `box` extends that side's colored area if the label does not fit
+ * inside.
+ */
 export interface GroupLabel {
   lines: readonly string[];
   box: Box;
@@ -26,15 +32,21 @@ const PADDING = 6;
 /** The room for the ring of a selected server, or its alert. */
 const AROUND_SERVER = 12;
 
-/** The penalty for each flaw of a place, as pixels of extra distance from the middle of the group. */
-const COSTS = { line: 4000, link: 2000, cutLink: 800, foreign: 700, outside: 50 };
+/**
+ * The penalty for each flaw of a place, as pixels of extra distance from the middle of the group.
+ */
+const COSTS = { line: 4000, link: 2000, cutLink: 800, foreign: 700, outside: 50, shortened: 60 };
+
+/** How far the dividing line reaches beyond the ring, in radii of a server. */
+const LINE_OVERHANG = 0.9;
 
 type Line = readonly [Point, Point];
 
 /**
- * Tries a grid of places for each group's label, and takes the cheapest. Each label adjoins the area of its group,
- * beside the routes of messages. A label is undefined if it would cover a server or a client everywhere. Little is
- * lost then, because the area's color also shows what the group can do.
+ * Tries a grid of places for each group's label, and takes the cheapest. Each label adjoins the
+ * area of its group, beside the routes of messages. A label is undefined if it would cover a server
+ * or a client everywhere. Little is lost then, because the area's color also shows what the group
+ * can do.
  */
 export function placeGroupLabels(
   groups: readonly StageSide[],
@@ -48,6 +60,7 @@ export function placeGroupLabels(
   /** The estimated width of a letter. */
   const letter = narrow ? 6.2 : 7;
   const crown = radius + (narrow ? 18 : 26);
+
   const taken: Box[] = [
     // Crowns and badges.
     ...nodes.map((at) => around(at, 28, crown, radius + 12)),
@@ -64,10 +77,10 @@ export function placeGroupLabels(
   const placesOf = ({ servers }: StageSide): Point[] =>
     servers.flatMap((id) => nodes[id - 1] ?? []);
   const areas = groups.map(placesOf);
-  const links = nodes.flatMap((one, at) =>
+  const links = nodes.flatMap((node, at) =>
     nodes.slice(at + 1).map((other) => ({
-      line: [one, other] as const,
-      cost: areas.some((area) => area.includes(one) && area.includes(other))
+      line: [node, other] as const,
+      cost: areas.some((area) => area.includes(node) && area.includes(other))
         ? COSTS.link
         : COSTS.cutLink,
     })),
@@ -80,8 +93,9 @@ export function placeGroupLabels(
     if (isDown) return undefined;
     const places = areas[group] ?? [];
     const others = areaTests.filter((_, other) => other !== group);
-    // The forms of the label as lists of lines, from the widest to the narrowest. Later forms cost more.
-    const texts = [[`${share}: ${can}`], [`${share}:`, can], [can], can.split(/ (?=a |elect yet)/)];
+    // The forms of the label as lists of lines, from the widest to the narrowest. Later forms cost
+    // more.
+    const texts = [[`${share}: ${can}`], [`${share}:`, can], [can], can.split(/ (?=a )/)];
     const middle = {
       x: places.reduce((sum, at) => sum + at.x, 0) / Math.max(1, places.length),
       y: places.reduce((sum, at) => sum + at.y, 0) / Math.max(1, places.length),
@@ -93,9 +107,12 @@ export function placeGroupLabels(
     for (const [shortened, lines] of texts.entries()) {
       const half = (Math.max(...lines.map(({ length }) => length)) * letter) / 2 + PADDING;
       const tall = lines.length * LINE_HEIGHT;
-      const [first, last] = [room.left + half, room.right - half];
+      const first = room.left + half;
+      const last = room.right - half;
       const highest = room.top + tall;
-      // Besides the grid's rows, try the one just above the crown, which suits a group of one server.
+
+      // Besides the grid's rows, try the one just above the crown, which suits a group of one
+      // server.
       const rows = [...steps(highest, room.bottom), Math.max(highest, middle.y - crown - 1)];
       for (const x of [...steps(first, last), last, middle.x]) {
         if (x < first || x > last) continue;
@@ -103,7 +120,7 @@ export function placeGroupLabels(
           const center = { x, y: y - tall / 2 };
           const away =
             Math.hypot(center.x - middle.x, center.y - middle.y) +
-            shortened ** 2 * 60 +
+            shortened ** 2 * COSTS.shortened +
             // Prefer the right side, because the clients stand at the left.
             (x < middle.x ? PITCH : 0);
           // Even without penalties, this place would not be better.
@@ -111,7 +128,7 @@ export function placeGroupLabels(
           const box = { left: x - half, right: x + half, top: y - tall, bottom: y };
           if (
             nodes.some((at) => distanceToBox(at, box) < radius + AROUND_SERVER) ||
-            taken.some((one) => overlap(one, box)) ||
+            taken.some((obstacle) => overlap(obstacle, box)) ||
             (between && sideOf(between, center) !== sideOf(between, middle))
           )
             continue;
@@ -127,6 +144,7 @@ export function placeGroupLabels(
           const within = edge.filter((point) => areaTests[group]?.(point)).length;
           const outside = within === edge.length ? 0 : COSTS.outside;
           if (within === 0 || away + outside >= lowest) continue;
+
           const foreign = edge.filter((point) => others.some((isIn) => isIn(point))).length;
           const free = grow(box, HALF_MESSAGE);
           const crossed = links.find(({ line }) => crosses(line, free));
@@ -136,7 +154,10 @@ export function placeGroupLabels(
             foreign * COSTS.foreign +
             (between && crosses(between, grow(box, -PADDING)) ? COSTS.line : 0) +
             (crossed?.cost ?? 0);
-          if (cost < lowest) [best, lowest] = [{ lines, box }, cost];
+          if (cost < lowest) {
+            best = { lines, box };
+            lowest = cost;
+          }
         }
       }
     }
@@ -157,7 +178,8 @@ const sideOf = ([from, to]: Line, { x, y }: Point): boolean =>
 
 /** Tells whether a part of the line lies in the box, by clipping it on each axis (Liang–Barsky). */
 export function crosses([from, to]: Line, { left, right, top, bottom }: Box): boolean {
-  let [first, last] = [0, 1];
+  let first = 0;
+  let last = 1;
   for (const [start, end, low, high] of [
     [from.x, to.x, left, right],
     [from.y, to.y, top, bottom],
@@ -165,19 +187,25 @@ export function crosses([from, to]: Line, { left, right, top, bottom }: Box): bo
     const length = end - start;
     if (length === 0 && (start < low || start > high)) return false;
     if (length === 0) continue;
-    const [a, b] = [(low - start) / length, (high - start) / length];
+    const a = (low - start) / length;
+    const b = (high - start) / length;
     first = Math.max(first, Math.min(a, b));
     last = Math.min(last, Math.max(a, b));
   }
   return first <= last;
 }
 
-/** Returns where a route meets the dividing line, from 0 to 1, or its middle if there is no such line. */
+/**
+ * Returns where a route meets the dividing line, from 0 to 1, or its middle if there is no such
+ * line.
+ */
 export function cutOnRoute({ from, to }: Route, line: Line | undefined): number {
   if (line === undefined) return 0.5;
   const [a, b] = line;
   const side = ({ x, y }: Point): number => (b.x - a.x) * (y - a.y) - (b.y - a.y) * (x - a.x);
-  return side(from) / (side(from) - side(to));
+  const across = side(from) - side(to);
+  // A route that is parallel to the line, or has no length, never meets it.
+  return across === 0 ? 0.5 : side(from) / across;
 }
 
 export const grow = ({ left, right, top, bottom }: Box, by: number): Box => ({
@@ -192,22 +220,29 @@ export const AREA_MARGIN = 24;
 /** Returns a test of whether a point is in the area around these servers, which stand in a ring. */
 function areaTest(places: readonly Point[], reach: number): (point: Point) => boolean {
   const edges = places.map((from, at): Line => [from, places[(at + 1) % places.length] ?? from]);
-  const [xs, ys] = [places.map(({ x }) => x), places.map(({ y }) => y)];
-  const [left, right] = [Math.min(...xs) - reach, Math.max(...xs) + reach];
-  const [top, bottom] = [Math.min(...ys) - reach, Math.max(...ys) + reach];
+  const xs = places.map(({ x }) => x);
+  const ys = places.map(({ y }) => y);
+  const left = Math.min(...xs) - reach;
+  const right = Math.max(...xs) + reach;
+  const top = Math.min(...ys) - reach;
+  const bottom = Math.max(...ys) + reach;
   return (point) =>
     !(point.x < left || point.x > right || point.y < top || point.y > bottom) &&
     ((places.length > 2 && edges.every((edge) => sideOf(edge, point))) ||
       edges.some((edge) => distanceToLine(edge, point) < reach));
 }
 export function distanceToLine([from, to]: Line, { x, y }: Point): number {
-  const [dx, dy] = [to.x - from.x, to.y - from.y];
+  const dx = to.x - from.x;
+  const dy = to.y - from.y;
   const part = ((x - from.x) * dx + (y - from.y) * dy) / (dx * dx + dy * dy || 1);
   const along = Math.max(0, Math.min(1, part));
   return Math.hypot(x - from.x - dx * along, y - from.y - dy * along);
 }
 
-/** Returns the straight line between exactly two groups, through the middles of their two gaps, if one fits. */
+/**
+ * Returns the straight line between exactly two groups, through the middles of their two gaps, if
+ * one fits.
+ */
 export function dividingLine(
   groups: readonly StageSide[],
   { nodes, radius }: StageLayout,
@@ -215,18 +250,21 @@ export function dividingLine(
   const [one, other] = groups;
   if (groups.length !== 2 || one === undefined || other === undefined || nodes.length < 3)
     return undefined;
+
   const at = (id: number): Point => nodes[id - 1] ?? { x: 0, y: 0 };
   const next = (id: number): number => (id % nodes.length) + 1;
   const gaps = [...one.servers, ...other.servers]
     .filter((id) => one.servers.includes(id) !== one.servers.includes(next(id)))
     .map((id) => {
-      const [a, b] = [at(id), at(next(id))];
+      const a = at(id);
+      const b = at(next(id));
       return { x: (a.x + b.x) / 2, y: (a.y + b.y) / 2 };
     });
   const [p, q] = gaps;
   if (gaps.length !== 2 || p === undefined || q === undefined) return undefined;
+
   const length = Math.hypot(q.x - p.x, q.y - p.y) || 1;
-  const overhang = (0.9 * radius) / length;
+  const overhang = (LINE_OVERHANG * radius) / length;
   const by = { x: (q.x - p.x) * overhang, y: (q.y - p.y) * overhang };
   const line: Line = [
     { x: p.x - by.x, y: p.y - by.y },

@@ -6,6 +6,7 @@ import { labelTexts } from './labels';
 import {
   arrowEnds,
   type DiagramLayout,
+  FATE_LOST,
   type Hit,
   markAcross,
   type Point,
@@ -31,7 +32,10 @@ export interface Palette {
   edges: readonly string[];
 }
 
-/** Reads the theme's colors. A canvas can't use CSS variables, so each is resolved as the color of `probe`. */
+/**
+ * Reads the theme's colors. A canvas can't use CSS variables, so each is resolved as the color of
+ * `probe`.
+ */
 export function readPalette(probe: HTMLElement): Palette {
   const token = (name: string): string => {
     probe.style.color = `var(--${name})`;
@@ -70,14 +74,39 @@ export interface Scene {
 const MAX_STRONG = 300;
 /** With more, they have no heads either. */
 const MAX_HEADS = 1_500;
-/** The least thickness of a band that shows its role, in pixels. A band is a server's time in one role and term. */
+/**
+ * The least thickness of a band that shows its role, in pixels. A band is a server's time in one
+ * role and term.
+ */
 const MIN_NAMED = 15;
-/** The least length of a labeled arrow along the time axis, in pixels. An overview thus has no labels. */
+/**
+ * The least length of a labeled arrow along the time axis, in pixels. An overview thus has no
+ * labels.
+ */
 const MIN_LABELED = 12;
 /** The average distance in pixels below which commits are drawn as thin lines. */
 const MIN_COMMIT_DISTANCE = 24;
 
+const MAX_LABEL_LETTERS = 20;
+/** Where a label stands along its arrow, from 0 to 1, by the end at which a client is. */
+const LABEL_POSITION = { from: 0.25, none: 0.5, to: 0.75 };
+/** The length of an arrow's head, in pixels. */
+const HEAD_LENGTH = { thin: 7, strong: 10, highlighted: 11 };
+/** Half the width of an arrow's head, as a share of its length. */
+const HEAD_SPREAD = 0.47;
+/** Half the size of the cross at the end of a lost message, in pixels. */
+const CROSS_RADIUS = 4;
+/** The distance from the start of a band to its text, in pixels. */
+const BAND_PADDING = 10;
+const DOTTED = [0, 7];
+
 const font = (size: number, weight: number): string => `${weight} ${size}px ${CANVAS_FONT}`;
+
+/** Returns which end of an arrow is a client, if any. The lanes of servers come first. */
+function clientEnd(from: number, to: number, servers: number): 'from' | 'to' | undefined {
+  if (from >= servers) return 'from';
+  return to >= servers ? 'to' : undefined;
+}
 
 export function drawDiagram(
   ctx: Context,
@@ -90,6 +119,7 @@ export function drawDiagram(
   ctx.lineJoin = 'round';
   ctx.textBaseline = 'middle';
   drawAxis(ctx, layout, palette);
+
   ctx.save();
   clipToTime(ctx, layout);
   drawRows(ctx, layout, scene, palette);
@@ -99,11 +129,13 @@ export function drawDiagram(
   drawLabels(ctx, layout, labeled, palette);
   drawMarks(ctx, layout, scene, palette, texts);
   drawCuts(ctx, layout, scene, palette);
+
   fadeFuture(ctx, layout, scene, palette);
   drawPointed(ctx, layout, scene, palette);
   drawFailures(ctx, layout, scene, palette);
   drawSelection(ctx, layout, scene, palette);
   ctx.restore();
+
   drawNow(ctx, layout, scene, palette);
 }
 
@@ -154,15 +186,17 @@ const isDown = ({ role }: BandView): boolean =>
 function drawRows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): void {
   const line = (from: number, to: number, across: number): void =>
     drawLines(ctx, [{ from: pointAt(layout, from, across), to: pointAt(layout, to, across) }]);
+
   ctx.lineWidth = 2;
   ctx.strokeStyle = palette.wire;
   layout.lanes.forEach((across, lane) => {
     if (across !== undefined && lane >= layout.servers)
       line(layout.span.from, layout.span.to, across);
   });
+
   ctx.strokeStyle = palette.faint;
   ctx.lineCap = 'round';
-  ctx.setLineDash([0, 7]);
+  ctx.setLineDash(DOTTED);
   for (const band of scene.view.bands.filter(isDown)) {
     const across = layout.lanes[band.lane];
     if (across !== undefined) line(band.from, band.to, across);
@@ -188,7 +222,9 @@ interface Covered {
   to: number;
 }
 
-/** Draws each server's roles as bands in the colors of their terms. Returns where their names are. */
+/**
+ * Draws each server's roles as bands in the colors of their terms. Returns where their names are.
+ */
 function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): Covered[] {
   const { vertical, band: thick } = layout;
   const texts: Covered[] = [];
@@ -197,12 +233,15 @@ function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
     const across = layout.lanes[band.lane];
     if (across === undefined) continue;
     const from = Math.max(layout.begin, pixelAt(layout, band.from));
-    // Extend the newest bands to the moment shown, because during playback they are fetched only at intervals.
+    // Extend the newest bands to the moment shown, because during playback they are fetched only at
+    // intervals.
     const until = band.to === newest ? Math.max(newest, scene.now) : band.to;
     const to = Math.min(layout.end, pixelAt(layout, until));
     if (to <= from) continue;
+
     const name = ROLE_NAMES[band.role];
-    const text = isDown(band) ? name : vertical ? `${band.term}` : `term ${band.term}, ${name}`;
+    const termText = vertical ? `${band.term}` : `term ${band.term}, ${name}`;
+    const text = isDown(band) ? name : termText;
     if (isDown(band)) {
       ctx.font = font(13, 600);
       if (!vertical && ctx.measureText(text).width > to - from) continue;
@@ -234,10 +273,16 @@ function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
     } else {
       ctx.textAlign = 'left';
       const short = `term ${band.term}`;
-      const fitting = [text, short].find((one) => ctx.measureText(one).width + 16 < long);
+      const fitting = [text, short].find(
+        (candidate) => ctx.measureText(candidate).width + 16 < long,
+      );
       if (fitting === undefined) continue;
-      ctx.fillText(fitting, from + 10, across + 0.5);
-      texts.push({ lane: band.lane, from, to: from + 10 + ctx.measureText(fitting).width });
+      ctx.fillText(fitting, from + BAND_PADDING, across + 0.5);
+      texts.push({
+        lane: band.lane,
+        from,
+        to: from + BAND_PADDING + ctx.measureText(fitting).width,
+      });
     }
   }
   return texts;
@@ -265,7 +310,9 @@ interface Line {
 
 interface Arrow extends Line {
   label: string;
-  /** The end that is a client, if any. A client's arrows are long, so their labels stand near it. */
+  /**
+   * The end that is a client, if any. A client's arrows are long, so their labels stand near it.
+   */
   client: 'from' | 'to' | undefined;
 }
 
@@ -281,17 +328,18 @@ function sortArrows(
   for (let at = 0; at < arrows.id.length; at += 1) {
     const ends = arrowEnds(layout, view, at);
     if (ends === undefined) continue;
-    const [from, to] = [arrows.from[at] ?? 0, arrows.to[at] ?? 0];
+    const from = arrows.from[at] ?? 0;
+    const to = arrows.to[at] ?? 0;
     // An arrow has the color of the sender's term.
     const sent = arrows.sentAt[at] ?? 0;
     const term = bands[from]?.find((band) => band.from <= sent && sent <= band.to)?.term ?? 0;
     const color = (term > 0 && palette.edges[(term - 1) % TERM_COLORS]) || palette.faint;
     const group = colors.get(color) ?? { arrived: [], lost: [] };
     colors.set(color, group);
-    const client = from >= layout.servers ? 'from' : to >= layout.servers ? 'to' : undefined;
-    const label = labelTexts(arrows.label[at] ?? '', 20)[0];
-    // A fate of 1 means that the message was lost.
-    (arrows.fate[at] === 1 ? group.lost : group.arrived).push({ ...ends, label, client });
+    const client = clientEnd(from, to, layout.servers);
+    const label = labelTexts(arrows.label[at] ?? '', MAX_LABEL_LETTERS)[0];
+
+    (arrows.fate[at] === FATE_LOST ? group.lost : group.arrived).push({ ...ends, label, client });
   }
   return colors;
 }
@@ -303,12 +351,13 @@ function drawArrows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: 
   const strong = count <= MAX_STRONG;
   const lost = [...colors.values()].flatMap((group) => group.lost);
   drawLost(ctx, lost, palette);
+
   for (const [color, { arrived }] of colors) {
     ctx.strokeStyle = color;
     ctx.fillStyle = color;
     ctx.lineWidth = strong ? 2 : 1.25;
     drawLines(ctx, arrived);
-    if (count <= MAX_HEADS) drawHeads(ctx, arrived, strong ? 10 : 7);
+    if (count <= MAX_HEADS) drawHeads(ctx, arrived, strong ? HEAD_LENGTH.strong : HEAD_LENGTH.thin);
     if (!strong) continue;
     ctx.beginPath();
     for (const { from } of arrived) {
@@ -334,11 +383,13 @@ function drawHeads(ctx: Context, lines: readonly Line[], size: number): void {
   for (const { from, to } of lines) {
     const length = Math.hypot(to.x - from.x, to.y - from.y);
     if (length < 2 * size) continue;
-    const [ux, uy] = [(to.x - from.x) / length, (to.y - from.y) / length];
-    const [bx, by] = [to.x - ux * size, to.y - uy * size];
+    const ux = (to.x - from.x) / length;
+    const uy = (to.y - from.y) / length;
+    const bx = to.x - ux * size;
+    const by = to.y - uy * size;
     ctx.moveTo(to.x, to.y);
-    ctx.lineTo(bx - uy * size * 0.47, by + ux * size * 0.47);
-    ctx.lineTo(bx + uy * size * 0.47, by - ux * size * 0.47);
+    ctx.lineTo(bx - uy * size * HEAD_SPREAD, by + ux * size * HEAD_SPREAD);
+    ctx.lineTo(bx + uy * size * HEAD_SPREAD, by - ux * size * HEAD_SPREAD);
     ctx.closePath();
   }
   ctx.fill();
@@ -351,14 +402,15 @@ function drawLost(ctx: Context, arrows: readonly Arrow[], palette: Palette): voi
   ctx.setLineDash([1, 5]);
   drawLines(ctx, arrows);
   ctx.setLineDash([]);
+
   ctx.strokeStyle = palette.faint;
   ctx.lineWidth = 1.6;
   ctx.beginPath();
   for (const { to } of arrows) {
-    ctx.moveTo(to.x - 4, to.y - 4);
-    ctx.lineTo(to.x + 4, to.y + 4);
-    ctx.moveTo(to.x + 4, to.y - 4);
-    ctx.lineTo(to.x - 4, to.y + 4);
+    ctx.moveTo(to.x - CROSS_RADIUS, to.y - CROSS_RADIUS);
+    ctx.lineTo(to.x + CROSS_RADIUS, to.y + CROSS_RADIUS);
+    ctx.moveTo(to.x + CROSS_RADIUS, to.y - CROSS_RADIUS);
+    ctx.lineTo(to.x - CROSS_RADIUS, to.y + CROSS_RADIUS);
   }
   ctx.stroke();
   ctx.lineCap = 'butt';
@@ -367,7 +419,10 @@ function drawLost(ctx: Context, arrows: readonly Arrow[], palette: Palette): voi
 /** The offsets from a label's preferred place that are tried, as shares of its arrow. */
 const ALONG = [0, -0.12, 0.12, -0.22, 0.22];
 
-/** Draws each label near the middle of its arrow, unless it would cover another label, an arrowhead or a band. */
+/**
+ * Draws each label near the middle of its arrow, unless it would cover another label, an arrowhead
+ * or a band.
+ */
 function drawLabels(
   ctx: Context,
   layout: DiagramLayout,
@@ -379,10 +434,12 @@ function drawLabels(
   const half = 9;
   const servers = layout.lanes.slice(0, layout.servers).filter((at) => at !== undefined);
   const taken = arrows.map(({ to }) => ({ left: to.x - 7, right: to.x + 7, y: to.y }));
+
   for (const { from, to, label, client } of arrows) {
     const long = layout.vertical ? to.y - from.y : to.x - from.x;
     if (label === '' || long < MIN_LABELED) continue;
-    const part = client === 'from' ? 0.25 : client === 'to' ? 0.75 : 0.5;
+
+    const part = LABEL_POSITION[client ?? 'none'];
     const wide = ctx.measureText(label).width / 2 + 4;
     const reach = layout.band / 2 + (layout.vertical ? wide : half);
     const places = ALONG.map((by) => ({
@@ -391,17 +448,23 @@ function drawLabels(
     }));
     const free = places.find(({ x, y }) => {
       const across = layout.vertical ? x : y;
-      const covers = (one: (typeof taken)[number]): boolean =>
-        Math.abs(one.y - y) < 2 * half && one.left < x + wide && x - wide < one.right;
+      const covers = (obstacle: (typeof taken)[number]): boolean =>
+        Math.abs(obstacle.y - y) < 2 * half &&
+        obstacle.left < x + wide &&
+        x - wide < obstacle.right;
       return !servers.some((at) => Math.abs(at - across) < reach - 2) && !taken.some(covers);
     });
     if (free === undefined) continue;
+
     taken.push({ left: free.x - wide, right: free.x + wide, y: free.y });
     drawOver(ctx, label, free, palette.ink, palette);
   }
 }
 
-/** Draws commits as lines across the leader's band, and the minor events that the reader asked for as short ticks. */
+/**
+ * Draws commits as lines across the leader's band, and the minor events that the reader asked for
+ * as short ticks.
+ */
 function drawMarks(
   ctx: Context,
   layout: DiagramLayout,
@@ -421,7 +484,8 @@ function drawMarks(
   ctx.lineWidth = 1.5;
   ctx.beginPath();
   marks.id.forEach((_, place) => {
-    const [lane, time] = [marks.lane[place] ?? -1, marks.time[place] ?? 0];
+    const lane = marks.lane[place] ?? -1;
+    const time = marks.time[place] ?? 0;
     const across = layout.lanes[lane];
     if (across === undefined) return;
     // The index is 0 unless the event is a commit. A weight of 0 marks a minor event.
@@ -442,13 +506,18 @@ function drawMarks(
   ctx.lineCap = 'butt';
 
   if (vertical || many || thick < MIN_NAMED) return;
+
   ctx.font = font(12, 600);
   ctx.textAlign = 'left';
   ctx.fillStyle = palette.onTerm;
   const ticks = commits.map(({ lane, time }) => ({ lane, at: pixelAt(layout, time) }));
+
   for (const { lane, time, index } of visible) {
-    const band = bands.find((one) => one.lane === lane && one.from <= time && time <= one.to);
+    const band = bands.find(
+      (candidate) => candidate.lane === lane && candidate.from <= time && time <= candidate.to,
+    );
     if (band?.role !== 'leader') continue;
+
     const text = `commits ${index}`;
     const at = pixelAt(layout, time);
     const wide = ctx.measureText(text).width;
@@ -456,14 +525,17 @@ function drawMarks(
     const from = [at + 8, at - 8 - wide].find((left) => {
       const right = left + wide;
       const inBand = left > pixelAt(layout, band.from) && right < pixelAt(layout, band.to);
-      const free = texts.every((one) => one.lane !== lane || right < one.from || one.to + 8 < left);
+      const free = texts.every(
+        (label) => label.lane !== lane || right < label.from || label.to + 8 < left,
+      );
       return (
         inBand &&
         free &&
-        !ticks.some((one) => one.lane === lane && left < one.at && one.at < right + 4)
+        !ticks.some((tick) => tick.lane === lane && left < tick.at && tick.at < right + 4)
       );
     });
     if (from === undefined) continue;
+
     ctx.fillText(text, from, (layout.lanes[lane] ?? 0) + 0.5);
     texts.push({ lane, from, to: from + wide });
   }
@@ -483,13 +555,15 @@ function drawCuts(ctx: Context, layout: DiagramLayout, { view }: Scene, palette:
     const across = layout.first + (layout.vertical ? 0 : 6);
     const start = pointAt(layout, Math.max(from, layout.span.from), across);
     const end = pointAt(layout, Math.min(to, layout.span.to), across);
+
     ctx.strokeStyle = palette.bad;
     ctx.lineWidth = 2;
     ctx.lineCap = 'round';
-    ctx.setLineDash([0, 7]);
+    ctx.setLineDash(DOTTED);
     drawLines(ctx, [{ from: start, to: end }]);
     ctx.setLineDash([]);
     ctx.lineCap = 'butt';
+
     if (layout.vertical) continue;
     const names = ways.map((way) => way.map((lane) => view.lanes[lane]).join(' to '));
     const whole = ways.length === 1 ? `${names[0]} cut` : 'network cut';
@@ -507,7 +581,8 @@ function fadeFuture(ctx: Context, layout: DiagramLayout, { now }: Scene, palette
   if (long <= 0) return;
   ctx.globalAlpha = 0.6;
   ctx.fillStyle = palette.stage;
-  const [first, across] = [layout.first - 8, layout.last - layout.first + 16];
+  const first = layout.first - 8;
+  const across = layout.last - layout.first + 16;
   if (layout.vertical) ctx.fillRect(first, from, across, long);
   else ctx.fillRect(from, first, long, across);
   ctx.globalAlpha = 1;
@@ -523,6 +598,7 @@ function drawChain(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
     ctx.strokeStyle = color;
     drawLines(ctx, lines);
   }
+
   ctx.fillStyle = palette.ink;
   ctx.strokeStyle = palette.stage;
   ctx.lineWidth = 2;
@@ -540,14 +616,16 @@ function drawPointed(ctx: Context, layout: DiagramLayout, scene: Scene, palette:
   const { marks } = view;
   ctx.strokeStyle = palette.ink;
   ctx.fillStyle = palette.ink;
+
   if (hovered && 'arrow' in hovered) {
     const ends = arrowEnds(layout, view, hovered.arrow);
     if (ends) {
       ctx.lineWidth = 3;
       drawLines(ctx, [ends]);
-      drawHeads(ctx, [ends], 11);
+      drawHeads(ctx, [ends], HEAD_LENGTH.highlighted);
     }
   }
+
   const pointed = hovered && 'mark' in hovered ? hovered.mark : -1;
   for (const place of new Set([pointed, marks.id.indexOf(scene.event ?? -1)])) {
     const across = markAcross(layout, marks.lane[place] ?? -1);

@@ -12,7 +12,9 @@ export interface DiagramLayout extends TimeAxis {
   last: number;
   /** The thickness of a server's band. */
   band: number;
-  /** How many lanes are servers. They come first in the view, and after the clients in the drawing. */
+  /**
+   * How many lanes are servers. They come first in the view, and after the clients in the drawing.
+   */
   servers: number;
 }
 
@@ -26,6 +28,20 @@ const MAX_BAND = 26;
 const MAX_GAP = 150;
 /** The height in pixels below which the rows get smaller margins. */
 const FLAT = 280;
+/** The margins before the first lane and after the last one, in pixels. */
+const LANE_MARGINS = {
+  vertical: { before: 66, after: 38 },
+  flat: { before: 82, after: 58 },
+  normal: { before: 112, after: 88 },
+};
+/** The margins at both ends of the time axis, in pixels. */
+const TIME_MARGINS = { vertical: { before: 60, after: 24 }, normal: { before: 104, after: 40 } };
+/** How far the grid reaches beyond the outer lanes, in pixels. */
+const OVERHANG = { before: 30, after: 34, afterIfVertical: 24 };
+/** The share of the distance between two lanes that a band takes. */
+const BAND_SHARE = 0.55;
+/** The number by which the core says that a message was lost. */
+export const FATE_LOST = 1;
 
 export function layoutDiagram(
   { width, height, vertical }: DiagramSize,
@@ -37,31 +53,35 @@ export function layoutDiagram(
   const shown = [...all.slice(view.servers), ...all.slice(0, view.servers)].filter(
     (lane) => !hidden.has(lane),
   );
-  const [top, bottom] = vertical
-    ? [66, width - 38]
-    : height < FLAT
-      ? [82, height - 58]
-      : [112, height - 88];
+
+  const rowMargins = height < FLAT ? LANE_MARGINS.flat : LANE_MARGINS.normal;
+  const laneMargins = vertical ? LANE_MARGINS.vertical : rowMargins;
+  const timeMargins = vertical ? TIME_MARGINS.vertical : TIME_MARGINS.normal;
+  const top = laneMargins.before;
+  const bottom = (vertical ? width : height) - laneMargins.after;
+
   // A sheet can leave less room than the margins take.
   const room = Math.max(1, bottom - top);
   const gap = Math.min(MAX_GAP, room / Math.max(1, shown.length - 1));
   const start = vertical ? top : top + (bottom - top - gap * (shown.length - 1)) / 2;
+
   const lanes: (number | undefined)[] = all.map(() => undefined);
   shown.forEach((lane, at) => {
     lanes[lane] = start + gap * at;
   });
   const low = start + gap * (shown.length - 1);
+
   return {
     width,
     height,
     vertical,
-    begin: vertical ? 60 : 104,
-    end: (vertical ? height : width) - (vertical ? 24 : 40),
+    begin: timeMargins.before,
+    end: (vertical ? height : width) - timeMargins.after,
     span,
     lanes,
-    first: start - 30,
-    last: low + (vertical ? 24 : 34),
-    band: Math.min(MAX_BAND, gap * 0.55),
+    first: start - OVERHANG.before,
+    last: low + (vertical ? OVERHANG.afterIfVertical : OVERHANG.after),
+    band: Math.min(MAX_BAND, gap * BAND_SHARE),
     servers: view.servers,
   };
 }
@@ -81,7 +101,10 @@ export type Hit = { arrow: number } | { mark: number };
 
 const HIT_RADIUS = 9;
 
-/** Returns a mark's position across the lanes: on its server's lane, or above all lanes for the network. */
+/**
+ * Returns a mark's position across the lanes: on its server's lane, or above all lanes for the
+ * network.
+ */
 export const markAcross = (layout: DiagramLayout, lane: number): number | undefined =>
   lane < 0 ? layout.first : layout.lanes[lane];
 
@@ -90,6 +113,7 @@ export function hitTest(layout: DiagramLayout, view: WindowView, pointer: Point)
   let best: Hit | undefined;
   let nearest = HIT_RADIUS;
   const { marks, arrows } = view;
+
   for (let at = 0; at < marks.id.length; at += 1) {
     const across = markAcross(layout, marks.lane[at] ?? -1);
     if (across === undefined) continue;
@@ -103,6 +127,7 @@ export function hitTest(layout: DiagramLayout, view: WindowView, pointer: Point)
     }
   }
   if (best !== undefined) return best;
+
   for (let at = 0; at < arrows.id.length; at += 1) {
     const ends = arrowEnds(layout, view, at);
     if (ends === undefined) continue;
@@ -115,32 +140,36 @@ export function hitTest(layout: DiagramLayout, view: WindowView, pointer: Point)
   return best;
 }
 
-/** Returns an arrow's ends, on the edges of two bands, or undefined if one of its lanes is hidden. */
+/**
+ * Returns an arrow's ends, on the edges of two bands, or undefined if one of its lanes is hidden.
+ */
 export function arrowEnds(
   layout: DiagramLayout,
   { arrows }: WindowView,
   at: number,
 ): { from: Point; to: Point } | undefined {
-  const [sender, receiver] = [arrows.from[at] ?? -1, arrows.to[at] ?? -1];
-  const [from, to] = [layout.lanes[sender], layout.lanes[receiver]];
+  const sender = arrows.from[at] ?? -1;
+  const receiver = arrows.to[at] ?? -1;
+  const from = layout.lanes[sender];
+  const to = layout.lanes[receiver];
   if (from === undefined || to === undefined) return undefined;
   const way = Math.sign(to - from);
-  // The core encodes a message's fate as a number, in which 1 means lost.
-  const lost = arrows.fate[at] === 1;
-  const [sentAt, endedAt] = [arrows.sentAt[at] ?? 0, arrows.endedAt[at] ?? 0];
+  const lost = arrows.fate[at] === FATE_LOST;
+  const sentAt = arrows.sentAt[at] ?? 0;
+  const endedAt = arrows.endedAt[at] ?? 0;
   // A message that is lost as soon as it is sent ends on its way.
-  const end = lost
-    ? sentAt === endedAt
-      ? (from + to) / 2
-      : to
-    : to - way * halfBand(layout, receiver);
+  const lostAt = sentAt === endedAt ? (from + to) / 2 : to;
+  const end = lost ? lostAt : to - way * halfBand(layout, receiver);
   return {
     from: pointAt(layout, sentAt, from + way * halfBand(layout, sender)),
     to: pointAt(layout, endedAt, end),
   };
 }
 
-/** Returns the line from a cause to its effect. Within one lane, it follows the band's edge, which has no text. */
+/**
+ * Returns the line from a cause to its effect. Within one lane, it follows the band's edge, which
+ * has no text.
+ */
 export function reasonEnds(
   layout: DiagramLayout,
   view: WindowView,
@@ -149,7 +178,8 @@ export function reasonEnds(
   const last = view.lanes.indexOf(reason.to);
   const own = view.lanes.indexOf(reason.from);
   const first = layout.lanes[own] === undefined ? last : own;
-  const [from, to] = [layout.lanes[first], layout.lanes[last]];
+  const from = layout.lanes[first];
+  const to = layout.lanes[last];
   if (from === undefined || to === undefined) return undefined;
   const way = Math.sign(to - from);
   return {
@@ -162,7 +192,8 @@ const halfBand = (layout: DiagramLayout, lane: number): number =>
   lane < layout.servers ? layout.band / 2 : 0;
 
 function distanceToLine(at: Point, from: Point, to: Point): number {
-  const [dx, dy] = [to.x - from.x, to.y - from.y];
+  const dx = to.x - from.x;
+  const dy = to.y - from.y;
   const length = dx * dx + dy * dy || 1;
   const part = Math.max(0, Math.min(1, ((at.x - from.x) * dx + (at.y - from.y) * dy) / length));
   return Math.hypot(from.x + dx * part - at.x, from.y + dy * part - at.y);

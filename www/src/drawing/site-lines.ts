@@ -1,4 +1,7 @@
-/** Routes the line between two sites (data centers): from a link in one, through the pipe between them, to the other. */
+/**
+ * Routes the line between two sites (data centers): from a link in one, through the pipe between
+ * them, to the other.
+ */
 import { type Box, interpolate, type Point, piecesOf } from './geometry';
 import { distanceToLine } from './partition';
 
@@ -15,23 +18,31 @@ export const middleOf = ({ left, right, top, bottom }: Box): Point => ({
 });
 
 export const linksOf = (servers: readonly Point[]): [Point, Point][] =>
-  servers.flatMap((one, at) => servers.slice(at + 1).map((other): [Point, Point] => [one, other]));
+  servers.flatMap((server, at) =>
+    servers.slice(at + 1).map((other): [Point, Point] => [server, other]),
+  );
 
-/** Returns the gate, where the pipe to another area leaves this one. Between neighbors, pipes are level or upright. */
+/**
+ * Returns the gate, where the pipe to another area leaves this one. Between neighbors, pipes are
+ * level or upright.
+ */
 export function gateOf(area: Box, toward: Box, areas: readonly Box[]): Point {
-  const [left, right] = [Math.max(area.left, toward.left), Math.min(area.right, toward.right)];
-  const [top, bottom] = [Math.max(area.top, toward.top), Math.min(area.bottom, toward.bottom)];
+  const left = Math.max(area.left, toward.left);
+  const right = Math.min(area.right, toward.right);
+  const top = Math.max(area.top, toward.top);
+  const bottom = Math.min(area.bottom, toward.bottom);
   const x = toward.left > area.left ? area.right : area.left;
   const y = toward.top > area.top ? area.bottom : area.top;
   if (left < right) return { x: (left + right) / 2, y };
   if (top >= bottom) return { x, y };
-  const isBypass = areas.length === 3 && areas.some((one) => one.left > right && one.right < left);
+  const isBypass =
+    areas.length === 3 && areas.some((site) => site.left > right && site.right < left);
   return { x, y: isBypass ? bottom - 28 : (top + bottom) / 2 + LOWERED };
 }
 
 /**
- * Returns the line from the servers of an area to a gate. It begins on one of `links` if one is in reach, because a
- * server at its start would seem to pass on the messages of the others.
+ * Returns the line from the servers of an area to a gate. It begins on one of `links` if one is in
+ * reach, because a server at its start would seem to pass on the messages of the others.
  */
 export function lineToGate(
   gate: Point,
@@ -52,6 +63,7 @@ export function lineToGate(
       .filter((part) => part > 0.3 && part < 0.7)
       .map((part) => interpolate(a, b, part));
   });
+
   const length = ({ x, y }: Point): number => Math.abs(x - gate.x) + Math.abs(y - gate.y);
   const lines = (starts: readonly Point[]): Point[][] =>
     starts
@@ -61,6 +73,7 @@ export function lineToGate(
     piecesOf(line).every((piece) =>
       servers.every((at) => at === line[0] || distanceToLine(piece, at) > radius + 3),
     );
+
   const linked = links.length > 0 ? [...new Set(links.flat())] : servers;
   const opposite = linked.filter((at) => Math.abs(at[along] - gate[along]) < 1);
   return [...lines(onLinks), ...lines(opposite)].find(isClear) ?? lines(linked)[0] ?? [gate];

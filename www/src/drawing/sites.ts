@@ -1,14 +1,18 @@
 /**
- * Lays out a cluster with sites (data centers). Each site is an area with its servers on a ring. The connection
- * between two sites is drawn as a pipe, which leaves each area at a point called its gate.
+ * Lays out a cluster with sites (data centers). Each site is an area with its servers on a ring.
+ * The connection between two sites is drawn as a pipe, which leaves each area at a point called its
+ * gate.
  */
 import type { StageNetwork } from '../engine/core';
 import {
   around,
+  BADGE_OVERHANG,
   type Box,
   CARD,
+  CROWN_HEIGHT,
   crownScale,
   distanceToBox,
+  FLAT,
   overlap,
   overlaps,
   type Point,
@@ -26,16 +30,23 @@ export interface Group {
   servers: readonly number[];
 }
 
-/** Returns -1 for a name with "west", 1 for one with "east" and otherwise 0, to order sites as on a map. */
+/**
+ * Returns -1 for a name with "west", 1 for one with "east" and otherwise 0, to order sites as on a
+ * map.
+ */
 const eastward = (name: string): number => Number(/east/i.test(name)) - Number(/west/i.test(name));
 
-/** Returns the groups from left to right, in an order that moving servers doesn't change. Empty without sites. */
+/**
+ * Returns the groups from left to right, in an order that moving servers doesn't change. Empty
+ * without sites.
+ */
 export function groupsOf(network: StageNetwork | undefined, servers: number): Group[] {
   const sites = (network?.sites ?? [])
     .map((site) => ({ name: site.name, servers: site.servers }))
     .sort((a, b) => eastward(a.name) - eastward(b.name) || a.name.localeCompare(b.name, 'en'));
   if (network && sites.length === 3) {
-    // Put the two sites with the longest delay between them outside. A tie keeps the present middle one.
+    // Put the two sites with the longest delay between them outside. A tie keeps the present middle
+    // one.
     const delays = sites.map(({ name }) => {
       const opposite = network.links.find(({ ends }) => ends.from !== name && ends.to !== name);
       return opposite?.own.delay ?? network.usual.delay ?? 0;
@@ -57,10 +68,31 @@ const MARGIN = 12;
 const CACHE_HEIGHT = 30;
 const BADGE = 14;
 const MIN_RADIUS = 12;
-/** How far three servers may spread, in their radii, so that a few stay together in a large area. */
+/**
+ * How far three servers may spread, in their radii, so that a few stay together in a large area.
+ */
 const MAX_SPREAD = 6;
+const MAX_RADIUS = { narrow: 40, normal: 48, projector: 56 };
+/** The space around all sites. */
+const STAGE_MARGINS = {
+  narrow: { side: 6, top: 8, bottom: 16 },
+  flat: { side: 24, top: 36, bottom: 48 },
+  normal: { side: 24, top: 62, bottom: 70 },
+};
+/** Where the caption ends, which is above the sites on phones. */
+const CAPTION_BOTTOM = 76;
+/** The gap between two sites: its limits, and its share of the stage's width. */
+const SITE_GAP = { min: 84, max: 260, share: 0.27, narrowShare: 0.2 };
+/** The height that two sites need for each size of the clients between them. */
+const MIN_SITE_HEIGHT = { full: 270, card: 330 };
+/** The width of each size of client in a row, and the height of a stage with full ones. */
+const CLIENT_ROW = { fullWidth: 120, nameWidth: 46, minHeightForFull: 440 };
+/** The corner that the eviction model takes, and the distances from its center to the edges. */
+const MODEL = { width: 110, height: 90, right: 52, bottom: 56 };
 
-/** The column and row of each area, from 0 to 1, by the number of areas. More than five use `RING`. */
+/**
+ * The column and row of each area, from 0 to 1, by the number of areas. More than five use `RING`.
+ */
 const CELLS: Readonly<Record<number, readonly (readonly [number, number])[]>> = {
   1: [[0, 0]],
   4: [
@@ -95,15 +127,10 @@ export function layoutSites(
   clients: number,
 ): StageLayout {
   const { width, height, narrow } = area;
-  const isFlat = height - area.top < 350;
-  const room: Box = {
-    left: area.left + (narrow ? 6 : 24),
-    right: width - area.right - (narrow ? 6 : 24),
-    top:
-      narrow && area.bottom === 0 ? 76 : area.top + (narrow || area.large ? 8 : isFlat ? 36 : 62),
-    bottom: height - area.bottom - (narrow ? 16 : isFlat ? 48 : 70),
-  };
-  const gap = Math.max(84, Math.min(260, (room.right - room.left) * (narrow ? 0.2 : 0.27)));
+  const room = roomForSites(area);
+  const gapShare = narrow ? SITE_GAP.narrowShare : SITE_GAP.share;
+  const gap = Math.max(SITE_GAP.min, Math.min(SITE_GAP.max, (room.right - room.left) * gapShare));
+
   const isBetween = groups.length === 2 && clients <= 2 && !area.model;
   const row = clientRow(room, clients, area.model === true);
   const sites = areasOf(groups, isBetween ? room : { ...room, bottom: row.top }, gap);
@@ -114,7 +141,7 @@ export function layoutSites(
     clients: actors.clients,
     clientSize: actors.clientSize,
     clientRoom: CLIENT_ROOMS[actors.clientSize],
-    model: { x: room.right - 52, y: room.bottom - 56 },
+    model: { x: room.right - MODEL.right, y: room.bottom - MODEL.bottom },
     middle: middleOf(room).x,
     left: area.left,
     right: width - area.right,
@@ -123,20 +150,35 @@ export function layoutSites(
     cacheRows: 1,
   };
 
-  const largest = narrow ? 40 : area.large ? 56 : 48;
+  const largestIfWide = area.large ? MAX_RADIUS.projector : MAX_RADIUS.normal;
+  const largest = narrow ? MAX_RADIUS.narrow : largestIfWide;
   // Smaller servers lose their words, so the caches shrink first.
-  for (const [cacheWidth, smallest, mayCoverLines] of [
-    [120, 41, false],
-    [92, narrow ? 20 : 28, false],
-    [92, narrow ? 20 : 28, true],
-    [0, MIN_RADIUS, true],
-  ] as const)
+  const attempts = [
+    { cacheWidth: 120, smallest: 41, mayCoverLines: false },
+    { cacheWidth: 92, smallest: narrow ? 20 : 28, mayCoverLines: false },
+    { cacheWidth: 92, smallest: narrow ? 20 : 28, mayCoverLines: true },
+    { cacheWidth: 0, smallest: MIN_RADIUS, mayCoverLines: true },
+  ];
+  for (const { cacheWidth, smallest, mayCoverLines } of attempts)
     for (let radius = largest; radius >= smallest; radius -= 1) {
       const placed = placeServers(groups, sites, { radius, cacheWidth, mayCoverLines });
       if (placed.fits || radius === MIN_RADIUS)
         return { ...base, radius, nodes: placed.nodes, caches: placed.caches };
     }
   throw new Error('the smallest servers are always placed');
+}
+
+function roomForSites({ width, height, left, right, top, bottom, narrow, large }: StageArea): Box {
+  const wideMargins = height - top < FLAT ? STAGE_MARGINS.flat : STAGE_MARGINS.normal;
+  const margins = narrow ? STAGE_MARGINS.narrow : wideMargins;
+  // Like a phone, a projector has no view switch to leave room for.
+  const topMargin = large ? STAGE_MARGINS.narrow.top : margins.top;
+  return {
+    left: left + margins.side,
+    right: width - right - margins.side,
+    top: narrow && bottom === 0 ? CAPTION_BOTTOM : top + topMargin,
+    bottom: height - bottom - margins.bottom,
+  };
 }
 
 const CLIENT_ROOMS = {
@@ -147,26 +189,32 @@ const CLIENT_ROOMS = {
 };
 type Clients = Pick<StageLayout, 'clients' | 'clientSize'>;
 
-/** Places up to two clients midway between two sites: the first above their pipe, and the second below it. */
-function clientsBetween([one]: readonly Box[], count: number, gap: number): Clients {
-  const { right = 0, top = 0, bottom = 0 } = one ?? {};
+/**
+ * Places up to two clients midway between two sites: the first above their pipe, and the second
+ * below it.
+ */
+function clientsBetween([leftSite]: readonly Box[], count: number, gap: number): Clients {
+  const { right = 0, top = 0, bottom = 0 } = leftSite ?? {};
   const tall = bottom - top;
-  const clientSize = tall < 270 ? 'name' : gap > CARD.width + 16 && tall > 330 ? 'card' : 'full';
+  const fitsCard = gap > CARD.width + 16 && tall > MIN_SITE_HEIGHT.card;
+  const sizeWithoutCard = tall < MIN_SITE_HEIGHT.full ? 'name' : 'full';
+  const clientSize = fitsCard ? 'card' : sizeWithoutCard;
   const { above, below } = CLIENT_ROOMS[clientSize];
   const heights = [top + above + 2, bottom - below - 2].slice(0, count);
   return { clientSize, clients: heights.map((y) => ({ x: right + gap / 2, y })) };
 }
 
 function clientRow(room: Box, count: number, hasModel: boolean): Clients & { top: number } {
-  const wide = room.right - room.left - (hasModel ? 110 : 0);
-  const isTall = room.bottom - room.top > 440;
-  const clientSize = isTall && count * 120 <= wide ? 'full' : count * 46 <= wide ? 'name' : 'dot';
+  const wide = room.right - room.left - (hasModel ? MODEL.width : 0);
+  const isTall = room.bottom - room.top > CLIENT_ROW.minHeightForFull;
+  const compactSize = count * CLIENT_ROW.nameWidth <= wide ? 'name' : 'dot';
+  const clientSize = isTall && count * CLIENT_ROW.fullWidth <= wide ? 'full' : compactSize;
   const { above, below } = CLIENT_ROOMS[clientSize];
   const clients = Array.from({ length: count }, (_, at) => ({
     x: room.left + (wide * (at + 0.5)) / count,
     y: room.bottom - below,
   }));
-  const tall = Math.max(hasModel ? 90 : 0, count > 0 ? above + below + 6 : 0);
+  const tall = Math.max(hasModel ? MODEL.height : 0, count > 0 ? above + below + 6 : 0);
   return { clientSize, clients, top: room.bottom - tall };
 }
 
@@ -177,9 +225,10 @@ function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
   const count = groups.length;
   if (count === 2 || count === 3) {
     const between = count === 2 ? gap : Math.max(44, gap / 2, Math.min(84, wide / 8));
-    // A site's width grows with its servers. Two need no more than one, because they stand one above the other.
+    // A site's width grows with its servers. Two need no more than one, because they stand one
+    // above the other.
     const weights = groups.map(({ servers }) => Math.sqrt(Math.max(2, servers.length) - 1));
-    const unit = (wide - between * (count - 1)) / weights.reduce((sum, one) => sum + one);
+    const unit = (wide - between * (count - 1)) / weights.reduce((sum, weight) => sum + weight);
     let right = room.left - between;
     return weights.map((weight, at) => {
       const left = right + between;
@@ -189,18 +238,25 @@ function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
     });
   }
 
-  const columns = count === 1 ? 1 : count < 5 ? 2 : 3;
-  const rows = count === 1 ? 1 : count < 6 ? 2 : 3;
-  const [beside, below] = [gap / (columns - 1 || 1), Math.min(60, (tall * 0.16) / (rows - 1 || 1))];
+  const { columns, rows } = gridFor(count);
+  const beside = gap / (columns - 1 || 1);
+  const below = Math.min(60, (tall * 0.16) / (rows - 1 || 1));
   const width = (wide - beside * (columns - 1)) / columns;
   const height = (tall - below * (rows - 1)) / rows;
   const cells = (CELLS[count] ?? RING.slice(0, count)).toSorted(
     (a, b) => a[0] - b[0] || b[1] - a[1],
   );
   return cells.map(([column, row]) => {
-    const [left, top] = [room.left + column * (wide - width), room.top + row * (tall - height)];
+    const left = room.left + column * (wide - width);
+    const top = room.top + row * (tall - height);
     return { left, right: left + width, top, bottom: top + height };
   });
+}
+
+function gridFor(sites: number): { columns: number; rows: number } {
+  if (sites === 1) return { columns: 1, rows: 1 };
+  if (sites <= 4) return { columns: 2, rows: 2 };
+  return { columns: 3, rows: sites === 5 ? 2 : 3 };
 }
 
 interface Sizes {
@@ -240,7 +296,10 @@ function placeServers(
   return { nodes, caches, fits };
 }
 
-/** Places the servers of one site. The result has no `caches` if the servers or their caches don't fit. */
+/**
+ * Places the servers of one site. The result has no `caches` if the servers or their caches don't
+ * fit.
+ */
 function placeInArea(
   count: number,
   area: Box,
@@ -251,7 +310,9 @@ function placeInArea(
   const end = radius + BADGE + PADDING;
   const cache = cacheWidth > 0 ? CACHE_HEIGHT + 2 : 0;
   const outward = gates.some(({ x }) => x === area.left) ? 1 : -1;
-  // Try rings that leave height for caches above the servers, and then rings that don't, each in three rotations.
+
+  // Try rings that leave height for caches above the servers, and then rings that don't, each in
+  // three rotations.
   const rings = [cache, 0].flatMap((above) => {
     const inner = {
       left: area.left + radius + MARGIN,
@@ -266,7 +327,9 @@ function placeInArea(
       ringIn(inner, count, turn, turn === 0 ? outward : -outward, radius),
     );
   });
-  // In a narrow area, the second of three moves down, so that its cache is below its link to the third.
+
+  // In a narrow area, the second of three moves down, so that its cache is below its link to the
+  // third.
   const [first, second, third] = rings[0] ?? [];
   if (count === 3 && first && second && third)
     rings.splice(1, 0, [first, { ...second, y: third.y - CACHE_HEIGHT - 4 }, third]);
@@ -285,21 +348,27 @@ function placeInArea(
   return { ring: ringIn(tight, count, 0, outward, radius) };
 }
 
-/** Places each cache below its server, or else above it if no other server is closer. Returns undefined unless all fit. */
+/**
+ * Places each cache below its server, or else above it if no other server is closer. Returns
+ * undefined unless all fit.
+ */
 function placeCaches(
   ring: readonly Point[],
   area: Box,
   lines: readonly [Point, Point][],
   { radius, cacheWidth }: Sizes,
 ): Box[] | undefined {
-  const [half, crown] = [cacheWidth / 2, radius + 25 * crownScale(radius)];
-  const [first, last] = [area.left + half + 4, area.right - half - 4];
+  const half = cacheWidth / 2;
+  const crown = radius + CROWN_HEIGHT * crownScale(radius);
+  const first = area.left + half + 4;
+  const last = area.right - half - 4;
   const caches: Box[] = [];
   const isFree = (box: Box): boolean =>
     box.top >= area.top + 2 * LOWERED &&
     ring.every(
       (at) =>
-        distanceToBox(at, box) > radius + 4 && !overlap(box, around(at, 24, crown, radius + 11)),
+        distanceToBox(at, box) > radius + 4 &&
+        !overlap(box, around(at, 24, crown, radius + BADGE_OVERHANG)),
     ) &&
     !caches.some((other) => overlap(grow(other, 2), box)) &&
     // The margin leaves room for the messages on the lines.
@@ -313,21 +382,25 @@ function placeCaches(
       ring.every((at) => distanceToBox(at, box) >= distanceToBox({ x, y }, box));
     const box = [y + radius + BADGE, y - crown - CACHE_HEIGHT - 1]
       .flatMap((top) => columns.map((at) => around({ x: at, y: top }, half, 0, CACHE_HEIGHT)))
-      .find((one) => isFree(one) && (one.top > y || isOwn(one)));
+      .find((candidate) => isFree(candidate) && (candidate.top > y || isOwn(candidate)));
     if (box === undefined || first > last) return undefined;
     caches.push(box);
   }
   return caches;
 }
 
-/** Places servers on a ring. With `turn` at 0, a gap faces the other sites, so that no link to them crosses a server. */
+/**
+ * Places servers on a ring. With `turn` at 0, a gap faces the other sites, so that no link to them
+ * crosses a server.
+ */
 function ringIn(box: Box, count: number, turn: number, outward: number, radius: number): Point[] {
   const angles = Array.from(
     { length: count },
     (_, at) => ((at + 0.5) / count + turn) * 2 * Math.PI,
   );
   const spread = (values: readonly number[], low: number, high: number): number[] => {
-    const [least, most] = [Math.min(...values), Math.max(...values)];
+    const least = Math.min(...values);
+    const most = Math.max(...values);
     const length = Math.min(high - low, MAX_SPREAD * radius * Math.sqrt(count / 3));
     const part = (value: number): number =>
       most - least < 0.01 ? 0 : (value - least) / (most - least) - 0.5;
@@ -346,7 +419,10 @@ function ringIn(box: Box, count: number, turn: number, outward: number, radius: 
   return xs.map((x, at) => ({ x, y: ys[at] ?? 0 }));
 }
 
-/** Returns the lines between all sites, and a function that finds the line between two servers of different sites. */
+/**
+ * Returns the lines between all sites, and a function that finds the line between two servers of
+ * different sites.
+ */
 export function siteLines(
   groups: readonly Group[],
   { sites, nodes, radius }: StageLayout,

@@ -32,13 +32,16 @@ export function speedText(speed: number): string {
 
 export const CANVAS_FONT = '"Inter Variable", system-ui, sans-serif';
 
-export const formatCount = (many: number, one: string, more = `${one}s`): string =>
-  `${many} ${many === 1 ? one : more}`;
+export const formatCount = (many: number, singular: string, more = `${singular}s`): string =>
+  `${many} ${many === 1 ? singular : more}`;
 
 export const capitalize = (text: string): string =>
   `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 
-/** Cites a source, as in `Raft paper, section 5.2.` A file of the repository is left out: the page can't open it. */
+/**
+ * Cites a source, as in `Raft paper, section 5.2.` A file of the repository is left out: the page
+ * can't open it.
+ */
 export const sourceText = (source: string): string =>
   source.startsWith('docs/') ? '' : `${source}.`;
 
@@ -201,7 +204,8 @@ export function nodeText(
   const votes = node.votes
     ? `, ${node.votes.granted.length} of ${node.votes.needed} votes needed`
     : '';
-  const speed = node.paused ? ', paused' : node.slowness > 1 ? ', slow' : '';
+  const slow = node.slowness > 1 ? ', slow' : '';
+  const speed = node.paused ? ', paused' : slow;
   const alerts = node.alerts.map((alert) => alert.title).join(', ');
   return `${name}${term}${speed}${votes}, ${node.commit} of ${node.last} entries committed${
     alerts ? `. Alerts: ${alerts}` : ''
@@ -218,8 +222,8 @@ export function leadersText(nodes: readonly NodeView[], nameOf: NameOf): string 
 }
 
 /**
- * Returns the last entry that the cluster has committed: as its leader knows, or else the running servers. The disk
- * of a server that is down may have the log of another cluster.
+ * Returns the last entry that the cluster has committed: as its leader knows, or else the running
+ * servers. The disk of a server that is down may have the log of another cluster.
  */
 export function lastCommitted(nodes: readonly NodeView[]): number {
   const running = nodes.filter((node) => node.status === 'up');

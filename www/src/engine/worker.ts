@@ -69,7 +69,10 @@ function answer(request: Exclude<CoreRequest, { do: 'run' }>): unknown {
   }
 }
 
-/** Answers a `run` request in slices of time. Returns undefined if halted, since the next command shows another moment. */
+/**
+ * Answers a `run` request in slices of time. Returns undefined if halted, since the next command
+ * shows another moment.
+ */
 async function run(
   id: number,
   request: CoreRequest & { do: 'run' },
@@ -110,7 +113,8 @@ declare const scheduler:
 
 /** Calls `callback` once the messages that the page has sent are handled. */
 function afterMessages(callback: () => void): void {
-  // A message from the worker to itself won't do: Chromium lets those overtake the page's for 50 ms and more.
+  // A message from the worker to itself won't do: Chromium lets those overtake the page's for 50 ms
+  // and more.
   if (typeof scheduler === 'object') void scheduler.postTask(callback, { priority: 'background' });
   else setTimeout(callback);
 }
@@ -156,17 +160,22 @@ function updateWithFile(on: OpenRun, result: unknown, options: UpdateOptions): R
   const changes = on instanceof TracePlayground ? 0 : on.changes();
   if (changes === sentChanges) return next;
   sentChanges = changes;
+
   if (on instanceof TracePlayground) {
-    const [scenario, trace] = [on.scenario(), on.trace()];
+    const scenario = on.scenario();
+    const trace = on.trace();
     const hasStory = trace.failure != null;
     return {
       ...next,
       scenarioFile: { toml: '', scenario, actionFacts: [], settings: [], trace, hasStory },
     };
   }
+
   const toml = on.toml();
   const recording = on.recording() ?? undefined;
-  const [scenario, settings, exercise] = [on.scenario(), on.settings(), on.exercise() ?? undefined];
+  const scenario = on.scenario();
+  const settings = on.settings();
+  const exercise = on.exercise() ?? undefined;
   const actionFacts = on.actionFacts();
   const hasStory = on.hasStory();
   return {

@@ -1,6 +1,6 @@
 /**
- * The state of the view Compare: its subject (a scenario or a recording's incident), the settings of the variants A
- * and B, the runs that workers have made of them, and the core's report.
+ * The state of the view Compare: its subject (a scenario or a recording's incident), the settings
+ * of the variants A and B, the runs that workers have made of them, and the core's report.
  */
 import { untrack } from 'svelte';
 import type {
@@ -55,10 +55,13 @@ export class Compare {
   isRunning = $state(false);
   #outcomes: RunOutcome[] = $state.raw([]);
   #changes: SettingChange[] = [];
-  /** The scenario files of the subject, and of its run that was opened last. With any other, the subject is outdated. */
+  /**
+   * The scenario files of the subject, and of its run that was opened last. With any other, the
+   * subject is outdated.
+   */
   #files: string[] = [];
   /** Counts the requests for a subject, so that the answer to an outdated one is ignored. */
-  #asked = 0;
+  #requestCount = 0;
   readonly #workers = new Workers((report) => this.#onReport(report));
   /** The worker that repeats the run of a clicked dot, so that it can be opened. */
   #opener: Workers | undefined;
@@ -90,28 +93,37 @@ export class Compare {
         if (session.shown.opened > 1 && views.shown === 'compare') views.show('cluster');
       });
     });
+
     $effect(() => {
       const changes = scenarios.linkedChanges;
       if (changes.length > 0) untrack(() => this.openWith(changes));
     });
+
     $effect(() => {
       views.offersCompare = this.subject !== undefined;
     });
+
     $effect(() => {
       const isShown = views.shown === 'compare' && session.shown.scenario !== undefined;
-      // A recording always counts as current, or each update of a live one would restart the comparison.
+      // A recording always counts as current, or each update of a live one would restart the
+      // comparison.
       const isCurrent = this.#files.includes(session.toml()) || session.shown.recording;
       if (isShown && (this.#files.length === 0 || !isCurrent)) untrack(() => void this.#read());
     });
-    // Once the reader leaves the view, a reload continues their run instead of the link's comparison.
+    // Once the reader leaves the view, a reload continues their run instead of the link's
+    // comparison.
     $effect(() => (views.shown === 'compare' ? removeChangesFromAddress : undefined));
+
     scenarios.comparison = () => {
       const toml = views.shown === 'compare' ? this.subject?.toml : undefined;
       return toml == null ? undefined : { toml, changes: this.#changes };
     };
   }
 
-  /** Shows the comparison of the current run. The reader's changes stay until another scenario is opened. */
+  /**
+   * Shows the comparison of the current run. The reader's changes stay until another scenario is
+   * opened.
+   */
   open(): void {
     this.panel.close();
     this.views.show('compare');
@@ -119,7 +131,7 @@ export class Compare {
 
   openIncident(at: number): void {
     this.incident = at;
-    this.#openAnew([]);
+    this.#reopen([]);
   }
 
   openLink({ from, to }: LinkEnds): void {
@@ -127,15 +139,18 @@ export class Compare {
     const route =
       typeof from === 'number' ? `link.n${ends.join('-n')}` : `connection.${ends.join('-')}`;
     const paths = ['delay', 'bandwidth', 'loss'].map((quality) => `${route}.${quality}`);
-    this.#openAnew([], paths);
+    this.#reopen([], paths);
   }
 
   /** Compares the current run with these changes. */
   openWith(changes: readonly SettingChange[]): void {
-    this.#openAnew(changes);
+    this.#reopen(changes);
   }
 
-  /** Compares two branches, by default with the current one. The faults have their meaning on the older one, so that becomes A. */
+  /**
+   * Compares two branches, by default with the current one. The faults have their meaning on the
+   * older one, so that becomes A.
+   */
   async openBranch(id: number, other = this.#shownBranch() ?? id): Promise<void> {
     const { branches, queue, feedback } = this.session;
     const older = Math.min(id, other);
@@ -143,14 +158,14 @@ export class Compare {
     const changes = await queue.ask('changesToBranch', Math.max(id, other));
     if (changes === REPLACED) return;
     feedback.clear();
-    this.#openAnew(changes);
+    this.#reopen(changes);
   }
 
   #shownBranch(): number | undefined {
     return this.session.branches.list.find(({ shown }) => shown)?.id;
   }
 
-  #openAnew(changes: readonly SettingChange[], paths: string[] = []): void {
+  #reopen(changes: readonly SettingChange[], paths: string[] = []): void {
     this.#fillForm(changes, paths);
     this.#changes = withoutProxies([...changes]);
     this.focused = paths[0];
@@ -159,7 +174,7 @@ export class Compare {
   }
 
   #fillForm(changes: readonly SettingChange[], paths: readonly string[]): void {
-    const changed = changes.map((it) => it.path.slice(isOfA(it) ? BOTH.length : 0));
+    const changed = changes.map((change) => change.path.slice(isOfA(change) ? BOTH.length : 0));
     this.paths = [...new Set([...paths, ...changed])];
     this.drafts = Object.fromEntries(changes.map(({ path, value }) => [path, value]));
   }
@@ -173,25 +188,31 @@ export class Compare {
   #forget(): void {
     this.stop();
     this.#opener?.stop();
-    this.#asked += 1;
-    [this.subject, this.setup, this.report] = [undefined, undefined, undefined];
-    [this.#outcomes, this.#files, this.refusal] = [[], [], ''];
+    this.#requestCount += 1;
+    this.subject = undefined;
+    this.setup = undefined;
+    this.report = undefined;
+    this.#outcomes = [];
+    this.#files = [];
+    this.refusal = '';
   }
 
   async #read(): Promise<void> {
     const { session, incidents } = this;
     this.#forget();
-    const asked = this.#asked;
+    const asked = this.#requestCount;
     this.#files = [session.toml()];
     try {
-      // Pause, because Compare hides the run, and the indexes of a recording's incidents must not change.
+      // Pause, because Compare hides the run, and the indexes of a recording's incidents must not
+      // change.
       if (session.playback.playing) session.playback.togglePlay();
       if (session.shown.recording) await incidents.readSummary();
       await session.branches.refresh();
       const subject = await session.queue.ask('compareSubject', this.incident);
-      if (asked !== this.#asked) return;
+      if (asked !== this.#requestCount) return;
       if (subject === REPLACED) return this.#read();
-      const isKnown = (path: string): boolean => subject.fields.some((it) => it.path === path);
+      const isKnown = (path: string): boolean =>
+        subject.fields.some((field) => field.path === path);
       if (!this.paths.some(isKnown)) this.paths = [...subject.offered, ...this.paths];
       if (subject.toml == null) this.focused = this.paths[0];
       this.branch = this.#shownBranch();
@@ -220,7 +241,10 @@ export class Compare {
     if (this.isEditing) this.refusal = 'Change a value of B, so that it differs from A.';
   }
 
-  /** Runs a ready-made comparison, and puts its changes into the form so that the reader can go on from them. */
+  /**
+   * Runs a ready-made comparison, and puts its changes into the form so that the reader can go on
+   * from them.
+   */
   ask(changes: SettingChange[]): void {
     this.#fillForm(changes, this.subject?.offered ?? []);
     this.#compare(changes);
@@ -230,7 +254,8 @@ export class Compare {
     // A change of B can give A a workload, so only an incident keeps the runs of A.
     const keepsA = this.subject?.toml == null;
     this.#outcomes = this.#outcomes.filter(({ side }) => keepsA && side === 0);
-    [this.setup, this.report] = [undefined, undefined];
+    this.setup = undefined;
+    this.report = undefined;
     this.#changes = changes;
     this.isEditing = changes.every(isOfA);
     this.#start();
@@ -244,8 +269,11 @@ export class Compare {
   #start(): void {
     this.stop();
     if (this.subject === undefined) return;
-    [this.isRunning, this.refusal] = [true, ''];
-    const [subject, changes, count] = [this.subject.encoded, this.#changes, workerCount()];
+    this.isRunning = true;
+    this.refusal = '';
+    const subject = this.subject.encoded;
+    const changes = this.#changes;
+    const count = workerCount();
     const done = this.#outcomes;
     for (let index = 0; index < count; index += 1)
       this.#workers.start({ do: 'compare', subject, changes, done, index, count });
@@ -259,7 +287,9 @@ export class Compare {
   #onReport(report: Report): void {
     if ('error' in report) {
       this.stop();
-      [this.refusal, this.isEditing, this.#changes] = [report.error, true, []];
+      this.refusal = report.error;
+      this.isEditing = true;
+      this.#changes = [];
       this.report = undefined;
       this.#offerNamedIn(report.error);
       return;
@@ -270,7 +300,10 @@ export class Compare {
     void this.#readReport();
   }
 
-  /** Adds a row for each setting that a refusal names, because a value may be refused on account of another. */
+  /**
+   * Adds a row for each setting that a refusal names, because a value may be refused on account of
+   * another.
+   */
   #offerNamedIn(refusal: string): void {
     const words = new Set(refusal.match(/\w+[._][\w.]+/g));
     const table = refusal.split('.')[0];
@@ -292,7 +325,8 @@ export class Compare {
   /** Opens a dot's run on a branch, at the moment at which its measurement begins. */
   watch(side: number, { seed, moment }: RunDot): void {
     const { session, views } = this;
-    const [name, subject] = [`${'AB'[side]}, seed ${seed}`, this.subject?.encoded ?? ''];
+    const name = `${'AB'[side]}, seed ${seed}`;
+    const subject = this.subject?.encoded ?? '';
     const show = async (report: Report): Promise<void> => {
       this.#opener?.stop();
       if (!('encodedRun' in report)) throw new Error('error' in report ? report.error : '');
@@ -301,9 +335,10 @@ export class Compare {
       views.show('cluster');
       await session.openComparedRun(report.encodedRun, name);
       this.#files = [this.#files[0] ?? '', session.toml()];
-      await session.playback.goTo(moment);
+      await session.playback.seek(moment);
       session.feedback.notice = `This is run ${name}, on a branch. The view Compare leads back.`;
     };
+
     this.#opener?.stop();
     this.#opener = new Workers((report) =>
       show(report).catch((error: unknown) => {

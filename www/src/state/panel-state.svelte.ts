@@ -99,13 +99,19 @@ const WIDE: readonly (PanelId | undefined)[] = [
 
 export class Panel {
   #open: readonly PanelId[] = $state.raw([]);
-  /** The open section of a server's card. It stays when another server is selected, so that the two can be compared. */
+  /**
+   * The open section of a server's card. It stays when another server is selected, so that the two
+   * can be compared.
+   */
   section: Section | undefined = $state();
   /** The entry that was clicked in the logs; the section Log shows it. */
   entry: number | undefined = $state();
   /** What a client's card shows, once the reader has chosen. */
   clientTab: 'request' | 'command' | 'workload' | undefined = $state();
-  /** The open panels that can be shown. Those that need a simulation are hidden while a trace is open. */
+  /**
+   * The open panels that can be shown. Those that need a simulation are hidden while a trace is
+   * open.
+   */
   readonly #usable = $derived.by(() =>
     this.#session.shown.trace ? this.#open.filter((id) => OF_TRACES.includes(id)) : this.#open,
   );
@@ -139,7 +145,7 @@ export class Panel {
 
   /** Closes all panels except that of a story. */
   clear = (): void => {
-    this.#keep((id) => id === 'story');
+    this.#retain((id) => id === 'story');
     this.section = undefined;
     this.#session.select(undefined);
   };
@@ -163,7 +169,7 @@ export class Panel {
     this.drop('story');
   };
 
-  #keep(stays: (id: PanelId) => boolean): void {
+  #retain(stays: (id: PanelId) => boolean): void {
     const hadSteps = this.has('story');
     this.#open = this.#open.filter(stays);
     if (hadSteps && !this.has('story')) this.onStepsClosed?.();
@@ -171,7 +177,7 @@ export class Panel {
 
   /** Closes the panels that belong to one run, even below another panel. */
   closeOfRun(): void {
-    this.#keep((id) => !OF_ONE_RUN.includes(id));
+    this.#retain((id) => !OF_ONE_RUN.includes(id));
   }
 
   /** Opens the card if something is selected, and closes it otherwise. */
@@ -184,7 +190,7 @@ export class Panel {
 
   /** Closes one panel, also below another. */
   drop(id: PanelId | undefined): void {
-    this.#keep((known) => known !== id);
+    this.#retain((known) => known !== id);
     if (id === 'card' && this.#session.shown.selected !== undefined)
       this.#session.select(undefined);
   }

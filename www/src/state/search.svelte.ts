@@ -1,6 +1,6 @@
 /**
- * The state of the failure search, which makes random runs until a check fails and then shrinks that run.
- * `ScenarioTrial` instead runs one given scenario to its end.
+ * The state of the failure search, which makes random runs until a check fails and then shrinks
+ * that run. `ScenarioTrial` instead runs one given scenario to its end.
  */
 import type {
   FailureView,
@@ -63,21 +63,23 @@ export class Search {
 
   readonly #workers = new Workers((report) => this.#onReport(report));
   /** The current sums, which are copied to `tally` at intervals. */
-  #sum: Tally = NOTHING;
+  #runningTally: Tally = NOTHING;
   #startedAt = 0;
   #updatedAt = 0;
   #open: (found: FailureView) => void = () => undefined;
 
   /**
-   * Searches until a check fails, then shrinks that run and passes it to `open`. For a `bug`, it takes the prepared
-   * run, or continues the found one to its harm: a broken guarantee or a wrong answer.
+   * Searches until a check fails, then shrinks that run and passes it to `open`. For a `bug`, it
+   * takes the prepared run, or continues the found one to its harm: a broken guarantee or a wrong
+   * answer.
    */
   start(options: SearchOptions, open: (found: FailureView) => void, bug?: string): void {
     this.#workers.stop();
     this.options = options;
     this.bug = bug;
     this.#open = open;
-    this.#sum = NOTHING;
+
+    this.#runningTally = NOTHING;
     this.tally = NOTHING;
     this.found = undefined;
     this.shrinking = undefined;
@@ -85,6 +87,7 @@ export class Search {
     this.note = '';
     this.error = '';
     this.seconds = 0;
+
     this.#startedAt = performance.now();
     this.workerCount = workerCount();
     this.phase = 'hunting';
@@ -123,8 +126,8 @@ export class Search {
   }
 
   #add(report: SearchReport): void {
-    const before = this.#sum;
-    this.#sum = {
+    const before = this.#runningTally;
+    this.#runningTally = {
       runs: before.runs + report.runs,
       steps: before.steps + report.steps,
       simulated: before.simulated + report.simulated,
@@ -145,7 +148,7 @@ export class Search {
 
   #update(): void {
     this.#updatedAt = performance.now();
-    this.tally = this.#sum;
+    this.tally = this.#runningTally;
     if (this.phase === 'hunting') this.seconds = (this.#updatedAt - this.#startedAt) / 1000;
   }
 

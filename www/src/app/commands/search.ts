@@ -1,4 +1,7 @@
-/** Find anything: commands, servers, clients, events, settings, lessons, scenarios, rules and injected bugs. */
+/**
+ * Find anything: commands, servers, clients, events, settings, lessons, scenarios, rules and
+ * injected bugs.
+ */
 import Activity from '@lucide/svelte/icons/activity';
 import BookOpen from '@lucide/svelte/icons/book-open';
 import Bug from '@lucide/svelte/icons/bug';
@@ -39,6 +42,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
   const leads = node.status === 'up' && node.role === 'leader' ? 'leader' : '';
   const faults = SERVER_FAULTS.flatMap((fault): SearchResult[] => {
     if (!page.commands.isOffered(fault.id)) return [];
+
     const name = faultName(fault, context);
     const { icon, key } = fault;
     const choices = faultChoices(fault, context);
@@ -56,6 +60,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
         },
       ];
     }
+
     return choices.map(({ id, name: choice }) => ({
       name: `${name}${fault.id === 'slow' ? '' : ' of'} n${node.id}: ${choice}`,
       icon,
@@ -101,7 +106,10 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
   ];
 }
 
-/** Returns a result for each of Raft's rules, except in a trace, which runs none, or an exercise, which may ask for one. */
+/**
+ * Returns a result for each of Raft's rules, except in a trace, which runs none, or an exercise,
+ * which may ask for one.
+ */
 function ruleResults({ session, source }: Page): SearchResult[] {
   if (session.shown.trace || session.shown.exercise) return [];
   return Object.entries(SOURCE_RULES).map(([rule, { keywords }]) => ({
@@ -145,7 +153,7 @@ function allResults(page: Page): SearchResult[] {
             0,
             recentCommands.length,
             id,
-            ...recentCommands.filter((one) => one !== id).slice(0, MAX_RECENT - 1),
+            ...recentCommands.filter((recent) => recent !== id).slice(0, MAX_RECENT - 1),
           );
           return run(page);
         },
@@ -179,17 +187,17 @@ function allResults(page: Page): SearchResult[] {
   const events = session.shown.markers.map(({ time, label }) => ({
     name: `Timeline: ${label}, ${formatTime(time)}`,
     icon: Clock,
-    run: () => session.playback.goTo(time),
+    run: () => session.playback.seek(time),
   }));
 
   const settings = session.shown.settings.flatMap((table) =>
-    table.settings.map((one) => ({
-      name: `Setting: ${settingName(one.name)}`,
+    table.settings.map((setting) => ({
+      name: `Setting: ${settingName(setting.name)}`,
       icon: Sliders,
-      about: one.path,
-      keywords: `${one.path} ${one.about}`,
+      about: setting.path,
+      keywords: `${setting.path} ${setting.about}`,
       run: () => {
-        page.wantedSetting = one.path;
+        page.wantedSetting = setting.path;
         panel.open('settings');
       },
     })),
@@ -219,10 +227,10 @@ function allResults(page: Page): SearchResult[] {
     run: () => page.scenarios.openExercise(id),
   }));
 
-  const bugs = session.catalogue.mutants.map((one) => ({
-    name: `Injected bug: ${one.name.replaceAll('-', ' ')}`,
+  const bugs = session.catalogue.mutants.map((bug) => ({
+    name: `Injected bug: ${bug.name.replaceAll('-', ' ')}`,
     icon: Bug,
-    keywords: one.description,
+    keywords: bug.description,
     run: () => panel.open('bugs'),
   }));
   const model = {
@@ -289,23 +297,20 @@ export function search(page: Page, text: string): SearchResult[] {
     const node = page.session.shown.selectedNode;
     // Skip the first result, which selects the server, and offer the next three.
     const own = node ? serverResults(page, node).slice(1, 4) : [];
+
     const again = recentCommands
       .filter((id) => page.commands.isOffered(id))
       .map((id) => {
         const { run, ...rest } = page.commands.get(id);
         return { ...rest, run: () => run(page) };
       });
-    const first = page.session.shown.trace
-      ? ['story', 'view-sequence', 'checks']
-      : page.session.shown.isReplay
-        ? ['view-summary', 'view-requests', 'what-if']
-        : ['crash', 'partition', 'reseed'];
-    const usual = [...first, 'home', 'failure', 'help']
+    const usual = [...suggestedCommands(page), 'home', 'failure', 'help']
       .filter((id) => page.commands.hasKey(id))
       .map((id) => {
         const { run, ...rest } = page.commands.get(id);
         return { ...rest, run: () => run(page) };
       });
+
     const seen = new Set<string>();
     return [...own, ...again, ...usual]
       .filter(({ name }) => !seen.has(name) && seen.add(name))
@@ -317,4 +322,11 @@ export function search(page: Page, text: string): SearchResult[] {
     MAX_RESULTS + (/^(the )?rules?$/.test(words.join(' ')) ? ruleResults(page).length : 0);
   const results = ranked(allResults(page), words.join(' ')).slice(0, max);
   return withRedisCommand(page, text, results, max);
+}
+
+/** Returns the commands that an empty search offers first for this kind of run. */
+function suggestedCommands({ session }: Page): string[] {
+  if (session.shown.trace) return ['story', 'view-sequence', 'checks'];
+  if (session.shown.isReplay) return ['view-summary', 'view-requests', 'what-if'];
+  return ['crash', 'partition', 'reseed'];
 }

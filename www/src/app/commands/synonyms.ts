@@ -1,4 +1,7 @@
-/** What others call things, and Flotilla's words for them. Find anything and the manual's search use this list. */
+/**
+ * What others call things, and Flotilla's words for them. Find anything and the manual's search use
+ * this list.
+ */
 const SYNONYMS: readonly (readonly [RegExp, ...string[]])[] = [
   // The words of the Raft paper and of courses.
   [/\bappend ?entries( rpc)?/, 'an append'],
@@ -55,6 +58,9 @@ const SYNONYMS: readonly (readonly [RegExp, ...string[]])[] = [
   [/\bskew\b/, 'drift'],
   [/\bprevote\b/, 'pre-vote'],
   [/\breboot\b/, 'restart'],
+
+  // The words of earlier releases.
+  [/\bknown bug/, 'injected bug'],
 ];
 
 /** The most wordings that are tried, because a search with many synonyms has many combinations. */
@@ -64,7 +70,9 @@ const MAX_WORDINGS = 12;
 export function wordingsOf(text: string): string[] {
   let wordings = [text];
   for (const [theirs, ...ours] of SYNONYMS) {
-    const reworded = wordings.flatMap((known) => ours.map((one) => known.replace(theirs, one)));
+    const reworded = wordings.flatMap((known) =>
+      ours.map((synonym) => known.replace(theirs, synonym)),
+    );
     wordings = [...new Set([...wordings, ...reworded])].slice(0, MAX_WORDINGS);
   }
   return wordings;

@@ -1,6 +1,8 @@
 <script lang="ts">
 import { formatTime } from '../../drawing/words';
-/** The content of an embedded frame without a story: the cluster or another view, and a timeline. */
+/**
+ * The content of an embedded frame without a story: the cluster or another view, and a timeline.
+ */
 import { getPage } from '../../state/context';
 import Loading from '../../views/stage/Loading.svelte';
 import Problem from '../../views/stage/Problem.svelte';
@@ -55,7 +57,7 @@ function onkeydown(event: KeyboardEvent): void {
     value={shown.time}
     aria-label="Timeline"
     aria-valuetext={formatTime(shown.time)}
-    oninput={(event) => playback.goTo(event.currentTarget.valueAsNumber)}
+    oninput={(event) => playback.seek(event.currentTarget.valueAsNumber)}
   >
   <output class="visually-hidden" data-time={shown.time} data-step={shown.step}></output>
   <FullPageLink />

@@ -1,6 +1,9 @@
 <script lang="ts">
 import StepText from '../../features/stories/StepText.svelte';
-/** The content of an embedded frame with a story: the cluster, and the current step below or beside it. */
+/**
+ * The content of an embedded frame with a story: the cluster, and the current step below or beside
+ * it.
+ */
 import { getPage } from '../../state/context';
 import FullPageLink from './FullPageLink.svelte';
 import StoryPicture from './StoryPicture.svelte';
@@ -25,6 +28,8 @@ function keepFocus({ detail, target }: MouseEvent): void {
   // `detail` is 0 if a key pressed the button.
   if (detail === 0 && isAnswer) next?.focus({ preventScroll: true });
 }
+
+const forwardLabel = $derived(story.asks ? 'Skip' : 'Next');
 </script>
 
 <svelte:window onclickcapture={keepFocus} />
@@ -61,7 +66,7 @@ function keepFocus({ detail, target }: MouseEvent): void {
       bind:this={next}
       onclick={() => (isAtEnd ? startAgain() : story.forward())}
     >
-      {isAtEnd ? 'Start again' : story.asks ? 'Skip' : 'Next'}
+      {isAtEnd ? 'Start again' : forwardLabel}
     </button>
     <span class="push"><FullPageLink /></span>
   </footer>

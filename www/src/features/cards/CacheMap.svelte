@@ -1,7 +1,10 @@
 <script lang="ts">
 import { cacheBlocks, FEW_KEYS, keyLabel } from '../../drawing/cache';
 import { formatBytes, formatCount, formatDuration } from '../../drawing/words';
-/** The map in a server's section Cache. A block for each key shows its size, its use, and its turn to be evicted. */
+/**
+ * The map in a server's section Cache. A block for each key shows its size, its use, and its turn
+ * to be evicted.
+ */
 import type { CacheRowView, CacheView, EvictionPolicy } from '../../engine/core';
 
 let {
@@ -18,6 +21,11 @@ const blocks = $derived(cacheBlocks(rows, cache.capacity, policy));
 const showsNames: boolean = $derived(cache.keys <= FEW_KEYS);
 let selected = $state<number>();
 const shown = $derived(rows.find(({ id }) => id === selected));
+
+function expirySuffix(expiresIn: number | null | undefined): string {
+  if (expiresIn == null) return '';
+  return expiresIn === 0 ? ', expired' : `, expires in ${formatDuration(expiresIn)}`;
+}
 </script>
 
 <p>
@@ -59,11 +67,7 @@ const shown = $derived(rows.find(({ id }) => id === selected));
   {#if shown}
     {@const { size, uses, expiresIn } = shown.entry}
     <b>{keyLabel(shown)}</b>: {formatCount(size, 'byte')},
-    {formatCount(uses, 'recent use')}{expiresIn == null
-      ? ''
-      : expiresIn === 0
-        ? ', expired'
-        : `, expires in ${formatDuration(expiresIn)}`}
+    {formatCount(uses, 'recent use')}{expirySuffix(expiresIn)}
   {:else if rows.length > 0}
     A stronger shade means used more {policy === 'lru' ? 'recently' : 'often'}. A number says which
     key is evicted next.

@@ -21,7 +21,7 @@ let refusal: string | undefined = $state();
 const step = $derived(
   Math.max(
     0,
-    steps.findLastIndex((one) => one <= value),
+    steps.findLastIndex((step) => step <= value),
   ),
 );
 
@@ -35,7 +35,8 @@ async function change(): Promise<void> {
 function discard(event: KeyboardEvent): void {
   if (event.key !== 'Escape' || draft === undefined) return;
   event.preventDefault();
-  [draft, refusal] = [undefined, undefined];
+  draft = undefined;
+  refusal = undefined;
 }
 </script>
 

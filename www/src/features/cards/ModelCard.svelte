@@ -1,7 +1,10 @@
 <script lang="ts">
 import { formatCount, formatDuration } from '../../drawing/words';
 import type { ServiceView } from '../../engine/core';
-/** The card of the model, the service that advises the leader which keys to evict. Its buttons make it misbehave. */
+/**
+ * The card of the model, the service that advises the leader which keys to evict. Its buttons make
+ * it misbehave.
+ */
 import { getPage } from '../../state/context';
 import Facts from '../../ui/Facts.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';
@@ -33,14 +36,14 @@ const leaderText = $derived.by(() => {
   </p>
   <p data-says>Now it {service.description}.</p>
   <div class="row" role="group" aria-label="Behavior">
-    {#each service.modes as one (one.mode)}
+    {#each service.modes as behavior (behavior.mode)}
       <button
         class="quiet"
-        aria-pressed={one.mode === service.mode}
-        data-tip="It {one.description}"
-        onclick={() => session.actions.act({ do: 'model_service', mode: one.mode })}
+        aria-pressed={behavior.mode === service.mode}
+        data-tip="It {behavior.description}"
+        onclick={() => session.actions.act({ do: 'model_service', mode: behavior.mode })}
       >
-        {one.mode.replaceAll('-', ' ')}
+        {behavior.mode.replaceAll('-', ' ')}
       </button>
     {/each}
   </div>

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The card of a server in a trace of a user's own Raft: the state that it reports, and what it has printed. */
+/**
+ * The card of a server in a trace of a user's own Raft: the state that it reports, and what it has
+ * printed.
+ */
 import { untrack } from 'svelte';
 import { formatTime, roleWithTerm } from '../../drawing/words';
 import type { NodeView, PrintedView, TraceView } from '../../engine/core';
@@ -42,7 +45,12 @@ $effect(() => {
       ['Last entry', reported('log', node.last)],
       ['Committed', reported('commit', node.commit)],
       ['Applied', reported('apply', node.applied)],
-      ['Match', node.progress.map((one) => `${shown.nameOf(one.node)}: ${one.matched}`).join(', ')],
+      [
+        'Match',
+        node.progress
+          .map((follower) => `${shown.nameOf(follower.node)}: ${follower.matched}`)
+          .join(', '),
+      ],
     ]}
   />
   {#if detail && node.last > 0}
@@ -54,7 +62,7 @@ $effect(() => {
   <h3>Printed</h3>
   {#each printed as { step, time, text } (step)}
     <div>
-      <button class="link small num" onclick={() => session.playback.goTo(time, step)}>
+      <button class="link small num" onclick={() => session.playback.seek(time, step)}>
         {formatTime(time)}
       </button>
       <pre>{text}</pre>

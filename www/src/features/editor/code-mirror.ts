@@ -66,7 +66,7 @@ const markLine = StateEffect.define<number | undefined>();
 const markedLine = StateField.define<DecorationSet>({
   create: () => Decoration.none,
   update(marks, { effects, changes, newDoc }) {
-    const effect = effects.find((one) => one.is(markLine));
+    const effect = effects.find((candidate) => candidate.is(markLine));
     if (effect === undefined) return marks.map(changes);
     if (effect.value === undefined) return Decoration.none;
     const line = newDoc.lineAt(Math.min(effect.value, newDoc.length));
@@ -83,6 +83,7 @@ async function completions(
   const text = context.state.doc.toString();
   const all = await owner.complete(text, context.pos);
   if (all[0] === undefined) return null;
+
   const { from, to } = all[0].replacement;
   return {
     // Skip an opening quote, because the names that are matched have none.
@@ -109,7 +110,8 @@ export class Field {
       return true;
     };
     this.#view = new EditorView({
-      // The site's Content Security Policy allows no `<style>`. In a shadow root, CodeMirror needs none.
+      // The site's Content Security Policy allows no `<style>`. In a shadow root, CodeMirror needs
+      // none.
       parent: host.attachShadow({ mode: 'open' }),
       doc: text,
       extensions: [
@@ -131,7 +133,8 @@ export class Field {
           ...defaultKeymap,
           ...historyKeymap.map((key) => ({ ...key, stopPropagation: true })),
         ]),
-        // Wrap lines only on phones, which would show too little of one. Elsewhere each action stays on one line.
+        // Wrap lines only on phones, which would show too little of one. Elsewhere each action
+        // stays on one line.
         phone.current ? EditorView.lineWrapping : [],
         EditorView.contentAttributes.of({ 'aria-label': 'Scenario', tabindex: '0' }),
         EditorView.updateListener.of(({ docChanged, state }) => {
@@ -143,19 +146,25 @@ export class Field {
     this.#view.focus();
   }
 
-  /** Shows a text. It replaces only what differs, so that the cursor and the scroll position stay. */
+  /**
+   * Shows a text. It replaces only what differs, so that the cursor and the scroll position stay.
+   */
   show(text: string): void {
     const old = this.#view.state.doc.toString();
     if (old === text) return;
     const shorter = Math.min(old.length, text.length);
-    let [from, kept] = [0, 0];
+    let from = 0;
+    let kept = 0;
     while (from < shorter && old[from] === text[from]) from += 1;
     while (from + kept < shorter && old.at(-1 - kept) === text.at(-1 - kept)) kept += 1;
     const insert = text.slice(from, text.length - kept);
     this.#view.dispatch({ changes: { from, to: old.length - kept, insert } });
   }
 
-  /** Puts the cursor at an action, or else at the end of the fields, where the list of actions belongs. */
+  /**
+   * Puts the cursor at an action, or else at the end of the fields, where the list of actions
+   * belongs.
+   */
   begin(action: number | undefined): void {
     const { doc, selection } = this.#view.state;
     // The reader has already moved the cursor.
@@ -173,9 +182,9 @@ export class Field {
 
   markProblems({ error, warnings }: CheckedText): void {
     const severity: 'error' | 'warning' = error ? 'error' : 'warning';
-    const marks = (error ? [error] : warnings).map((one) => ({
-      ...one,
-      message: one.text,
+    const marks = (error ? [error] : warnings).map((diagnostic) => ({
+      ...diagnostic,
+      message: diagnostic.text,
       severity,
     }));
     this.#view.dispatch(setDiagnostics(this.#view.state, marks));

@@ -1,7 +1,7 @@
 <script lang="ts">
 /**
- * Frames over the page around what a lesson's text talks about. One frame holds all that a selector matches, such
- * as an entry in every log.
+ * Frames over the page around what a lesson's text talks about. One frame holds all that a selector
+ * matches, such as an entry in every log.
  */
 import { followLayout } from '../../ui/follow-layout';
 import { boxOf } from '../../ui/scale.svelte';
@@ -14,7 +14,7 @@ const MARGIN = 4;
 const frames: (HTMLElement | null)[] = $state([]);
 
 function place(frame: HTMLElement, selector: string): void {
-  const all = [...document.querySelectorAll(selector)].flatMap((one) => boxOf(one) ?? []);
+  const all = [...document.querySelectorAll(selector)].flatMap((element) => boxOf(element) ?? []);
   frame.toggleAttribute('hidden', all.length === 0);
   if (frame.hidden) return;
   const left = Math.min(...all.map((box) => box.left)) - MARGIN;

@@ -18,8 +18,10 @@ const ROLES: Record<ServerState['role'], string> = {
 const ROWS: readonly { name: string; of: (server: ServerState) => string }[] = [
   {
     name: 'role',
-    of: ({ status, role }) =>
-      status === 'up' ? ROLES[role] : status === 'down' ? 'down' : 'stopped by an error',
+    of: ({ status, role }) => {
+      if (status === 'up') return ROLES[role];
+      return status === 'down' ? 'down' : 'stopped by an error';
+    },
   },
   { name: 'term', of: (server) => `${server.term}` },
   { name: 'last entry', of: (server) => `${server.last}` },
@@ -66,7 +68,7 @@ const failed = ({ violations }: SideView): string =>
   {:else}
     <p data-parted={split}>
       They split at {formatTime(split)}.
-      <button class="link" onclick={() => void session.playback.goTo(split - 1)}>Go there</button>
+      <button class="link" onclick={() => void session.playback.seek(split - 1)}>Go there</button>
     </p>
     {#each sides as { side, current } (current)}
       <div data-side={current ? 'ours' : 'theirs'}>
@@ -119,7 +121,7 @@ const failed = ({ violations }: SideView): string =>
               {#if current}
                 <button
                   class="link num"
-                  onclick={() => void session.playback.goTo(event.time, event.step)}
+                  onclick={() => void session.playback.seek(event.time, event.step)}
                 >
                   {formatTime(event.time)}
                 </button>

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel Injected bugs, which switches deliberate mistakes (mutants) on, and finds a run that shows each. */
+/**
+ * The panel Injected bugs, which switches deliberate mistakes (mutants) on, and finds a run that
+ * shows each.
+ */
 import { onDestroy } from 'svelte';
 import { formatTime } from '../../drawing/words';
 import type { FailureView } from '../../engine/core';
@@ -17,7 +20,10 @@ const trial = new ScenarioTrial();
 let find = $state('');
 onDestroy(() => trial.stop());
 
-/** The run that the search found, while it is open. It shows the bug's harm, whereas the trial stops at the first check. */
+/**
+ * The run that the search found, while it is open. It shows the bug's harm, whereas the trial stops
+ * at the first check.
+ */
 const opened: FailureView | undefined = $derived(
   session.shown.scenario && search.found?.toml === session.toml() ? search.found : undefined,
 );
@@ -27,9 +33,9 @@ const shown = $derived(
   subjects
     .map((subject) => ({
       ...subject,
-      mutants: subject.mutants.filter((one) => {
-        const text = `${one.name} ${one.description} ${one.source}`.toLowerCase();
-        return on.includes(one.name) || wanted.every((word) => text.includes(word));
+      mutants: subject.mutants.filter((bug) => {
+        const text = `${bug.name} ${bug.description} ${bug.source}`.toLowerCase();
+        return on.includes(bug.name) || wanted.every((word) => text.includes(word));
       }),
     }))
     .filter((subject) => subject.mutants.length > 0),
@@ -43,7 +49,9 @@ $effect(() => {
 });
 
 async function toggle(name: string): Promise<void> {
-  await session.setMutants(on.includes(name) ? on.filter((one) => one !== name) : [...on, name]);
+  await session.setMutants(
+    on.includes(name) ? on.filter((enabled) => enabled !== name) : [...on, name],
+  );
 }
 const open = (found: FailureView): void => {
   void session.open(found.toml, { time: found.time, step: found.step });
@@ -74,7 +82,7 @@ const findRun = (name: string): void => search.start(session.catalogue.searchFor
         <p>
           <b class="bad">{broken.check}</b> fails at {formatTime(broken.time)}: {broken.sentence}
         </p>
-        <button class="quiet" onclick={() => void session.playback.goTo(broken.time, broken.step)}>
+        <button class="quiet" onclick={() => void session.playback.seek(broken.time, broken.step)}>
           Show the failure
         </button>
       {:else if trial.report?.over}
@@ -87,26 +95,26 @@ const findRun = (name: string): void => search.start(session.catalogue.searchFor
   {#each shown as subject (subject.name)}
     <section aria-label={subject.name}>
       <h2>{subject.name}</h2>
-      {#each subject.mutants as one (one.name)}
-        <div class="bug" data-mutant={one.name}>
+      {#each subject.mutants as bug (bug.name)}
+        <div class="bug" data-mutant={bug.name}>
           <label>
             <input
               type="checkbox"
-              checked={on.includes(one.name)}
-              onchange={() => void toggle(one.name)}
+              checked={on.includes(bug.name)}
+              onchange={() => void toggle(bug.name)}
             >
-            <span>{one.description}</span>
+            <span>{bug.description}</span>
           </label>
-          <p class="soft small">{one.source}</p>
+          <p class="soft small">{bug.source}</p>
           <button
             class="quiet"
-            aria-label="Find a run that shows {one.name}"
+            aria-label="Find a run that shows {bug.name}"
             onclick={() =>
-              search.busy && search.bug === one.name ? search.stop() : findRun(one.name)}
+              search.busy && search.bug === bug.name ? search.stop() : findRun(bug.name)}
           >
-            {search.busy && search.bug === one.name ? 'Stop' : 'Find a run that shows it'}
+            {search.busy && search.bug === bug.name ? 'Stop' : 'Find a run that shows it'}
           </button>
-          {#if search.bug === one.name}
+          {#if search.bug === bug.name}
             <SearchProgress {coverage} onopen={() => search.found && open(search.found)} />
           {/if}
         </div>

@@ -2,7 +2,10 @@
 import { formatCount, formatTime } from '../../drawing/words';
 import type { SavedTest } from '../../engine/core';
 import { errorText } from '../../engine/error-text';
-/** The section of the panel Share that saves the run as a test, which expects what is true at the run's end. */
+/**
+ * The section of the panel Share that saves the run as a test, which expects what is true at the
+ * run's end.
+ */
 import { getPage } from '../../state/context';
 import { ofOpenRun } from '../../state/session/replaced';
 import { saveToml, stem } from '../../state/share/files';
@@ -57,8 +60,8 @@ const file = $derived(stem(name));
     {/if}
     <p>After {formatTime(made.end)} and {formatCount(made.steps, 'event')}, it expects:</p>
     <ul>
-      {#each made.expectations as one (one.what)}
-        <li>{one.what}</li>
+      {#each made.expectations as expectation (expectation.what)}
+        <li>{expectation.what}</li>
       {:else}
         <li>no failed check</li>
       {/each}

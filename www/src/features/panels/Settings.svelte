@@ -1,5 +1,7 @@
 <script lang="ts">
-/** The panel Settings, a searchable list of the run's settings. A change runs the scenario again. */
+/**
+ * The panel Settings, a searchable list of the run's settings. A change runs the scenario again.
+ */
 import { onMount, untrack } from 'svelte';
 import { settingName } from '../../drawing/words';
 import type { SettingView } from '../../engine/core';
@@ -29,7 +31,10 @@ onMount(() => {
   });
 });
 
-/** The settings that had been changed when the panel opened. They stay first while the reader changes others. */
+/**
+ * The settings that had been changed when the panel opened. They stay first while the reader
+ * changes others.
+ */
 const notAtDefault = new Set(untrack(() => settings.changed.map(({ path }) => path)));
 const isFirst = ({ path }: SettingView): boolean => notAtDefault.has(path);
 
@@ -41,10 +46,12 @@ const showsPaper = $derived(
   page.commands.isOffered('as-in-paper') &&
     wanted.every((word) => 'as in the paper'.includes(word)),
 );
-/** The tables to show: first the settings that match the search, then any with a draft or a refusal. */
+/**
+ * The tables to show: first the settings that match the search, then any with a draft or a refusal.
+ */
 const tables = $derived.by(() => {
-  const matches = (one: SettingView): boolean => {
-    const text = `${one.path} ${settingName(one.name)} ${one.about}`.toLowerCase();
+  const matches = (setting: SettingView): boolean => {
+    const text = `${setting.path} ${settingName(setting.name)} ${setting.about}`.toLowerCase();
     return wanted.every((word) => text.includes(word));
   };
   const attention = ({ path }: SettingView): boolean =>
@@ -53,14 +60,14 @@ const tables = $derived.by(() => {
     { name: 'not_at_default', about: '', settings: settings.all.filter(isFirst) },
     ...session.shown.settings.map((table) => ({
       ...table,
-      settings: table.settings.filter((one) => !isFirst(one)),
+      settings: table.settings.filter((setting) => !isFirst(setting)),
     })),
   ];
   const passes = sorted.map((table) => ({
     ...table,
     settings: [
       ...table.settings.filter(matches),
-      ...table.settings.filter((one) => !matches(one) && attention(one)),
+      ...table.settings.filter((setting) => !matches(setting) && attention(setting)),
     ],
   }));
   return passes.filter((table) => table.settings.length > 0);

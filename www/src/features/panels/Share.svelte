@@ -1,7 +1,10 @@
 <script lang="ts">
 import { formatCount } from '../../drawing/words';
 import { errorText } from '../../engine/error-text';
-/** The panel Share, which exports the run as a link, a frame, a file, a test or a picture, and opens pasted text. */
+/**
+ * The panel Share, which exports the run as a link, a frame, a file, a test or a picture, and opens
+ * pasted text.
+ */
 import { getPage } from '../../state/context';
 import { REPLACED } from '../../state/session/replaced';
 import { copy, save, saveToml, stem } from '../../state/share/files';
@@ -23,7 +26,9 @@ let fingerprint = $state('');
 $effect(() => {
   void [session.shown.opened, session.shown.step];
   if (!session.playback.moving)
-    session.queue.ask('fingerprint').then((one) => (fingerprint = one === REPLACED ? '' : one));
+    session.queue
+      .ask('fingerprint')
+      .then((result) => (fingerprint = result === REPLACED ? '' : result));
 });
 
 async function showResult(row: string, action: () => Promise<string>): Promise<void> {

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The panel Write a rule, in which the reader replaces one of Raft's rules by an expression, and tests it. */
+/**
+ * The panel Write a rule, in which the reader replaces one of Raft's rules by an expression, and
+ * tests it.
+ */
 import { tick } from 'svelte';
 import type { RuleError, RuleInfo } from '../../engine/core';
 import { getPage } from '../../state/context';
@@ -10,7 +13,9 @@ import PanelHeader from '../../views/PanelHeader.svelte';
 import RuleResult from './RuleResult.svelte';
 
 const { session, rules, exercises } = getPage();
-/** The pause in typing before an error is shown, in milliseconds. An unfinished rule is no mistake. */
+/**
+ * The pause in typing before an error is shown, in milliseconds. An unfinished rule is no mistake.
+ */
 const ERROR_AFTER = 900;
 /** The limit of the field, which is far more than the longest rule needs. */
 const MAX_CHARACTERS = 2_000;
@@ -30,7 +35,8 @@ let error: RuleError | undefined = $state.raw();
 
 /** Shows the error of the field, and returns whether it holds a rule. */
 async function check(): Promise<boolean> {
-  const [name, checked] = [rules.shown, text];
+  const name = rules.shown;
+  const checked = text;
   const found = await session.queue.library('ruleError', name, checked);
   if (name !== rules.shown || checked !== text) return false;
   error = found ?? undefined;
@@ -72,7 +78,8 @@ const start = (): Promise<void> =>
   });
 
 async function insert(name: string): Promise<void> {
-  const [from, to] = [field?.selectionStart ?? text.length, field?.selectionEnd ?? text.length];
+  const from = field?.selectionStart ?? text.length;
+  const to = field?.selectionEnd ?? text.length;
   const before = text.slice(0, from);
   const typed = `${before}${/[^\s(]$/.test(before) ? ' ' : ''}${name} `;
   rules.drafts[rules.shown] = typed + text.slice(to);

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The question and the text of a story's current step, in the story's panel or in an embedded frame. */
+/**
+ * The question and the text of a story's current step, in the story's panel or in an embedded
+ * frame.
+ */
 import { getPage } from '../../state/context';
 import Choices from '../../ui/Choices.svelte';
 import Prose from '../../ui/Prose.svelte';
@@ -27,7 +30,8 @@ const isChanged = $derived(story.view?.run === 'changed');
     {#if story.asks}
       <Choices {choices} onchoose={(chosen) => story.answer(ask, choices[chosen] ?? '')} />
     {:else if story.showsText}
-      <p class={answer === undefined ? '' : answer === right ? 'good' : 'warn'} data-answer>
+      {@const tone = answer === right ? 'good' : 'warn'}
+      <p class={answer === undefined ? '' : tone} data-answer>
         {answer === undefined ? '' : `You said: ${answer}.`}
         {answer === right ? 'That is right.' : `The answer is: ${right}.`}
       </p>

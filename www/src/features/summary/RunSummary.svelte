@@ -1,7 +1,10 @@
 <script lang="ts">
 import { timeOfDay } from '../../drawing/time-of-day';
 import { formatCount, formatTime } from '../../drawing/words';
-/** The view Summary: a chart of the slowest replies, and the run's incidents, such as crashes, with their effects. */
+/**
+ * The view Summary: a chart of the slowest replies, and the run's incidents, such as crashes, with
+ * their effects.
+ */
 import { getPage } from '../../state/context';
 import Progress from '../../views/Progress.svelte';
 import Phrases from './Phrases.svelte';
@@ -12,7 +15,7 @@ incidents.follow(incidents.readSummary);
 const summary = $derived(incidents.summary);
 
 async function listAt(time: number): Promise<void> {
-  await session.playback.goTo(time);
+  await session.playback.seek(time);
   incidents.list({});
 }
 </script>
@@ -26,7 +29,7 @@ async function listAt(time: number): Promise<void> {
       <p class="soft">
         {summary.about}
         {#if summary.end < session.shown.endTime && !session.shown.recording?.isLive}
-          <button class="link" onclick={() => session.playback.goTo(session.shown.endTime)}>
+          <button class="link" onclick={() => session.playback.seek(session.shown.endTime)}>
             Include the rest of the run
           </button>
         {/if}

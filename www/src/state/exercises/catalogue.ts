@@ -1,4 +1,6 @@
-/** The exercises that come with the page, the easiest first. Each file is loaded when it is opened. */
+/**
+ * The exercises that come with the page, the easiest first. Each file is loaded when it is opened.
+ */
 export interface ExerciseEntry {
   /** The name of its file, and its name in links. */
   id: string;
@@ -35,4 +37,4 @@ export const EXERCISES: readonly ExerciseEntry[] = [
 ];
 
 export const isExercise = (id: string | undefined): boolean =>
-  EXERCISES.some((one) => one.id === id);
+  EXERCISES.some((exercise) => exercise.id === id);

@@ -1,4 +1,7 @@
-/** The exercise that a teacher is writing. It outlasts its panel, so that the run can change meanwhile. */
+/**
+ * The exercise that a teacher is writing. It outlasts its panel, so that the run can change
+ * meanwhile.
+ */
 import type { SvelteMap } from 'svelte/reactivity';
 import type { Question } from '../../engine/core';
 
@@ -33,7 +36,10 @@ export class Draft {
 
   /** Forgets the solution and the goals if they were chosen for another run. The texts stay. */
   useRun(run: number): void {
-    if (this.#run !== run) [this.solution, this.goals] = [{}, {}];
+    if (this.#run !== run) {
+      this.solution = {};
+      this.goals = {};
+    }
     this.#run = run;
   }
 }

@@ -1,4 +1,7 @@
-/** The lesson on eviction. The leader learns how to evict; then a model service chooses the keys, and gives bad advice. */
+/**
+ * The lesson on eviction. The leader learns how to evict; then a model service chooses the keys,
+ * and gives bad advice.
+ */
 import type { NodeView, ServiceMode } from '../../engine/core';
 import { act, all, happened, inFlight, MODEL, messageElement, PLAY, server } from './conditions';
 import type { Condition, DemoStep, Lesson, Note, RunState } from './lesson';
@@ -21,14 +24,15 @@ const hitRate = (
   minReads: number,
   context: { before: RunState } & RunState,
 ): number | undefined => {
-  const [now, then] = [countReads(context), countReads(context.before)];
+  const now = countReads(context);
+  const then = countReads(context.before);
   const reads = now.all - then.all;
   return reads >= minReads ? (now.hits - then.hits) / reads : undefined;
 };
 
 /**
- * Says how full the leader's cache is. Followers get no note: while time runs, the servers' details are of
- * different moments, and equal caches would seem to differ.
+ * Says how full the leader's cache is. Followers get no note: while time runs, the servers' details
+ * are of different moments, and equal caches would seem to differ.
  */
 function cacheNote({ id, role }: NodeView, { details }: RunState): Note | undefined {
   const cache = details.find((detail) => detail.id === id)?.cache;
@@ -128,7 +132,8 @@ export const lesson: Lesson = {
           choices: [
             {
               text: 'Make the servers disagree',
-              right: (context) => context.violations.some((one) => one.check === 'Replicas agree'),
+              right: (context) =>
+                context.violations.some((violation) => violation.check === 'Replicas agree'),
               because: 'Evictions go through the log, and all servers have the same log.',
             },
             {

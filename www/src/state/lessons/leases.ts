@@ -43,7 +43,10 @@ const followerAt =
   (run) =>
     run.nodes.filter((node) => node.id !== leader(run)?.id)[place];
 
-/** The shortest election timer of the scenario, in microseconds. It is a full bar, for the lease too. */
+/**
+ * The shortest election timer of the scenario, in microseconds. It is a full bar, for the lease
+ * too.
+ */
 const FULL_BAR = 300_000;
 
 /** Says how long a leader's lease lasts, and how long every other server votes for no new one. */
@@ -51,7 +54,8 @@ const timeLeft: NonNullable<Step['note']> = ({ status, role, lease, stickiness }
   if (status !== 'up') return undefined;
   const leads = role === 'leader';
   const left = Math.max(0, ((leads ? lease : stickiness)?.until ?? 0) - time);
-  const over = leads ? (lease ? 'lease ended' : 'no lease yet') : 'may vote';
+  const withoutLease = lease ? 'lease ended' : 'no lease yet';
+  const over = leads ? withoutLease : 'may vote';
   const lasts = `${leads ? 'lease' : 'no vote'} for ${formatDuration(left)}`;
   return { text: left > 0 ? lasts : over, left: left / FULL_BAR };
 };
@@ -236,13 +240,13 @@ export const lesson: Lesson = {
             {
               text: 'Every read sees all writes that were acknowledged before it began',
               right: (context) =>
-                !context.violations.some((one) => one.check === 'Reads are fresh'),
+                !context.violations.some((violation) => violation.check === 'Reads are fresh'),
               because: 'Your read has just broken this.',
             },
             {
               text: 'A term has at most one leader',
               right: (context) =>
-                !context.violations.some((one) => one.check === 'Election Safety'),
+                !context.violations.some((violation) => violation.check === 'Election Safety'),
               because: "Elections count votes, so wrong clocks can't break them.",
             },
           ],

@@ -1,6 +1,7 @@
 /**
- * Keeps track of one lesson: which step is open, and which goals are met. A met goal stays met, even if the
- * learner goes back in time, until what met it is deleted. This knows nothing of the page.
+ * Keeps track of one lesson: which step is open, and which goals are met. A met goal stays met,
+ * even if the learner goes back in time, until what met it is deleted. This knows nothing of the
+ * page.
  */
 import type { EventView } from '../../engine/core';
 import { type GoalContext, isQuestion, type Lesson, type RunState, type Step } from './lesson';
@@ -43,7 +44,7 @@ export class LessonState {
   #latest: RunState | undefined;
   #wentBack = false;
   /** Events since the current goal was set. */
-  #since: EventView[] = [];
+  #eventsSinceGoal: EventView[] = [];
   /** Events that were new at the last update. */
   #newEvents: EventView[] = [];
   /** The number of the newest known event. */
@@ -54,7 +55,10 @@ export class LessonState {
     this.progress = { at: 0, met: lesson.steps.map(() => 0), answers: {}, over: false };
   }
 
-  /** Restores the progress of a link. The lesson may have had other steps and goals when the link was made. */
+  /**
+   * Restores the progress of a link. The lesson may have had other steps and goals when the link
+   * was made.
+   */
   static resumed(lesson: Lesson, { at, met, answers }: Omit<Progress, 'over'>): LessonState {
     const state = new LessonState(lesson);
     const fitted = lesson.steps.map((step, place) => Math.min(met[place] ?? 0, step.goals.length));
@@ -97,9 +101,10 @@ export class LessonState {
 
   /** Marks this goal and all later ones as not met. */
   reopen(step: number, goal: number): void {
-    const met = this.progress.met.map((count, place) =>
-      place < step ? count : place === step ? goal : 0,
-    );
+    const met = this.progress.met.map((count, place) => {
+      if (place < step) return count;
+      return place === step ? goal : 0;
+    });
     this.progress = { ...this.progress, at: step, met, over: false };
     this.#before = undefined;
   }
@@ -115,12 +120,16 @@ export class LessonState {
     this.#before = undefined;
   }
 
-  /** Checks the current goal against the run. If it is met, moves on to the next one and returns true. */
+  /**
+   * Checks the current goal against the run. If it is met, moves on to the next one and returns
+   * true.
+   */
   update(run: RunState): boolean {
     const previous = this.#latest ?? run;
     const context = this.contextOf(run);
     const { goal } = this;
-    // No goal is met before `STARTED_AT`, because servers that have not started yet look like crashed ones.
+    // No goal is met before `STARTED_AT`, because servers that have not started yet look like
+    // crashed ones.
     if (goal === undefined || isQuestion(goal) || run.time < STARTED_AT) return false;
     if (!goal.when(context)) return false;
     this.#completeGoal(previous);
@@ -134,22 +143,22 @@ export class LessonState {
     this.#addNewEvents(run);
     if (this.#latest !== undefined && run.step < this.#latest.step) this.#wentBack = true;
     this.#latest = run;
-    return { ...run, since: this.#since, before, wentBack: this.#wentBack };
+    return { ...run, since: this.#eventsSinceGoal, before, wentBack: this.#wentBack };
   }
 
   #setGoal(run: RunState): RunState {
     this.#before = run;
     this.#wentBack = false;
     this.#latest = undefined;
-    this.#since = [];
+    this.#eventsSinceGoal = [];
     this.#lastEvent = run.past.at(-1)?.id ?? -1;
     return run;
   }
 
   /** Forgets the events after `step`, which have not happened yet after going back in time. */
   #dropFutureEvents(step: number): void {
-    if ((this.#since.at(-1)?.step ?? 0) > step) {
-      this.#since = this.#since.filter((event) => event.step <= step);
+    if ((this.#eventsSinceGoal.at(-1)?.step ?? 0) > step) {
+      this.#eventsSinceGoal = this.#eventsSinceGoal.filter((event) => event.step <= step);
     }
   }
 
@@ -164,7 +173,8 @@ export class LessonState {
     }
     this.#lastEvent = newest;
     this.#newEvents = added.reverse();
-    if (added.length > 0) this.#since = [...this.#since, ...added].slice(-MAX_EVENTS);
+    if (added.length > 0)
+      this.#eventsSinceGoal = [...this.#eventsSinceGoal, ...added].slice(-MAX_EVENTS);
   }
 
   /** Answers the current question; returns whether the choice is right. */
@@ -191,13 +201,16 @@ export class LessonState {
     return true;
   }
 
-  /** Marks the goal as met. The next one counts from the previous update, because one update can meet several goals. */
+  /**
+   * Marks the goal as met. The next one counts from the previous update, because one update can
+   * meet several goals.
+   */
   #completeGoal(previous: RunState): void {
     const { at, met } = this.progress;
     const now = met.map((count, place) => (place === at ? count + 1 : count));
     this.progress = { ...this.progress, met: now, over: allMet(this.lesson, now) };
     this.#before = previous;
     this.#wentBack = false;
-    this.#since = this.#newEvents;
+    this.#eventsSinceGoal = this.#newEvents;
   }
 }

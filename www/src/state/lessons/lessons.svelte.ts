@@ -55,9 +55,10 @@ export class Lessons implements StepList {
   readonly canGoBack: boolean = $derived(this.at > 0);
   readonly step = $derived(this.lesson?.steps[this.at]);
   /** The key that the caches show first. */
-  readonly key: string | undefined = $derived(
-    this.offered ? FIRST_KEY : this.progress?.over ? undefined : this.step?.key,
-  );
+  readonly key: string | undefined = $derived.by(() => {
+    if (this.offered) return FIRST_KEY;
+    return this.progress?.over ? undefined : this.step?.key;
+  });
   /** The speed that the step has set. */
   readonly speed = $derived(this.step && speedOf(this.step));
   /** How many goals of the current step are met. */
@@ -87,9 +88,9 @@ export class Lessons implements StepList {
   /** The run when the current goal was set. */
   #goalStart: (Moment & { key: string; toml: string; actions: readonly string[] }) | undefined;
   /** When each goal was set, by `goalKey`. */
-  #begins = new Map<string, Moment>();
+  #goalStartTimes = new Map<string, Moment>();
   /** What the learner did for each met goal. */
-  #done: readonly DoneGoal[] = [];
+  #doneGoals: readonly DoneGoal[] = [];
   /** Where the learner was when the run had other actions: on the branches that were left. */
   #places = new Map<string, { progress: Progress; done: readonly DoneGoal[] }>();
   /** Whether the learner has switched branches since the last update. */
@@ -148,7 +149,10 @@ export class Lessons implements StepList {
     return !asks && !this.memory.greeted && this.memory.done.length === 0;
   }
 
-  /** Starts to download the first visit's scenario while the core loads. Returns a function that opens it. */
+  /**
+   * Starts to download the first visit's scenario while the core loads. Returns a function that
+   * opens it.
+   */
   prepareFirst(): () => Promise<boolean> {
     const text = scenarioText('first-screen');
     // `open` reports a failure.
@@ -181,7 +185,9 @@ export class Lessons implements StepList {
 
   /** Where the learner is, for a link; undefined outside a lesson and while its run is opened. */
   get place(): LessonPlace | undefined {
-    const [state, runs, start] = [this.#state, this.#runs, this.#goalStart];
+    const state = this.#state;
+    const runs = this.#runs;
+    const start = this.#goalStart;
     if (state === undefined || runs === undefined || start === undefined) return undefined;
     const { at, met, answers } = state.progress;
     return {
@@ -189,26 +195,31 @@ export class Lessons implements StepList {
       at,
       met,
       answers,
-      begins: Object.fromEntries(this.#begins),
+      begins: Object.fromEntries(this.#goalStartTimes),
       runs: Object.fromEntries(runs.left),
       goalStart: { time: start.time, step: start.step, toml: start.toml },
     };
   }
 
-  /** Continues a lesson with the run and at the moment where it was left. Returns whether that opens. */
+  /**
+   * Continues a lesson with the run and at the moment where it was left. Returns whether that
+   * opens.
+   */
   async resume(
     place: LessonPlace,
     { toml, time = 0, step = 0, byHand }: KeptRun,
   ): Promise<boolean> {
     const lesson = await this.#load(place.id);
     if (lesson === undefined) return false;
+
     const state = LessonState.resumed(lesson, place);
     const { at } = state.progress;
     this.isResumed = true;
     const runs = this.#start(state);
-    this.#begins = new Map(Object.entries(place.begins));
+    this.#goalStartTimes = new Map(Object.entries(place.begins));
     for (const [opener, left] of Object.entries(place.runs)) runs.left.set(Number(opener), left);
     this.#goalStart = { ...place.goalStart, key: state.goalKey, actions: [] };
+
     void runs.show(at, place.goalStart, toml, byHand);
     // A goal compares the run with what it was when the goal was set.
     void runs.request(async () => {
@@ -219,7 +230,9 @@ export class Lessons implements StepList {
     return this.#runs === runs;
   }
 
-  /** Loads a lesson. Returns undefined if that fails, or if another lesson is asked for meanwhile. */
+  /**
+   * Loads a lesson. Returns undefined if that fails, or if another lesson is asked for meanwhile.
+   */
   async #load(id: string): Promise<Lesson | undefined> {
     const entry = lessonEntry(id);
     if (entry === undefined) return undefined;
@@ -245,7 +258,7 @@ export class Lessons implements StepList {
     this.highlights = [];
     this.missed = undefined;
     this.#goalStart = undefined;
-    this.#begins.clear();
+    this.#goalStartTimes.clear();
     this.#forgetActions();
     this.#enterStep();
     return this.#runs;
@@ -265,11 +278,13 @@ export class Lessons implements StepList {
   }
 
   /**
-   * Opens the next step for 1, the previous one for -1, in its run and at the moment at which it begins: if time
-   * has run on meanwhile, what the step waits for may have passed.
+   * Opens the next step for 1, the previous one for -1, in its run and at the moment at which it
+   * begins: if time has run on meanwhile, what the step waits for may have passed.
    */
   async go(by: number): Promise<void> {
-    const [session, state, runs] = [this.#session, this.#state, this.#runs];
+    const session = this.#session;
+    const state = this.#state;
+    const runs = this.#runs;
     if (state === undefined || runs === undefined) return;
     const from = { at: state.progress.at, time: session.shown.time };
     state.openStep(from.at + by);
@@ -278,7 +293,8 @@ export class Lessons implements StepList {
     if (!sameRun) this.#forgetActions();
     this.#goalStart = undefined;
     this.#enterStep();
-    const begin = this.#begins.get(state.goalKey) ?? this.#begins.get(goalKey(at, 0));
+    const begin =
+      this.#goalStartTimes.get(state.goalKey) ?? this.#goalStartTimes.get(goalKey(at, 0));
     await runs.show(at, begin);
     if (sameRun && begin?.step === session.shown.step && Math.abs(from.time - begin.time) > FAR)
       session.feedback.notice = `This step begins at ${formatTime(begin.time)}.`;
@@ -324,7 +340,10 @@ export class Lessons implements StepList {
     else this.wrong = choice;
   }
 
-  /** Waits until the run is the one that the current goal is about. Undefined if the goal is another by then. */
+  /**
+   * Waits until the run is the one that the current goal is about. Undefined if the goal is another
+   * by then.
+   */
   async #stateOnArrival(): Promise<LessonState | undefined> {
     const { goal } = this;
     await this.#runs?.arrived;
@@ -336,10 +355,13 @@ export class Lessons implements StepList {
     this.#updateNow();
   }
 
-  /** Returns to the moment at which the current goal was set, and takes back what was done since. */
+  /**
+   * Returns to the moment at which the current goal was set, and takes back what was done since.
+   */
   tryAgain(): void {
     this.#stopShowing();
-    const [state, start] = [this.#state, this.#goalStart];
+    const state = this.#state;
+    const start = this.#goalStart;
     if (state === undefined || start === undefined) return;
     state.restartGoal();
     void this.#runs?.show(state.progress.at, start, start.toml);
@@ -351,17 +373,19 @@ export class Lessons implements StepList {
     if (goal === undefined) return;
     const session = this.#session;
     if (session.shown.step !== this.#goalStart?.step) this.tryAgain();
+
     if (isQuestion(goal)) {
       if ((await this.#stateOnArrival())?.reveal(this.#runNow())) this.#onAnswered();
       return;
     }
+
     // The demo begins with the first update, and none comes before the run has reached its moment.
     this.#demo = new Demo(goal.show ?? [], {
       act: (action) => {
         if (session.playback.playing) session.playback.togglePlay();
         void session.actions.act(action);
       },
-      select: (what) => session.select(what),
+      select: (selection) => session.select(selection),
       stepBack: () => void session.playback.stepBack(),
       stepForward: () => void session.playback.stepForward(),
       play: () => {
@@ -389,7 +413,7 @@ export class Lessons implements StepList {
   /** Forgets the learner's actions, which belong to one run. */
   #forgetActions(): void {
     this.#places.clear();
-    this.#done = [];
+    this.#doneGoals = [];
   }
 
   #stopShowing(): void {
@@ -427,7 +451,8 @@ export class Lessons implements StepList {
 
   /** Checks the goals against the moment shown, and updates the demo and the highlights. */
   #update(run: RunState): void {
-    const [state, runs] = [this.#state, this.#runs];
+    const state = this.#state;
+    const runs = this.#runs;
     const acted = this.#session.actions.lastByHand !== undefined;
     if (this.offered && (acted || this.#session.shown.opened !== this.#offeredWith)) this.decline();
     if (state === undefined || runs === undefined || runs.moving) return;
@@ -451,8 +476,8 @@ export class Lessons implements StepList {
       const goal = state.progress.met[at] ?? 0;
       if (!state.update(run)) break;
       const before = this.#goalStart?.actions ?? actions;
-      const done = actions.filter((one) => !before.includes(one));
-      this.#done = [...this.#done, { step: at, goal, actions: done }];
+      const done = actions.filter((action) => !before.includes(action));
+      this.#doneGoals = [...this.#doneGoals, { step: at, goal, actions: done }];
       met = true;
     }
 
@@ -460,7 +485,7 @@ export class Lessons implements StepList {
     const { time, step } = run;
     if (this.#goalStart?.key !== key) {
       this.#goalStart = { key, toml: this.#session.toml(), time, step, actions };
-      if (goal !== undefined) this.#begins.set(key, { time, step });
+      if (goal !== undefined) this.#goalStartTimes.set(key, { time, step });
     }
     if (met) this.#onGoalMet();
     else if (!state.stepDone) this.#demo?.update(state.contextOf(run));
@@ -472,30 +497,34 @@ export class Lessons implements StepList {
   }
 
   /**
-   * Returns to a goal if the learner has taken back the action that met it. After a switch of branches, restores
-   * the progress that the learner had on that branch.
+   * Returns to a goal if the learner has taken back the action that met it. After a switch of
+   * branches, restores the progress that the learner had on that branch.
    */
   #followActions(state: LessonState, actions: readonly string[]): void {
     const before = this.#actions;
     this.#actions = actions;
     if (actions.join() !== before.join())
-      this.#places.set(before.join(), { progress: state.progress, done: this.#done });
+      this.#places.set(before.join(), { progress: state.progress, done: this.#doneGoals });
+
     const place = this.#switched ? this.#places.get(actions.join()) : undefined;
     this.#switched = false;
     if (place) {
-      this.#done = place.done;
+      this.#doneGoals = place.done;
       state.restore(place.progress);
       this.#enterStep();
       return;
     }
-    // After a change in the past, actions are missing and there is a new one: then the lesson goes on.
-    if (actions.length >= before.length || !actions.every((one) => before.includes(one))) return;
-    const at = this.#done.findIndex((one) =>
-      one.actions.some((action) => !actions.includes(action)),
+
+    // After a change in the past, actions are missing and there is a new one: then the lesson goes
+    // on.
+    if (actions.length >= before.length || !actions.every((action) => before.includes(action)))
+      return;
+    const at = this.#doneGoals.findIndex((record) =>
+      record.actions.some((action) => !actions.includes(action)),
     );
-    const undone = this.#done[at];
+    const undone = this.#doneGoals[at];
     if (undone === undefined) return;
-    this.#done = this.#done.slice(0, at);
+    this.#doneGoals = this.#doneGoals.slice(0, at);
     state.reopen(undone.step, undone.goal);
     this.#enterStep();
   }
@@ -511,15 +540,20 @@ export class Lessons implements StepList {
     if (state.progress.over) this.complete(state.lesson.id);
   }
 
-  /** Records that step `at` begins where the one before ended. A question takes no time, so it ends where it was asked. */
+  /**
+   * Records that step `at` begins where the one before ended. A question takes no time, so it ends
+   * where it was asked.
+   */
   #setBeginOf(at: number): void {
     const next = this.lesson?.steps[at];
     if (next === undefined || next.open !== undefined || this.#goalStart === undefined) return;
     const { time, step } = this.#goalStart;
-    this.#begins.set(goalKey(at, 0), { time, step });
+    this.#goalStartTimes.set(goalKey(at, 0), { time, step });
   }
 
-  /** Whether a lesson or a story is completed. A lesson counts for the story that has replaced it. */
+  /**
+   * Whether a lesson or a story is completed. A lesson counts for the story that has replaced it.
+   */
   isDone(id: string): boolean {
     return this.memory.done.some((done) => (storyOfLesson(done) ?? done) === id);
   }

@@ -1,4 +1,6 @@
-/** Where a learner is in a lesson, as links hold it. Old links stay valid: fields may only be added. */
+/**
+ * Where a learner is in a lesson, as links hold it. Old links stay valid: fields may only be added.
+ */
 import type { Answer } from './lesson-state';
 
 export interface Moment {
@@ -37,14 +39,14 @@ export function parsePlace(json: string): LessonPlace {
 }
 
 /**
- * Renumbers the steps of an old link. Links of 0.1.0 and 0.2.0 count five steps in the lesson on eviction, without
- * today's first one.
+ * Renumbers the steps of an old link. Links of 0.1.0 and 0.2.0 count five steps in the lesson on
+ * eviction, without today's first one.
  */
 function withAddedStep(place: LessonPlace): LessonPlace {
   if (place.id !== 'advisor' || place.met.length !== 5) return place;
   const movedKey = (key: string): string => key.replace(/^\d+/, (step) => `${Number(step) + 1}`);
   const byStep = <T>(all: Readonly<Record<string, T>>): Record<string, T> =>
-    Object.fromEntries(Object.entries(all).map(([key, one]) => [movedKey(key), one]));
+    Object.fromEntries(Object.entries(all).map(([key, entry]) => [movedKey(key), entry]));
   return {
     ...place,
     at: place.at + 1,
@@ -81,4 +83,4 @@ function answer(value: unknown): Answer {
 }
 
 const each = <T>(value: unknown, parse: (one: unknown) => T): Record<string, T> =>
-  Object.fromEntries(Object.entries(fields(value)).map(([key, one]) => [key, parse(one)]));
+  Object.fromEntries(Object.entries(fields(value)).map(([key, entry]) => [key, parse(entry)]));

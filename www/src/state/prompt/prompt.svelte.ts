@@ -1,4 +1,7 @@
-/** The Redis prompts of all clients. After a typed line, the run plays until no prompt expects a further reply. */
+/**
+ * The Redis prompts of all clients. After a typed line, the run plays until no prompt expects a
+ * further reply.
+ */
 import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
 import type { Session } from '../session/session.svelte';
@@ -8,7 +11,10 @@ import { RAISE_LEVEL, Terminal } from './terminal.svelte';
 const MAX_HISTORY = 100;
 /** Skipping to a reply ends after this time, in microseconds. */
 const MAX_WAIT = 120_000_000;
-/** A command plays slowly for at most this time, in microseconds. Without a fault, its reply comes earlier. */
+/**
+ * A command plays slowly for at most this time, in microseconds. Without a fault, its reply comes
+ * earlier.
+ */
 const SLOW_FOR = 60_000;
 
 export class Prompt {
@@ -44,7 +50,10 @@ export class Prompt {
       untrack(() => void this.#advance());
     });
     $effect(() => {
-      if (!session.playback.playing) [this.#pausesAgain, session.playback.slowUntil] = [false, 0];
+      if (!session.playback.playing) {
+        this.#pausesAgain = false;
+        session.playback.slowUntil = 0;
+      }
     });
   }
 
@@ -78,7 +87,10 @@ export class Prompt {
     await this.#advance();
   }
 
-  /** Raises the cluster to the compatibility level that Redis commands need, after the reader has agreed. */
+  /**
+   * Raises the cluster to the compatibility level that Redis commands need, after the reader has
+   * agreed.
+   */
   async raiseLevel(client: number): Promise<void> {
     const terminal = this.open(client);
     terminal.ahead = [RAISE_LEVEL, ...terminal.ahead];
@@ -88,7 +100,7 @@ export class Prompt {
   /** Goes to the next change at the client's prompt at once. */
   async skip(client: number): Promise<void> {
     const stops = { message: false, recovery: false, reply: client };
-    await this.session.playback.way('runUntilStop', this.session.shown.time + MAX_WAIT, stops);
+    await this.session.playback.search('runUntilStop', this.session.shown.time + MAX_WAIT, stops);
   }
 
   #nextToSend(): Terminal | undefined {
@@ -100,6 +112,7 @@ export class Prompt {
   /** Sends all typed lines that can be sent now, and then starts or stops the playback. */
   async #advance(): Promise<void> {
     if (this.holdsTime) return;
+
     const { session } = this;
     let last: Terminal | undefined;
     this.holdsTime = true;
@@ -111,11 +124,13 @@ export class Prompt {
     } finally {
       this.holdsTime = false;
     }
+
     this.#isFollowing ||= last !== undefined;
     if (!this.#isFollowing) return;
     const expecting = session.shown.connections?.prompts.find((prompt) => prompt.expectsMore);
     if (expecting === undefined || this.hasSteps()) return this.#stopFollowing();
     session.playback.awaitedClient = expecting.client;
+
     if (!last?.state?.expectsMore) return;
     session.playback.slowUntil = last.ahead.length === 0 ? session.shown.time + SLOW_FOR : 0;
     if (session.playback.playing) return;
@@ -125,11 +140,9 @@ export class Prompt {
 
   #stopFollowing(): void {
     const { session } = this;
-    [this.#isFollowing, session.playback.awaitedClient, session.playback.slowUntil] = [
-      false,
-      undefined,
-      0,
-    ];
+    this.#isFollowing = false;
+    session.playback.awaitedClient = undefined;
+    session.playback.slowUntil = 0;
     if (this.#pausesAgain && session.playback.playing) session.playback.togglePlay();
   }
 }

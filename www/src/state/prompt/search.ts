@@ -14,13 +14,15 @@ export function openPrompt({ session, panel }: Page, client = promptClient(sessi
 
 function promptClient({ selected, clients }: ShownRun): number | undefined {
   if (selected && 'client' in selected) return selected.client;
-  const idle = clients.find((one) => one.current == null && !one.hasWorkload && !one.paused);
+  const idle = clients.find(
+    (client) => client.current == null && !client.hasWorkload && !client.paused,
+  );
   return (idle ?? clients[0])?.id;
 }
 
 /**
- * Adds a result that sends `text`, if that is a Redis command. Words like "select" also find other results, which
- * come first unless the command is in capitals.
+ * Adds a result that sends `text`, if that is a Redis command. Words like "select" also find other
+ * results, which come first unless the command is in capitals.
  */
 export function withRedisCommand(
   page: Page,

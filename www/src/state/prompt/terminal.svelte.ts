@@ -1,6 +1,7 @@
 /**
- * The prompt of one client in one run. Each line is an action on the client's connection, and the core tells what came
- * of it, so both follow the timeline. As in a terminal, a line that is typed while the client waits is sent after the reply.
+ * The prompt of one client in one run. Each line is an action on the client's connection, and the
+ * core tells what came of it, so both follow the timeline. As in a terminal, a line that is typed
+ * while the client waits is sent after the reply.
  */
 
 import type { Action, PromptState, TranscriptLine } from '../../engine/core';
@@ -28,7 +29,7 @@ export class Terminal {
   ahead: readonly string[] = $state.raw([]);
   #transcript: readonly Line[] = $state.raw([]);
   /** Lines that went to no server. */
-  #own: readonly Line[] = $state.raw([]);
+  #localLines: readonly Line[] = $state.raw([]);
   /** CLEAR hides the lines up to this step. */
   #clearedAt = $state(-1);
   /** The step of the line that was sent last. */
@@ -40,7 +41,8 @@ export class Terminal {
     private readonly table: () => readonly CommandRow[],
   ) {}
 
-  // The core's state of this prompt. It is a getter, because a `$derived` would end with the card that opened it.
+  // The core's state of this prompt. It is a getter, because a `$derived` would end with the card
+  // that opened it.
   get state(): PromptState | undefined {
     return this.session.shown.connections?.prompts.find(({ client }) => client === this.client);
   }
@@ -50,12 +52,15 @@ export class Terminal {
   }
 
   get lines(): Line[] {
-    return [...this.#transcript.filter(({ step }) => step > this.#clearedAt), ...this.#own]
+    return [...this.#transcript.filter(({ step }) => step > this.#clearedAt), ...this.#localLines]
       .filter(({ step }) => step <= this.session.shown.step)
       .sort((a, b) => a.step - b.step);
   }
 
-  /** Whether the next line waits for the reader's consent to raise the cluster's compatibility level. */
+  /**
+   * Whether the next line waits for the reader's consent to raise the cluster's compatibility
+   * level.
+   */
   get asksForLevel(): boolean {
     const row = commandOf(this.table(), this.ahead[0] ?? '');
     const { connections, isReplay } = this.session.shown;
@@ -78,7 +83,10 @@ export class Terminal {
     this.#sentAt = Math.min(this.#sentAt, this.session.shown.step);
   }
 
-  /** Drops the unsent lines when the reader goes back in time or to another branch, for which they were not meant. */
+  /**
+   * Drops the unsent lines when the reader goes back in time or to another branch, for which they
+   * were not meant.
+   */
   dropOutdated(): void {
     const { step } = this.session.shown;
     const { branches } = this.session;
@@ -91,16 +99,20 @@ export class Terminal {
     const { step } = session.shown;
     const [input = '', ...later] = this.ahead;
     this.ahead = later;
-    this.#own = this.#own.filter((line) => line.step <= step);
+
+    this.#localLines = this.#localLines.filter((line) => line.step <= step);
     this.#clearedAt = Math.min(this.#clearedAt, step);
-    const print = (what: Partial<Line>): void => {
-      const line: Line = { step, label, input, waits: false, isError: false, ...what };
-      this.#own = [...this.#own, line].slice(-MAX_OWN_LINES);
+    const print = (content: Partial<Line>): void => {
+      const line: Line = { step, label, input, waits: false, isError: false, ...content };
+      this.#localLines = [...this.#localLines, line].slice(-MAX_OWN_LINES);
     };
+
     const help = /^(?:help|\?)(?:\s+(.*))?$/i.exec(input);
     if (help) print({ output: helpText(this.table(), help[1] ?? '') });
-    else if (input.toLowerCase() === 'clear') [this.#own, this.#clearedAt] = [[], step];
-    else if (!(await session.queue.library('canSend', input)))
+    else if (input.toLowerCase() === 'clear') {
+      this.#localLines = [];
+      this.#clearedAt = step;
+    } else if (!(await session.queue.library('canSend', input)))
       print({ output: 'Invalid argument(s)', isError: true });
     else if (await this.#send(input)) this.#sentAt = session.shown.step;
     else {
@@ -109,7 +121,10 @@ export class Terminal {
     }
   }
 
-  /** Sends a line. Only the last of several uses `act`, whose step-by-step explanation would pause the run. */
+  /**
+   * Sends a line. Only the last of several uses `act`, whose step-by-step explanation would pause
+   * the run.
+   */
   #send(line: string): Promise<boolean> {
     const { actions } = this.session;
     const action: Action = { do: 'send', client: this.client, lines: [line] };

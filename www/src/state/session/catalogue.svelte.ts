@@ -1,4 +1,7 @@
-/** The core's lists of checks, injected bugs (mutants) and kinds of faults. They never change, so they are read once. */
+/**
+ * The core's lists of checks, injected bugs (mutants) and kinds of faults. They never change, so
+ * they are read once.
+ */
 import type { CheckInfo, ModeInfo, MutantInfo } from '../../engine/core';
 import type { SearchOptions } from '../../engine/search/protocol';
 import type { CommandQueue } from './command-queue.svelte';
@@ -14,9 +17,9 @@ export class Catalogue {
 
   /** Injected bugs by subject, in the order of the core. */
   readonly subjects = $derived(
-    [...new Set(this.mutants.map((one) => one.subject))].map((name) => ({
+    [...new Set(this.mutants.map((bug) => bug.subject))].map((name) => ({
       name,
-      mutants: this.mutants.filter((one) => one.subject === name),
+      mutants: this.mutants.filter((bug) => bug.subject === name),
     })),
   );
 
@@ -37,9 +40,12 @@ export class Catalogue {
     ]);
   }
 
-  /** Returns options to search for `bug` under all faults that Raft survives, because few bugs show without faults. */
+  /**
+   * Returns options to search for `bug` under all faults that Raft survives, because few bugs show
+   * without faults.
+   */
   searchFor(bug: string): SearchOptions {
-    const faults = this.modes.filter((one) => one.survivable && one.name !== 'calm');
-    return { modes: faults.map((one) => one.name), mutants: [bug], firstSeed: 0 };
+    const faults = this.modes.filter((mode) => mode.survivable && mode.name !== 'calm');
+    return { modes: faults.map((mode) => mode.name), mutants: [bug], firstSeed: 0 };
   }
 }

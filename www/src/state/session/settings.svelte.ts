@@ -1,6 +1,6 @@
 /**
- * The settings as the reader edits them. Changed settings are tried together, because some depend on
- * one another: a refused one is applied as soon as the others suit it.
+ * The settings as the reader edits them. Changed settings are tried together, because some depend
+ * on one another: a refused one is applied as soon as the others suit it.
  */
 import { SvelteMap } from 'svelte/reactivity';
 import type { SettingView } from '../../engine/core';
@@ -22,7 +22,9 @@ export class Settings {
   }
 
   readonly all = $derived.by(() => this.#session.shown.settings.flatMap((table) => table.settings));
-  readonly changed = $derived.by(() => this.all.filter((one) => one.given !== one.default));
+  readonly changed = $derived.by(() =>
+    this.all.filter((setting) => setting.given !== setting.default),
+  );
 
   /** Returns the text in the field. */
   textOf = (setting: SettingView): string => this.drafts.get(setting.path) ?? setting.given;
@@ -58,8 +60,8 @@ export class Settings {
   }
 
   /**
-   * Tries all drafts together; `path` was written last. A refused draft does not keep the others from
-   * being applied. If drafts contradict each other, the last one is also tried alone.
+   * Tries all drafts together; `path` was written last. A refused draft does not keep the others
+   * from being applied. If drafts contradict each other, the last one is also tried alone.
    */
   apply(path: string): Promise<void> {
     this.#queue = this.#queue.then(() => this.#apply(path));
@@ -71,15 +73,15 @@ export class Settings {
     this.status = '';
     const together = new Set(this.drafts.keys());
     while (together.size > 0) {
-      const refused = await this.#try([...together]);
+      const refused = await this.#applyDrafts([...together]);
       if (refused === undefined || !together.delete(refused)) break;
     }
     const waits = this.drafts.has(path) && !this.refusals.has(path);
-    if (waits && this.drafts.size > 1) await this.#try([path]);
+    if (waits && this.drafts.size > 1) await this.#applyDrafts([path]);
   }
 
   /** Applies the drafts at `paths` together. Returns the path that the core refuses, if any. */
-  async #try(paths: string[]): Promise<string | undefined> {
+  async #applyDrafts(paths: string[]): Promise<string | undefined> {
     const changes = paths.map((path) => ({ path, value: this.drafts.get(path) ?? '' }));
     const refusal = await this.#session.configure(changes);
     if (refusal !== undefined) {
@@ -88,10 +90,12 @@ export class Settings {
       this.status ||= sentence;
       return path;
     }
+
     for (const { path, value } of changes) {
       // Keep a draft that the reader has changed meanwhile.
       if (this.drafts.get(path) === value) this.drafts.delete(path);
     }
+
     const [first] = changes;
     this.status ||=
       changes.length === 1

@@ -1,6 +1,6 @@
 /**
- * Goes through the steps of the open walkthrough, which `Telling` chooses: the scenario's story, or generated ones.
- * The moment shown decides which step is current.
+ * Goes through the steps of the open walkthrough, which `Telling` chooses: the scenario's story, or
+ * generated ones. The moment shown decides which step is current.
  */
 
 import { untrack } from 'svelte';
@@ -13,7 +13,10 @@ import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
 import type { StepList } from '../telling/steps';
 
-/** The way to the next step is played at this speed, unless that takes more real microseconds than `LONGEST_WAY`. */
+/**
+ * The way to the next step is played at this speed, unless that takes more real microseconds than
+ * `LONGEST_WAY`.
+ */
 const SPEED = 1 / 150;
 const LONGEST_WAY = 3_000_000;
 
@@ -38,7 +41,9 @@ export class Story implements StepList {
   single: StoryStepView | undefined = $state.raw();
   /** What the reader has chosen, by question. */
   readonly answers = new SvelteMap<string, string>();
-  /** The step before which the story has stopped at this time: it has a question, or never comes. */
+  /**
+   * The step before which the story has stopped at this time: it has a question, or never comes.
+   */
   #stopped: { at: number; time: number } | undefined = $state.raw();
   /** The step that was gone to last. It tells apart several steps of one moment. */
   #chosen: Pick<StoryStepView, 'time' | 'position'> | undefined = $state.raw();
@@ -47,7 +52,7 @@ export class Story implements StepList {
   /** Whether the steps stay hidden until the one that the address names is reached. */
   #awaitsNamed = $state(false);
   /** Resolves when a story that has opened is at its first step. */
-  #begun: Promise<void> | undefined;
+  #ready: Promise<void> | undefined;
   /** The step whose motion is being skipped. It stays current until its moment is shown. */
   #skipped: number | undefined = $state();
   /** The queue of moves forward, so that each of several quick clicks counts. */
@@ -65,7 +70,10 @@ export class Story implements StepList {
   /** Whether a walkthrough is open, even below another panel. The stage then keeps its layout. */
   readonly isOpen: boolean = $derived.by(() => this.panel.has('story'));
   readonly openSteps: readonly StoryStepView[] = $derived(this.isOpen ? this.steps : []);
-  /** Whether the steps on the screen tell a story or follow an action. The page then hides what they don't explain. */
+  /**
+   * Whether the steps on the screen tell a story or follow an action. The page then hides what they
+   * don't explain.
+   */
   readonly isTold: boolean = $derived.by(
     () =>
       this.isOpen &&
@@ -155,8 +163,8 @@ export class Story implements StepList {
   }
 
   /**
-   * Forgets the last run. If the new one `isTold`, goes to its first step, unless it opens at a later `time`.
-   * Before that, it tells `onReady` whether the reader has moved meanwhile.
+   * Forgets the last run. If the new one `isTold`, goes to its first step, unless it opens at a
+   * later `time`. Before that, it tells `onReady` whether the reader has moved meanwhile.
    */
   onOpened(isTold: boolean, time: number | undefined, onReady: (hasMoved: boolean) => void): void {
     const { shown, playback, queue } = this.session;
@@ -164,7 +172,7 @@ export class Story implements StepList {
     this.answers.clear();
     const { opened } = shown;
     const hasOwnMoment = time !== undefined && (time > STARTED_AT || shown.trace !== undefined);
-    this.#begun = queue.whileBusy(async () => {
+    this.#ready = queue.whileBusy(async () => {
       await this.#read();
       if (!isTold || opened !== shown.opened) return;
       const hasMoved = shown.time > STARTED_AT || playback.target !== undefined;
@@ -177,13 +185,16 @@ export class Story implements StepList {
     if (!this.steps[0]?.step.ask) await this.show(0);
   }
 
-  /** Goes to the step that an address names, if any: a number, or `what-if`. Its scenario may still be `opening`. */
+  /**
+   * Goes to the step that an address names, if any: a number, or `what-if`. Its scenario may still
+   * be `opening`.
+   */
   async showNamed(query: URLSearchParams, opening?: Promise<void>): Promise<void> {
     const name = query.get('step');
     this.#awaitsNamed = name !== null;
     try {
       await opening;
-      await this.#begun;
+      await this.#ready;
       if (name !== null) await this.#goToNamed(name);
     } finally {
       this.#awaitsNamed = false;
@@ -215,7 +226,7 @@ export class Story implements StepList {
     const time = this.steps[at]?.time;
     this.#chosen = this.steps[at];
     this.#stopped = undefined;
-    if (time != null) await this.session.playback.goTo(time);
+    if (time != null) await this.session.playback.seek(time);
   }
 
   async goTo(place: number): Promise<void> {
@@ -239,8 +250,9 @@ export class Story implements StepList {
 
   async #forward(): Promise<void> {
     const { session } = this;
-    // Wait until the first step is reached. The panel already shows it, so the reader means the second.
-    if (this.reached < 0) await this.#begun;
+    // Wait until the first step is reached. The panel already shows it, so the reader means the
+    // second.
+    if (this.reached < 0) await this.#ready;
     if (session.playback.playsTo !== undefined) {
       this.#skipped = this.#place;
       await this.show(this.#skipped);
@@ -251,7 +263,7 @@ export class Story implements StepList {
     const next = this.steps[at];
     if (next === undefined) return this.view?.run === 'whatIf' ? undefined : this.openWhatIf();
     if (next.time == null || (next.step.ask && this.#place < at)) {
-      if (session.playback.playing) await session.playback.goTo(session.shown.time);
+      if (session.playback.playing) await session.playback.seek(session.shown.time);
       this.#stopped = { at, time: session.shown.time };
     } else if (prefersReducedMotion.current || next.time === session.shown.time) {
       await this.show(at);
@@ -277,8 +289,8 @@ export class Story implements StepList {
   async openWhatIf(): Promise<void> {
     if (!this.view?.whatIf) return;
     await this.#switchRun('openWhatIf');
-    this.#begun = this.#begin();
-    await this.#begun;
+    this.#ready = this.#begin();
+    await this.#ready;
   }
 
   async returnToStory(): Promise<void> {

@@ -1,4 +1,7 @@
-/** The visitor's own writes. On the first screen, the built-in client rests meanwhile, so that they stand out. */
+/**
+ * The visitor's own writes. On the first screen, the built-in client rests meanwhile, so that they
+ * stand out.
+ */
 import type { Action } from '../../engine/core';
 import type { Session } from '../session/session.svelte';
 import { FIRST_SCREEN } from '../share/basis';
@@ -25,7 +28,7 @@ export class OwnWrites {
   /** Whether no client is sending anything. */
   readonly isIdle: boolean = $derived.by(() =>
     this.session.shown.clients.every(
-      (one) => !one.hasWorkload && one.current == null && one.queued === 0,
+      (client) => !client.hasWorkload && client.current == null && client.queued === 0,
     ),
   );
 

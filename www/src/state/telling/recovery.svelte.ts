@@ -1,6 +1,6 @@
 /**
- * Shows a server's recovery from its disk. Its stages (read, compare, decide) are steps of a walkthrough that share
- * one moment, and the present step says which of them is drawn.
+ * Shows a server's recovery from its disk. Its stages (read, compare, decide) are steps of a
+ * walkthrough that share one moment, and the present step says which of them is drawn.
  */
 import { untrack } from 'svelte';
 import { lastOf } from '../../drawing/log-axis';
@@ -9,7 +9,9 @@ import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
 import type { Telling } from './telling.svelte';
 
-const [READ, COMPARE, DECIDE] = [0, 1, 2];
+const READ = 0;
+const COMPARE = 1;
+const DECIDE = 2;
 
 export class Recovery {
   readonly #present = $derived.by(() => this.story.present?.subject?.recovery ?? undefined);
@@ -46,16 +48,21 @@ export class Recovery {
     return this.view !== undefined && node.id === this.#present?.server && this.#stage < DECIDE;
   }
 
-  /** Returns the log rows that the present stage shows for a server, or undefined to draw its actual log. */
+  /**
+   * Returns the log rows that the present stage shows for a server, or undefined to draw its actual
+   * log.
+   */
   rowsOf(node: NodeView): LogRow[] | undefined {
     return node.id === this.#present?.server ? this.phase?.rows : undefined;
   }
 
-  /** Starts to watch the run. While `stops` returns true, the run stops at each notable recovery. */
+  /**
+   * Starts to watch the run. While `stops` returns true, the run stops at each notable recovery.
+   */
   follow(stops: () => boolean): void {
     const { shown, playback } = this.session;
     $effect(() => {
-      playback.stops = { recovery: stops() && this.telling.sequel === undefined };
+      playback.stops = { recovery: stops() && this.telling.actionWalkthrough === undefined };
     });
 
     let before = shown.step;
@@ -74,21 +81,24 @@ export class Recovery {
     });
   }
 
-  /** Clears the notice of a check that fails at this moment, which would give away how the recovery ends. */
+  /**
+   * Clears the notice of a check that fails at this moment, which would give away how the recovery
+   * ends.
+   */
   #hideOutcome(): void {
     this.session.feedback.notice = '';
   }
 
   /** Goes to a server's start and opens its steps. */
   async show(server: number, time: number): Promise<void> {
-    await this.session.playback.goTo(time);
+    await this.session.playback.seek(time);
     this.#hideOutcome();
     await this.openAt(server, READ);
   }
 
   /**
-   * Opens the steps of a server's latest recovery at a stage, and stays at the moment shown. Returns false if there
-   * is no such stage. The one after the decision stands for all later steps.
+   * Opens the steps of a server's latest recovery at a stage, and stays at the moment shown.
+   * Returns false if there is no such stage. The one after the decision stands for all later steps.
    */
   async openAt(server: number, stage: number): Promise<boolean> {
     const found = this.of(server);
@@ -112,7 +122,7 @@ export class Recovery {
     const { shown, playback } = this.session;
     const first = (): KeyRecovery | undefined => shown.logs?.keyRecoveries[0];
     const stops = { message: false, recovery: true };
-    if (!first()) await playback.way('runUntilStop', shown.endTime, stops);
+    if (!first()) await playback.search('runUntilStop', shown.endTime, stops);
     const found = first();
     if (found) await this.show(found.server, found.time);
   }
@@ -124,10 +134,11 @@ export class Recovery {
     const server = this.#present?.server;
     if (view === undefined || server === undefined) return;
 
-    // Both commands are queued at once, so that no query reaches the run before it has come this far again.
+    // Both commands are queued at once, so that no query reaches the run before it has come this
+    // far again.
     const [left] = await Promise.all([
-      playback.go('trustSnapshots', !view.trusted),
-      playback.goTo(view.time),
+      playback.execute('trustSnapshots', !view.trusted),
+      playback.seek(view.time),
     ]);
     if (left === undefined) return;
     const isThere = this.of(server)?.time === view.time && (await this.openAt(server, DECIDE));

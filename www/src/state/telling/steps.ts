@@ -9,8 +9,8 @@ import type { Story } from '../stories/story.svelte';
 import type { Telling } from './telling.svelte';
 
 /**
- * A list of steps that the reader goes through. In a walkthrough, the moment shown decides which is current. In a
- * lesson, the goals that are met do.
+ * A list of steps that the reader goes through. In a walkthrough, the moment shown decides which is
+ * current. In a lesson, the goals that are met do.
  */
 export interface StepList {
   readonly titles: readonly string[];
@@ -27,8 +27,11 @@ export interface StepList {
 }
 
 export class Steps {
-  /** The queue of moves. Without it, a key that is pressed during a search would end the search and be lost. */
-  #turns: Promise<void> = Promise.resolve();
+  /**
+   * The queue of moves. Without it, a key that is pressed during a search would end the search and
+   * be lost.
+   */
+  #moveQueue: Promise<void> = Promise.resolve();
 
   constructor(
     private readonly session: Session,
@@ -45,12 +48,18 @@ export class Steps {
     return lessons.lesson && lessons;
   }
 
-  /** Whether the buttons go by single events: a trace has no steps, and some goals wait for a short moment. */
+  /**
+   * Whether the buttons go by single events: a trace has no steps, and some goals wait for a short
+   * moment.
+   */
   get goesByEvents(): boolean {
     return this.lessons.needsEvents || this.session.shown.trace !== undefined;
   }
 
-  /** Goes to the next step for the key Enter, unless that gives away a solution or another panel covers the story. */
+  /**
+   * Goes to the next step for the key Enter, unless that gives away a solution or another panel
+   * covers the story.
+   */
   next(): void {
     const open = this.#open;
     if (open === this.lessons ? this.lessons.stepDone : this.story.isShown) void open?.forward();
@@ -58,11 +67,11 @@ export class Steps {
 
   /** Does what Page Down and Page Up do while presenting. They also turn the steps of a lesson. */
   turn(forward: boolean): Promise<void> {
-    return this.#inTurn(() => {
+    return this.#enqueue(() => {
       const open = this.#open;
       if (open) this.panel.clear();
-      if (open === undefined || (open === this.story && this.telling.sequel))
-        return this.#go(forward, false);
+      if (open === undefined || (open === this.story && this.telling.actionWalkthrough))
+        return this.#navigate(forward, false);
       return forward ? open.forward() : open.back();
     });
   }
@@ -70,7 +79,7 @@ export class Steps {
   /** Does what the buttons beside Play do. Where nothing else happens, they follow one write. */
   move(forward: boolean): Promise<void> {
     if (this.goesByEvents) return this.moveByEvent(forward);
-    return this.#inTurn(() => this.#go(forward, true));
+    return this.#enqueue(() => this.#navigate(forward, true));
   }
 
   /** Handles an arrow key. The stages of a recovery count as events, although they share one. */
@@ -85,24 +94,24 @@ export class Steps {
 
   /** Handles the key N, which goes to the same steps as `move`, but skips ordinary writes. */
   skip(forward: boolean): Promise<void> {
-    return this.#inTurn(() => this.#go(forward, false));
+    return this.#enqueue(() => this.#navigate(forward, false));
   }
 
-  #inTurn(go: () => Promise<void>): Promise<void> {
-    const earlier = this.#turns;
-    this.#turns = this.session.queue.whileBusy(() => earlier.then(go).catch(reportError));
-    return this.#turns;
+  #enqueue(go: () => Promise<void>): Promise<void> {
+    const earlier = this.#moveQueue;
+    this.#moveQueue = this.session.queue.whileBusy(() => earlier.then(go).catch(reportError));
+    return this.#moveQueue;
   }
 
   /** Goes through the list that is open, and beyond its ends through the steps of the run. */
-  async #go(forward: boolean, withWrites: boolean): Promise<void> {
+  async #navigate(forward: boolean, withWrites: boolean): Promise<void> {
     const { session, story, telling } = this;
     if (session.shown.trace) return (forward ? seekNext : seekPrevious)(session, 'keyEvent');
 
     if (telling.walkthrough && forward && !story.isOver) return story.forward();
     if (telling.walkthrough && !forward && story.canGoBack) return story.back();
     const position = story.present?.position;
-    if (telling.sequel) telling.close();
+    if (telling.actionWalkthrough) telling.close();
     await this.#seek(forward, withWrites, position);
   }
 
@@ -112,12 +121,12 @@ export class Steps {
     if (forward && playback.isHeld()) return;
 
     playback.halt();
-    await playback.go('beginStepSearch', {
+    await playback.execute('beginStepSearch', {
       forward,
       withWrites,
       ...(position !== undefined && { position }),
     });
-    if (!(await playback.way('seekStep'))) return;
+    if (!(await playback.search('seekStep'))) return;
     const found = await queue.ask('foundStep');
     if (found === REPLACED) return;
 

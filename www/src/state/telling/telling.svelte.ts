@@ -1,6 +1,7 @@
 /**
- * Owns what is being told: the task, and the open walkthrough. Every change goes through `transition`. This store
- * feeds it, fetches the steps from the core, and keeps their panel open for exactly as long as the walkthrough.
+ * Owns what is being told: the task, and the open walkthrough. Every change goes through
+ * `transition`. This store feeds it, fetches the steps from the core, and keeps their panel open
+ * for exactly as long as the walkthrough.
  */
 import { untrack } from 'svelte';
 import type { Action, ActionView, NextExperiment, SequelView } from '../../engine/core';
@@ -15,8 +16,8 @@ import type { Story } from '../stories/story.svelte';
 import type { Views } from '../views.svelte';
 import {
   type Acted,
+  type ActionWalkthrough,
   type Input,
-  type Sequel,
   type Task,
   type TellingState,
   transition,
@@ -25,7 +26,10 @@ import {
 
 /** How many simulation steps one call looks ahead. The core answers other queries between calls. */
 const STEPS_PER_CALL = 1_000;
-/** The stored choice whether steps open by themselves: `on`, `off`, or absent until the visitor's first action. */
+/**
+ * The stored choice whether steps open by themselves: `on`, `off`, or absent until the visitor's
+ * first action.
+ */
 const SETTING = 'flotilla.steps';
 
 export class Telling implements ActionListener {
@@ -39,7 +43,7 @@ export class Telling implements ActionListener {
 
   readonly task: Task = $derived(this.#state.task);
   readonly walkthrough: Walkthrough | undefined = $derived(this.#state.walkthrough);
-  readonly sequel: Sequel | undefined = $derived(
+  readonly actionWalkthrough: ActionWalkthrough | undefined = $derived(
     this.walkthrough?.of === 'actions' ? this.walkthrough : undefined,
   );
   /** Whether an action in a paused run opens its steps. */
@@ -113,11 +117,14 @@ export class Telling implements ActionListener {
 
     // Steps that only follow a change stay below a panel that covers them.
     if (walkthrough === undefined) this.panel.drop('story');
-    else if (pauses || input.is === 'requested' || !this.panel.has('story')) this.#raise();
+    else if (pauses || input.is === 'requested' || !this.panel.has('story')) this.#raisePanel();
     return walkthrough !== undefined;
   }
 
-  /** Lets the core look ahead, and shows the steps. Returns false if there are none, or others are wanted by then. */
+  /**
+   * Lets the core look ahead, and shows the steps. Returns false if there are none, or others are
+   * wanted by then.
+   */
   async #lookAhead(begin: () => Promise<unknown>): Promise<boolean> {
     const { queue } = this.session;
     const change = this.#changes;
@@ -138,13 +145,13 @@ export class Telling implements ActionListener {
   }
 
   /** Puts the panel of the steps on top. */
-  #raise(): void {
-    const { panel, sequel } = this;
-    if (sequel) {
-      // Close the card, or the next fault would hit its server while the steps hide it. Only the sender's card stays,
-      // for its next command.
+  #raisePanel(): void {
+    const { panel, actionWalkthrough } = this;
+    if (actionWalkthrough) {
+      // Close the card, or the next fault would hit its server while the steps hide it. Only the
+      // sender's card stays, for its next command.
       const { selected, actionFacts } = this.session.shown;
-      const actor = actionFacts.get(sequel.ids.at(-1) ?? 0)?.place;
+      const actor = actionFacts.get(actionWalkthrough.ids.at(-1) ?? 0)?.place;
       const isSender = selected && 'client' in selected && actor === `c${selected.client}`;
       if (!isSender || phone.current) panel.drop('card');
       panel.drop('about');
@@ -155,7 +162,8 @@ export class Telling implements ActionListener {
   /** `time` is the moment at which the run opens, if it has one of its own. */
   #onOpened(time: number | undefined): void {
     const { panel, session } = this;
-    // A panel that has opened a run at some moment, such as the failure search, is still needed there.
+    // A panel that has opened a run at some moment, such as the failure search, is still needed
+    // there.
     const hasStory = session.shown.hasStory && (time === undefined || panel.shown === undefined);
     const earlier = panel.stack.filter((id) => id !== 'story');
     void this.#dispatch({ is: 'opened', task: this.#taskNow(), hasStory });
@@ -184,7 +192,8 @@ export class Telling implements ActionListener {
     // After a command that is answered at once, such as MULTI, the visitor goes on typing.
     const prompts = this.session.shown.connections?.prompts ?? [];
     const isAnswered = (action: Action): boolean =>
-      action.do === 'send' && !prompts.some((one) => one.client === action.client && one.open);
+      action.do === 'send' &&
+      !prompts.some((prompt) => prompt.client === action.client && prompt.open);
     if (actions.every(isAnswered)) return 'never';
     if (this.#setting === null) return 'always';
     return this.opensItself ? 'paused' : 'continued';
@@ -196,7 +205,7 @@ export class Telling implements ActionListener {
 
   /** Taking an action back returns to the step at which it was done. */
   momentWithout(action: ActionView): number | undefined {
-    const { ids = [], from, before } = this.sequel ?? {};
+    const { ids = [], from, before } = this.actionWalkthrough ?? {};
     const isFirst = ids[0] === action.id && from === undefined && before === undefined;
     if (!ids.includes(action.id) || isFirst) return undefined;
     return Math.min(action.time, this.session.shown.time);
@@ -228,7 +237,7 @@ export class Telling implements ActionListener {
     const { offered } = this.#state;
     const ids = offered.includes(action.id) ? offered : [action.id];
     this.views.show('cluster');
-    await playback.goTo(action.time);
+    await playback.seek(action.time);
     if (await this.open({ of: 'actions', ids, areOwn: action.byHand })) await this.story.show(0);
   }
 
@@ -241,7 +250,7 @@ export class Telling implements ActionListener {
 
   playOn(): void {
     const { playback } = this.session;
-    if (this.sequel) this.close();
+    if (this.actionWalkthrough) this.close();
     playback.halt();
     playback.togglePlay();
   }

@@ -1,10 +1,13 @@
-/** Decides which walkthrough is open after each thing that the visitor does. It knows nothing of the page. */
+/**
+ * Decides which walkthrough is open after each thing that the visitor does. It knows nothing of the
+ * page.
+ */
 import type { StoryStepView } from '../../engine/core';
 
 export type Task = 'free' | 'lesson' | 'exercise';
 
 /** The steps that the core generates for what follows some actions, or a server's recovery. */
-export interface Sequel {
+export interface ActionWalkthrough {
   of: 'actions';
   ids: readonly number[];
   /** Whether the steps address the visitor as the one who acted. */
@@ -18,7 +21,7 @@ export interface Sequel {
 export type Walkthrough =
   | { of: 'story' }
   | { of: 'incident'; title: string; steps: StoryStepView[] }
-  | Sequel;
+  | ActionWalkthrough;
 
 export interface TellingState {
   task: Task;
@@ -31,8 +34,8 @@ export interface Acted {
   is: 'acted';
   ids: readonly number[];
   /**
-   * When the steps open: `always` also pauses a run that plays, `paused` leaves such a run alone, `continued` only
-   * adds to the steps of earlier actions, and `never` only offers them.
+   * When the steps open: `always` also pauses a run that plays, `paused` leaves such a run alone,
+   * `continued` only adds to the steps of earlier actions, and `never` only offers them.
    */
   opens: 'always' | 'paused' | 'continued' | 'never';
   /** Whether a button has promised the steps. They then open in a lesson too. */
@@ -47,7 +50,9 @@ export type Input =
   /** Another run has opened. */
   | { is: 'opened'; task: Task; hasStory: boolean }
   | { is: 'taskChanged'; task: Task }
-  /** An action was taken back or moved, or another branch is shown. `ids` are the run's actions now. */
+  /**
+   * An action was taken back or moved, or another branch is shown. `ids` are the run's actions now.
+   */
   | { is: 'actionsChanged'; ids: readonly number[] }
   /** The run has changed in a way that generated steps don't follow, such as by another seed. */
   | { is: 'outdated' }
@@ -119,7 +124,7 @@ function afterAction({ task, walkthrough }: TellingState, acted: Acted): Outcome
     return { task, walkthrough: storyBelow(walkthrough), offered, pauses: false };
   }
 
-  const next: Sequel =
+  const next: ActionWalkthrough =
     earlier && acted.isUnfinished
       ? { ...earlier, ids: [...earlier.ids, ...ids] }
       : { of: 'actions', ids, areOwn: true, before: walkthrough };

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The view Requests: a bar for each request until its answer, and a line for one order that explains all answers. */
+/**
+ * The view Requests: a bar for each request until its answer, and a line for one order that
+ * explains all answers.
+ */
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import List from '@lucide/svelte/icons/list';
 import { untrack } from 'svelte';
@@ -51,7 +54,9 @@ const times = $derived(ticks(axis));
 const room = $derived(
   vertical ? { first: 26, last: width - 84 } : { first: 64, last: height - 56 },
 );
-/** What was laid out last. While time runs, that drawing is only shifted until new requests come. */
+/**
+ * What was laid out last. While time runs, that drawing is only shifted until new requests come.
+ */
 let drawn = $state.raw({
   span: requests.span,
   time: session.shown.time,
@@ -73,8 +78,15 @@ const drawnAxis = $derived({ ...axis, span: drawn.span });
 const chart = $derived(layoutRequests(drawn.operations, drawnAxis, room, drawn.time));
 /** How far the drawing has moved, in pixels. */
 const shift = $derived(pixelAt(axis, drawn.span.from) - axis.begin);
-/** Whether there are so many rows that they are drawn plainly. Round corners and dashes take most of the time. */
+/**
+ * Whether there are so many rows that they are drawn plainly. Round corners and dashes take most of
+ * the time.
+ */
 const thin = $derived(chart.gap < 24);
+const dotSize = $derived.by(() => {
+  if (thin) return 4;
+  return chart.bars.length > MANY ? 7 : 9;
+});
 /** Only the rows that are scrolled into view are drawn, and some beyond them. */
 const SCROLL_STEP = 70;
 let scrolled = $state(0);
@@ -167,8 +179,8 @@ const box = (begin: number, end: number, across: number, thickness: number) => (
 const moment = (along: number): string =>
   `M${point(along, vertical ? 26 : 12)}L${point(along, breadth - (vertical ? 60 : 22))}`;
 
-const show = (one: LabeledRequest): void => {
-  void session.playback.goTo(one.ended ?? one.began);
+const show = (request: LabeledRequest): void => {
+  void session.playback.seek(request.ended ?? request.began);
 };
 /** Goes to the answer of a request, or else to the moment under the pointer. */
 function onclick(event: MouseEvent & { currentTarget: HTMLElement }): void {
@@ -177,7 +189,7 @@ function onclick(event: MouseEvent & { currentTarget: HTMLElement }): void {
   const one = requests.operations.find((known) => known.id === id);
   const along = pointIn(event.currentTarget, event)[vertical ? 'y' : 'x'];
   if (one) show(one);
-  else void session.playback.goTo(timeAt(axis, along));
+  else void session.playback.seek(timeAt(axis, along));
 }
 
 function menu(): MenuEntry[] {
@@ -362,7 +374,7 @@ function menu(): MenuEntry[] {
             <path
               class="points"
               data-points={order.length}
-              stroke-width={thin ? 4 : chart.bars.length > MANY ? 7 : 9}
+              stroke-width={dotSize}
               d={order.map(({ along, across }) => `M${point(along, across)}h0`).join('')}
             />
             {#if wrong && before}

@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The view Sequence: a diagram on a canvas, with a lane for each server and client and an arrow for each message. */
+/**
+ * The view Sequence: a diagram on a canvas, with a lane for each server and client and an arrow for
+ * each message.
+ */
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import { untrack } from 'svelte';
 import { MediaQuery } from 'svelte/reactivity';
@@ -108,7 +111,7 @@ function onclick(event: MouseEvent): void {
   const point = at(event);
   const found = view && hitTest(layout, view, point);
   if (view && found) pick(view, found, point);
-  else void session.playback.goTo(timeAt(layout, alongTime(point)));
+  else void session.playback.seek(timeAt(layout, alongTime(point)));
 }
 
 /** Shows the event of a mark or an arrow. If it stands for several, zooms in. */

@@ -1,7 +1,9 @@
 <script lang="ts">
 import type { Span } from '../../drawing/time-axis';
 import { formatTime, KIND_NAMES } from '../../drawing/words';
-/** The visible messages and events of the view Sequence as a table, which can replace its canvas. */
+/**
+ * The visible messages and events of the view Sequence as a table, which can replace its canvas.
+ */
 import type { WindowView } from '../../engine/core';
 import { type Focus, firstEventOf } from '../../state/session/focus.svelte';
 
@@ -36,9 +38,12 @@ const rows = $derived.by(() => {
   const { arrows, marks } = view;
   const all: Row[] = [];
   arrows.id.forEach((id, at) => {
-    const [from, to] = [arrows.from[at] ?? 0, arrows.to[at] ?? 0];
-    const [sentAt, endedAt] = [arrows.sentAt[at] ?? 0, arrows.endedAt[at] ?? 0];
+    const from = arrows.from[at] ?? 0;
+    const to = arrows.to[at] ?? 0;
+    const sentAt = arrows.sentAt[at] ?? 0;
+    const endedAt = arrows.endedAt[at] ?? 0;
     if (hidden.has(from) || hidden.has(to) || sentAt > span.to || endedAt < span.from) return;
+
     const step = arrows.endedStep[at] ?? 0;
     const kind = view.kinds[arrows.kind[at] ?? 0] ?? 'other';
     const count = arrows.count[at] ?? 1;
@@ -53,7 +58,8 @@ const rows = $derived.by(() => {
     });
   });
   marks.id.forEach((id, at) => {
-    const [time, lane] = [marks.time[at] ?? 0, marks.lane[at] ?? -1];
+    const time = marks.time[at] ?? 0;
+    const lane = marks.lane[at] ?? -1;
     if (hidden.has(lane) || time > span.to || time < span.from) return;
     const count = marks.count[at] ?? 1;
     const kind = (marks.kind[at] ?? '').replaceAll('-', ' ');

@@ -9,8 +9,9 @@ import {
 import type { EventView } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
 /**
- * The caption, which is one line of text on the stage. It shows a problem, the chosen fault, progress, a message of
- * the view, or the current event. A notice stands beside it, so that both can be read.
+ * The caption, which is one line of text on the stage. It shows a problem, the chosen fault,
+ * progress, a message of the view, or the current event. A notice stands beside it, so that both
+ * can be read.
  */
 import { getPage } from '../../state/context';
 import { promptCaption } from '../../state/prompt/caption';
@@ -28,7 +29,10 @@ const { shown, feedback } = session;
 
 /** How long a notice stays, in milliseconds. Its buttons need time to be read and reached. */
 const HIDE_NOTICE_AFTER = 12_000;
-/** How long an event stays while time runs, and how long a reader needs to react to one, in milliseconds. */
+/**
+ * How long an event stays while time runs, and how long a reader needs to react to one, in
+ * milliseconds.
+ */
 const MIN_EVENT_TIME = 1_500;
 const REACTION_TIME = 600;
 /** From this speed on, events pass faster than they can be read. */
@@ -37,18 +41,16 @@ const FAST = 1 / 10;
 /** Whether the panel explains the moment shown, so that the event's sentence would repeat it. */
 const isToldByPanel = $derived(story.isShown && story.drawn !== undefined);
 const fault = $derived(tool.fault);
-const instruction = $derived(
-  fault?.id === 'partition'
-    ? 'Partition: choose the servers of one side.'
-    : fault?.id === 'cut'
-      ? 'Draw across links to cut them, or across cut ones to heal them.'
-      : fault?.on === 'message'
-        ? 'Click a message.'
-        : touch.current
-          ? 'Click a server.'
-          : 'Click a server or press its number.',
-);
-/** The branch that the visitor has just left by changing the past. The notice offers to return to it. */
+const instruction = $derived.by(() => {
+  if (fault?.id === 'partition') return 'Partition: choose the servers of one side.';
+  if (fault?.id === 'cut') return 'Draw across links to cut them, or across cut ones to heal them.';
+  if (fault?.on === 'message') return 'Click a message.';
+  return touch.current ? 'Click a server.' : 'Click a server or press its number.';
+});
+/**
+ * The branch that the visitor has just left by changing the past. The notice offers to return to
+ * it.
+ */
 const left = $derived(session.branches.left);
 /** Whether the notice's button replaces "Why?", because a phone has room for only one. */
 const replacesWhy = $derived(
@@ -64,14 +66,20 @@ $effect(() => {
   return () => clearTimeout(timer);
 });
 
-/** The event that is told. While time runs, each stays long enough to be read, unless the drawing contradicts it. */
+/**
+ * The event that is told. While time runs, each stays long enough to be read, unless the drawing
+ * contradicts it.
+ */
 let event: EventView | undefined = $state.raw();
 let former: EventView | undefined;
 let shownAt = 0;
 $effect(() => {
   const next = page.event;
   const show = (): void => {
-    if (next?.id !== event?.id) [former, shownAt] = [event, performance.now()];
+    if (next?.id !== event?.id) {
+      former = event;
+      shownAt = performance.now();
+    }
     event = next;
   };
   const wait = shownAt + MIN_EVENT_TIME - performance.now();
@@ -83,12 +91,17 @@ $effect(() => {
   show();
   return undefined;
 });
-/** Returns the event that "Why?" is about. A click just after the sentence has changed means the one before. */
+/**
+ * Returns the event that "Why?" is about. A click just after the sentence has changed means the one
+ * before.
+ */
 const asked = (): EventView | undefined =>
   session.playback.moving && performance.now() - shownAt < REACTION_TIME
     ? (former ?? event)
     : event;
-/** The state of the cluster, which is shown at high speeds instead of an event that has long passed. */
+/**
+ * The state of the cluster, which is shown at high speeds instead of an event that has long passed.
+ */
 const summary = $derived.by(() => {
   if (
     !session.playback.playing ||
@@ -97,7 +110,8 @@ const summary = $derived.by(() => {
     recovery.view
   )
     return undefined;
-  // "Play slowly" replays a write of a real cluster at its own low speed, so its events can be read.
+  // "Play slowly" replays a write of a real cluster at its own low speed, so its events can be
+  // read.
   if (session.actions.actOnCluster && session.playback.playsTo !== undefined) return undefined;
   const catchUp = shown.stage?.servers.find((server) => server.catchUp)?.catchUp;
   if (catchUp) return catchUp.sentence;
@@ -106,11 +120,12 @@ const summary = $derived.by(() => {
   return `${leadersText(shown.nodes, shown.nameOf)}${committed}`;
 });
 /**
- * The server whose recovery from its disk gets a button that explains it step by step. That is the one that recovered
- * in the current event, or else one that may have lost data and so can't vote yet.
+ * The server whose recovery from its disk gets a button that explains it step by step. That is the
+ * one that recovered in the current event, or else one that may have lost data and so can't vote
+ * yet.
  */
 const offered = $derived.by(() => {
-  if (page.telling.sequel && recovery.view) return undefined;
+  if (page.telling.actionWalkthrough && recovery.view) return undefined;
   const all = shown.nodes.flatMap((node) => {
     const steps = recovery.of(node.id);
     return steps ? [{ node, steps }] : [];
@@ -118,11 +133,15 @@ const offered = $derived.by(() => {
   const told = all.find(({ steps }) => steps.step === event?.step);
   return told ?? all.find(({ node }) => node.standing === 'voteOnHold');
 });
-/** The text to show. A notable recovery wins over the usual events of a restart, which would hide it. */
+/**
+ * The text to show. A notable recovery wins over the usual events of a restart, which would hide
+ * it.
+ */
 const sentence = $derived.by(() => {
   const isUsual = hasKind(event, 'recovered', 'restarted');
   const hidden = isUsual && offered?.steps.step === event?.step ? offered?.steps : undefined;
-  // A recovery's phases are read, compare, decide and catch up. The second says what was wrong with the disk.
+  // A recovery's phases are read, compare, decide and catch up. The second says what was wrong with
+  // the disk.
   const phase = recovery.phase ?? (hidden?.isKeyEvent ? hidden.phases[1] : undefined);
   const ofPrompt = event && promptCaption(shown.connections?.prompts ?? [], event);
   return (
@@ -306,7 +325,10 @@ button {
 select {
   height: 32px;
 }
-/* The notice is above the event, which keeps its place. On phones, its text is below and its button beside the event. */
+/*
+ * The notice is above the event, which keeps its place. On phones, its text is below and its button
+ * beside the event.
+ */
 .notice {
   position: absolute;
   bottom: calc(100% + 4px);

@@ -8,12 +8,18 @@ import { getPage } from '../../state/context';
 interface Props {
   servers: readonly Point[];
   radius: number;
-  /** Whether a line divides the groups of a partition. The cut links between them are then not drawn. */
+  /**
+   * Whether a line divides the groups of a partition. The cut links between them are then not
+   * drawn.
+   */
   divided: boolean;
   /** Links that the current gesture would cut or heal. */
   crossed: readonly Link[];
   heals: boolean;
-  /** Returns the corners of a link between two sites, which runs through the pipe that connects them. */
+  /**
+   * Returns the corners of a link between two sites, which runs through the pipe that connects
+   * them.
+   */
   bends: Bends;
   /** Tells whether the whole pipe between two servers' sites is cut. */
   isPipeCut: (one: number, other: number) => boolean;
@@ -38,7 +44,8 @@ const anyLeads = $derived(session.shown.nodes.some(leads));
 const links = $derived(
   servers.flatMap((a, at) =>
     servers.slice(at + 1).map((b, next) => {
-      const [one, other] = [at + 1, at + next + 2];
+      const one = at + 1;
+      const other = at + next + 2;
       const directions: [Direction, Direction] = [
         { from: one, to: other, cut: cuts.has(`${one}>${other}`), a, b },
         { from: other, to: one, cut: cuts.has(`${other}>${one}`), a: b, b: a },
@@ -48,7 +55,8 @@ const links = $derived(
         !anyLeads || leads(session.shown.nodes[at]) || leads(session.shown.nodes[at + next + 1]);
       const pipe = bends(one, other);
       const line = [a, ...(pipe ?? []), b].map(({ x, y }) => `${x},${y}`).join(' ');
-      // A pipe stands for all links between two sites, so a link that is cut alone gets a line of its own.
+      // A pipe stands for all links between two sites, so a link that is cut alone gets a line of
+      // its own.
       const isInPipe =
         pipe !== undefined && (directions.every(({ cut }) => !cut) || isPipeCut(one, other));
       return { key: `${one}-${other}`, one, other, a, b, directions, busy, line, isInPipe };
@@ -58,10 +66,14 @@ const links = $derived(
 const isCrossed = (one: number, other: number): boolean =>
   crossed.some(([a, b]) => a === one && b === other);
 
-/** Returns a point on the line from `a` to `b`: `along` is measured from its start, or from its end if negative. */
+/**
+ * Returns a point on the line from `a` to `b`: `along` is measured from its start, or from its end
+ * if negative.
+ */
 function pointOn({ a, b }: { a: Point; b: Point }, along: number, aside: number): string {
   const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
-  const [x, y] = [(b.x - a.x) / length, (b.y - a.y) / length];
+  const x = (b.x - a.x) / length;
+  const y = (b.y - a.y) / length;
   const far = along < 0 ? length + along : along;
   return `${(a.x + x * far - y * aside).toFixed(1)} ${(a.y + y * far + x * aside).toFixed(1)}`;
 }
@@ -84,6 +96,12 @@ const buttonPosition = (direction: Direction): string => {
 const toggleCut = ({ from, to, cut }: Direction): void => {
   void session.actions.act({ do: cut ? 'mend' : 'cut', from, to });
 };
+
+/** Returns the anchor of a text that stands `offset` pixels to the right of its link. */
+function textAnchor(offset: number): string {
+  if (Math.abs(offset) < 8) return 'middle';
+  return offset > 0 ? 'start' : 'end';
+}
 </script>
 
 {#each links as link (link.key)}
@@ -98,12 +116,7 @@ const toggleCut = ({ from, to, cut }: Direction): void => {
     {@const aside = text.x - middle(cut, 0).x}
     <path class="open" d={arrowPath(direction)} />
     <path class="cut" d="M{pointOn(cut, radius * 0.9, 16)}L{pointOn(cut, -radius * 0.9, 16)}" />
-    <text
-      x={text.x}
-      y={text.y + 4}
-      text-anchor={Math.abs(aside) < 8 ? 'middle' : aside > 0 ? 'start' : 'end'}
-      data-cut="{cut.from}>{cut.to}"
-    >
+    <text x={text.x} y={text.y + 4} text-anchor={textAnchor(aside)} data-cut="{cut.from}>{cut.to}">
       cut
     </text>
   {:else if !(both && divided)}

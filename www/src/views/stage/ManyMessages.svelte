@@ -1,5 +1,8 @@
 <script lang="ts">
-/** A canvas over the stage that draws messages as plain shapes, when there are too many for an SVG element each. */
+/**
+ * A canvas over the stage that draws messages as plain shapes, when there are too many for an SVG
+ * element each.
+ */
 import { MediaQuery } from 'svelte/reactivity';
 import { HIT_RADIUS } from '../../drawing/kinds';
 import type { PlacedMessage } from '../../drawing/message-positions';
@@ -33,7 +36,8 @@ const painter = $derived(palette && new MessagePainter(palette, ratio));
 $effect(() => {
   const ctx = canvas?.getContext('2d');
   if (!canvas || !ctx || !painter || !palette) return;
-  const [shown, colors] = [messages, palette];
+  const shown = messages;
+  const colors = palette;
   ctx.setTransform(ratio, 0, 0, ratio, 0, 0);
   ctx.clearRect(0, 0, width, height);
   painter.paint(ctx, shown);

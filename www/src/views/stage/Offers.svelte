@@ -1,5 +1,8 @@
 <script lang="ts">
-/** The buttons on the stage that suggest what to do next, such as Step by step. They stay in place while events pass. */
+/**
+ * The buttons on the stage that suggest what to do next, such as Step by step. They stay in place
+ * while events pass.
+ */
 import X from '@lucide/svelte/icons/x';
 import { getPage } from '../../state/context';
 
@@ -8,8 +11,9 @@ const { session, story, telling, ownWrites } = getPage();
 let closed: number | undefined = $state();
 
 const last = (kind: 'network' | 'request'): number =>
-  session.shown.markers.findLast((one) => one.kind === kind && one.time <= session.shown.time)
-    ?.time ?? 0;
+  session.shown.markers.findLast(
+    (marker) => marker.kind === kind && marker.time <= session.shown.time,
+  )?.time ?? 0;
 const cutAt = $derived(last('network'));
 /** The client to write with, if no request has shown yet what a cut means for clients. */
 const client = $derived(
@@ -25,7 +29,7 @@ const client = $derived(
 
 async function write(id: number): Promise<void> {
   await session.actions.act({ do: 'put', client: id, key: 'color', value: 'blue' });
-  if (!session.playback.playing && !telling.sequel) session.playback.togglePlay();
+  if (!session.playback.playing && !telling.actionWalkthrough) session.playback.togglePlay();
 }
 </script>
 

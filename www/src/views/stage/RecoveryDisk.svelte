@@ -1,7 +1,10 @@
 <script lang="ts">
 import type { Box, Point } from '../../drawing/geometry';
 import { lastOf } from '../../drawing/log-axis';
-/** A small card beside a recovering server on the stage, with the snapshot or log on its disk that matters most. */
+/**
+ * A small card beside a recovering server on the stage, with the snapshot or log on its disk that
+ * matters most.
+ */
 import type { LogRow } from '../../engine/core';
 import Hatch from '../../ui/Hatch.svelte';
 
@@ -14,7 +17,8 @@ interface Props {
 let { at, room, rows }: Props = $props();
 const hatch = $props.id();
 
-const [WIDTH, HEIGHT] = [140, 68];
+const WIDTH = 140;
+const HEIGHT = 68;
 
 const bars = $derived(rows.flatMap((row) => row.bars).filter(({ last }) => last > 0));
 const hasLog = $derived(rows.some(({ entries }) => entries.length > 0));

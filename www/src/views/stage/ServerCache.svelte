@@ -3,7 +3,10 @@ import { CACHE, cacheBox, cacheHeight } from '../../drawing/arrangement';
 import { cutTo, widthOf } from '../../drawing/fit';
 import { type Box, type Point, termClass } from '../../drawing/geometry';
 import { formatCount, withoutPadding } from '../../drawing/words';
-/** The small cache beside a server on the stage: a few keys, with the values that this server has applied. */
+/**
+ * The small cache beside a server on the stage: a few keys, with the values that this server has
+ * applied.
+ */
 import type { KeyName, StageCache, StageKey } from '../../engine/core';
 import { getPage } from '../../state/context';
 import { keyText } from '../../state/keys.svelte';
@@ -28,7 +31,8 @@ const rows = $derived(
     const value = cache.values[at];
     if (value === undefined || rank >= maxRows) return [];
     const text = withoutPadding(value.text);
-    const [name, free] = [keyText(key), width - 2 * inset - 6];
+    const name = keyText(key);
+    const free = width - 2 * inset - 6;
     const short = cutTo(name, Math.max(free * 0.55, free - widthOf(text, size)), size);
     const shown = cutTo(text, free - widthOf(short, size) + 1, size);
     const ttlAt = inset + widthOf(short, size) + 6;
@@ -36,7 +40,7 @@ const rows = $derived(
     const ttl =
       value.timeLeft &&
       value.state !== 'uncommitted' &&
-      [`TTL ${value.timeLeft}`, 'TTL'].find((one) => widthOf(one, 12) <= ttlRoom);
+      [`TTL ${value.timeLeft}`, 'TTL'].find((text) => widthOf(text, 12) <= ttlRoom);
     return [{ ...value, place: at, key, name, short, shown, ttl, ttlAt }];
   }),
 );

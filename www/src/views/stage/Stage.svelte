@@ -3,8 +3,9 @@ import { untrack } from 'svelte';
 import { cubicInOut } from 'svelte/easing';
 import { prefersReducedMotion, Tween } from 'svelte/motion';
 /**
- * The stage: the drawing of servers, clients, links and messages in the middle of the page. `drawing/` computes the
- * positions, and this file stacks the layers. `inset` is how much panels cover; the servers move into the rest.
+ * The stage: the drawing of servers, clients, links and messages in the middle of the page.
+ * `drawing/` computes the positions, and this file stacks the layers. `inset` is how much panels
+ * cover; the servers move into the rest.
  */
 import { between } from '../../drawing/between';
 import { arrangeWith } from '../../drawing/figure';
@@ -26,7 +27,7 @@ import {
   placePipes,
   siteOf,
 } from '../../drawing/links';
-import { STEPS_SPARE_HEIGHT } from '../../drawing/log-axis';
+import { WALKTHROUGH_SPARE_HEIGHT } from '../../drawing/log-axis';
 import { nearestMessage, placeMessages } from '../../drawing/message-positions';
 import { noteBoxes, placeMajorities } from '../../drawing/notes';
 import { dividingLine, placeGroupLabels } from '../../drawing/partition';
@@ -87,7 +88,9 @@ const MAX_MESSAGES = 48;
 const MAX_LABELS = 12;
 const MAX_LABELS_ON_PHONES = 4;
 const MAX_CLIENTS = 64;
-/** The caption's height with its margin, in pixels. It is at the bottom, or on phones at the top. */
+/**
+ * The caption's height with its margin, in pixels. It is at the bottom, or on phones at the top.
+ */
 const CAPTION_HEIGHT = 64;
 /** The height of the view switch at the top right of a wide stage. */
 const VIEW_SWITCH_HEIGHT = 56;
@@ -99,7 +102,10 @@ let height = $state(0);
 let drawing = $state<SVGSVGElement>();
 
 const showsRecovery = $derived(recovery.view !== undefined);
-/** Whether the run began from logs that were typed in, and no client has written yet. Its caches are then hidden. */
+/**
+ * Whether the run began from logs that were typed in, and no client has written yet. Its caches are
+ * then hidden.
+ */
 const isAboutLogs = $derived(Boolean(shown.stage?.table) && shown.stage?.keys.length === 0);
 let hadRequest = false;
 /** Whether the walkthrough is about logs or a recovery alone, and names no client. */
@@ -138,13 +144,19 @@ const service = $derived(
 );
 const hasModel = $derived(service !== undefined);
 /** The steps replace the caption, whose room makes up for what the logs reserve for them. */
-const openHeight = $derived(height + (story.isOpen && !narrow ? STEPS_SPARE_HEIGHT : 0));
+const openHeight = $derived(height + (story.isOpen && !narrow ? WALKTHROUGH_SPARE_HEIGHT : 0));
 const area = $derived({ width, height: openHeight, narrow, large: page.presenting.isOn, ...inset });
 const network = $derived(shown.stage?.network);
 /** The sites as JSON, so that only a real change causes a new layout. */
 const groupsText = $derived(JSON.stringify(groupsOf(network, serverCount)));
 const groups: readonly Group[] = $derived(JSON.parse(groupsText));
 const hasSites = $derived(groups.length > 0);
+/** Where a client's request is written, relative to that client. */
+const requestAt = $derived.by(() => {
+  if (!narrow) return 'above';
+  if (inset.bottom > 0 || hasSites) return 'stacked';
+  return clients.length < 3 ? 'beside' : 'below';
+});
 const fitted = $derived(
   shown.trace
     ? { layout: layoutStage(area, serverCount, 0), place: undefined, clientLines: 0 }
@@ -159,23 +171,27 @@ const fitted = $derived(
 const arranged = $derived(fitted.layout);
 const partition = $derived(network?.sides ?? []);
 /**
- * The sides as JSON. They are new objects in each frame, and placing their labels is slow, so the layout below
- * depends on this text instead.
+ * The sides as JSON. They are new objects in each frame, and placing their labels is slow, so the
+ * layout below depends on this text instead.
  */
 const partitionText = $derived(JSON.stringify(partition));
 const { layout, groupLabels } = $derived.by(() => {
   if (hasSites) return { layout: arranged, groupLabels: [] };
+
   void partitionText;
   const sides = untrack(() => partition);
+  const narrowTop = inset.bottom === 0 ? CAPTION_HEIGHT : 8;
   const room = {
     left: 8 + inset.left,
     right: width - inset.right - 8,
-    top: inset.top + (!narrow ? VIEW_SWITCH_HEIGHT : inset.bottom === 0 ? CAPTION_HEIGHT : 8),
+    top: inset.top + (narrow ? narrowTop : VIEW_SWITCH_HEIGHT),
     bottom: height - inset.bottom - (narrow ? 8 : CAPTION_HEIGHT + NOTICE_HEIGHT),
   };
   const caches = fitted.place ? [...arranged.caches, fitted.place.box] : arranged.caches;
   const labels = placeGroupLabels(sides, { ...arranged, caches }, room, narrow);
-  // If a label has no room, drop the caches for it, except in a story or a lesson, whose text says the same.
+
+  // If a label has no room, drop the caches for it, except in a story or a lesson, whose text says
+  // the same.
   const isFixed = story.isShown || lessons.lesson || fitted.place;
   if (isFixed || sides.every(({ isDown }, at) => isDown || labels[at]))
     return { layout: arranged, groupLabels: labels };
@@ -204,13 +220,13 @@ const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 46, 3
 const majorities = $derived(placeMajorities(lessons.picture.majorities, stage));
 /** What the clients were told. An answer at which a check has failed is marked as bad. */
 const told = $derived(
-  shown.stage?.clients.map((one): StageClient => {
+  shown.stage?.clients.map((client): StageClient => {
     const isAnswer = ({ kind, place }: EventView): boolean =>
-      kind === 'answered' && place === `c${one.id}`;
+      kind === 'answered' && place === `c${client.id}`;
     const isWrong = shown.violations.some(
       ({ time }) => time === shown.history.past.findLast(isAnswer)?.time,
     );
-    return isWrong ? { ...one, tone: 'bad' } : one;
+    return isWrong ? { ...client, tone: 'bad' } : client;
   }) ?? [],
 );
 const holders = $derived(shown.stage?.clients.filter(({ lock }) => lock).map(({ id }) => id) ?? []);
@@ -227,7 +243,8 @@ const explanation = $derived.by(() => {
   });
   const [here] = followers.toSorted((a, b) => b.x - a.x);
   if (here === undefined) return undefined;
-  const [x, y] = [here.x + stage.radius * 0.45, here.y - stage.radius * 0.98];
+  const x = here.x + stage.radius * 0.45;
+  const y = here.y - stage.radius * 0.98;
   return { x: Math.min(x + 4, width - 98), y: y - 15, pointer: `M${x} ${y}l6-10` };
 });
 const cutNames = $derived(shown.cuts.map(({ from, to }) => `n${from}>n${to}`).join());
@@ -240,14 +257,20 @@ const routeBetween = $derived(
 );
 
 /** The real ends of the messages that a server exchanges on a client's behalf, by message id. */
-const forwarded = $derived(new Map(shown.connections?.forwarded.map((one) => [one.id, one])));
+const forwarded = $derived(
+  new Map(shown.connections?.forwarded.map((message) => [message.id, message])),
+);
 const routeOf = (message: MessageView): Route | undefined =>
   routeBetween(forwarded.get(message.id) ?? message);
 const promptOf = (id: number): PromptState | undefined =>
   shown.connections?.prompts.find(({ client }) => client === id);
-/** Returns the route from a client to the server of its connection, or else the route of its request. */
+/**
+ * Returns the route from a client to the server of its connection, or else the route of its
+ * request.
+ */
 function clientRoute({ id, current, lastAnswer, target }: ClientView): Route | undefined {
-  const [name, prompt] = [`c${id}`, promptOf(id)];
+  const name = `c${id}`;
+  const prompt = promptOf(id);
   if (prompt?.server) return routeBetween({ from: name, to: `n${prompt.server}` });
   if (!(current ?? (!prompt && lastAnswer))) return undefined;
   const sent = shown.messages.find(({ from, to }) => from === name || to === name);
@@ -481,13 +504,7 @@ function onkeydown(event: KeyboardEvent): void {
               !narrow &&
               (!hasSites || stage.clientSize === 'card') &&
               !page.presenting.isOn}
-            requestAt={!narrow
-              ? 'above'
-              : inset.bottom > 0 || hasSites
-                ? 'stacked'
-                : clients.length < 3
-                  ? 'beside'
-                  : 'below'}
+            {requestAt}
             tabindex={tabindex(`[data-client="${client.id}"]`)}
             onclick={() => session.select({ client: client.id })}
           />
@@ -523,7 +540,9 @@ function onkeydown(event: KeyboardEvent): void {
       <!-- The caches are drawn after the messages, so that none covers a value. -->
       {#each shown.stage?.caches ?? [] as cache (cache.server)}
         {@const at = cache.server - 1}
-        {@const [node, server, room] = [shown.nodes[at], stage.nodes[at], stage.caches[at]]}
+        {@const node = shown.nodes[at]}
+        {@const server = stage.nodes[at]}
+        {@const room = stage.caches[at]}
         {#if node && server && room && !recovery.checks(node)}
           <ServerCache
             {cache}

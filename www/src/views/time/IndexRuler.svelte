@@ -1,11 +1,14 @@
 <script lang="ts">
-/** The ruler of the log strip in a run from given logs: the indexes above the cells, and the legend for safe entries. */
+/**
+ * The ruler of the log strip in a run from given logs: the indexes above the cells, and the legend
+ * for safe entries.
+ */
 import { GAP, type LogAxis } from '../../drawing/log-axis';
 
 let { axis, hasSafe }: { axis: LogAxis; hasSafe: boolean } = $props();
 
 const indexes = $derived(
-  Array.from({ length: axis.newest - axis.older }, (_, at) => axis.older + at + 1),
+  Array.from({ length: axis.lastCell - axis.lastFolded }, (_, at) => axis.lastFolded + at + 1),
 );
 const hasNames = $derived(axis.left > 80);
 </script>

@@ -1,7 +1,7 @@
 <script lang="ts">
 /**
- * The log strip below the stage: the logs and snapshots of all servers, aligned by index. With `explains`, it has a
- * legend for dashed entries, for first visitors.
+ * The log strip below the stage: the logs and snapshots of all servers, aligned by index. With
+ * `explains`, it has a legend for dashed entries, for first visitors.
  */
 import { prefersReducedMotion } from 'svelte/motion';
 import { fly } from 'svelte/transition';
@@ -14,8 +14,8 @@ import {
   type LogAxis,
   lastOf,
   logAxis,
-  STEPS_SPARE_HEIGHT,
   textWidth,
+  WALKTHROUGH_SPARE_HEIGHT,
   wholeAxis,
 } from '../../drawing/log-axis';
 import { formatCount, roleText, withoutPadding } from '../../drawing/words';
@@ -65,7 +65,10 @@ const left = $derived(narrow ? nameWidth + 10 : 140);
 let hovered: number | undefined = $state();
 
 const count = $derived(session.shown.nodes.length);
-const usualPitch = $derived(count > 5 ? MIN_PITCH : count > 4 ? 22 : 26);
+const usualPitch = $derived.by(() => {
+  if (count > 5) return MIN_PITCH;
+  return count > 4 ? 22 : 26;
+});
 /** In a run from given logs, the cells show their terms, as the paper's figures do. */
 const table = $derived(recovery.view ? undefined : (session.shown.stage?.table ?? undefined));
 
@@ -78,7 +81,10 @@ function stateOf(node: NodeView): { text: string; tone: string } {
   return { text: node.role === 'leader' ? text : '', tone: 'plain' };
 }
 
-/** Adds the term of a row's last entry to its note if the leader's differs, since the ruler has only the leader's terms. */
+/**
+ * Adds the term of a row's last entry to its note if the leader's differs, since the ruler has only
+ * the leader's terms.
+ */
 function withTerm(row: Row): Row {
   const { logs, leader } = session.shown;
   const end = row.entries.at(-1);
@@ -92,12 +98,12 @@ function withTerm(row: Row): Row {
 }
 
 /**
- * Fits a row to a run from given logs. Without a leader, no log is the right one, so no entry is marked as differing,
- * and the note says whether the server can win an election.
+ * Fits a row to a run from given logs. Without a leader, no log is the right one, so no entry is
+ * marked as differing, and the note says whether the server can win an election.
  */
 function ofTable(row: Row, node: NodeView): Row {
   if (session.shown.leader) return row;
-  const entries = row.entries.map((one) => ({ ...one, differs: false }));
+  const entries = row.entries.map((entry) => ({ ...entry, differs: false }));
   return { ...row, entries, note: givenLogs.atRest?.rows[node.id - 1]?.election ?? '' };
 }
 
@@ -119,10 +125,12 @@ function rowsOf(node: NodeView): LabeledRow[] {
   const all = recovery.rowsOf(node) ?? session.shown.logs?.servers[node.id - 1]?.rows ?? [];
   const rows = all.map((given): LabeledRow => {
     const namesTerm = story.isTold && node.status !== 'up';
-    const row = table ? ofTable(given, node) : namesTerm ? withTerm(given) : given;
+    let row = given;
+    if (table) row = ofTable(given, node);
+    else if (namesTerm) row = withTerm(given);
     const name = row.kind === 'own' ? state.text : ROW_NAMES[row.kind];
     // Without a column for notes, those that matter stand below their row.
-    const differs = story.isTold && row.entries.some((one) => one.differs);
+    const differs = story.isTold && row.entries.some((entry) => entry.differs);
     const matters = differs || all.length > 1 || row.tone !== 'plain' || state.tone !== 'plain';
     const below =
       hasNotes || table || !matters ? [] : [narrow ? name : '', row.note].filter(Boolean);
@@ -150,7 +158,7 @@ const textHeight = ({ row, below }: LabeledRow): number =>
 const labeled = $derived(session.shown.nodes.map((node) => ({ node, rows: rowsOf(node) })));
 /** The strip's height throughout a walkthrough. More rows move closer together, and then scroll. */
 const fixedHeight = $derived(
-  story.isOpen ? RULER + count * usualPitch + STEPS_SPARE_HEIGHT : undefined,
+  story.isOpen ? RULER + count * usualPitch + WALKTHROUGH_SPARE_HEIGHT : undefined,
 );
 const pitch = $derived.by(() => {
   if (fixedHeight === undefined) return usualPitch;
@@ -173,7 +181,10 @@ const servers = $derived.by(() => {
     return { node, state: stateOf(node), rows: placed, top, height: y - top };
   });
 });
-/** While time runs, rows come and go. The strip doesn't shrink then, so that the cluster stands still. */
+/**
+ * While time runs, rows come and go. The strip doesn't shrink then, so that the cluster stands
+ * still.
+ */
 let tallest = 0;
 const height = $derived.by(() => {
   if (count === 0) return RULER + USUAL_SERVERS * pitch;
@@ -191,21 +202,27 @@ const current = $derived.by(() => {
   const own = (running.length > 0 ? running : servers).flatMap(({ rows }) => rows[0]?.row ?? []);
   return own.filter((row) => !isForeign(row));
 });
-/** The indexes at which the bars of snapshots and files end. `last || []` skips those without an index. */
+/**
+ * The indexes at which the bars of snapshots and files end. `last || []` skips those without an
+ * index.
+ */
 const barEnds = $derived(allRows.flatMap(({ bars }) => bars.flatMap(({ last }) => last || [])));
 const extent: Extent = $derived({
   head: Math.max(0, ...current.map(lastOf)),
-  far: Math.max(0, ...allRows.map(lastOf)),
+  maxIndex: Math.max(0, ...allRows.map(lastOf)),
   focus: recovery.focus,
   shortestBar: barEnds.length > 0 ? Math.min(...barEnds) : undefined,
 });
-/** The indexes that get narrow cells in a story, because all logs have only unmarked internal entries there. */
+/**
+ * The indexes that get narrow cells in a story, because all logs have only unmarked internal
+ * entries there.
+ */
 const housekeeping = $derived.by(() => {
   const entries = story.isTold ? (session.shown.stage?.entries ?? []) : [];
   return [...new Set(entries.map(({ index }) => index))].filter(
     (index) =>
       !subject.entries.includes(index) &&
-      entries.every((one) => one.index !== index || one.isHousekeeping),
+      entries.every((entry) => entry.index !== index || entry.isHousekeeping),
   );
 });
 /** The entries that need a cell: those of the step, or else the start of a recent conflict. */
@@ -213,10 +230,13 @@ const marked = $derived.by((): number[] => {
   const lastHeld = (subject.named?.needed ?? []).flatMap(({ index }) => index - 1 || []);
   const ofStep = [...subject.entries, ...lastHeld, ...lessons.picture.markedEntries];
   if (ofStep.length > 0) return ofStep;
-  const conflicts = current.flatMap(({ entries }) => entries.find((one) => one.differs) ?? []);
+  const conflicts = current.flatMap(({ entries }) => entries.find((entry) => entry.differs) ?? []);
   return conflicts.map(({ first }) => first).filter((first) => first > extent.head - RECENT);
 });
-/** The axis whose cells show commands. It is not used for given logs or compared files, whose commands are unknown. */
+/**
+ * The axis whose cells show commands. It is not used for given logs or compared files, whose
+ * commands are unknown.
+ */
 const wideAxis = $derived.by((): LogAxis | undefined => {
   const hasForeignLog = allRows.some((row) => isForeign(row) && row.entries.length > 0);
   if (table || recovery.view || hasForeignLog) return undefined;
@@ -231,7 +251,10 @@ const wideAxis = $derived.by((): LogAxis | undefined => {
   const room = width - left - (hasNotes ? NOTES.short : 0);
   return commandAxis(left, room, ofOwn, marked, housekeeping);
 });
-const notesWidth = $derived(!hasNotes ? 0 : wideAxis ? NOTES.short : NOTES.long);
+const notesWidth = $derived.by(() => {
+  if (!hasNotes) return 0;
+  return wideAxis ? NOTES.short : NOTES.long;
+});
 const hasSafe = $derived(
   table?.safe != null && (table.safe.length > 0 || allRows.some((row) => row.commit)),
 );
@@ -247,10 +270,10 @@ const axis = $derived(
 );
 /** The notes follow a short table closely. */
 const notesLeft = $derived(
-  Math.min(width - notesWidth, termAxis?.end(extent.far + 1) ?? width) + 24,
+  Math.min(width - notesWidth, termAxis?.end(extent.maxIndex + 1) ?? width) + 24,
 );
 const carried = (index: number, term: number): StageEntry | undefined =>
-  session.shown.stage?.entries.find((one) => one.index === index && one.term === term);
+  session.shown.stage?.entries.find((entry) => entry.index === index && entry.term === term);
 
 /** Returns the entry that a step says a server needs, if it would come next in this row. */
 function neededIn(row: Row, { id }: NodeView): number | undefined {
@@ -268,10 +291,10 @@ function linesOf(note: string): string[] {
 /** Describes the keys in a snapshot's bar, the longest text first. */
 function heldIn(server: number, { isSnapshot, last, look }: BarView): string[] {
   const snapshot = session.shown.stage?.snapshots.find(
-    (one) =>
-      (one.server === server || !one.isForeign) &&
-      one.last === last &&
-      one.isForeign === (look === 'foreign'),
+    (candidate) =>
+      (candidate.server === server || !candidate.isForeign) &&
+      candidate.last === last &&
+      candidate.isForeign === (look === 'foreign'),
   );
   const held = keys.shown.flatMap(({ key, rank }, at) => {
     const value = snapshot?.values[at];
@@ -293,21 +316,22 @@ const leaders = $derived(
   ),
 );
 /**
- * The labels above the rows: the terms of the leader's log, or else of the longest. The cluster is named too if a
- * disk has data of another one, or the run is about recovery.
+ * The labels above the rows: the terms of the leader's log, or else of the longest. The cluster is
+ * named too if a disk has data of another one, or the run is about recovery.
  */
 const ruler = $derived.by(() => {
   const leader = servers.find(({ node }) => node.id === session.shown.leader?.id)?.rows[0]?.row;
   const log = leader ?? current.toSorted((a, b) => lastOf(b) - lastOf(a))[0];
   const shown = (log?.entries ?? []).filter(
-    ({ first, last, term }) => term > 0 && last > axis.older && first <= axis.newest,
+    ({ first, last, term }) => term > 0 && last > axis.lastFolded && first <= axis.lastCell,
   );
   const terms = shown
     .filter(({ term }, at) => term !== shown[at - 1]?.term)
     .map(({ first, term }) => ({
-      x: axis.end(Math.max(first - 1, axis.older)),
+      x: axis.end(Math.max(first - 1, axis.lastFolded)),
       text: `term ${term}${leaders.has(term) ? `, ${session.shown.nameOf(leaders.get(term) ?? 0)} ${term === session.shown.leader?.term ? 'leads' : 'led'}` : ''}`,
     }));
+
   const cluster = `this cluster: ${session.shown.logs?.cluster}`;
   const [first, ...later] = terms;
   const named =
@@ -322,7 +346,7 @@ const LEGEND = 'Narrow entries are housekeeping.';
 /** The x of the legend at the end of the ruler, if it is needed and has room. */
 const legendAt = $derived.by(() => {
   const at = width - (hasNotes ? notesWidth - 24 : textWidth(LEGEND));
-  const isNeeded = wideAxis && housekeeping.some((index) => index > axis.older);
+  const isNeeded = wideAxis && housekeeping.some((index) => index > axis.lastFolded);
   return isNeeded && ruler.every(({ x, text }) => x + textWidth(text) < at) ? at : undefined;
 });
 
@@ -489,8 +513,10 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
     {/each}
     {#if axis.breakAt !== undefined}
       {#each servers.flatMap(({ rows }) => rows) as { y, row } (y)}
-        {@const [x, from, long] = [axis.breakAt, y - 2.5, pitch]}
-        {#if (hasNotes && !wideAxis) || lastOf(row) > axis.newest}
+        {@const x = axis.breakAt}
+        {@const from = y - 2.5}
+        {@const long = pitch}
+        {#if (hasNotes && !wideAxis) || lastOf(row) > axis.lastCell}
           <g data-axis-break>
             <path class="gap" d="M{x} {from}v{long}h6v{-long}z" />
             <path

@@ -1,7 +1,8 @@
 <script lang="ts">
 /**
- * The timeline in the time bar. A click goes to a moment, a drag of the position moves through time, and a drag
- * from anywhere else chooses the part to show. Marks of actions can be dragged to another moment.
+ * The timeline in the time bar. A click goes to a moment, a drag of the position moves through
+ * time, and a drag from anywhere else chooses the part to show. Marks of actions can be dragged to
+ * another moment.
  */
 import { untrack } from 'svelte';
 import type { Span } from '../../drawing/time-axis';
@@ -28,7 +29,10 @@ const NAME_OVERHANG = 12;
 const NAME_GAP = 10;
 const NAME_HEIGHT = 14;
 const SHOW_ALL_WIDTH = 76;
-/** The least width of the bracket for the sequence diagram's span. A shorter one looks like part of the position. */
+/**
+ * The least width of the bracket for the sequence diagram's span. A shorter one looks like part of
+ * the position.
+ */
 const MIN_BRACKET = 40;
 
 /** Where marks are close, the one with the highest weight is named. */
@@ -57,9 +61,13 @@ const recoveries = $derived.by(() => {
   return untrack(() => session.shown.logs?.keyRecoveries ?? []);
 });
 const isRecovery = ({ kind, node, time }: Marker): boolean =>
-  kind === 'disk' && recoveries.some((one) => one.server === node && one.time === time);
+  kind === 'disk' &&
+  recoveries.some((recovery) => recovery.server === node && recovery.time === time);
 
-/** Tells whether an action caused a marker: it has the same kind and place, and came at most a moment earlier. */
+/**
+ * Tells whether an action caused a marker: it has the same kind and place, and came at most a
+ * moment earlier.
+ */
 function leadsTo(
   action: ActionView,
   { kind, node, time }: Pick<Marker, 'kind' | 'node' | 'time'>,
@@ -132,7 +140,10 @@ const againFrom = $derived.by(() => {
   const middle = again ? pixelAt(again.time) : 0;
   return Math.max(0, Math.min(middle - againWidth / 2, againRoom - againWidth));
 });
-/** The marks whose names have room, each with its name's offset. The most important go first, then the newest. */
+/**
+ * The marks whose names have room, each with its name's offset. The most important go first, then
+ * the newest.
+ */
 const names = $derived.by(() => {
   const shown = new Map<Mark, number>();
   const end = zoom.zoomed ? width - SHOW_ALL_WIDTH : width + NAME_OVERHANG;
@@ -140,11 +151,14 @@ const names = $derived.by(() => {
     ? [{ at: pixelAt(again.time), from: againFrom, to: againFrom + againWidth }]
     : [];
   const newest = marks.filter(({ actions }) => !again || !actions.includes(again)).toReversed();
+
   for (const mark of newest.sort((a, b) => b.weight - a.weight)) {
-    const [at, half] = [pixelAt(mark.time), halfWidth(mark)];
-    const before = placed.filter((one) => one.at <= at).map(({ to }) => to + NAME_GAP);
-    const after = placed.filter((one) => one.at > at).map(({ from }) => from - NAME_GAP);
-    const [first, last] = [Math.max(0, ...before), Math.min(end, ...after)];
+    const at = pixelAt(mark.time);
+    const half = halfWidth(mark);
+    const before = placed.filter((label) => label.at <= at).map(({ to }) => to + NAME_GAP);
+    const after = placed.filter((label) => label.at > at).map(({ from }) => from - NAME_GAP);
+    const first = Math.max(0, ...before);
+    const last = Math.min(end, ...after);
     const from = Math.max(first, Math.min(at - half, last - 2 * half));
     const moved = from - (at - half);
     // The mark stays below the middle of its name, except at the ends.
@@ -179,7 +193,8 @@ const pixelAt = (time: number): number => share(time) * width;
 const halfWidth = ({ name }: Mark): number => (name.length * LETTER_WIDTH) / 2;
 /** Returns the marks at the pointer, or whose names are there, the nearest first. */
 function marksAt(event: PointerEvent, reach = MARK_HIT_DISTANCE): Mark[] {
-  const [at, rail] = [pointerX(event), zoom.timeline?.getBoundingClientRect()];
+  const at = pointerX(event);
+  const rail = zoom.timeline?.getBoundingClientRect();
   const onNames = event.clientY < (rail?.top ?? 0) + NAME_HEIGHT;
   const distance = (mark: Mark): number => {
     const moved = names.get(mark);
@@ -206,10 +221,11 @@ function onpointerdown(event: PointerEvent & { currentTarget: HTMLElement }): vo
 
 function onpointermove(event: PointerEvent): void {
   const at = pointerX(event);
-  if (drag === 'position') void session.playback.goTo(timeAt(at));
+  if (drag === 'position') void session.playback.seek(timeAt(at));
   else if (drag !== undefined && 'action' in drag) drag = { ...drag, to: at };
   else if (drag !== undefined) {
-    const [from, to] = [Math.min(drag.from, at), Math.max(drag.from, at)];
+    const from = Math.min(drag.from, at);
+    const to = Math.max(drag.from, at);
     selection = to - from < CLICK_DISTANCE ? undefined : { from: timeAt(from), to: timeAt(to) };
   }
   tip = { at: share(timeAt(at)), text: tipText(event) };
@@ -228,13 +244,16 @@ function onpointerup(event: PointerEvent): void {
       void session.actions.moveAction(drag.action.id, timeAt(at));
     } else {
       const mark = clicked ? marksAt(event)[0] : undefined;
-      void session.playback.goTo(mark?.time ?? timeAt(at));
+      void session.playback.seek(mark?.time ?? timeAt(at));
     }
   }
   release();
 }
 
-/** Opens the menu of the clicked actions. If it opened on `pointerup`, it would lie under the finger and get the click. */
+/**
+ * Opens the menu of the clicked actions. If it opened on `pointerup`, it would lie under the finger
+ * and get the click.
+ */
 function onclick(event: MouseEvent): void {
   if (clickedActions.length === 0) return;
   page.menu = {
@@ -243,7 +262,7 @@ function onclick(event: MouseEvent): void {
     entries: clickedActions.flatMap((action) => [
       { heading: `${action.label}, ${formatTime(action.time)}` },
       { name: 'Show the steps', run: () => page.telling.show(action) },
-      { name: 'Go to just before it', run: () => session.playback.goTo(action.time - 1) },
+      { name: 'Go to just before it', run: () => session.playback.seek(action.time - 1) },
       { name: 'Take it back', run: () => session.actions.removeAction(action.id) },
     ]),
   };
@@ -273,8 +292,8 @@ function tipText(event: PointerEvent): string {
 
 // Handles Page Up and Page Down. Arrow keys step by event, as everywhere on the page.
 function onkeydown(event: KeyboardEvent): void {
-  if (event.key === 'PageUp') void session.playback.goTo(session.shown.time + length / 20);
-  else if (event.key === 'PageDown') void session.playback.goTo(session.shown.time - length / 20);
+  if (event.key === 'PageUp') void session.playback.seek(session.shown.time + length / 20);
+  else if (event.key === 'PageDown') void session.playback.seek(session.shown.time - length / 20);
   else return;
   event.preventDefault();
 }
@@ -335,7 +354,7 @@ $effect(() => {
     value={session.shown.time}
     aria-label="Timeline"
     aria-valuetext="{formatTime(session.shown.time)} of {formatTime(zoom.whole.to)}"
-    oninput={(event) => session.playback.goTo(Number(event.currentTarget.value))}
+    oninput={(event) => session.playback.seek(Number(event.currentTarget.value))}
     {onkeydown}
   >
   <div
