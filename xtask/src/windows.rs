@@ -214,7 +214,7 @@ fn try_server_that_cant_run(sh: &Shell) -> Result<()> {
     eprintln!("The folder of n2 now names five servers, so `dev` must stop with an error.");
     sh.write_file("flotilla-data/n2/servers", "5")?;
     let dev = Running::start(dev_command(sh, free_port()?)?)?;
-    dev.wait_for("Stops the servers").map(drop)
+    dev.wait_for("Stopping the servers").map(drop)
 }
 
 fn try_fingerprint(sh: &Shell, tests: &Path) -> Result<()> {

@@ -5,9 +5,9 @@ use flotilla_types::{ConfigError, Duration, Settings, settings};
 settings! {
     /// Timeouts and limits of one server. All servers of a cluster should use the same.
     pub struct Config {
-        /// The minimum election timeout: how long a follower waits without hearing from a leader
-        /// before it starts an election. Each timeout is random, between this and the maximum (Raft
-        /// paper, section 5.2). Must be at least twice the heartbeat interval.
+        /// The minimum election timeout: how long a follower waits for a leader's message before it
+        /// starts an election. Must be at least twice the heartbeat interval. Each timeout is
+        /// random, between this and the maximum (Raft paper, section 5.2).
         election_timeout_min: Duration = Duration::millis(150),
             in Duration::millis(2)..=Duration::secs(60);
         /// The maximum election timeout. Must be greater than the minimum.
@@ -16,35 +16,35 @@ settings! {
         /// How often a leader without new entries sends heartbeats.
         heartbeat_interval: Duration = Duration::millis(50),
             in Duration::millis(1)..=Duration::secs(30);
-        /// The maximum payload of one append message. A single entry is always allowed.
+        /// The maximum payload size of an append message. A single entry always fits.
         append_bytes: u64 = 64 << 10, in 1..=64 << 20, "bytes";
-        /// The maximum number of entries in one append message.
+        /// The maximum number of entries in an append message.
         append_entries: u64 = 256, in 1..=65_536, "entries";
         /// How many append messages may be in flight to one follower before the leader waits for an
         /// acknowledgement. A distant follower gets this many more for each eighth of
         /// `election_timeout_min` in its round trip.
         inflight_appends: u64 = 64, in 1..=65_536, "messages";
-        /// The maximum payload in flight to one follower. The limit is lower on a slow link. A
-        /// single append is always allowed.
+        /// The maximum payload size in flight to one follower. The limit is lower on a slow link. A
+        /// single append always fits.
         inflight_bytes: u64 = 1 << 20, in 1..=1 << 30, "bytes";
-        /// The maximum uncommitted payload before a leader replies that it is busy. A single batch
-        /// is always allowed, and a write larger than `append_bytes` waits for its turn.
+        /// The maximum size of uncommitted entries. Beyond it, the leader applies backpressure by
+        /// replying that it is busy. A single batch always fits, and a write above `append_bytes`
+        /// waits for its turn.
         uncommitted_bytes: u64 = 16 << 20, in 1..=4 << 30, "bytes";
-        /// How many payload bytes of committed entries a server applies before it defers the rest
-        /// to its next step. Each operation, and each key that it evicts, counts as at least 64
-        /// bytes.
+        /// The payload size of committed entries that a server applies in one step. Each operation,
+        /// and each key that it evicts, counts as at least 64 bytes.
         apply_bytes: u64 = 64 << 20, in 1..=4 << 30, "bytes";
         /// The maximum size of a snapshot chunk, which is sent as one message.
         snapshot_chunk_bytes: u64 = 4 << 10, in 1..=64 << 20, "bytes";
         /// The maximum number of snapshot chunks in flight to one follower.
         snapshot_inflight: u64 = 4, in 1..=1_024, "messages";
-        /// The maximum rate at which a leader sends snapshots, across all followers.
+        /// The rate limit for sending snapshots, shared by all followers.
         snapshot_bytes_per_second: u64 = 16 << 20, in 1_024..=1 << 40, "bytes";
         /// How many entries before a new snapshot stay in the log, so that a follower that is only
         /// a little behind needs no snapshot.
         trailing_entries: u64 = 16, in 0..=1_000_000, "entries";
-        /// The maximum log payload kept in memory, not counting unapplied entries. A leader reads
-        /// older entries from disk when a follower needs them.
+        /// The maximum payload size of applied log entries kept in memory. The leader reads older
+        /// entries from disk when a follower needs them.
         memory_bytes: u64 = 1 << 30, in 0..=1 << 40, "bytes";
         /// Whether a server asks for pre-votes before it starts an election in a new term
         /// (dissertation, section 9.6).
@@ -60,18 +60,19 @@ settings! {
         /// shortened by this amount. Must be at most half of `election_timeout_min`.
         clock_jump_bound: Duration = Duration::millis(20),
             in Duration::ZERO..=Duration::secs(30);
-        /// The minimum interval over which a leader measures a follower's clock drift.
+        /// The minimum interval over which the leader measures a follower's clock drift.
         clock_window: Duration = Duration::secs(5),
             in Duration::millis(100)..=Duration::secs(3_600);
         /// How long a leader waits for a leadership transfer to complete, once earlier writes are
         /// committed. It refuses proposals meanwhile.
         transfer_timeout: Duration = Duration::millis(300),
             in Duration::millis(1)..=Duration::secs(600);
-        /// How many entries a learner may lag behind and still count as caught up. It may lack more
-        /// entries if they are at most two round trips old.
+        /// The maximum lag at which a learner counts as caught up. It may lag further by entries
+        /// that are at most two round trips old.
         promotion_lag: u64 = 16, in 0..=1_000_000, "entries";
-        /// Whether the lower id wins when two servers with equal logs ask each other for a pre-vote
-        /// at the same time. Otherwise they may split the vote. It applies from level 2 on.
+        /// Whether to avoid split votes: if two servers with equal logs request pre-votes from each
+        /// other at the same time, only the one with the lower id gets it. It applies from level 2
+        /// on.
         break_ties: bool = false => skip;
     }
 }

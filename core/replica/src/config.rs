@@ -39,14 +39,15 @@ settings! {
         /// The number of applied entries that triggers a snapshot. From level 3 on, a large cache
         /// waits for this many entries per 64 MiB of its size.
         entries: u64 = 1_000, in 1..=100_000_000, "entries";
-        /// The applied payload that also triggers a snapshot, which limits the log to replay at
-        /// startup. From level 2 on, 4/9 of the largest snapshot's size is added, and writes are
-        /// throttled so that the log grows by little more during a snapshot.
+        /// A server also takes a snapshot after applying this many payload bytes, which bounds the
+        /// replay at startup. From level 2 on, the threshold grows by 4/9 of the largest snapshot,
+        /// and writes are throttled so that the log grows by little more than that during a
+        /// snapshot.
         log_bytes: u64 = 1 << 30, in 1_024..=1 << 40, "bytes";
-        /// The size of the chunks in which a snapshot is encoded and written, one at a time. A step
-        /// therefore copies at most one chunk and one value.
+        /// A snapshot is encoded and written in chunks of this size, one at a time, so that a step
+        /// copies at most one chunk and one value.
         piece_bytes: u64 = 256 << 10, in 1..=64 << 20, "bytes";
-        /// How many bytes are written to a snapshot file between fsyncs.
+        /// How many bytes of a snapshot are written between two fsyncs.
         sync_bytes: u64 = 0, in 0..=1 << 30, "bytes" => skip;
     }
 }

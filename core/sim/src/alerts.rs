@@ -283,6 +283,7 @@ impl World {
         report.commit = replica.raft().commit();
         report.leads = replica.raft().leader() == Some(from.id);
         report.has_vote = replica.raft().standing() == Standing::Voter;
+        report.is_vote_on_hold = replica.raft().is_vote_on_hold();
         report.founding = replica.founding();
         report.bootstraps_with = self.bootstraps_with(from.id);
         report.has_removed_receiver = replica.removed_members().contains(&to);

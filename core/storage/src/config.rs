@@ -5,12 +5,12 @@ use flotilla_types::{ConfigError, Duration, Settings, settings};
 settings! {
     /// The size of log segments, and the retention of quarantined files.
     pub struct Config {
-        /// The size at which the write-ahead log starts a new segment.
+        /// The size at which the write-ahead log starts a new segment file.
         segment_bytes: u64 = 64 << 10, in 256..=1 << 30, "bytes";
-        /// The maximum total size of the files that recovery has quarantined. Above it, a voter
-        /// deletes the oldest.
+        /// The size limit for files that recovery has quarantined. Above it, a voter deletes the
+        /// oldest ones.
         quarantine_bytes: u64 = 256 << 20, in 0..=1 << 40, "bytes";
-        /// The minimum time after startup for which a server keeps a quarantined file.
+        /// The minimum time after startup for which quarantined files are kept.
         quarantine_age: Duration = Duration::secs(86_400),
             in Duration::ZERO..=Duration::secs(366 * 86_400);
     }

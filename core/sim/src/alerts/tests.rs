@@ -419,6 +419,30 @@ fn the_last_server_with_data_says_that_no_leader_can_be_elected() {
 }
 
 #[test]
+fn servers_that_have_all_lost_data_say_so_but_never_count_a_silent_one() {
+    let is_raised =
+        |world: &World| kinds(world.node(NodeId(1))).contains(&AlertKind::TooManyVotesOnHold);
+    for (release, is_claimed) in [(Release::V0_6, false), (Release::NEWEST, true)] {
+        let mut world = of_release(release, 3);
+        act(&mut world, Action::crash(NodeId(2)));
+        act(&mut world, Action::crash(NodeId(3)));
+
+        wipe(&mut world, NodeId(1));
+        run(&mut world, 5_000);
+        assert!(!is_raised(&world), "the others are only silent");
+
+        wipe(&mut world, NodeId(2));
+        wipe(&mut world, NodeId(3));
+        assert_eq!(is_raised(&world), is_claimed, "{release}");
+
+        act(&mut world, Action::crash(NodeId(2)));
+        act(&mut world, Action::crash(NodeId(3)));
+        run(&mut world, 11_000);
+        assert!(!is_raised(&world), "their reports have expired");
+    }
+}
+
+#[test]
 fn a_leader_that_reports_no_health_excuses_waiting_writes_for_a_minute() {
     let mut world = world("", "");
     run(&mut world, 1_000);

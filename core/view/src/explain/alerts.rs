@@ -364,6 +364,6 @@ mod tests {
             n3's clock is too slow: lease reads may be outdated. It is 59700 to 60300 ppm too slow, compared with n1's. The limit is 10000 ppm.
             n1's clock has jumped back by 1.2 s. n1 noticed it 1000 ms ago. It has postponed its timers, and has no lease.
             n1's vote is on hold until it has caught up. n1's disk may lack data of this cluster. Only the leader can send it what is missing.
-            No leader can be elected: too many votes are on hold. n2 and n3 may have lost data, and fewer than two voters are left. A new leader could lack committed writes. Restore the data directory of one of them, or start a new cluster."#]].assert_eq(&lines.join("\n"));
+            No leader can be elected: too many votes are on hold. n2 and n3 may have lost data, and fewer than two voters are left. A new leader could lack committed writes. Restore enough of their data directories, or start a new cluster."#]].assert_eq(&lines.join("\n"));
     }
 }

@@ -11,7 +11,7 @@ pub(super) const SOURCE: &str = "docs/how/snapshots.md";
 pub(super) fn stuck(on_hold: &[NodeId], needed: u64) -> String {
     format!(
         "{} may have lost data, and fewer than {} are left. A new leader could lack committed writes. \
-         Restore the data directory of one of them, or start a new cluster.",
+         Restore enough of their data directories, or start a new cluster.",
         list(on_hold),
         count(needed, "voter", "voters")
     )
