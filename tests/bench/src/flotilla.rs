@@ -32,8 +32,10 @@ pub(crate) fn run(level: EventLevel, servers: u64, window: u64, proposals: u64) 
     };
     let servers = ids.iter().map(start).collect();
     let in_flight = VecDeque::new();
-    let mut out = Output::default();
-    out.level = level;
+    let out = Output {
+        level,
+        ..Output::default()
+    };
     let mut cluster = Cluster {
         servers,
         in_flight,

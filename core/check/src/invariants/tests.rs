@@ -409,8 +409,8 @@ fn different_entries_committed_or_applied_at_one_index_fail() {
     assert_eq!(failed_checks(&checker), []);
 
     let term = Term(99);
-    let within = Term(99);
-    let another = Committed { term, within };
+    let committed_in = Term(99);
+    let another = Committed { term, committed_in };
     checker.facts(commit).committed = Some(another);
     let committed = learns_commit(leader, Index::ZERO, commit);
     show_raft(&mut checker, &world, leader, committed);
