@@ -243,8 +243,8 @@ test('the recorded incident shows in every view, continues as a simulation, and 
   const flipped = Buffer.from(EXAMPLE);
   flipped.writeUInt8(flipped.readUInt8(9_000) ^ 1, 9_000);
   for (const [bytes, says] of [
-    [flipped, /damaged at byte \d+. `?flotilla replay/],
-    [EXAMPLE.subarray(0, 9_000), /cut short after 9000 bytes. `?flotilla replay/],
+    [flipped, /corrupt at byte \d+. `?flotilla replay/],
+    [EXAMPLE.subarray(0, 9_000), /truncated after 9000 bytes. `?flotilla replay/],
     [Buffer.from([0x1f, 0x8b, 8]), /compressed/],
   ] as const) {
     await choose(page, 'bad.flotilla', bytes);

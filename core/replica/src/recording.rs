@@ -63,7 +63,7 @@ pub struct File {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RecordingError {
-    #[error("it is no file of `flotilla record save`")]
+    #[error("it is not a recording from `flotilla record save`")]
     NoRecording,
     #[error("it is compressed: unpack it first")]
     Compressed,
@@ -71,9 +71,9 @@ pub enum RecordingError {
     OneServer,
     #[error("a newer release wrote it: use that release or a later one")]
     Newer,
-    #[error("it is damaged at byte {offset}")]
+    #[error("it is corrupt at byte {offset}")]
     Damaged { offset: u64 },
-    #[error("it is cut short after {offset} bytes")]
+    #[error("it is truncated after {offset} bytes")]
     CutShort { offset: u64 },
 }
 

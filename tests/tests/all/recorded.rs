@@ -152,12 +152,12 @@ fn a_file_that_is_damaged_or_beyond_the_limits_is_refused_with_the_cause() {
     });
     let files = [
         (huge, "at most 300 MB"),
-        (changed(|all| all[9].node = NodeId(4)), "damaged at byte"),
+        (changed(|all| all[9].node = NodeId(4)), "corrupt at byte"),
         (
             changed(|all| all.last_mut().expect("the example has it").record = Record::Killed),
-            "cut short",
+            "truncated",
         ),
-        (FILE[..FILE.len() - 1].into(), "cut short"),
+        (FILE[..FILE.len() - 1].into(), "truncated"),
         (
             FILE.iter()
                 .flat_map(|byte| {
