@@ -47,17 +47,17 @@ pub enum OpenError {
     #[error("{0}. `flotilla replay FILE` checks what it has")]
     Unreadable(RecordingError),
     #[error(
-        "the page opens at most {} MB. Save less with `--last`, or check this file with `flotilla replay FILE`",
+        "the playground opens at most {} MB. Save less with `--last`, or check this file with `flotilla replay FILE`",
         MAX_PAGE_BYTES / 1_000_000
     )]
     TooLarge,
     #[error(
-        "the page shows only servers n1 to n{}, for a week. `flotilla replay FILE` checks this file",
+        "the playground shows only servers n1 to n{}, for a week. `flotilla replay FILE` checks this file",
         MAX_PAGE_SERVERS
     )]
     BeyondBounds,
     #[error(
-        "this page can't read the settings of release {0}. `flotilla replay FILE` of that release checks the file"
+        "this playground can't read the settings of release {0}. `flotilla replay FILE` of that release checks the file"
     )]
     Settings(String),
 }
