@@ -27,7 +27,7 @@ pub(super) fn ends() -> Explanation {
 pub(super) fn differs(place: Place, input: &str, release: &str) -> Explanation {
     let own = env!("CARGO_PKG_VERSION");
     let reason = format!(
-        "The difference came with {input}. Release {release} recorded it, and this page is release {own}."
+        "The difference came with {input}. Release {release} recorded it, and this playground is release {own}."
     );
     story(
         "replay-differs",

@@ -20,7 +20,7 @@ pub(super) fn scenario(run: &Run) -> ScenarioView {
     ScenarioView {
         name: shorten(name.unwrap_or("Trace"), MAX_NAME_CHARS),
         about: format!(
-            "A trace of another Raft, with {servers}. The page shows what its steps report, and runs none of its code."
+            "A trace of another Raft, with {servers}. The playground shows what its steps report, and runs none of its code."
         ),
         seed: 0,
         nodes: run.names().len() as u32,
