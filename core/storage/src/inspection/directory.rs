@@ -88,11 +88,11 @@ fn text(path: &str, holder: Option<&str>, inspection: &Inspection) -> String {
             "  n{} of cluster {}, incarnation {}",
             owner.node, owner.cluster, owner.incarnation
         ),
-        None => "  no file names the server".into(),
+        None => "  unknown server: no file contains its id".into(),
     });
     if let Some(holder) = holder.map(one_line) {
         lines.push(format!(
-            "  in use by {holder}, so this changes while it is read"
+            "  in use by {holder}, so the files may change during inspection"
         ));
     }
     if let Some(state) = &inspection.recovery {
@@ -119,7 +119,7 @@ fn text(path: &str, holder: Option<&str>, inspection: &Inspection) -> String {
     );
     section(
         &mut lines,
-        "Set aside",
+        "Quarantined",
         inspection.quarantine.iter().map(part),
     );
     section(
