@@ -145,6 +145,6 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String> {
     let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
     match String::from_utf16(&units) {
         Ok(text) if odd.is_empty() => Ok(text),
-        _ => bail!("it begins like UTF-16, but is damaged or cut off"),
+        _ => bail!("it begins like UTF-16, but is corrupt or truncated"),
     }
 }

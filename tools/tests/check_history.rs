@@ -97,7 +97,7 @@ fn encodings_and_line_ends_make_no_difference() {
     check(
         b"\xff\xfe{\0}",
         UNREADABLE,
-        &["like UTF-16, but is damaged"],
+        &["like UTF-16, but is corrupt"],
     );
 }
 
