@@ -51,7 +51,7 @@ async function isRecording(file: File): Promise<boolean> {
 async function read(file: Blob): Promise<{ recording: Uint8Array; isLive: false }> {
   if (file.size > MAX_BYTES) {
     throw new Error(
-      `the page opens at most ${MAX_BYTES / 1e6} MB. Save less with \`--last\`, or check this file with \`flotilla replay FILE\``,
+      `the playground opens at most ${MAX_BYTES / 1e6} MB. Save less with \`--last\`, or check this file with \`flotilla replay FILE\``,
     );
   }
   return { recording: new Uint8Array(await file.arrayBuffer()), isLive: false };
