@@ -122,7 +122,8 @@ impl<W> Calls<W> {
         };
         let can_probe = self.level > Level::ONE && !window.is_former();
         let is_congested = !self.writes[lane as usize].is_empty() || window.is_overloaded(lane);
-        can_probe && is_congested && Lane::BY_COST.contains(&lane)
+        let overlaps_untried = lane == Lane::Untried && !window.is_idle(lane);
+        can_probe && (is_congested || overlaps_untried) && Lane::BY_COST.contains(&lane)
     }
 
     /// Ends a series with a `PING`, if that fits. The cluster skips it if the operation before it

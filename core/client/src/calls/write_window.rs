@@ -124,6 +124,10 @@ impl WriteWindow {
             .filter(move |write| write.lane == lane)
     }
 
+    pub(super) fn is_idle(&self, lane: Lane) -> bool {
+        self.in_lane(lane).next().is_none()
+    }
+
     /// Tells whether the bytes in flight allow another request. Small writes don't wait for others.
     /// One write of each lane always fits, so none starves.
     pub(super) fn has_room(&self, lane: Lane) -> bool {
@@ -288,9 +292,15 @@ impl WriteWindow {
                 Answer::Series(all) => &all[..],
                 only => std::slice::from_ref(only),
             };
-            let allowed = self.allowed_delay();
-            let pace = &mut self.paces[write.lane as usize];
-            pace.adapt_limit(write.departure, write.load.operations, answers, allowed);
+
+            // Operations that have moved to another lane say nothing about those that remain.
+            let flows = write.flows.iter().flatten();
+            let present_lane = flows.map(|flow| self.costs.lane(*flow)).max();
+            if write.lane == Lane::Large || present_lane.is_none_or(|lane| lane == write.lane) {
+                let allowed = self.allowed_delay();
+                let pace = &mut self.paces[write.lane as usize];
+                pace.adapt_limit(write.departure, write.load.operations, answers, allowed);
+            }
             self.costs.learn(now, &write.flows, answers);
         }
     }
