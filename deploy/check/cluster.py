@@ -270,7 +270,7 @@ def exercise(release: Release, clients: Clients) -> None:
     release.render("replicas=5")
     add_pods(2)
     logs = [release.folder / f"{pod.name}.log" for pod in release.pods[3:]]
-    wait_until("they reach the members", lambda: all(f"connected to n{n}" in log.read_text() for log in logs for n in "123"))
+    wait_until("they reach the members", lambda: all(f"connected peer=n{n}" in log.read_text() for log in logs for n in "123"))
     operate("member", "add", "4", "5")
     serving(release.pods)
     roll(three)

@@ -23,7 +23,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
 
       # A server that is down reports nothing. This needs "flotilla" in the name of the scrape job.
       - alert: FlotillaServerDown
@@ -69,11 +69,11 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One in 100 syncs of {{ $labels.instance }} takes {{ $value | humanizeDuration }} or more."
+          summary: "The p99 fsync latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}."
 
       - alert: FlotillaDamagedBytes
         expr: increase(flotilla_checksum_mismatches_total[1h]) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} got damaged bytes from another server. Check the network and the memory of both."
+          summary: "{{ $labels.instance }} got corrupt data from another server. Check the network and the memory of both."

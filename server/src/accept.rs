@@ -41,7 +41,7 @@ pub async fn next(listener: &TcpListener, who: &str) -> (TcpStream, SocketAddr) 
                 // The usual cause is a lack of open files, so pause until some may be closed.
                 if lock(&WARNED_AT).is_none_or(|at| at.elapsed() >= WARNING_PAUSE) {
                     *lock(&WARNED_AT) = Some(Instant::now());
-                    warn!("can't accept a connection of {who}: {error}");
+                    warn!(%error, "can't accept a connection from {who}");
                 }
                 sleep(PAUSE).await;
             }
@@ -71,8 +71,10 @@ pub fn room_for_clients(wanted: u64, servers: usize) -> u64 {
     let room = limit.saturating_sub(reserve).clamp(1, wanted);
     if room < wanted {
         warn!(
-            "the limit of {limit} open files leaves room for {room} clients, and `maxclients` is {wanted}: \
-             raise `ulimit -n` to {}",
+            limit,
+            usable_clients = room,
+            maxclients = wanted,
+            "too few file descriptors for `maxclients`: raise `ulimit -n` to {}",
             wanted + reserve
         );
     }

@@ -237,7 +237,7 @@ impl Host {
             return Some(End::OtherFounders(count));
         }
         if self.disk.have_ended() {
-            return Some(End::Failed("a thread for the disk has ended".into()));
+            return Some(End::Failed("a disk I/O thread exited".into()));
         }
         if !replica.has_shut_down() {
             return None;
@@ -285,7 +285,7 @@ impl Host {
                 self.peers.remove(&(to, traffic));
                 match traffic {
                     Traffic::Requests => self.connections.on_disconnected(self.core.now(), to),
-                    Traffic::Messages => warn!("lost the connection to {to}"),
+                    Traffic::Messages => tracing::info!(peer = %to, "peer connection lost"),
                 }
             }
             Event::Accepted {
@@ -327,8 +327,8 @@ impl Host {
         {
             stats.slow_write_logged = Some(now);
             warn!(
-                "the disk is slow: a write to the log took {} ms, and clients wait for that",
-                took.as_micros() / 1_000
+                duration_ms = took.as_micros() / 1_000,
+                "slow disk: a log write is delaying clients"
             );
         }
     }

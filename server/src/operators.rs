@@ -15,6 +15,7 @@ mod process;
 pub(crate) mod queue;
 pub mod record;
 pub(crate) mod recorder;
+mod recovery;
 pub(crate) mod stats;
 pub(crate) mod status;
 pub(crate) mod words;

@@ -77,7 +77,8 @@ pub fn warnings(settings: &ServerSettings) -> Vec<String> {
     ] {
         if (1..SMALL_CACHE).contains(&bytes) {
             all.push(format!(
-                "`{name}` is only {}. A number without a unit counts bytes, unlike 512mb",
+                "`{name}` is only {}. A number without a unit means bytes: add a unit, as in \
+                 512mb",
                 size(bytes)
             ));
         }
@@ -109,7 +110,7 @@ impl Check<'_> {
             let shown = parent.display();
             ensure!(
                 parent.is_dir(),
-                "`dir` can't be created, because the folder {shown} does not exist"
+                "`dir` can't be created, because the directory {shown} does not exist"
             );
             return may_write(parent).with_context(|| format!("`dir` can't be created in {shown}"));
         }
@@ -147,7 +148,8 @@ impl Check<'_> {
         for finding in &recovered.report.steps {
             if let Finding::OtherCluster { cluster } = finding {
                 self.warnings.push(format!(
-                    "the folder has data of cluster {cluster}, but `cluster` is {}. A start would set that data aside",
+                    "the data directory belongs to cluster {cluster}, but `cluster` is {}. \
+                     Starting the server would quarantine that data",
                     settings.cluster
                 ));
                 break;
@@ -198,7 +200,7 @@ impl Check<'_> {
         }
         let credentials = tls.credentials();
         self.facts.push(format!(
-            "The certificate ends on {}, and has the names {}",
+            "The certificate expires on {}, and is valid for {}",
             date(credentials.end),
             credentials.names().join(", ")
         ));
@@ -222,7 +224,7 @@ impl Check<'_> {
             let begin = Instant::now();
             if let Err(error) = address.to_socket_addrs() {
                 self.warnings
-                    .push(format!("{address} can't be looked up now: {error}"));
+                    .push(format!("{address} can't be resolved now: {error}"));
             } else if begin.elapsed() > SLOW_LOOKUP {
                 self.warnings.push(lookup::slow(&address, begin.elapsed()));
             }

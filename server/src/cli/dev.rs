@@ -60,7 +60,7 @@ pub enum DevError {
     Servers { given: u16 },
     #[error("--port is {given}, but must be between 1 and {}", u16::MAX - PEER_PORTS - MAX_SERVERS)]
     Port { given: u16 },
-    #[error("{dir} has a cluster of {found} servers: leave out --servers, or choose another --dir")]
+    #[error("{dir} has a cluster of {found} servers: omit --servers, or choose another --dir")]
     OtherCount { dir: String, found: u16 },
     #[error(
         "port {port} is in use: stop the other program, maybe another cluster, or choose another --port"
@@ -203,7 +203,8 @@ pub(super) async fn run_with_page(
 ) -> Result<(), DevError> {
     for name in variables() {
         super::messages::warn(&format!(
-            "the variable {name} has no effect: `flotilla dev` takes settings only from --set"
+            "the environment variable {name} has no effect: `flotilla dev` takes settings only \
+             from --set"
         ));
     }
     let files = prepare(options)?;
@@ -272,7 +273,7 @@ pub(super) async fn run_with_page(
         () = greet => None,
     };
 
-    say!("\nStops the servers.");
+    say!("\nStopping the servers.");
     for (stop, task) in stops {
         let _ = stop.send(true);
         let _ = task.await;
@@ -303,7 +304,9 @@ async fn stopped(stop: &mut watch::Receiver<bool>) {
 fn greeting(ports: &[u16], sentinels: &[Option<SocketAddr>], page: Option<&str>) -> String {
     let watch = match page {
         Some(address) => format!("Watch them at {address}"),
-        None => "To watch what they did, drop a file of `flotilla record save` on the page.".into(),
+        None => "To see what they did, run `flotilla record save` and drop the file on the \
+             playground."
+            .into(),
     };
     let sentinels = Vec::from_iter(sentinels.iter().flatten().map(SocketAddr::to_string));
     let sentinels = if sentinels.is_empty() {

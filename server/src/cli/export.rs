@@ -25,15 +25,16 @@ use std::path::PathBuf;
 
 #[derive(Args)]
 pub struct Export {
-    /// The file to write, like dump.rdb.
+    /// The RDB file to write, such as dump.rdb.
     file: PathBuf,
-    /// Read this file of `flotilla backup`, and ask no server.
+    /// Export this backup file instead of a running cluster.
     #[arg(long, value_name = "FILE")]
     backup: Option<PathBuf>,
-    /// Which releases will load the file. The command asks for this if it makes a difference.
+    /// The listpack encoding, which depends on the Redis release that will load the file. Needed
+    /// only if the export asks for it.
     #[arg(long)]
     trailers: Option<Trailers>,
-    /// The version of the file's format. By default, the lowest that keeps the order of small sets.
+    /// The RDB format version. Defaults to the lowest that preserves the order of small sets.
     #[arg(long, value_name = "VERSION")]
     rdb_version: Option<Version>,
     #[command(flatten)]
@@ -44,7 +45,9 @@ impl Export {
     pub fn run(&self) -> Result<()> {
         let name = self.file.display();
         check_output(&self.file, FileKind::Rdb).map_err(|error| match kind_of(&self.file) {
-            Some(FileKind::Backup) => anyhow!("{error:#}. A backup to read belongs after --backup"),
+            Some(FileKind::Backup) => {
+                anyhow!("{error:#}. To export a backup, pass it with --backup")
+            }
             _ => error,
         })?;
         let saved = match &self.backup {

@@ -16,7 +16,7 @@ pub fn read_small(path: &Path) -> io::Result<Vec<u8>> {
         .read_to_end(&mut bytes)?;
     if bytes.len() as u64 > MAX_TEXT_BYTES {
         Err(io::Error::other(format!(
-            "it has more than {MAX_TEXT_BYTES} bytes"
+            "it is larger than {MAX_TEXT_BYTES} bytes"
         )))
     } else {
         Ok(bytes)
@@ -37,7 +37,7 @@ pub fn read_text(path: &Path) -> io::Result<String> {
         [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
         [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8(rest.into()).ok(),
     };
-    text.ok_or_else(|| io::Error::other("it is not text in UTF-8"))
+    text.ok_or_else(|| io::Error::other("it is not UTF-8 text"))
 }
 
 /// Returns the beginning of a plain file, and nothing for other paths: a pipe can be read only
@@ -68,7 +68,7 @@ pub fn check_output(path: &Path, kind: FileKind) -> Result<()> {
     let is_special = path.symlink_metadata().is_ok_and(|it| !it.is_file()) && head.is_empty();
     ensure!(
         !is_special,
-        "{}: it is not a plain file. Choose another path",
+        "{}: it is not a regular file. Choose another path",
         context()
     );
     files::check_output(path, &head, kind).with_context(context)

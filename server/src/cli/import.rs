@@ -28,18 +28,18 @@ use std::io::Seek as _;
 use stream::Stream;
 use writer::Writer;
 
-const FIELD_EXPIRY: &str = "Flotilla has no expiry of single fields";
-const FUNCTIONS: &str = "a library of functions: Flotilla has only scripts";
+const FIELD_EXPIRY: &str = "Flotilla does not support hash field expiry";
+const FUNCTIONS: &str = "a function library: Flotilla supports only scripts";
 
 #[derive(Args)]
 pub struct Import {
-    /// An RDB file, redis://HOST:PORT, or rediss://HOST:PORT for TLS. The password of that Redis is
-    /// read from REDISCLI_AUTH.
+    /// An RDB file, redis://HOST:PORT, or rediss://HOST:PORT for TLS. The source's password is read
+    /// from REDISCLI_AUTH.
     source: String,
     /// Accept a source that has only a part of the data, such as one shard of a Redis Cluster.
     #[arg(long)]
     partial: bool,
-    /// Go on when the cluster evicts keys, and succeed although imported keys are gone.
+    /// Continue, and exit successfully, even if the cluster evicts imported keys.
     #[arg(long)]
     allow_eviction: bool,
     #[command(flatten)]

@@ -13,12 +13,12 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Args)]
 pub struct Inspect {
-    /// A server's folder, or a backup.
+    /// A data directory or a backup file.
     path: PathBuf,
     /// Print JSON.
     #[arg(long)]
     json: bool,
-    /// Also list the result of each file's check.
+    /// Also list the verification result of each file.
     #[arg(long)]
     verify: bool,
 }
@@ -33,7 +33,7 @@ pub fn inspect(args: &Inspect) -> Result<()> {
     } else {
         found.text()
     });
-    ensure!(found.sound, "the folder is not sound");
+    ensure!(found.sound, "the data directory failed verification");
     Ok(())
 }
 

@@ -97,7 +97,7 @@ pub async fn start(
         Ok(listener) => listener,
     };
     let secret: [u8; 16] = ring::rand::generate(&ring::rand::SystemRandom::new())
-        .map_err(|_| io::Error::other("no random numbers"))?
+        .map_err(|_| io::Error::other("can't generate random numbers"))?
         .expose();
     let port = listener.local_addr()?.port();
     let token = format!("{:032x}", u128::from_le_bytes(secret));
@@ -147,7 +147,7 @@ impl Live {
         match (request.method(), &words[..]) {
             _ if !self.is_own(&request) => Err((
                 StatusCode::FORBIDDEN,
-                "only the page of this address may ask".into(),
+                "cross-origin requests are not allowed".into(),
             )),
             (_, ["live", token, ..]) if !self.is_token(token) => Err((
                 StatusCode::FORBIDDEN,
@@ -210,7 +210,7 @@ impl Live {
     fn new_viewer(&self, now: CalendarTime) -> Result<Viewer> {
         let open = |(dir, _): &(PathBuf, _)| {
             let mut reader = Reader::open(Box::new(Folder::of(dir)))
-                .context("a server records nothing: leave out `record_size=0`")?;
+                .context("recording is disabled on a server: omit `record_size=0`")?;
             reader
                 .skip_to(now - PAST)
                 .context("a server's recording has no checkpoint: raise `record_size`")?;

@@ -26,6 +26,10 @@ pub fn start_log(verbose: u8, is_json: bool) {
         let value = terminal::one_line(&format!("{value:?}"));
         match field.name() {
             "message" => write!(line, "{value}"),
+            // Quote a value with spaces, so that a parser finds its end.
+            name if value.contains(' ') && !value.starts_with('"') => {
+                write!(line, "{name}={value:?}")
+            }
             name => write!(line, "{name}={value}"),
         }
     });

@@ -5,7 +5,7 @@ use super::program::print;
 use super::progress::Progress;
 use super::remote::{Remote, Target};
 use crate::cluster::note::Report;
-use crate::operators::advice::NO_MAJORITY;
+use crate::operators::advice::NO_QUORUM;
 use crate::operators::status::Status;
 use crate::operators::{alerts, backup};
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -26,7 +26,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 pub(super) fn fetch(remote: &mut Remote) -> Result<Status> {
     let Value::Bulk(json) = remote.ask(&["FLOTILLA", "STATUS"])? else {
-        bail!("this is no server of Flotilla")
+        bail!("this is not a Flotilla server")
     };
     Ok(serde_json::from_slice(&json)?)
 }
@@ -119,7 +119,8 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
         }
         ensure!(
             moved_at.elapsed() < PATIENCE,
-            "the change did not take place, perhaps because the leader changed: try again\n\n{status}"
+            "the membership change was not applied, perhaps because the leader changed: try \
+             again\n\n{status}"
         );
         sleep(PAUSE);
     }
@@ -133,16 +134,16 @@ fn waiting(leader: &Report, add: &[u32]) -> String {
         (None, _) if leader.catching_up.contains_key(node) => {
             leader.catching_up[node].text(NodeId(*node))
         }
-        (None, Some(lag)) => format!("n{node} lacks {lag} entries"),
-        (None, None) => format!("n{node} has not answered"),
+        (None, Some(lag)) => format!("n{node} is {lag} entries behind"),
+        (None, None) => format!("n{node} has not responded"),
     };
     let new = BTreeSet::from_iter(add.iter().chain(&leader.learners));
     let why = if new.is_empty() {
-        "a majority must store the new list".into()
+        "waiting for a quorum to commit it".into()
     } else {
         Vec::from_iter(new.into_iter().map(lag)).join(", ")
     };
-    format!("the members are changing: {why}. Ctrl-C only ends the wait")
+    format!("membership change in progress: {why}. Ctrl-C does not cancel it")
 }
 
 pub fn transfer(target: &Target, to: Option<u32>) -> Result<()> {
@@ -166,7 +167,8 @@ pub fn transfer(target: &Target, to: Option<u32>) -> Result<()> {
         }
         ensure!(
             begin.elapsed() < PATIENCE / 2,
-            "leadership did not move: the next leader must run and have caught up, which a heavy load of writes can prevent\n\n{status}"
+            "leadership transfer failed: the target must be running and caught up, which a heavy \
+             write load can prevent\n\n{status}"
         );
         sleep(PAUSE);
     }
@@ -183,13 +185,17 @@ pub(super) fn fetch_backup(
     // A transaction goes through the log, so the backup has every write that was acknowledged
     // before it.
     for command in ["MULTI", "DBSIZE", "EXEC"] {
-        remote.ask(&[command]).map_err(|error| match error.to_string().split(' ').next() {
-            Some("CLUSTERDOWN" | "UNCERTAIN") => anyhow!("a backup needs a majority of the servers, and none has answered in time. {NO_MAJORITY}"),
-            _ => error,
-        })?;
+        remote
+            .ask(&[command])
+            .map_err(|error| match error.to_string().split(' ').next() {
+                Some("CLUSTERDOWN" | "UNCERTAIN") => {
+                    anyhow!("a backup needs a quorum, but none responded in time. {NO_QUORUM}")
+                }
+                _ => error,
+            })?;
     }
     let Value::Integer(total) = remote.ask(&["FLOTILLA", "BACKUP"])? else {
-        bail!("this is no server of Flotilla")
+        bail!("this is not a Flotilla server")
     };
     let mut progress = Progress::new();
     let mut bytes = 0;
@@ -227,8 +233,8 @@ mod tests {
     #[test]
     fn a_removal_says_what_it_waits_for() {
         let mut leader = Report::default();
-        assert!(waiting(&leader, &[]).contains("changing: a majority must store"));
+        assert!(waiting(&leader, &[]).contains("progress: waiting for a quorum"));
         leader.learners.push(4);
-        assert!(waiting(&leader, &[]).contains("changing: n4 has not answered. Ctrl-C"));
+        assert!(waiting(&leader, &[]).contains("progress: n4 has not responded. Ctrl-C"));
     }
 }

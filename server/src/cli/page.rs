@@ -57,7 +57,7 @@ impl Page {
         }
         let mut files = BTreeMap::new();
         let read = fs::metadata(dir.join("index.html")).and_then(|_| add(&mut files, dir, ""));
-        read.with_context(|| format!("{} is not the built page", dir.display()))?;
+        read.with_context(|| format!("{} is not a build of the playground", dir.display()))?;
         Ok(Page(files))
     }
 

@@ -16,20 +16,20 @@ use tokio::net::TcpListener;
 const PORTS: Range<u16> = 7878..7978;
 
 const NO_PAGE: &str = "\
-this program was built without the page. To get it, do one of these:
+this program was built without the playground. To get it, do one of these:
   - Install the program again with `--features page` added to `cargo install`. That needs Node.js.
-  - Take the program of a release, which has the page.
+  - Use a release binary, which includes the playground.
   - In a clone, run `cargo xtask play`. Or run `cargo xtask build`, and then `flotilla play --page dist`.";
 
 #[derive(Args)]
 pub struct Play {
-    /// The port of the page. Without it: 7878, or the next free port.
+    /// The port to serve on. Defaults to 7878, or the next free port.
     #[arg(long)]
     port: Option<u16>,
-    /// Print the address, and open no browser.
+    /// Print the URL without opening a browser.
     #[arg(long)]
     no_open: bool,
-    /// The folder of a built page, in place of the one that is built in.
+    /// Serve the playground from this directory instead of the embedded build.
     #[arg(long, value_name = "DIR")]
     page: Option<PathBuf>,
 }
@@ -44,7 +44,7 @@ impl Play {
                 "The page is at {address}\nThe manual is at {address}docs/\nCtrl-C stops serving them.\n"
             ));
             if !self.no_open && open::that_detached(&address).is_err() {
-                print("No browser could be started. Open that address yourself.\n");
+                print("Could not open a browser. Open that address yourself.\n");
             }
             page::serve(listener, move |request| ready(page.file(&request))).await;
             Ok(())

@@ -28,7 +28,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 /// A replicated cache for Redis clients. It keeps every acknowledged write while a majority of its
-/// servers is left.
+/// servers survives.
 #[derive(Parser)]
 // On crates.io, the package has another name.
 #[command(name = "flotilla")]
@@ -36,189 +36,214 @@ use std::process::ExitCode;
 struct Cli {
     #[command(subcommand)]
     command: Command,
-    /// Log more in `serve` and `dev`: -v for details, -vv for every event of the core.
+    /// Increase log verbosity in `serve` and `dev`: -v for debug, -vv for trace.
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
     verbose: u8,
 }
 
 #[derive(Subcommand)]
 enum Command {
-    /// Serve the page, which simulates a cluster in the browser. No server is started.
+    /// Serve the playground, which simulates a cluster in the browser.
+    #[command(after_help = example("play --port 8080"))]
     Play(play::Play),
-    /// Run a whole cluster on this machine.
+    /// Run a local cluster for development.
+    #[command(after_help = example("dev --servers 5 --set maxmemory=256mb"))]
     Dev {
-        /// The number of servers. Without it: as many as before, or 3.
+        /// The number of servers. Defaults to the size of the existing cluster, or 3.
         #[arg(long)]
         servers: Option<u16>,
-        /// The folder for the data of all servers.
+        /// The directory for the data of all servers.
         #[arg(long, default_value = "flotilla-data")]
         dir: PathBuf,
-        /// The port of the first server. The others use the next ports.
+        /// The client port of the first server. The others use the following ports.
         #[arg(long, default_value_t = 7001)]
         port: u16,
         #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value, help = SET)]
         set: Vec<(String, String)>,
-        /// The folder of a built page, which shows the cluster live, in place of the one that is
-        /// built in.
+        /// Serve the playground, which shows the cluster live, from this directory instead of the
+        /// embedded build.
         #[arg(long, value_name = "DIR")]
         page: Option<PathBuf>,
     },
     /// Run one server.
+    #[command(after_help = example("serve --config cluster.toml --node 1 --dir n1 --bootstrap"))]
     Serve {
         #[command(flatten)]
         from: From,
-        /// Write every input of the core to this file, for `flotilla replay`.
+        /// Record every input of the server to this file, for `flotilla replay`.
         #[arg(long, value_name = "FILE")]
         record: Option<PathBuf>,
         /// Stop when the standard input closes.
         #[arg(long, hide = true)]
         until_input_closes: bool,
     },
-    /// Prepare the folder of a new server in a new cluster.
+    /// Initialize a server's data directory for a new cluster.
     ///
-    /// Run it once for each server, before the first start. A server without data can't know
-    /// whether it is new or has lost everything, and must not vote in the second case. So never
-    /// run it to replace a lost disk.
+    /// Run it once for each server, before the first start. Never use it to replace a lost disk: it
+    /// marks the server as new, and a server that has lost data must not vote until it has caught
+    /// up.
+    #[command(after_help = example("init --config cluster.toml --node 1 --dir n1"))]
     Init {
         #[command(flatten)]
         from: From,
     },
-    /// Test a server's settings, and start nothing.
+    /// Validate a server's configuration without starting it.
+    #[command(after_help = example("check --config cluster.toml"))]
     Check {
         #[command(flatten)]
         from: From,
     },
-    /// Make the certificates of a cluster, or renew them.
+    /// Generate or renew a cluster's TLS certificates.
+    #[command(after_help = example("certs db1.example.org db2.example.org db3.example.org"))]
     Certs {
-        /// The host names and IP addresses of all servers, also like *.example.org.
+        /// The host names and IP addresses of all servers. Wildcards such as *.example.org work.
         #[arg(required = true)]
         hosts: Vec<String>,
-        /// The folder for the certificates and their keys.
+        /// The output directory for certificates and private keys.
         #[arg(long, default_value = "certs")]
         dir: PathBuf,
-        /// How long the servers' certificate is valid.
+        /// The validity period of the server certificate, in days.
         #[arg(long, default_value_t = 825, value_parser = clap::value_parser!(u32).range(1..=7_300))]
         days: u32,
     },
-    /// Show all servers of a running cluster.
+    /// Show the role, readiness and alerts of each server.
+    #[command(after_help = example("status --address 127.0.0.1:7002 --check"))]
     Status {
         /// Print JSON, with more details.
         #[arg(long)]
         json: bool,
-        /// End with exit code 1 if the server that is asked has no leader.
+        /// Exit with code 1 if the queried server has no leader.
         #[arg(long)]
         check: bool,
         #[command(flatten)]
         target: Target,
     },
-    /// Change the members of a running cluster.
+    /// Add, remove or replace cluster members.
+    #[command(after_help = example("member replace n1 n4"))]
     Member {
         #[command(subcommand)]
         change: Change,
         #[command(flatten)]
         target: Target,
     },
-    /// Hand over leadership.
+    /// Transfer leadership to another server.
+    #[command(after_help = example("transfer n2"))]
     Transfer {
-        /// The next leader. Without it, the server with the most complete log.
+        /// The new leader. Defaults to the follower with the most complete log.
         #[arg(value_parser = node)]
         to: Option<u32>,
         #[command(flatten)]
         target: Target,
     },
-    /// Write all data of a running cluster to one file, and verify it.
+    /// Back up a running cluster to a file, and verify the backup.
+    #[command(after_help = example("backup monday.backup"))]
     Backup {
-        /// The file to write.
+        /// The backup file to write.
         file: PathBuf,
         #[command(flatten)]
         target: Target,
     },
-    /// Prepare a server of a new cluster from a backup.
+    /// Bootstrap a new cluster from a backup.
     ///
     /// Run it for each server, with the same file, before the first start. The cluster needs a new
     /// id.
+    #[command(after_help = example("restore monday.backup --config new.toml"))]
     Restore {
-        /// A file of `flotilla backup`.
+        /// A file written by `flotilla backup` or `flotilla rescue`.
         file: PathBuf,
         #[command(flatten)]
         from: From,
     },
-    /// Prepare a server of a new cluster from the one folder that is left of a former one.
+    /// Bootstrap a new cluster from the last surviving data directory.
     ///
-    /// It says what may be lost, and changes nothing without --yes.
+    /// The configuration must have a new cluster id and an empty data directory. Without --yes,
+    /// this is a dry run that reports which writes may be lost.
+    #[command(after_help = example("rescue /var/lib/flotilla --config new.toml"))]
     Rescue {
-        /// The folder that is left. It stays as it is.
+        /// The surviving data directory. It is not modified.
         folder: PathBuf,
-        /// The backup that it writes. The other new servers are restored from it.
+        /// The backup file to write. Restore the other new servers from it.
         #[arg(long, value_name = "FILE", default_value = "rescued.backup")]
         backup: PathBuf,
-        /// Accept what may be lost, and write the backup and the new folder.
+        /// Accept the possible data loss, and write the backup and the new data directory.
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
         from: From,
     },
-    /// Copy the keys of a Redis into a running cluster, and list what it can't take.
+    /// Import keys from a Redis server or an RDB file, and list anything unsupported.
+    #[command(after_help = example("import redis://127.0.0.1:6379 --address 127.0.0.1:7001"))]
     Import(import::Import),
-    /// Write the keys of a running cluster, or of a backup, to an RDB file that Redis and Valkey
-    /// load.
+    /// Export a running cluster or a backup to an RDB file for Redis or Valkey.
+    #[command(after_help = example("export dump.rdb --backup monday.backup"))]
     Export(export::Export),
-    /// Check a server's folder or a backup, and change nothing.
+    /// Verify a data directory or a backup without modifying it.
     ///
-    /// Exit code 0: it is sound. 1: it is damaged. 2: the folder can't be read, or is no server's.
+    /// Exits with 0 if it is intact, 1 if it is corrupt, and 2 if the directory is unreadable or is
+    /// not a data directory.
+    #[command(after_help = example("inspect /var/lib/flotilla --verify"))]
     Inspect(inspect::Inspect),
-    /// What the servers have recorded, with the setting `record_size`.
+    /// Collect flight recordings from servers that run with `record_size`.
+    #[command(after_help = example("record save incident.flotilla"))]
     Record {
         #[command(subcommand)]
         what: Recorded,
         #[command(flatten)]
         target: Target,
     },
-    /// Repeat a recording and compare what the core does.
+    /// Replay a recording, and verify that each step has the recorded effects.
+    #[command(after_help = example("replay incident.flotilla"))]
     Replay {
-        /// A file of `flotilla record save` or `flotilla serve --record`.
+        /// A file written by `flotilla record save` or `flotilla serve --record`.
         file: PathBuf,
     },
     /// Print all settings with their defaults.
+    #[command(after_help = example("settings > cluster.toml"))]
     Settings,
-    /// Run the model of the eviction policy `learned` as a service, for the setting `model.url`.
+    /// Serve the model of the `learned` eviction policy over HTTP, for `model.url`.
+    #[command(after_help = example("model --listen 127.0.0.1:7300"))]
     Model {
-        /// The address of the service, on this machine.
+        /// The loopback address to listen on.
         #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7300", value_parser = loopback)]
         listen: SocketAddr,
     },
-    /// Print the script with which a shell completes commands and flags.
+    /// Print a shell completion script.
+    #[command(after_help = example("completions bash > flotilla.bash"))]
     Completions {
         /// The shell that will load the script.
         shell: Shell,
     },
     /// Write a man page for each command.
+    #[command(after_help = example("man ~/.local/share/man/man1"))]
     Man {
-        /// The folder for the pages, like ~/.local/share/man/man1.
+        /// The output directory.
         dir: PathBuf,
     },
 }
 
 #[derive(Subcommand)]
 enum Change {
-    /// Add servers that run already. Each votes once it has caught up.
+    /// Add running servers. Each joins as a learner, and becomes a voter once it has caught up.
+    #[command(after_help = example("member add n4 n5"))]
     Add {
-        /// Their numbers, like 4 or n4.
+        /// The servers to add, such as 4 or n4.
         #[arg(required = true, value_parser = node)]
         nodes: Vec<u32>,
     },
-    /// Remove servers. Their numbers are never used again.
+    /// Remove servers. Their numbers can't be reused.
+    #[command(after_help = example("member remove n3"))]
     Remove {
-        /// Their numbers, like 4 or n4.
+        /// The servers to remove, such as 4 or n4.
         #[arg(required = true, value_parser = node)]
         nodes: Vec<u32>,
     },
-    /// Add one server and remove another, in one change.
+    /// Replace one server with another in a single membership change.
+    #[command(after_help = example("member replace n1 n4"))]
     Replace {
         /// The number of the server to remove.
         #[arg(value_parser = node)]
         old: u32,
-        /// The number of the server to add, which runs already.
+        /// The number of the server to add. It must be running.
         #[arg(value_parser = node)]
         new: u32,
     },
@@ -226,25 +251,30 @@ enum Change {
 
 #[derive(Subcommand)]
 enum Recorded {
-    /// Write the recent past of all servers to one file, which the page opens. It holds keys and
-    /// values.
+    /// Save the recordings of all servers to one file for the playground. The file contains keys
+    /// and values.
+    #[command(after_help = example("record save incident.flotilla --last 5m"))]
     Save {
         /// The file to write.
         file: PathBuf,
-        /// How much of the past, like 30s or 2h.
+        /// How far back to go, such as 30s or 2h.
         #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration)]
         last: Duration,
-        /// The folder of a server that does not answer, or that of `flotilla dev`. It may be given
-        /// several times.
+        /// Also read this data directory, of an unreachable server or of `flotilla dev`. Can be
+        /// repeated.
         #[arg(long, value_name = "DIR")]
         folder: Vec<PathBuf>,
     },
 }
 
+fn example(arguments: &str) -> String {
+    format!("Example:\n  flotilla {arguments}")
+}
+
 fn duration(text: &str) -> Result<Duration, &'static str> {
     super::settings::units::duration(text)
         .parse()
-        .map_err(|_| "write a duration, like 30s, 10m or 2h")
+        .map_err(|_| "expected a duration, like 30s, 10m or 2h")
 }
 
 fn node(text: &str) -> Result<u32, &'static str> {
@@ -252,38 +282,39 @@ fn node(text: &str) -> Result<u32, &'static str> {
         .parse()
         .ok()
         .filter(|node| *node > 0)
-        .ok_or("write a server's number, like 4 or n4")
+        .ok_or("expected a server number, like 4 or n4")
 }
 
-const SET: &str =
-    "Any other setting, like raft.heartbeat_interval=20ms. `flotilla settings` lists them";
+const SET: &str = "Override a setting, such as raft.heartbeat_interval=20ms. `flotilla settings` lists them \
+     all";
 
 /// Where the settings come from.
 #[derive(Args)]
 struct From {
-    /// A TOML file with settings. Variables like FLOTILLA_LISTEN replace them, and flags replace
-    /// both.
+    /// A TOML configuration file. Flags override environment variables such as FLOTILLA_LISTEN,
+    /// which override the file.
     #[arg(long, value_name = "FILE", env = "FLOTILLA_CONFIG")]
     config: Option<PathBuf>,
-    /// The number of this server, from 1. Without it, the server looks for itself in --servers.
+    /// This server's number, starting at 1. Defaults to its position in --servers.
     #[arg(long)]
     node: Option<String>,
-    /// The name of the cluster: 16 hexadecimal digits.
+    /// The cluster id: 16 hexadecimal digits.
     #[arg(long, value_name = "ID")]
     cluster: Option<String>,
-    /// The folder for the server's data.
+    /// The data directory.
     #[arg(long)]
     dir: Option<String>,
-    /// The address for Redis clients.
+    /// The address to listen on for Redis clients.
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<String>,
-    /// Where the servers listen for each other, n1 first, separated by commas.
+    /// The peer addresses of all servers, comma-separated, starting with n1.
     #[arg(long, value_name = "ADDRESSES")]
     servers: Option<String>,
-    /// With an empty folder, found the cluster once all servers answer and none has data.
+    /// If the data directory is empty, bootstrap a new cluster once all servers report that they
+    /// have no data.
     #[arg(long)]
     bootstrap: bool,
-    /// Listen beyond this machine without TLS or a password: anyone who can connect can read,
+    /// Allow non-loopback addresses without TLS or a password: anyone who can connect can read,
     /// change and destroy all data.
     #[arg(long)]
     open_to_anyone: bool,
@@ -294,7 +325,7 @@ struct From {
 fn name_and_value(text: &str) -> Result<(String, String), String> {
     let (name, value) = text
         .split_once('=')
-        .ok_or("write NAME=VALUE, like raft.heartbeat_interval=20ms")?;
+        .ok_or("expected NAME=VALUE, like raft.heartbeat_interval=20ms")?;
     Ok((name.trim().into(), value.trim().into()))
 }
 
@@ -562,6 +593,30 @@ mod tests {
             let warnings = super::usage::doubled_flags(&matches, &words);
             let named = warnings.iter().filter_map(|it| it.split(' ').next());
             assert_eq!(String::from_iter(named), flag, "{line}");
+        }
+    }
+
+    #[test]
+    fn every_subcommand_has_an_example_that_parses() {
+        let program = super::Cli::command();
+        let mut commands = Vec::from_iter(program.get_subcommands());
+        while let Some(command) = commands.pop() {
+            let help = command
+                .get_after_help()
+                .expect("it has an example")
+                .to_string();
+            let words = help
+                .split_whitespace()
+                .skip(1)
+                .take_while(|word| *word != ">");
+
+            let parsed = super::Cli::command().try_get_matches_from(words);
+
+            assert!(
+                parsed.is_ok() && help.contains(command.get_name()),
+                "{help}"
+            );
+            commands.extend(command.get_subcommands());
         }
     }
 

@@ -40,7 +40,7 @@ const MAX_FILE_BYTES: u64 = 1 << 32;
 impl Source for Remote {
     fn list(&mut self) -> Result<Vec<(String, u64)>> {
         let Value::Array(all) = self.ask(&["FLOTILLA", "RECORD"])? else {
-            bail!("this is no server of Flotilla")
+            bail!("this is not a Flotilla server")
         };
         let file = |pair: &[Value]| match pair {
             [Value::Bulk(name), Value::Integer(len)] => {
@@ -60,7 +60,7 @@ impl Source for Remote {
             &len.min(u32::MAX.into()).to_string(),
         ])? {
             Value::Bulk(bytes) => Ok(bytes),
-            _ => bail!("this is no server of Flotilla"),
+            _ => bail!("this is not a Flotilla server"),
         }
     }
 }
@@ -80,7 +80,7 @@ fn ask_cluster(target: &Target) -> Result<Servers> {
     let status = fetch(&mut asked)?;
     let mut asked = Some(asked);
     let mut open = |report: &Report| {
-        ensure!(!report.listen.is_empty(), "it does not answer");
+        ensure!(!report.listen.is_empty(), "it is not responding");
         let address = client_address(report);
         let remote = asked
             .take_if(|_| report.node == status.asked)
@@ -132,10 +132,13 @@ fn read_folders(dir: &Path) -> Result<Vec<Server>> {
 fn find_servers(target: &Target, folders: &[PathBuf]) -> Result<Servers> {
     let mut servers = match ask_cluster(target) {
         Err(error) if folders.is_empty() => {
-            bail!("{error:#}. Ask another server with --address, or read folders with --folder")
+            bail!(
+                "{error:#}. Ask another server with --address, or read data directories with \
+                 --folder"
+            )
         }
         Err(error) if target.has_address() => {
-            super::messages::warn(&format!("only the folders are read: {error:#}"));
+            super::messages::warn(&format!("reading only the data directories: {error:#}"));
             Servers::new()
         }
         asked => asked.unwrap_or_default(),
@@ -168,7 +171,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
     };
     if let Some((other, elsewhere)) = heads.find(|(head, _)| head.cluster != first.cluster) {
         bail!(
-            "{from} is of cluster {}, and {elsewhere} of cluster {}",
+            "{from} belongs to cluster {}, but {elsewhere} belongs to cluster {}",
             first.cluster,
             other.cluster
         );
@@ -216,9 +219,10 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
     let opens = if file.len() as u64 + merger.zeros <= recording::MAX_PAGE_BYTES
         && highest <= recording::MAX_PAGE_SERVERS
     {
-        "Drop it on the page to watch it."
+        "Drop it on the playground to watch it."
     } else {
-        "The page can't open it: it takes at most 300 MB, and servers n1 to n9. Use `flotilla replay`, or save less with --last."
+        "The playground can't open it: it supports at most 300 MB, and servers n1 to n9. Use \
+         `flotilla replay`, or save less with --last."
     };
     print(&format!(
         "{said}{} has {:.1} s of cluster {} in {} bytes.{older}\nIt holds keys and values, and the commands, replies and addresses of clients, but no passwords: guard it like a backup.\n{opens}\n",
@@ -265,14 +269,15 @@ fn collect(
             }
             (Err(error), _) => {
                 said += &format!(
-                    "{node} is missing: {error:#}. Its folder can be read with --folder.\n"
+                    "{node} is missing: {error:#}. Its data directory can be read with \
+                     --folder.\n"
                 );
                 continue;
             }
         };
         has_older |= first.calendar < wanted;
         while reader.read(merger).with_context(|| {
-            format!("can't read {node}'s recording; if it moved on meanwhile, try again")
+            format!("can't read {node}'s recording; if it was rotated meanwhile, try again")
         })? {
             progress.show(|| format!("{node}: {} MB", reader.bytes / 1_000_000));
         }

@@ -2,6 +2,7 @@
 
 use super::files::read_text;
 use super::settings::listening;
+use crate::operators::advice::{NO_MAJORITY, NO_QUORUM};
 use crate::security::passwords::Accepted;
 use crate::security::tls::{self, Reader, Writer};
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -27,7 +28,7 @@ const MAX_REPLY_BYTES: usize = 513 << 20;
 /// Which server to ask. Any of the cluster will do.
 #[derive(Args)]
 pub struct Target {
-    /// A server's address for clients, also as redis://HOST:PORT. Without it, the port of
+    /// A server's client address, as HOST:PORT or redis://HOST:PORT. Defaults to the port of
     /// FLOTILLA_LISTEN on this machine, or 127.0.0.1:7001.
     #[arg(
         long,
@@ -37,7 +38,7 @@ pub struct Target {
         hide_env_values = true
     )]
     address: Option<String>,
-    /// A file with the password. FLOTILLA_PASSWORD may have the password itself.
+    /// Read the password from this file. Alternatively, set FLOTILLA_PASSWORD.
     #[arg(
         long,
         global = true,
@@ -45,7 +46,7 @@ pub struct Target {
         env = "FLOTILLA_PASSWORD_FILE"
     )]
     password_file: Option<PathBuf>,
-    /// Use TLS. The folder has ca.crt.
+    /// Connect with TLS, and trust the ca.crt in this directory.
     #[arg(long, global = true, value_name = "DIR", env = "FLOTILLA_TLS_DIR")]
     tls_dir: Option<PathBuf>,
 }
@@ -79,7 +80,7 @@ impl Target {
     fn host_and_port(&self, address: &str) -> Result<String> {
         ensure!(
             !address.contains('@'),
-            "--address can't have a password: pass --password-file, or set FLOTILLA_PASSWORD"
+            "--address can't contain a password: pass --password-file, or set FLOTILLA_PASSWORD"
         );
         let Some((scheme, rest)) = address.split_once("://") else {
             return Ok(address.into());
@@ -97,7 +98,7 @@ impl Target {
         let (host, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
         ensure!(
             matches!(path, "" | "/" | "/0"),
-            "--address names a server with all its databases: remove what follows the port"
+            "--address can't select a database: remove what follows the port"
         );
         Ok(with_port(host))
     }
@@ -151,6 +152,30 @@ pub fn with_port(host: &str) -> String {
     }
 }
 
+/// Rewords an error reply for the terminal. The reply itself can't change, because programs may
+/// parse it.
+fn reworded(reply: &str) -> String {
+    const WORDINGS: [(&str, &str); 5] = [
+        (NO_MAJORITY, NO_QUORUM),
+        ("is no member;", "is not a member of this cluster;"),
+        ("knows no leader", "has no leader"),
+        (
+            "an earlier order still waits",
+            "an earlier change is still waiting",
+        ),
+        (
+            "another order is",
+            "another membership change or leadership transfer is",
+        ),
+    ];
+
+    let mut text = reply.strip_prefix("ERR ").unwrap_or(reply).to_owned();
+    for (released, reworded) in WORDINGS {
+        text = text.replace(released, reworded);
+    }
+    text
+}
+
 pub struct Remote {
     address: String,
     socket: (Reader, Writer),
@@ -185,7 +210,7 @@ impl Remote {
             address
                 .rsplit_once(':')
                 .is_some_and(|(_, port)| port.parse::<u16>().is_ok()),
-            "{address:?} is no host and port, like 127.0.0.1:7001"
+            "{address:?} is not a host and port, like 127.0.0.1:7001"
         );
 
         let how = if config.is_some() { " with TLS" } else { "" };
@@ -193,9 +218,7 @@ impl Remote {
         let socket = runtime
             .block_on(async { timeout(patience, tls::connect(&address, config)).await })
             .map_err(|_| {
-                anyhow!(
-                    "can't connect to {address}: it doesn't answer, so it may be paused or cut off"
-                )
+                anyhow!("can't connect to {address}: timed out, so it may be paused or partitioned")
             })?;
         Ok(Remote {
             socket: socket.with_context(|| format!("can't connect to {address}{how}"))?,
@@ -223,7 +246,7 @@ impl Remote {
             Value::Error(error) if error.ends_with("needs TLS") => {
                 bail!("{} needs TLS: pass --tls-dir", self.address)
             }
-            Value::Error(error) => bail!("{}", error.strip_prefix("ERR ").unwrap_or(&error)),
+            Value::Error(error) => bail!("{}", reworded(&error)),
             reply => Ok(reply),
         }
     }
@@ -253,12 +276,12 @@ impl Remote {
                 ensure!(
                     input.first().is_none_or(|kind| b"+-:$*".contains(kind))
                         && input.len() < MAX_REPLY_BYTES,
-                    "it does not speak the protocol of Redis"
+                    "it does not speak the Redis protocol"
                 );
                 input.reserve(64 << 10);
                 ensure!(
                     timeout(PATIENCE, reader.read_buf(input)).await?? > 0,
-                    "it has closed the connection"
+                    "it closed the connection"
                 );
             }
             Ok(replies)
@@ -289,7 +312,7 @@ mod tests {
         let address = silent.local_addr()?.to_string();
 
         let result = Remote::connect_within(Duration::from_millis(50), &address, Some(config));
-        let advice = "it doesn't answer, so it may be paused or cut off";
+        let advice = "timed out, so it may be paused or partitioned";
         assert_eq!(
             result.err().map(|error| error.to_string()),
             Some(format!("can't connect to {address}: {advice}"))

@@ -23,12 +23,13 @@ use std::path::{Path, PathBuf};
 fn check_new(former: ClusterId, settings: &ServerSettings) -> Result<()> {
     ensure!(
         former != settings.cluster,
-        "`cluster` is the id of the former cluster, whose servers could then connect. Give all new servers another one, like {}",
+        "`cluster` is the id of the former cluster, whose servers could then connect. Give all \
+         new servers a new id, like {}",
         ClusterId(crate::random())
     );
     ensure!(
         !folder::has_data(&settings.dir),
-        "{} has data already: keep it, and choose a new `dir`",
+        "{} already contains data: keep it, and choose a new `dir`",
         settings.dir.display()
     );
     Ok(())
@@ -54,7 +55,7 @@ fn found(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
     let dir = one_line(&settings.dir.to_string_lossy());
 
     let context =
-        || format!("can't write {dir}, so start no server there, and try again with a new `dir`");
+        || format!("can't write {dir}. Don't start a server there, and try again with a new `dir`");
     folder::set_founders(&mut disk, count).with_context(context)?;
     restore_disk(
         (cache, entry),
@@ -93,8 +94,8 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
             dir.display()
         );
     }
-    let former = owner(&disk)
-        .with_context(|| format!("{} has no log and no snapshot of a server", dir.display()))?;
+    let former =
+        owner(&disk).with_context(|| format!("{} contains no log or snapshot", dir.display()))?;
     check_new(former.cluster, settings)?;
 
     let founders = folder::read_founders(&disk).unwrap_or(former.node.0);
@@ -112,13 +113,14 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
     let (cache, last) = replica.into_whole_state()?;
     ensure!(
         last > Index::ZERO,
-        "{} has no entry that can be read",
+        "{} contains no readable log entry",
         dir.display()
     );
 
     let mut text = format!(
-        "{} is the folder of {} of cluster {}. It has {} keys after entry {last} of term {term}.\n\n\
-         What may be lost: every write after that entry. The other servers may have acknowledged some without this one.\n",
+        "{} is the data directory of {} of cluster {}. It has {} keys after entry {last} of term \
+         {term}.\n\nWhat may be lost: every write after that entry. The other servers may have \
+         acknowledged some without this one.\n",
         dir.display(),
         former.node,
         former.cluster,
@@ -126,7 +128,8 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
     );
     if last > commit {
         text += &format!(
-            "What may be too much: entries {} to {last}, of which this server does not know whether they were committed. They are kept.\n",
+            "Possibly uncommitted: entries {} to {last}. This server does not know whether they \
+             were committed. They are kept.\n",
             commit.next()
         );
     }
@@ -137,23 +140,24 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
         if let Event::Recovery(finding) = event
             && let Some(damage) = damage(finding)
         {
-            text += &format!("Damage: {damage}\n");
+            text += &format!("Corruption: {damage}\n");
         }
     }
     print(&(text + "\n"));
 
     let Some(file) = file else {
         bail!(
-            "nothing was written. If a majority of the servers can still be started, do that instead: it loses nothing. \
-             Otherwise stop them all. If no other folder ends in a later term, or with a later entry of the same \
-             term, run this again with --yes"
+            "dry run: nothing was written. If a majority of the servers can still be started \
+             with their data, do that instead: it loses nothing. Otherwise stop them all. If no \
+             other data directory ends in a later term, or at a higher index in the same term, \
+             run this again with --yes"
         );
     };
     check_output(file, FileKind::Backup)?;
     // Don't even replace a backup, because it may have writes that this folder lacks.
     ensure!(
         !file.exists(),
-        "{} exists already: choose another --backup",
+        "{} already exists: choose another --backup",
         file.display()
     );
 

@@ -21,7 +21,7 @@ const TOOLS: [&str; 10] = [
 
 pub fn other_program() -> String {
     format!(
-        "The program `flotilla-tools` has the commands for simulations and their files: {}.",
+        "Simulation and testing commands are in `flotilla-tools`: {}.",
         TOOLS.join(", ")
     )
 }
@@ -37,7 +37,7 @@ pub fn with_advice(mut error: Error) -> Error {
         "start" | "stop" | "restart" | "shutdown" | "up" | "down" => Some(
             "`flotilla serve` runs one server, and `flotilla dev` a cluster. Ctrl-C or SIGTERM stops them".into(),
         ),
-        name => TOOLS.contains(&name).then(|| format!("another program has it: `flotilla-tools {name}`")),
+        name => TOOLS.contains(&name).then(|| format!("did you mean `flotilla-tools {name}`?")),
     };
     let suggested = error.remove(ContextKind::SuggestedSubcommand);
     if let Some(tip) = tip {
@@ -73,12 +73,15 @@ pub fn unused_flags(matches: &ArgMatches) -> Vec<String> {
         unused(&["verbose"], "only `serve` and `dev` log details");
     }
     if matches!(command, "init" | "restore" | "rescue") {
-        unused(&["bootstrap"], "it is for `serve` with an empty folder");
+        unused(
+            &["bootstrap"],
+            "it applies only to `serve` with an empty data directory",
+        );
     }
     if command == "export" && has("backup") {
         unused(
             &["address", "password_file", "tls_dir"],
-            "with --backup, no server is asked",
+            "with --backup, no server is contacted",
         );
     }
     if command == "rescue" && !has("yes") {

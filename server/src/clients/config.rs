@@ -10,9 +10,10 @@ use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{ClusterSettings, Config, DATABASES, NamedSettings, Operation};
 use flotilla_client::Handled;
 use flotilla_redis::{Error, Value, integer, matches, quoted};
+use flotilla_types::internal::units::rounded_to_zero;
 use flotilla_types::{ConfigError, Level};
 use std::sync::LazyLock;
-use tracing::info;
+use tracing::{info, warn};
 
 const LEVEL: &str = "level";
 const POLICY: &str = "policy";
@@ -123,10 +124,18 @@ pub fn reply(
 fn change(pairs: &[[Bytes; 2]], registry: &Registry, level: Level) -> Result<Operation, Error> {
     let mut changes = NamedSettings::new();
     let mut substitution = None;
+    let mut warnings = Vec::new();
     for [name, value] in pairs {
         let name = quoted(name).to_ascii_lowercase();
         let value = quoted(value);
+        let rounding = rounded_to_zero(&value);
         let (name, value) = from_redis(&name, value);
+        if let Some(warning) = rounding
+            && value == "0"
+        {
+            warnings.push((name.to_owned(), warning));
+        }
+
         match name.strip_prefix(TABLE) {
             Some(POLICY) => {
                 substitution = policies::substitution_at(&value, level);
@@ -143,6 +152,9 @@ fn change(pairs: &[[Bytes; 2]], registry: &Registry, level: Level) -> Result<Ope
     Config::default().with(&changes)?;
     if let Some(text) = substitution {
         info!("CONFIG SET: {text}");
+    }
+    for (setting, warning) in warnings {
+        warn!(%setting, "CONFIG SET: the value {warning}");
     }
     Ok(Operation::Configure(changes))
 }

@@ -185,7 +185,7 @@ impl Connection {
             };
         };
 
-        warn!("closed the connection of the client at {address}: {why}");
+        warn!(client = %address, reason = %why, "client connection closed");
         // The budget stops counting this connection, so keep only a short rest of its output.
         let unsent = self.output.remaining();
         let is_short = unsent <= READ_BYTES && self.replies.is_empty();
@@ -409,7 +409,8 @@ impl Connection {
                 }
                 Ok(Some(_)) => {
                     warn!(
-                        "closed a connection that sent an HTTP request. A web page may have made a browser send it"
+                        "client connection closed: it sent an HTTP request, possibly a \
+                         cross-protocol attack from a web page"
                     );
                     (has_more, self.invalid_since) = (false, Some(self.now));
                 }

@@ -47,7 +47,7 @@ pub async fn accept(
             return;
         };
         if let Err(error) = lock(&registry.timeouts).keep_alive(&socket) {
-            debug!("can't set `tcp-keepalive` for the client at {address}: {error}");
+            debug!(client = %address, %error, "can't set `tcp-keepalive`");
         }
         // A socket for both families shows an IPv4 address in the form of IPv6.
         address.set_ip(address.ip().to_canonical());
@@ -55,7 +55,7 @@ pub async fn accept(
         let tls = tls.clone();
         tokio::spawn(async move {
             if let Err(error) = serve(connection, socket, tls.as_deref()).await {
-                debug!("lost the client at {address}: {error}");
+                debug!(client = %address, %error, "client connection lost");
             }
             drop(place);
         });

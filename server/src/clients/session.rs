@@ -68,8 +68,8 @@ impl ConnectionHost for Session {
         if self.wrong_passwords >= MAX_WRONG_PASSWORDS {
             caller.closes = true;
             warn!(
-                "closed the connection of the client at {}: it gave {MAX_WRONG_PASSWORDS} wrong passwords",
-                self.client.address
+                client = %self.client.address, attempts = MAX_WRONG_PASSWORDS,
+                "client connection closed: too many wrong passwords"
             );
         }
         reply.map(Handled::Reply)

@@ -46,7 +46,10 @@ pub async fn is_new_cluster(
             arrived = events.next() => arrived,
             _ = log.tick() => {
                 let all = Vec::from_iter(bootstrap.missing().map(|node| format!("{node} at {}", network.address(node))));
-                info!("the folder is empty, so this server waits for {}", all.join(" and "));
+                info!(
+                    peers = all.join(", "),
+                    "data directory is empty: waiting for peers before bootstrapping"
+                );
                 continue;
             }
         };

@@ -82,10 +82,8 @@ impl Lookup {
         // `None` sorts first, so addresses that have never refused are tried first.
         found.sort_by_key(|address| refused.iter().position(|it| it == address));
         connect_to_any(&found).await.map_err(|error| match failure {
-            Some(why) => io::Error::other(format!("its name can't be looked up: {why}")),
-            None if found.is_empty() => {
-                io::Error::other("the lookup of its name has no answer yet")
-            }
+            Some(why) => io::Error::other(format!("DNS lookup failed: {why}")),
+            None if found.is_empty() => io::Error::other("DNS lookup is still pending"),
             None => error,
         })
     }
@@ -103,7 +101,7 @@ impl Lookup {
         let found = self.address.to_socket_addrs();
         let took = begin.elapsed();
         if took > SLOW_LOOKUP && !self.answers.borrow().was_slow {
-            warn!("{}", slow(&self.address, took));
+            warn!(address = %self.address, "{}", slow(&self.address, took));
         }
         self.answers.send_modify(|answers| {
             answers.was_slow |= took > SLOW_LOOKUP;
@@ -118,7 +116,7 @@ impl Lookup {
 pub fn slow(address: &str, took: Duration) -> String {
     let host = host_of(address);
     let seconds = took.as_secs_f64();
-    format!("the lookup of {host} took {seconds:.1} s: one of the name servers may be silent")
+    format!("DNS lookup of {host} took {seconds:.1} s: a name server may be down")
 }
 
 /// Tries the addresses with staggered starts, and returns the first connection that succeeds. The

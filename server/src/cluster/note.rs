@@ -119,6 +119,7 @@ impl From<&Report> for PeerReport {
         peer.commit = Index(report.committed);
         peer.leads = report.leader == Some(report.node);
         peer.has_vote = report.member_as == info::standing(Standing::Voter);
+        peer.is_vote_on_hold = report.member_as == info::standing(Standing::VoteOnHold);
         peer.founders = report.founders;
         peer.bootstraps_with = report.bootstraps_with;
         let founding = report.founding.as_deref();

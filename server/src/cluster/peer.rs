@@ -340,7 +340,7 @@ fn is_refusal(error: &io::Error) -> bool {
 
 /// Prints and counts that the connection with `other` ends because of a checksum.
 fn report_damage(other: impl Display, inbox: &Inbox) {
-    warn!("closed the connection with {other}: {Damaged}");
+    warn!(peer = %other, error = %Damaged, "peer connection closed: data corrupted in transit");
     inbox.send(Event::ChecksumMismatch);
 }
 
@@ -369,7 +369,7 @@ pub(crate) async fn accept(
                     let why = error.to_string();
                     let mut logged = lock(&logged);
                     if logged.0 != why || logged.1.elapsed() > REFUSAL_LOG_PAUSE {
-                        warn!("closed the connection from {address}: {why}");
+                        warn!(%address, reason = %why, "incoming peer connection closed");
                         *logged = (why, Instant::now());
                     }
                 }

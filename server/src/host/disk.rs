@@ -194,7 +194,7 @@ fn read(mut envelope: Envelope, directory: &Directory, inbox: &Inbox) {
             inbox.send(Event::Complete(envelope));
         }
         Err(error) => {
-            tracing::warn!("can't send a snapshot, so a newer one replaces it: {error}");
+            tracing::warn!(%error, "can't send a snapshot; replacing it with a new one");
             inbox.send(Event::SnapshotUnreadable(piece.covers.index, error));
         }
     }

@@ -76,7 +76,8 @@ pub fn stored_founders(
             given,
         }),
         Err(fault) => Err(ServeError::System(io::Error::other(format!(
-            "the file {} {fault}. It must have the number of servers that founded the cluster: copy it from another server's folder",
+            "the file {} {fault}. It must contain the cluster's initial number of servers: copy \
+             it from another server's data directory",
             settings.dir.join(FOUNDERS).display()
         )))),
     }
@@ -92,7 +93,7 @@ pub fn read_founders(disk: &dyn Disk) -> Result<u32, String> {
         "" => Err("is empty".into()),
         text => Founders::parse(text)
             .map(Founders::count)
-            .ok_or_else(|| "is damaged".into()),
+            .ok_or_else(|| "is corrupt".into()),
     }
 }
 

@@ -113,7 +113,7 @@ impl Operations {
         if replica.level() >= Level::FIVE {
             self.known_members.store_if_changed();
         }
-        alerts::log_changes(&self.logged_alerts, self.monitor.alerts());
+        alerts::log_changes(replica, &self.logged_alerts, self.monitor.alerts());
         self.logged_alerts = self.monitor.alerts().to_vec();
         self.limits.follow(replica);
         self.catch_ups.follow(now, &replica.metrics(now));
@@ -208,10 +208,7 @@ impl Host {
     }
 
     pub(super) fn on_connected(&mut self, to: NodeId) {
-        info!(
-            "connected to {to} at {}",
-            self.operations.network.address(to)
-        );
+        info!(peer = %to, address = %self.operations.network.address(to), "peer connected");
         self.operations.monitor.on_connected(to, self.core.now());
         self.tell(to, &Note::Report(self.report().into()));
     }
@@ -245,8 +242,8 @@ impl Host {
         let last = self.core.replica().raft().log().last().index;
         if from == self.node {
             return warn!(
-                "the server at {} is also {from}: give each its own `node`",
-                report.address
+                node = %from, address = %report.address,
+                "another server has this server's number: give each its own `node`"
             );
         }
 

@@ -59,9 +59,11 @@ pub enum ServeError {
     Start(StartError),
     #[error("{0}")]
     Recovery(RecoveryError),
-    #[error("{} has data already. `init` is only for the servers of a new cluster: start this one with `flotilla serve`", .path.display())]
+    #[error("{} already contains data. `init` is only for the servers of a new cluster: start this \
+         one with `flotilla serve`", .path.display())]
     NotEmpty { path: PathBuf },
-    #[error("`servers` lists {given}, but {} belongs to a cluster of {found}. List all of them, n1 first, also those that were removed", .path.display())]
+    #[error("`servers` lists {given}, but {} belongs to a cluster of {found}. List all of them, n1 \
+         first, including those that were removed", .path.display())]
     OtherCount {
         path: PathBuf,
         found: String,
@@ -69,7 +71,7 @@ pub enum ServeError {
     },
     #[error("can't record to {}: {error}", .path.display())]
     Record { path: PathBuf, error: io::Error },
-    #[error("{} exists already: remove it, or record to another file", .path.display())]
+    #[error("{} already exists: remove it, or record to another file", .path.display())]
     Recorded { path: PathBuf },
     #[error("the server stopped: {0}")]
     Stopped(String),
@@ -159,11 +161,12 @@ fn serve_in_folder(
             None => return Ok(()),
             Some(true) => {
                 info!(
-                    "no server in `servers` has data, so this one founds a new cluster with them"
+                    node = %settings.node, cluster = %settings.cluster,
+                    "bootstrapping a new cluster: no server in `servers` has data"
                 );
                 init_folder(settings, &mut disk)?;
             }
-            Some(false) => info!("the cluster exists, so this server joins it"),
+            Some(false) => info!(node = %settings.node, "joining the existing cluster"),
         }
     }
 
@@ -185,7 +188,7 @@ fn serve_in_folder(
             End::ShutDown => return Ok(()),
             End::Failed(why) => return Err(ServeError::Stopped(why)),
             End::Superseded(by) => {
-                warn!("starts again as a new incarnation");
+                warn!(node = %settings.node, "restarting as a new incarnation");
                 execute(&flotilla_storage::supersede(by), &mut disk)?;
             }
             End::OtherFounders(count) => folder::set_founders(&mut disk, count)?,
@@ -352,7 +355,8 @@ fn warn_of_ignored(settings: &ServerSettings, replica: &Replica) {
     };
     if level == Level::ONE && (cache.maxmemory > 0 || cache.policy.refuses()) {
         warn!(
-            "at level 1, `maxmemory` is ignored, and any key may be evicted: raise the level, then use CONFIG SET"
+            "at feature level 1, `maxmemory` is ignored, and any key may be evicted: raise the \
+             level, then use CONFIG SET"
         );
     }
 }

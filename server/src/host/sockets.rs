@@ -2,7 +2,6 @@
 
 use super::Host;
 use super::inbox::{FromSocket, ToSocket};
-use crate::operators::words::span;
 use flotilla_client::{Closing, ConnectionId};
 use flotilla_types::Instant;
 use std::collections::BTreeMap;
@@ -36,8 +35,8 @@ impl Host {
         let stood = now.since(std::mem::replace(&mut self.ran_at, now));
         if self.connections.on_standstill(stood) {
             warn!(
-                "this server stood still for {}: it was paused, blocked or in a long step",
-                span(stood)
+                duration_ms = stood.0 / 1_000,
+                "server stalled: it was paused, blocked or running a long command"
             );
             // Ask the listener to accept all connections that arrived meanwhile.
             self.clients.backlogs.add_permits(1);
@@ -82,11 +81,12 @@ impl Host {
 
         if late_writes > 0 {
             warn!(
-                "refused the writes of clients ({late_writes}) that may have given up while this server stood still"
+                writes = late_writes,
+                "rejected writes whose clients may have timed out during the stall"
             );
         }
         for (why, count) in cut_off {
-            warn!("closed the connections of clients ({count}): {why}");
+            warn!(count, reason = why.to_string(), "client connections closed");
         }
     }
 }

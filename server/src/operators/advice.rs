@@ -7,47 +7,54 @@ use crate::cluster::note::Report;
 use crate::host::timed::calendar;
 use flotilla_raft::Log;
 use flotilla_replica::StopError;
-use flotilla_types::words::list;
+
 use flotilla_types::{CalendarTime, Index, NodeId, Term};
 use std::path::Path;
 
+/// Part of a reply to clients, so it never changes. The command line prints [`NO_QUORUM`] instead.
 pub const NO_MAJORITY: &str = "It is not known whether other servers are down, cut off or lost: `flotilla status` \
     shows which are missing. Start them or repair the network first, and keep every folder. `flotilla rescue` can \
     lose writes, and is only for a majority of disks that is lost for good";
 
-pub const EMPTY_FOLDER: &str = "the folder is empty, which is normal for a new server. \
-    If it should have data, stop this server, and check `dir` and \
-    the mount of its disk. Otherwise its vote counts once it has the cluster's data. Never use `init` to \
-    replace a lost disk. Only for a cluster that has never run, pass --bootstrap or run `flotilla init` for each server";
+pub const NO_QUORUM: &str = "Run `flotilla status` to see which servers are unreachable. Start \
+    them or repair the network first, and keep every data directory. Use `flotilla rescue` only \
+    if a majority has lost its data for good, because it can lose writes";
 
-pub fn too_many_votes_on_hold(on_hold: &[NodeId], log: &Log) -> String {
-    let own = match log.last().index {
-        Index::ZERO => "This folder has no entries, and this server does not know what the others have. Keep every \
-            folder, and look at each with `flotilla inspect`. If one has entries, follow the output of its server. \
-            Only if this cluster has never run, start all servers with --bootstrap and a new `dir`"
-            .into(),
+pub const EMPTY_DIRECTORY: &str = "If this server is new, wait for it to catch up. If it should have data, stop it, and check \
+     `dir` and the disk's mount. Never use `init` to replace a lost disk. Only for a cluster that \
+     has never run, pass --bootstrap or run `flotilla init` for each server";
+
+pub fn too_many_votes_on_hold(log: &Log) -> String {
+    match log.last().index {
+        Index::ZERO => {
+            "This server's log is empty. Keep every data directory, and check each with \
+             `flotilla inspect`. If one has entries, follow the advice in that server's log. Only \
+             if this cluster has never run, start all servers with --bootstrap and a new `dir`"
+                .into()
+        }
         // A restore leaves a snapshot of term 1, and no entry behind it.
-        _ if log.is_empty() && log.base().term == Term(1) => "Keep this folder: it has only a snapshot, as after a \
-            restore. If this cluster has never had a leader, stop all servers, run `flotilla restore` with the same \
-            file and a new `dir` for each of the others, and start all. Otherwise this may be the last copy: if the \
-            other disks can't be brought back, run `flotilla rescue` on the most complete folder"
-            .into(),
+        _ if log.is_empty() && log.base().term == Term(1) => {
+            "Keep this data directory: it has only a snapshot, as after a restore. If this \
+             cluster has never had a leader, stop all servers, run `flotilla restore` with the \
+             same file and a new `dir` for each of the others, and start all. Otherwise this may \
+             be the last copy: if the other disks can't be brought back, run `flotilla rescue` on \
+             the most complete data directory"
+                .into()
+        }
         last => format!(
-            "Keep this folder, and copy it: it has the entries up to {last}, and may be the last copy. It is not \
-             known whether later ones were acknowledged. If the other disks can't be brought back, stop all \
-             servers, and run `flotilla rescue` on the most complete folder"
+            "Keep this data directory, and copy it: it has the entries up to {last}, and may be \
+             the last copy. It is not known whether later ones were acknowledged. If the other \
+             disks can't be brought back, stop all servers, and run `flotilla rescue` on the most \
+             complete data directory"
         ),
-    };
-    format!(
-        "{} may have lost data, so no leader can be elected. {own}",
-        list(on_hold)
-    )
+    }
 }
 
 pub fn lost_folder(dir: &Path) -> String {
     format!(
-        "its data directory {} was deleted, moved or replaced, so its next start would lack what it stores. If the \
-         directory was moved, move it back. Then start the server: with an empty one, it catches up from the others",
+        "its data directory {} was deleted, moved or replaced, so further writes would be lost \
+         at the next start. If the directory was moved, move it back. Then start the server: with \
+         an empty one, it catches up from the others",
         dir.display()
     )
 }
@@ -56,7 +63,7 @@ fn founding(report: &Report) -> String {
     let or_unknown = |text: Option<String>| text.unwrap_or("unknown".into());
     let age = |since: u64| span(calendar().since(CalendarTime(since.saturating_mul(1_000_000))));
     format!(
-        "n{} has founding {} (age: {}, entries: {}, keys: {}, size: {})",
+        "n{} has bootstrap id {} (age: {}, entries: {}, keys: {}, size: {})",
         report.node,
         or_unknown(report.founding.clone()),
         or_unknown(report.founded_at.map(age)),
@@ -76,19 +83,22 @@ pub fn stopped<'r>(
 ) -> String {
     let dir = dir.display();
     let choice = format!(
-        "With the copies made, compare the data by `flotilla inspect`. To continue with this server's data, run \
-         `flotilla rescue {dir}`, which makes a new cluster of it. To continue with that of the others, start this \
-         server with a new `dir`, with all members in `servers`, and without `init`"
+        "Then compare the copies with `flotilla inspect`. To keep this server's data, run \
+         `flotilla rescue {dir}`, which bootstraps a new cluster from it. To keep the other \
+         servers' data, start this server with a new `dir`, with all members in `servers`, and \
+         without `init`"
     );
     match error {
         StopError::Disk(_) => format!(
-            "{error}. Keep all files in {dir}: the cluster may need them. Repair the disk or make room beside \
-             them, and start the server again"
+            "disk error: {error}. Keep all files in {dir}: the cluster may need them. Free up \
+             disk space or repair the disk, and restart the server"
         ),
         StopError::UnknownCommand { .. } => format!("{error}. The data in {dir} is intact"),
         StopError::OtherFounding { leader } => {
-            let theirs =
-                reported(*leader).map_or(format!("{leader} has not described its own"), founding);
+            let theirs = reported(*leader).map_or(
+                format!("{leader} has not reported its bootstrap id"),
+                founding,
+            );
             format!(
                 "{error}. Here, {}. There, {theirs}. {choice}",
                 founding(own)

@@ -2,10 +2,10 @@
 
 use super::words::{date, size, span};
 use crate::cluster::note::AlertReport;
-use flotilla_replica::Severity;
 use flotilla_replica::internal::{Alert, AlertKind};
+use flotilla_replica::{Replica, Severity};
 use flotilla_types::words::{count, list};
-use tracing::{error, info, warn};
+use tracing::{error, field, info, warn};
 
 pub fn severity(kind: AlertKind) -> &'static str {
     match kind.severity() {
@@ -17,58 +17,72 @@ pub fn severity(kind: AlertKind) -> &'static str {
 pub fn text(alert: &Alert) -> String {
     match alert {
         Alert::NoLeader { lasting, .. } => {
-            format!("this server has had no leader for {}", span(*lasting))
+            format!(
+                "no leader for {}. Check that a majority of the servers is running and can reach \
+                 this one",
+                span(*lasting)
+            )
         }
         Alert::QuorumAtRisk(count) => format!(
-            "without {}, one more failure stops the cluster",
+            "quorum at risk: with {} unavailable, one more failure stops the cluster",
             list(&count.silent)
         ),
         Alert::QuorumLost(count) => format!(
-            "without {}, the leader has no majority",
+            "quorum lost: the leader can't count on {}",
             list(&count.silent)
         ),
         Alert::FollowerSilent {
             follower, silence, ..
-        } => format!("{follower} has not answered for {}", span(*silence)),
+        } => format!(
+            "{follower} has not responded for {}. Check its process, its log and the network",
+            span(*silence)
+        ),
         Alert::FollowerBehind {
             follower, entries, ..
-        } => format!("{follower} lacks {entries} entries"),
+        } => format!("{follower} is {entries} entries behind"),
         Alert::ApplyStalled {
             applied, lasting, ..
         } => format!(
-            "this server has applied nothing after entry {applied} for {}",
+            "apply has been stalled at index {applied} for {}",
             span(*lasting)
         ),
         Alert::DiskStalled { lasting, .. } => {
-            format!("the disk has not finished a write for {}", span(*lasting))
+            format!("a disk write has been stalled for {}", span(*lasting))
         }
         Alert::DiskNearlyFull { usage, .. } => format!(
-            "the disk has {} MB left",
+            "the disk is nearly full: {} MB left. Add space, because a full disk stops the \
+             server",
             (usage.capacity - usage.used) / 1_000_000
         ),
         Alert::ClockBeyondBound {
             follower,
             bound_ppm,
             ..
-        } => format!(
-            "the clocks of {follower} and the leader drift apart by more than {bound_ppm} ppm"
-        ),
-        Alert::ClockJumped { .. } => "the clock has jumped, or the server was paused".into(),
+        } => format!("clock drift between {follower} and the leader exceeds {bound_ppm} ppm"),
+        Alert::ClockJumped { .. } => "the clock jumped, or the process was paused".into(),
         Alert::VoteOnHold { .. } => {
-            "this server does not vote until it has caught up. That is normal for a new server, and any other may have lost data".into()
+            "this server is new or may have lost data, so it can't vote until it has caught up \
+             with a leader. Its startup log says what recovery found"
+                .into()
         }
         Alert::TooManyVotesOnHold { on_hold, .. } => format!(
-            "{} may have lost data, and the others are no majority. Keep every folder: one may be the last copy",
+            "{} may have lost data, and no quorum is left: the cluster can't recover by itself. \
+             Stop all servers, and keep every data directory. If the lost files can't be brought \
+             back, find the most complete directory with `flotilla inspect` and run `flotilla \
+             rescue` on it, or run `flotilla restore` with a backup. A cluster that has never run \
+             needs --bootstrap and a new `dir` instead",
             list(on_hold)
         ),
         Alert::Removed => "this server was removed from the cluster, and can be stopped".into(),
         Alert::OtherFounding { server } => format!(
-            "{server} has the same cluster id but another founding, so there are two clusters with different data. \
-             Copy the folders of all servers before anything else"
+            "{server} has the same cluster id but was bootstrapped separately, so there are two \
+             clusters with different data. Copy the data directories of all servers before \
+             anything else"
         ),
         Alert::BootstrapUnsafe { server, unlisted } => format!(
-            "{server} has --bootstrap, and its `servers` lacks {}. After the loss of its disk, it could found a \
-             second, empty cluster. Restart {server} with all members in `servers`, or without --bootstrap",
+            "{server} has --bootstrap, and its `servers` lacks {}. If it loses its disk, it \
+             could bootstrap a second, empty cluster. Restart {server} with all members in \
+             `servers`, or without --bootstrap",
             list(unlisted)
         ),
         Alert::WallClockDiffers {
@@ -81,15 +95,19 @@ pub fn text(alert: &Alert) -> String {
             if *is_ahead { "ahead of" } else { "behind" }
         ),
         Alert::CertificateEndsSoon { end } => format!(
-            "the certificate ends on {}, and new connections will then fail: renew it",
+            "the certificate expires on {}, and new connections will then fail: renew it",
             date(*end)
         ),
         Alert::CertificateEnded { end } => format!(
-            "the certificate ended on {}, so new connections fail. Renew it, and restart no server before that",
+            "the certificate expired on {}, so new connections fail. Renew it (see `flotilla \
+             certs`) before you restart any server",
             date(*end)
         ),
         Alert::RenewalFailed { why } => {
-            format!("keeps the former certificates or passwords, and tries again: {why}")
+            format!(
+                "reload failed, so the previous certificates or passwords stay in use until a \
+                 retry succeeds: {why}"
+            )
         }
         Alert::QueueEvicted { keys } => format!(
             "the full cache has evicted {} without an expiry, so jobs may be lost. Queues need the policy noeviction",
@@ -114,7 +132,7 @@ pub fn text(alert: &Alert) -> String {
                 .unwrap_or_default()
         ),
         Alert::WritesStalled { lasting } => format!(
-            "writes wait at this server, and none has succeeded for {}",
+            "writes are pending, and none has succeeded for {}",
             span(*lasting)
         ),
         Alert::TooFar {
@@ -149,7 +167,22 @@ pub fn report(alert: &Alert) -> AlertReport {
     }
 }
 
-pub fn log_changes(before: &[Alert], after: &[Alert]) {
+/// Tells whether only a leader raises this alert. It then ends with the leadership, even if its
+/// cause remains.
+fn needs_leadership(kind: AlertKind) -> bool {
+    matches!(
+        kind,
+        AlertKind::QuorumAtRisk
+            | AlertKind::QuorumLost
+            | AlertKind::FollowerSilent
+            | AlertKind::FollowerBehind
+            | AlertKind::ClockBeyondBound
+            | AlertKind::WallClockDiffers
+    )
+}
+
+pub fn log_changes(replica: &Replica, before: &[Alert], after: &[Alert]) {
+    let node = replica.id();
     let lacks = |all: &[Alert], alert: &Alert| all.iter().all(|it| it.key() != alert.key());
     let is_new = |alert: &&Alert| match alert {
         // Log this alert again when its reason changes, so the operator sees why a repair failed.
@@ -157,12 +190,28 @@ pub fn log_changes(before: &[Alert], after: &[Alert]) {
         _ => lacks(before, alert),
     };
     for alert in after.iter().filter(is_new) {
+        let name = alert.kind().name();
+        let peer = alert.key().follower.map(field::display);
+
         match alert.kind().severity() {
-            Severity::Warning => warn!(alert = alert.kind().name(), "{}", text(alert)),
-            Severity::Critical => error!(alert = alert.kind().name(), "{}", text(alert)),
+            Severity::Warning => warn!(%node, alert = %name, peer, "alert raised: {}", text(alert)),
+            Severity::Critical => {
+                error!(%node, alert = %name, peer, "alert raised: {}", text(alert))
+            }
         }
     }
+
+    let is_leader = replica.raft().leader() == Some(node);
     for alert in before.iter().filter(|alert| lacks(after, alert)) {
-        info!(alert = alert.kind().name(), "this is over: {}", text(alert));
+        let name = alert.kind().name();
+        let peer = alert.key().follower.map(field::display);
+
+        let has_expired = |new: &Alert| new.kind() == AlertKind::CertificateEnded;
+        let outcome = match alert.kind() {
+            AlertKind::CertificateEndsSoon if after.iter().any(has_expired) => "superseded",
+            kind if needs_leadership(kind) && !is_leader => "withdrawn: no longer the leader",
+            _ => "resolved",
+        };
+        info!(%node, alert = %name, peer, "alert {outcome}");
     }
 }

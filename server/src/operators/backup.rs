@@ -107,12 +107,12 @@ pub fn decode(
                 .copied()
                 .map(u64::from_le_bytes),
         ),
-        _ => bail!("it is no file of `flotilla backup`"),
+        _ => bail!("it is not a Flotilla backup"),
     };
     let (&[cluster, entry @ (1..), time], Some(mut left)) =
         (&numbers[..], len.checked_sub(HEAD_BYTES as u64 + 4))
     else {
-        bail!("it is cut short")
+        bail!("it is truncated")
     };
 
     let mut reader = SnapshotReader::new(config);
@@ -125,7 +125,7 @@ pub fn decode(
             left - piece.len() as u64,
             crc32c::crc32c_append(checksum, piece),
         );
-        reader.push(piece).context("it is damaged")?;
+        reader.push(piece).context("it is corrupt")?;
         progress(len - left);
     }
 
@@ -133,17 +133,17 @@ pub fn decode(
     file.read_exact(&mut end)?;
     ensure!(
         end == checksum.to_le_bytes(),
-        "it is damaged or cut short: its checksum is wrong"
+        "it is corrupt or truncated: checksum mismatch"
     );
 
-    let cache = reader.finish().context("it is damaged")?;
+    let cache = reader.finish().context("it is corrupt")?;
     let streams = cache
         .iter()
         .filter_map(|(_, entry)| entry.collection())
         .filter(|collection| collection.kind() == Kind::Stream);
     ensure!(
         streams.flat_map(Collection::groups).all(is_consistent),
-        "it is damaged: a consumer group and its consumers have different pending entries"
+        "it is corrupt: a consumer group and its consumers have different pending entries"
     );
     Ok(Saved {
         cluster: ClusterId(cluster),

@@ -32,11 +32,11 @@ impl CatchUp {
         let snapshot = self.snapshot.map(|bytes| {
             let arrived = size(bytes.arrived);
             let total = size(bytes.total);
-            format!("has {arrived} of a snapshot of {total}")
+            format!("has received {arrived} of a {total} snapshot")
         });
         let entries = self.entries.map(|count| match count {
-            1 => "lacks 1 entry".into(),
-            _ => format!("lacks {count} entries"),
+            1 => "is 1 entry behind".into(),
+            _ => format!("is {count} entries behind"),
         });
         let both = Vec::from_iter(snapshot.into_iter().chain(entries));
         format!("{node} is catching up: it {}", both.join(", and "))
@@ -78,7 +78,7 @@ impl CatchUps {
             if is_behind || follower.sending.is_some() {
                 self.note(now, follower);
             } else if follower.matched.is_some() && self.logged.remove(&follower.node).is_some() {
-                info!("{} is no longer behind", follower.node);
+                info!(peer = %follower.node, "follower caught up");
             }
         }
     }
@@ -95,7 +95,10 @@ impl CatchUps {
         self.current.insert(node.0, catch_up);
         let is_due = |logged: &Logged| logged.had != had && now.since(logged.at) >= LOG_PAUSE;
         if self.logged.get(&node).is_none_or(is_due) {
-            info!("{}", catch_up.text(node));
+            info!(
+                peer = %node, lag = entries, snapshot_received = snapshot.map(|progress| progress.arrived), snapshot_bytes = snapshot.map(|progress| progress.total),
+                "follower catching up"
+            );
             self.logged.insert(node, Logged { at: now, had });
         }
     }

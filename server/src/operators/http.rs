@@ -137,7 +137,7 @@ async fn respond(
             metrics.await.map_err(|_| STOPS.into())
         }
         _ => {
-            let paths = "there are /metrics, /livez and /readyz\n";
+            let paths = "not found: try /metrics, /livez or /readyz\n";
             return response.status(StatusCode::NOT_FOUND).body(paths.into());
         }
     };

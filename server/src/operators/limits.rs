@@ -105,7 +105,7 @@ impl LimitsLog {
         }
         if !self.has_evicted && replica.key_stats().evicted > 0 {
             self.has_evicted = true;
-            warn!("has begun to evict keys: {limits}. Queues and locks need the policy noeviction");
+            warn!("eviction started: {limits}. Queues and locks need the policy noeviction");
         }
         self.logged = Some(limits);
     }
@@ -118,15 +118,17 @@ pub fn of_process() -> Vec<String> {
     let (is_space_limited, data_bytes) = process_limits();
     let space = |will| {
         format!(
-            "address space is limited, so a script {will} stop this server: the script engine reserves several GiB of \
-             addresses, which are not memory. Set `ulimit -v unlimited`, or LimitAS=infinity in systemd"
+            "address space is limited, so a script {will} stop this server: the script engine \
+             reserves several GiB of virtual memory. Set `ulimit -v unlimited`, or \
+             LimitAS=infinity in systemd"
         )
     };
     let reservation = match flotilla_lua::Lua::check() {
         Ok(()) => is_space_limited.then(|| space("may")),
         Err(_) if is_space_limited => Some(space("will")),
         Err(error) => Some(format!(
-            "the system refuses to reserve 8 GiB of addresses, so a script will stop this server: {error}"
+            "the system refuses to reserve 8 GiB of virtual memory, so a script will stop this \
+             server: {error}"
         )),
     };
     let data = data_bytes.map(|bytes| {

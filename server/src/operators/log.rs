@@ -1,159 +1,136 @@
-//! Which events of the core a server logs, and in which words.
+//! Logs the core's events, each as a short message with fields.
+//!
+//! The JSON format puts fields beside its own keys, so no field may be named `level`, `timestamp`
+//! or `target`.
 
-use super::advice;
-use super::words::span;
+use super::{advice, recovery};
 use flotilla_client::Event as ClientEvent;
 use flotilla_raft::FollowReason;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::Replica;
 use flotilla_replica::internal::Event;
-use flotilla_storage::Finding;
-use flotilla_types::words::list;
-use flotilla_types::{ClusterId, Duration};
-use tracing::{debug, error, info, trace, warn};
+use flotilla_types::{ClusterId, Duration, NodeId};
+use tracing::{debug, error, field, info, trace, warn};
 
 /// Logs an event of the replica. `cluster` is the id in this server's settings.
 pub fn event(event: &Event, cluster: ClusterId, replica: &Replica) {
+    let node = replica.id();
     match event {
-        Event::Raft(RaftEvent::TooManyVotesOnHold { on_hold, .. }) => {
-            let log = replica.raft().log();
-            error!("{}", advice::too_many_votes_on_hold(on_hold, log));
+        Event::Raft(event) => raft_event(event, replica),
+        Event::Recovery(finding) => recovery::log(finding, cluster, node),
+        Event::Started { last, commit } => {
+            info!(%node, index = last.index.0, commit = commit.0, "recovery finished");
         }
-        Event::Raft(event) => raft_event(event),
-        Event::Recovery(finding) => recovery(finding, cluster),
-        Event::Started { last, commit } => info!(
-            "the log ends at entry {}, and is committed up to {commit}",
-            last.index
-        ),
         Event::SnapshotTaken { covers, bytes, .. } => {
-            info!(
-                "takes a snapshot up to entry {}, {bytes} bytes",
-                covers.index
-            );
+            info!(%node, index = covers.index.0, bytes, "snapshot started");
         }
         Event::RestoreFailed { covers, error } => {
-            error!(
-                "can't read the leader's snapshot up to entry {}: {error}",
-                covers.index
-            );
+            error!(%node, index = covers.index.0, %error, "can't read the leader's snapshot");
         }
-        Event::DiskFailed { error } => error!("{error}"),
+        Event::DiskFailed { error } => error!(%node, %error, "disk I/O failed"),
         Event::MakesWay { work, waited } => warn!(
-            "gives up leadership: it has waited {} without progress for {work}",
-            span(*waited)
+            %node, waiting_for = work.to_string(), duration_ms = millis(*waited),
+            "giving up leadership: no progress"
         ),
         Event::MakesWayFor { follower, waited } => warn!(
-            "hands over leadership: {follower} has made no progress for {}",
-            span(*waited)
+            %node, peer = %follower, duration_ms = millis(*waited),
+            "transferring leadership: a follower is making no progress"
         ),
-        Event::EntriesUnreadable(failed) => error!("{failed}; sends a snapshot instead"),
-        Event::Superseded { by } => {
-            warn!("the cluster continues with incarnation {by} of this server");
+        Event::EntriesUnreadable(error) => {
+            error!(%node, %error, "can't read log entries; sending a snapshot instead");
         }
-        Event::ShutdownStarted {
-            successor: Some(successor),
-        } => {
-            info!("shuts down and hands over leadership to {successor}");
+        Event::Superseded { by } => warn!(
+            %node, incarnation = by.0,
+            "local data is outdated: the cluster requires a newer incarnation of this server"
+        ),
+        Event::ShutdownStarted { successor } => {
+            info!(%node, successor = successor.map(field::display), "shutting down");
         }
-        Event::ShutdownStarted { successor: None } => info!("shuts down"),
-        Event::ShutDown => info!("all data is stored"),
+        Event::ShutDown => info!(%node, "shutdown complete: all data is persisted"),
         Event::LevelReached { level, index } => {
-            info!("the cluster has level {level} from entry {index} on")
+            info!(%node, feature_level = level.number(), index = index.0, "feature level set");
         }
-        Event::ParametersChanged { parameters } => tracing::debug!("evicts by: {parameters}"),
-        Event::SettingChanged { name, value } => info!("cache.{name} is now {value}"),
+        Event::ParametersChanged { parameters } => {
+            debug!(%node, %parameters, "eviction parameters changed");
+        }
+        Event::SettingChanged { name, value } => {
+            info!(%node, setting = %format_args!("cache.{name}"), %value, "setting changed");
+        }
         Event::SettingDiffers { name, own, used } => warn!(
-            "cache.{name} is {own} in this server's settings, but it uses the cluster's {used}. To change \
-             that, use CONFIG SET, or restart all voters with the same new value"
+            %node, setting = %format_args!("cache.{name}"), local = %own, effective = %used,
+            advice = "Use CONFIG SET, or restart all voters with the same new value",
+            "local setting overridden by the cluster's value"
         ),
         // The leader retries every few seconds, so later failures are logged ever more rarely.
         Event::ModelPaused { failures, .. } if *failures < 4 || failures.is_power_of_two() => {
-            warn!(
-                "the last {failures} answers of the model were late or wrong, so S3-FIFO evicts until it answers well"
-            )
+            warn!(%node, failures, "eviction model is late or wrong; falling back to S3-FIFO");
         }
-        Event::ModelUsableAgain => info!("the model answers well again"),
+        Event::ModelUsableAgain => info!(%node, "eviction model recovered"),
         Event::CalendarsDisagree => warn!(
-            "no majority of the servers' clocks agrees within a second, so keys may expire late: set the clocks"
+            %node, advice = "Synchronize the clocks",
+            "clock skew: no majority agrees within a second, so keys may expire late"
         ),
-        Event::LogTimeAhead { by: Duration::ZERO } => info!("log time follows the clocks again"),
+        Event::LogTimeAhead { by: Duration::ZERO } => {
+            info!(%node, "cluster time matches the wall clocks again");
+        }
         Event::LogTimeAhead { by } => warn!(
-            "the clocks of a majority are {} behind log time: they are wrong, or were ahead before. Lifetimes still \
-             run down. Check the clocks",
-            span(*by)
+            %node, skew_ms = millis(*by),
+            advice = "Check the clocks: they are wrong, or were ahead. TTLs still count down",
+            "a majority of the wall clocks is behind cluster time"
         ),
         Event::ServerDiffers { server, index } | Event::ContentsDiffer { server, index } => {
-            error!("{server} differs from other servers at entry {index}")
+            error!(%node, peer = %server, index = index.0, "a server's state has diverged");
         }
         Event::Diverged { index } => error!(
-            "up to entry {index}, the same entries had other results here than on a majority. This server \
-             sets its data aside and takes their snapshot"
+            %node, index = index.0,
+            "local state has diverged from the majority; quarantining it and fetching a snapshot"
         ),
         other => trace!("{other:?}"),
     }
 }
 
-fn raft_event(event: &RaftEvent) {
+fn raft_event(event: &RaftEvent, replica: &Replica) {
+    let node = replica.id();
     match event {
         RaftEvent::BecameLeader { term, votes, .. } => {
-            info!("leads in term {term}, elected by {}", list(votes));
+            info!(%node, term = term.0, votes = %joined(votes), "became leader");
         }
         RaftEvent::BecameFollower {
             term,
             why: FollowReason::LeaderOfTerm { leader },
-        } => info!("follows {leader} in term {term}"),
+        } => {
+            info!(%node, term = term.0, %leader, "following leader");
+        }
         RaftEvent::BecameFollower {
             term,
             why: FollowReason::QuorumLost { heard, .. },
-        } => warn!("steps down in term {term}: it reaches only {}", list(heard)),
+        } => warn!(
+            %node, term = term.0, reachable = %joined(heard),
+            voters = %joined(&replica.raft().membership().all_voters()),
+            "stepping down: lost quorum"
+        ),
         RaftEvent::SteppedDown { term, .. } => {
-            warn!("steps down in term {term}: no follower could take over")
+            warn!(%node, term = term.0, "stepping down: no follower could take over");
         }
-        RaftEvent::SnapshotInstalled { .. } => info!("installed the leader's snapshot"),
+        RaftEvent::SnapshotInstalled { .. } => info!(%node, "installed the leader's snapshot"),
         RaftEvent::SnapshotDamaged { covers } => warn!(
-            "the leader's snapshot up to entry {} has a wrong checksum. If this repeats, the \
-             leader takes a new one",
-            covers.index
+            %node, index = covers.index.0,
+            "checksum mismatch in the leader's snapshot; it takes a new one if this repeats"
         ),
         RaftEvent::VoteRestored { address, .. } => {
-            info!("{} has caught up, so its vote counts again", address.node)
+            info!(%node, peer = %address.node, "vote restored: peer has caught up");
         }
-        RaftEvent::MembershipCommitted { membership, .. } if !membership.is_joint() => {
-            match &membership.learners[..] {
-                [] => info!("the members are {}", list(&membership.voters)),
-                learners => info!(
-                    "the members are {}; catching up: {}",
-                    list(&membership.voters),
-                    list(learners)
-                ),
-            }
-        }
-        RaftEvent::ClockJumped { jump } => {
-            debug!("the clock jumped, or the machine was busy: {jump:?}")
-        }
-        other => trace!("{other:?}"),
-    }
-}
-
-fn recovery(finding: &Finding, own: ClusterId) {
-    match finding {
-        Finding::DataMissing { .. } => warn!("{}", advice::EMPTY_FOLDER),
-        Finding::OtherCluster { cluster } => warn!(
-            "the folder has data of cluster {cluster}, but `cluster` is {own}, so the data is set aside. If \
-             that is a mistake, start this server with `cluster` {cluster}: it takes the data back"
+        RaftEvent::TooManyVotesOnHold { on_hold, .. } => error!(
+            %node, on_hold = %joined(on_hold),
+            advice = advice::too_many_votes_on_hold(replica.raft().log()),
+            "no leader can be elected: too many servers may have lost data"
         ),
-        Finding::TakenBack { cluster, files } => {
-            warn!(
-                "takes back {files} files of cluster {own}, which a start as cluster {cluster} had set aside"
-            );
-        }
-        Finding::NewIncarnation { incarnation, .. } => {
-            warn!("incarnation {incarnation} begins: this server is new, or data may be missing");
-        }
-        Finding::SetAside {
-            file, quarantine, ..
-        } => warn!("set {file} aside as {quarantine}"),
-        other => debug!("{other:?}"),
+        RaftEvent::MembershipCommitted { membership, .. } if !membership.is_joint() => info!(
+            %node, voters = %joined(&membership.voters), learners = %joined(&membership.learners),
+            "membership committed"
+        ),
+        RaftEvent::ClockJumped { jump } => debug!(%node, ?jump, "clock jump or process pause"),
+        other => trace!("{other:?}"),
     }
 }
 
@@ -163,4 +140,13 @@ pub fn client_event(event: &ClientEvent) {
         ClientEvent::SessionExpired(session) => info!(%session, "session expired"),
         other => trace!("{other:?}"),
     }
+}
+
+/// Formats servers as one field value: `n1,n2`.
+fn joined(nodes: &[NodeId]) -> String {
+    Vec::from_iter(nodes.iter().map(NodeId::to_string)).join(",")
+}
+
+fn millis(duration: Duration) -> u64 {
+    duration.as_micros() / 1_000
 }

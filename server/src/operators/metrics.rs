@@ -10,6 +10,7 @@ use flotilla_replica::internal::AlertKind;
 use flotilla_replica::metric::{GROUPS, Metric, OF_FOLLOWER, Value};
 use flotilla_replica::{CacheBound, Replica};
 use flotilla_types::Instant;
+use flotilla_types::words::sentence;
 use std::fmt::{Display, Write as _};
 
 #[derive(Default)]
@@ -45,7 +46,7 @@ impl Text {
     fn ready(&mut self, is_ready: bool) {
         self.one(
             "ready",
-            "1 while /readyz says that the server is ready",
+            "1 if the server is ready, as reported by /readyz",
             u8::from(is_ready),
         );
     }
@@ -92,7 +93,7 @@ impl Text {
             "ms" | "ms ago" => "_seconds",
             "bytes" if !word.contains("bytes") => "_bytes",
             "entries" if !word.contains("entries") => "_entries",
-            "" if metric.help.ends_with("since it started") => "_total",
+            "" if metric.help.contains("since it started") => "_total",
             _ => "",
         };
 
@@ -113,10 +114,10 @@ impl Text {
                     Value::None => None,
                 });
 
-        let help = [metric.name, metric.help].join(": ");
+        let help = sentence(metric.help);
         self.family(
             &format!("{prefix}{word}{unit}"),
-            help.trim_end_matches([':', ' ']),
+            help.trim_end_matches('.'),
             samples,
         );
     }
@@ -164,13 +165,13 @@ pub fn text(
     };
     text.family(
         "alert",
-        "1 while the alert is raised",
+        "1 while the alert is raised, by `alert` and `severity`",
         AlertKind::ALL.iter().copied().map(alert),
     );
 
     text.family(
         "info",
-        "The server and its release",
+        "Always 1. Its labels are `node`, `version` and the feature `level`",
         [(
             format!(
                 "node=\"n{}\",version=\"{}\",level=\"{}\"",
@@ -180,16 +181,16 @@ pub fn text(
         )],
     );
     text.ready(report.not_ready.is_none());
-    text.one("voters", "The members that vote", report.voters.len());
+    text.one("voters", "Number of voting members", report.voters.len());
     text.family(
         "certificate_end_timestamp_seconds",
-        "When the certificate in use ends, or its authority",
+        "Unix time at which the server's certificate or its CA expires, whichever is earlier",
         report.certificate_end.map(|end| (String::new(), end)),
     );
     let bound = CacheBound::of(replica.cache());
     text.family(
         "memory_bound_bytes",
-        "The limit at which the cache is full",
+        "Effective cache limit: maxmemory or cache.capacity_bytes, whichever is reached first",
         [(format!("setting=\"{}\"", bound.setting), bound.bytes)],
     );
 
@@ -200,24 +201,24 @@ pub fn text(
         .map(|(row, counts)| (format!("command=\"{}\"", row.name), counts.calls.get()));
     text.family(
         "commands_total",
-        "Commands of this server's clients",
+        "Commands received from this server's clients, by `command`",
         calls.filter(|(_, calls)| *calls > 0),
     );
     text.histogram(
         "command_duration_seconds",
-        "From a command's arrival to its reply",
+        "Command latency, from arrival to reply",
         &counts.durations,
     );
     text.histogram(
         "log_sync_duration_seconds",
-        "A write to the log with its sync",
+        "Latency of log writes, including fsync",
         &stats.log_syncs,
     );
 
     for (name, help, value) in [
         (
             "error_replies_total",
-            "Replies that were errors",
+            "Error replies sent to clients",
             counts.errors.get(),
         ),
         (
@@ -232,48 +233,52 @@ pub fn text(
         ),
         (
             "evicted_keys_total",
-            "Keys that made room for others",
+            "Keys evicted because the cache was full",
             keys.evicted,
         ),
-        ("expired_keys_total", "Keys that have expired", keys.expired),
+        (
+            "expired_keys_total",
+            "Keys removed because they expired",
+            keys.expired,
+        ),
         (
             "clients",
-            "Connections of clients",
+            "Open client connections",
             clients.connections() as u64,
         ),
         (
             "rejected_clients_total",
-            "Connections beyond maxclients",
+            "Connections rejected because of maxclients",
             counts.rejected_connections.get(),
         ),
         (
             "checksum_mismatches_total",
-            "Connections with other servers that were closed because of damaged bytes",
+            "Peer connections closed because of a checksum mismatch",
             stats.checksum_mismatches,
         ),
         (
             "memory_bytes",
-            "What counts towards maxmemory",
+            "Cache memory that counts toward maxmemory",
             replica.cache().memory(),
         ),
         (
             "maxmemory_bytes",
-            "The setting maxmemory; 0 means no limit",
+            "The maxmemory setting. If it is 0, cache.capacity_bytes still limits the cache",
             replica.cache().config().maxmemory,
         ),
         (
             "resident_memory_bytes",
-            "The memory of the process; 0 except on Linux",
+            "Resident set size of the process; 0 except on Linux",
             process::resident_bytes().map_or(0, |(now, _)| now),
         ),
         (
             "disk_used_bytes",
-            "The used space of the file system with the server's folder",
+            "Used space on the data directory's file system",
             report.disk_used_bytes,
         ),
         (
             "disk_capacity_bytes",
-            "What the server can use of that file system",
+            "Capacity of the data directory's file system that is usable by the server",
             report.disk_capacity_bytes,
         ),
     ] {

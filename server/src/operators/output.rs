@@ -63,7 +63,10 @@ fn print(line: &[u8]) {
     if QUEUE.get().is_some_and(Queue::is_empty)
         && let count @ 1.. = DROPPED.swap(0, Relaxed)
     {
-        warn!("dropped lines ({count}) here, because the output was blocked or too slow");
+        warn!(
+            count,
+            "log lines dropped: standard error was blocked or too slow"
+        );
     }
 }
 

@@ -189,7 +189,7 @@ impl Recorder {
     fn attempt(&mut self, action: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>) {
         let result = self.file.as_mut().map_or(Ok(()), action);
         if let Err(error) = result {
-            tracing::error!("the recording ends here: {error}");
+            tracing::error!(%error, "recording stopped");
             self.file = None;
         }
     }
@@ -227,7 +227,7 @@ impl QueuedRecorder {
             return;
         };
         if self.queue.is_full() {
-            return tracing::error!("the recording ends here: its disk is blocked or too slow");
+            return tracing::error!("recording stopped: its disk is blocked or too slow");
         }
         self.queue.push(frames.capacity(), frames);
         self.frames = Some(Vec::new());
@@ -238,7 +238,7 @@ impl Drop for QueuedRecorder {
     fn drop(&mut self) {
         self.flush();
         if !self.queue.mark().wait() {
-            tracing::error!("the recording lacks its last steps: its disk is blocked or too slow");
+            tracing::error!("recording truncated: its disk is blocked or too slow");
         }
     }
 }
@@ -281,7 +281,7 @@ pub enum ReplayError {
     Format,
     #[error("the server does not start: {0}")]
     Start(StartError),
-    #[error("step {number} at {at} has other effects than in the recording")]
+    #[error("step {number} at {at} has different effects than in the recording")]
     Different { number: u64, at: Instant },
 }
 
@@ -292,9 +292,9 @@ pub enum ReadError {
     NoRecording,
     #[error("a newer release wrote it: replay it with that release or a later one")]
     Newer,
-    #[error("its beginning is damaged or incomplete")]
+    #[error("its header is corrupt or truncated")]
     DamagedStart,
-    #[error("step {number} is damaged")]
+    #[error("step {number} is corrupt")]
     DamagedStep { number: u64 },
 }
 

@@ -66,7 +66,8 @@ const RETRY_PAUSE: Duration = Duration::secs(10);
 const STEPS_PER_STATE: u64 = 16;
 const MAX_INTERVAL: u64 = 32 << 20;
 
-const TOO_LARGE: &str = "the page can't open the recording, because all servers' files and state exceed 300 MB. `flotilla replay` can";
+const TOO_LARGE: &str = "the playground can't open the recording, because all servers' files and state exceed 300 \
+     MB. `flotilla replay` can";
 
 /// The interval after a checkpoint that is still being written.
 const UNKNOWN: u64 = u64::MAX;
@@ -324,7 +325,7 @@ impl FlightRecorder {
         if self.gap.is_some() {
             return;
         }
-        warn!("the recording in {} has a gap: {why}", self.keeper.folder);
+        warn!(dir = %self.keeper.folder, reason = why.to_string(), "recording has a gap");
         self.gap = Some(Gap {
             retry_at,
             dropped_bytes: 0,
@@ -372,7 +373,7 @@ impl FlightRecorder {
             return;
         }
         if let Some(Gap { dropped_bytes, .. }) = self.gap.take() {
-            warn!("the recording continues, and has dropped {dropped_bytes} bytes of steps");
+            warn!(dropped_bytes, "recording resumed");
             self.number += 1;
         }
         self.number += 1;
@@ -408,7 +409,7 @@ impl Drop for FlightRecorder {
     fn drop(&mut self) {
         self.write(self.clock.now());
         if !self.mark().wait() {
-            warn!("the recording lacks its last steps: its disk is blocked or too slow");
+            warn!("recording truncated: its disk is blocked or too slow");
         }
     }
 }
@@ -447,7 +448,7 @@ impl Keeper {
 
         let files = files
             .recv()
-            .map_err(|_| io::Error::other("the disk's thread has ended"))
+            .map_err(|_| io::Error::other("the disk I/O thread exited"))
             .and_then(|files| self.keep_files(number, files));
         drop(keeping);
 
@@ -523,7 +524,9 @@ impl Keeper {
                 .write_begin(number, before.into_iter().chain(pieces).chain(after))
         });
         if let Err(error) = written {
-            failed.call_once(|| warn!("can't write a checkpoint to {}: {error}", self.folder));
+            failed.call_once(
+                || warn!(dir = %self.folder, %error, "can't write a checkpoint of the recording"),
+            );
         }
     }
 

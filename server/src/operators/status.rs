@@ -49,8 +49,24 @@ impl Status {
         self.own().is_some_and(|own| own.leader.is_some())
     }
 
+    /// Tells whether a report claims leadership although a later term has a leader.
+    fn is_outdated_leader(&self, server: &Report) -> bool {
+        let is_successor =
+            |leader: &Report| leader.term > server.term && leader.founding == server.founding;
+        server.leader == Some(server.node) && self.leader().is_some_and(is_successor)
+    }
+
     fn facts(&self) -> Vec<String> {
         let mut lines = Vec::new();
+        for server in &self.servers {
+            if self.is_outdated_leader(server) {
+                lines.push(format!(
+                    "The report of n{} is outdated: it was the leader in term {}.",
+                    server.node, server.term
+                ));
+            }
+        }
+
         if let Some(limits) = self
             .leader()
             .into_iter()
@@ -67,13 +83,15 @@ impl Status {
                     .map(|end| date(CalendarTime(end.saturating_mul(1_000_000)))),
             )
         });
-        lines.extend(ends.map(|(end, nodes)| format!("The certificate of {nodes} ends on {end}.")));
+        lines.extend(
+            ends.map(|(end, nodes)| format!("The certificate of {nodes} expires on {end}.")),
+        );
         let known = self.servers.iter().filter(|it| !it.listen.is_empty());
         let known =
             Vec::from_iter(known.map(|it| format!("n{} at {}", it.node, client_address(it))));
         if !known.is_empty() {
             lines.push(format!(
-                "Clients and --address reach {}. The table has the addresses between servers.",
+                "Client addresses, also for --address: {}. The table shows peer addresses.",
                 list(&known)
             ));
         }
@@ -131,6 +149,7 @@ impl Status {
         // `member_as` is empty if the server has sent no report. Its role is then a placeholder
         // such as "unreachable", it is not ready, and its lag is not shown.
         let role = match &*server.member_as {
+            _ if self.is_outdated_leader(server) => "outdated",
             "" | "voter" => &server.role,
             _ => &server.member_as,
         };
@@ -139,7 +158,7 @@ impl Status {
         [
             format!("n{}", server.node),
             or_dash(Some(server.address.clone())),
-            role.clone(),
+            role.into(),
             if server.not_ready.is_none() && !server.member_as.is_empty() {
                 "yes"
             } else {
@@ -173,7 +192,7 @@ impl fmt::Display for Status {
             )?,
             None => writeln!(
                 f,
-                "Cluster {}: n{} knows no leader.\n",
+                "Cluster {}: n{} has no leader.\n",
                 self.cluster, self.asked
             )?,
         }
@@ -202,5 +221,35 @@ impl fmt::Display for Status {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Report, Status};
+
+    #[test]
+    fn the_older_of_two_leaders_is_marked_as_outdated() {
+        let leader = |node, term| Report {
+            node,
+            term,
+            leader: Some(node),
+            role: "leader".into(),
+            member_as: "voter".into(),
+            ..Report::default()
+        };
+        let status = Status {
+            cluster: "c".into(),
+            asked: 1,
+            servers: vec![leader(1, 2), leader(2, 3)],
+        };
+
+        let roles = status
+            .servers
+            .iter()
+            .map(|server| status.row(server)[2].clone());
+
+        assert_eq!(Vec::from_iter(roles), ["outdated", "leader"]);
+        assert!(status.to_string().contains("The report of n1 is outdated"));
     }
 }

@@ -181,9 +181,12 @@ impl Credentials {
         let chain = certificates(CERTIFICATE, &files.certificate)?;
         let key = PrivateKeyDer::from_pem_slice(&files.key)
             .map_err(|_| format!("{KEY} has no private key in PEM without a passphrase"))?;
-        provider().key_provider.load_private_key(key.clone_key()).map_err(|_| {
-            format!("{KEY} has a kind of key that is not supported, such as P-521. Use {KINDS_OF_KEYS}")
-        })?;
+        provider()
+            .key_provider
+            .load_private_key(key.clone_key())
+            .map_err(|_| {
+                format!("{KEY} has an unsupported key type, such as P-521. Use {KINDS_OF_KEYS}")
+            })?;
 
         let verifier =
             WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), provider()).build()?;
@@ -197,14 +200,14 @@ impl Credentials {
             .clone()
             .with_no_client_auth()
             .with_single_cert(chain.clone(), key.clone_key())
-            .map_err(|error| format!("{KEY} does not fit {CERTIFICATE}: {error}"))?;
+            .map_err(|error| format!("{KEY} does not match {CERTIFICATE}: {error}"))?;
         let for_servers = server
             .with_client_cert_verifier(verifier)
             .with_single_cert(chain.clone(), key.clone_key())?;
 
         Ok(Credentials {
             files,
-            end: end_of(&chain, &authorities).ok_or(format!("{CERTIFICATE} has no end date"))?,
+            end: end_of(&chain, &authorities).ok_or(format!("{CERTIFICATE} has no expiry date"))?,
             own: chain[0].clone(),
             as_server: verify_as_server(&chain, &roots),
             for_clients: for_clients.into(),

@@ -206,11 +206,7 @@ impl Passwords {
                 Ok(new) if new.digests() == *lock(&source.digests) => {}
                 Ok(new) => {
                     *lock(&source.digests) = new.digests();
-                    info!(
-                        "uses the new passwords in {}, which has {}",
-                        file.display(),
-                        new.count
-                    );
+                    info!(file = %file.display(), count = new.count, "passwords reloaded");
                 }
                 Err(why) => failures.push(format!("{}: {why}", file.display())),
             }
@@ -223,7 +219,10 @@ impl Passwords {
         for (source, file) in self.in_files() {
             let name = file.display();
             if source.had_line_end {
-                all.push(format!("{name} has a password of several lines. If they are several passwords, put a line `or` between them"));
+                all.push(format!(
+                    "{name} has a multi-line password. If they are several passwords, put a line \
+                     `or` between them"
+                ));
             }
             #[cfg(unix)]
             if file
@@ -231,7 +230,7 @@ impl Passwords {
                 .is_ok_and(|it| std::os::unix::fs::MetadataExt::mode(&it) & 0o004 != 0)
             {
                 all.push(format!(
-                    "all users may read the password in {name}: run `chmod o-r` on it"
+                    "the password file {name} is world-readable: run `chmod o-r` on it"
                 ));
             }
         }

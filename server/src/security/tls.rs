@@ -58,8 +58,9 @@ impl Tls {
         let Some(dir) = &settings.tls_dir else {
             return Ok(None);
         };
-        let files = Files::read(dir)
-            .map_err(|why| format!("{why}. Copy it from the folder of `flotilla certs`"))?;
+        let files = Files::read(dir).map_err(|why| {
+            format!("{why}. Copy it from the output directory of `flotilla certs`")
+        })?;
         let credentials =
             Credentials::new(files).map_err(|why| format!("{}: {why}", dir.display()))?;
         Ok(Some(Arc::new(Tls {
@@ -94,7 +95,7 @@ impl Tls {
         }
         let end = date(new.end);
         *lock(&self.in_use) = new.into();
-        info!("uses the new certificates in {dir}, which end on {end}");
+        info!(%dir, expires = end, "certificates reloaded");
         Ok(())
     }
 

@@ -47,7 +47,7 @@ fn a_backup_founds_a_new_cluster_that_the_former_servers_cannot_join() -> Result
     for (bytes, words) in [
         (&flipped[..], "checksum"),
         (&bytes[..5_000], "damaged"),
-        (&bytes[..20], "cut short"),
+        (&bytes[..20], "truncated"),
         (b"REDIS0010", "flotilla import"),
     ] {
         fs::write(&damaged, bytes)?;
@@ -126,7 +126,10 @@ fn rescue_saves_the_one_folder_that_is_left() -> Result<()> {
 
         let segment = left.join("wal-00000001.log");
         fs::write(&segment, b"damage".repeat(100))?;
-        refused(output(program().arg("inspect").arg(&left)), "not sound");
+        refused(
+            output(program().arg("inspect").arg(&left)),
+            "failed verification",
+        );
     }
     Ok(())
 }

@@ -48,7 +48,7 @@ fn a_loop_that_was_blocked_applies_no_write_that_its_client_has_given_up() -> Re
     // A shorter standstill does not count.
     thread::sleep(Duration::from_secs(1));
     unblock(&place)?;
-    cluster.wait_for_log(1, "refused the writes of clients")?;
+    cluster.wait_for_log(1, "rejected writes")?;
     assert_eq!(ask(&cluster, 1, "GET order")?, "(nil)");
     Ok(())
 }
@@ -68,7 +68,7 @@ fn a_server_whose_output_blocks_serves_counts_the_dropped_lines_and_can_end() ->
     block(&place, "n1.log")?;
     write_megabytes(&cluster, 1, 2)?;
     unblock(&place)?;
-    cluster.wait_for_log(1, "dropped lines (")?;
+    cluster.wait_for_log(1, "log lines dropped")?;
     block(&place, "n1.log")?;
     cluster.stop(1)
 }
@@ -81,7 +81,7 @@ fn a_server_whose_file_of_inputs_blocks_serves_and_completes_it_before_it_ends()
     write_megabytes(&cluster, 1, 2)?;
     ensure!(replay()?.contains("later steps may be missing"));
     cluster.signal(1, "TERM")?;
-    cluster.wait_for_log(1, "all data is stored")?;
+    cluster.wait_for_log(1, "all data is persisted")?;
     unblock(&place)?;
     ensure!(cluster.process(1)?.wait()?.success());
     ensure!(!replay()?.contains("missing"));
@@ -106,9 +106,9 @@ fn a_server_whose_recorder_blocks_serves_and_its_recording_continues_after_a_gap
     let (cluster, place) = started(1, &format!("{RECORDED} --set record_size=256mb"))?;
     block(&place, "/recording/")?;
     write_megabytes(&cluster, 1, 70)?;
-    cluster.wait_for_log(1, "has a gap: its disk is blocked")?;
+    cluster.wait_for_log(1, "reason=\"its disk is blocked")?;
     unblock(&place)?;
-    cluster.wait_for_log(1, "the recording continues, and has dropped")?;
+    cluster.wait_for_log(1, "recording resumed dropped_bytes=")?;
     write(&cluster, 1, "later", 2)?;
     wait_for("the checkpoint", || {
         let files = ask(&cluster, 1, "FLOTILLA RECORD").ok()?;

@@ -39,7 +39,7 @@ fn a_wiped_follower_gets_its_snapshot_and_its_entries_about_once() -> Result<()>
     let (mut cluster, _place) = three(&["snapshot.log_bytes=300000", "raft.trailing_entries=0"])?;
     set(&cluster, "in-snapshot", SNAPSHOT)?;
     for node in cluster.nodes() {
-        cluster.wait_for_log(node, "takes a snapshot")?;
+        cluster.wait_for_log(node, "snapshot started")?;
         wait_for("the snapshot", || {
             (cluster.info(node, "rdb_bgsave_in_progress")? == "0").then_some(())
         })?;
@@ -50,7 +50,7 @@ fn a_wiped_follower_gets_its_snapshot_and_its_entries_about_once() -> Result<()>
     cluster.wipe(follower)?;
     let relay = Relay::start(&mut cluster, follower, SLOW)?;
 
-    let status = wait_for_status(&cluster, leader, "of a snapshot of 39")?;
+    let status = wait_for_status(&cluster, leader, "of a 39")?;
     let progress = format!("n{follower} is catching up: it has ");
     ensure!(status.contains(&progress), "{status}");
     wait_for_keys(&cluster, 2)?;
@@ -62,6 +62,7 @@ fn a_wiped_follower_gets_its_snapshot_and_its_entries_about_once() -> Result<()>
         (needed..needed * 3 / 2 + idle).contains(&sent),
         "{sent} bytes"
     );
+    let progress = format!("follower catching up peer=n{follower}");
     wait_for(&progress, || {
         let mut logs = cluster.nodes().flat_map(|node| cluster.log(node));
         logs.find(|log| log.contains(&progress))
@@ -79,7 +80,7 @@ fn a_replacement_whose_new_server_dies_is_cancelled_by_removing_it() -> Result<(
         let reply = ask(&cluster, 1, "FLOTILLA CHANGE ADD 4 REMOVE 3").ok()?;
         (reply == "OK").then_some(())
     })?;
-    cluster.wait_for_log(1, "catching up: n4")?;
+    cluster.wait_for_log(1, "learners=n4")?;
     cluster.kill(4)?;
     let text = wait_for("the removal", || {
         operate(&cluster, 1, "member remove 4").ok()

@@ -43,7 +43,7 @@ fn check_and_the_start_refuse_the_same_settings() -> Result<()> {
 fn a_damaged_file_of_the_founders_is_named() -> Result<()> {
     let (cluster, _place) = unstarted(1, &[])?;
     let file = cluster.folder(1).join("servers");
-    for (text, fault) in [("", "is empty"), ("\0", "is damaged")] {
+    for (text, fault) in [("", "is empty"), ("\0", "is corrupt")] {
         fs::write(&file, text)?;
         for command in ["check", "serve"] {
             let why = format!("the file {} {fault}", file.display());
@@ -72,7 +72,7 @@ fn check_warns_of_probable_mistakes() -> Result<()> {
     for (settings, warning) in [
         (
             &["cluster=00000000deadbeef"][..],
-            "would set that data aside",
+            "would quarantine that data",
         ),
         (&["maxmemory=512"], "`maxmemory` is only 512 bytes"),
         (

@@ -50,11 +50,11 @@ fn a_file_of_another_kind_is_neither_replaced_nor_read() -> Result<()> {
             "it is a backup, and not a recording",
         ),
         ("backup flotilla.toml", "settings, and not a backup"),
-        ("export monday.backup", "after --backup"),
+        ("export monday.backup", "pass it with --backup"),
         ("export -", "Choose another path\n"),
         ("man .", "is not a man page"),
         ("backup -", "standard output"),
-        ("backup .", "not a plain file"),
+        ("backup .", "not a regular file"),
         ("replay monday.backup", "`flotilla restore`"),
         ("check --config monday.backup", "`flotilla restore`"),
         ("inspect flotilla.toml", "`flotilla serve --config`"),
@@ -95,9 +95,9 @@ fn variables_without_an_effect_are_named_each_in_one_line() -> Result<()> {
         ("flotilla_a\nb\x1b", "1"),
     ]))?;
     for warning in [
-        "`FLOTILLA_MAXMEMORY` has no effect beside `FLOTILLA_CACHE_MAXMEMORY`",
+        "`FLOTILLA_MAXMEMORY` is overridden by `FLOTILLA_CACHE_MAXMEMORY`",
         "FLOTILLA_PASSWORD is empty",
-        r"flotilla_a\nb\u001b is no setting",
+        r"flotilla_a\nb\u001b is not a setting",
     ] {
         ensure!(said.contains(warning), "no {warning} in {said}");
     }
@@ -111,10 +111,10 @@ fn a_server_starts_after_a_warning_and_status_takes_its_url() -> Result<()> {
     let address = format!("127.0.0.1:{}", cluster.port(1));
     let status =
         |url: &str| output(program().args(["status", "--address", &url.replace('*', &address)]));
-    ensure!(status("redis://*/0")?.contains(&format!("--address reach n1 at {address}.")));
+    ensure!(status("redis://*/0")?.contains(&format!("--address: n1 at {address}.")));
     refused(status("rediss://*"), "pass --tls-dir");
     refused(status("redis://:secret@*"), "pass --password-file");
-    refused(status("redis://*/3"), "all its databases");
+    refused(status("redis://*/3"), "can't select a database");
     refused(status("http://*"), "must be HOST:PORT");
     Ok(())
 }

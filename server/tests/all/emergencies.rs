@@ -37,12 +37,17 @@ fn the_server_with_the_last_copy_says_to_keep_it() -> Result<()> {
         &cluster,
         1,
         &[
-            "n2 and n3 may have lost data, so",
-            "Keep this folder",
+            "no leader can be elected",
+            "on_hold=n2,n3",
+            "Keep this data directory",
             "flotilla rescue",
         ],
     )?;
-    advises(&cluster, 2, &["the folder is empty", "Never use `init`"])?;
+    advises(
+        &cluster,
+        2,
+        &["data directory is empty", "Never use `init`"],
+    )?;
     operate(&cluster, 1, "status")?;
     refused(operate(&cluster, 1, "status --check"), "n1 has no leader");
     for command in [
@@ -51,7 +56,7 @@ fn the_server_with_the_last_copy_says_to_keep_it() -> Result<()> {
     ] {
         refused(
             operate(&cluster, 1, command),
-            "repair the network first, and keep every folder",
+            "repair the network first, and keep every data directory",
         );
     }
     Ok(())
@@ -70,7 +75,7 @@ fn the_only_server_that_was_restored_says_to_restore_the_others() -> Result<()> 
     advises(
         &cluster,
         1,
-        &["may have lost data, so no", "flotilla restore"],
+        &["no leader can be elected", "flotilla restore"],
     )?;
     stop_all(&mut cluster)?;
     for node in [2, 3] {
@@ -133,7 +138,7 @@ fn an_alert_stands_while_a_member_could_found_a_second_cluster() -> Result<()> {
     fs::remove_dir_all(cluster.folder(1))?;
     cluster
         .start(1)
-        .and(cluster.wait_for_log(1, "waits for n2 at"))?;
+        .and(cluster.wait_for_log(1, "peers=\"n2 at"))?;
     cluster.start(2).and(cluster.start(3))?;
     wait_for_keys(&cluster, 7)
 }
@@ -153,13 +158,13 @@ fn a_second_founding_is_described_beside_the_first() -> Result<()> {
     wait_for_status(
         &cluster,
         2,
-        "n2, critical: n1 has the same cluster id but another founding",
+        "n2, critical: n1 has the same cluster id but was bootstrapped separately",
     )?;
     cluster.start(3)?;
     let parts = [
-        "belongs to another founding",
-        "Copy the folders of all servers before anything else",
-        "Here, n1 has founding",
+        "This server keeps its data",
+        "Copy the data directories of all servers before anything else",
+        "Here, n1 has bootstrap id",
         "keys: 1,",
         "age: 40 days",
         "keys: 7,",

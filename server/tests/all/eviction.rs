@@ -144,7 +144,7 @@ fn no_write_waits_for_a_model_service_that_stalls_ends_or_lies() -> Result<()> {
         .args(["-c", &format!("kill -STOP {}", service.0.id())])
         .status()?;
     write_until_more(&cluster, next, "model_answers_unusable")?;
-    cluster.wait_for_log(1, "it sent no answer")?;
+    cluster.wait_for_log(1, "no response within")?;
     drop(service);
     write_until_more(&cluster, next, "model_answers_unusable")?;
 
@@ -172,8 +172,8 @@ fn no_write_waits_for_a_model_service_that_stalls_ends_or_lies() -> Result<()> {
         write_until_more(&cluster, next, "model_answers_unusable")?;
     }
     liar.join().expect("it does not panic")?;
-    cluster.wait_for_log(1, "the JSON is wrong")?;
-    cluster.wait_for_log(1, "S3-FIFO evicts")?;
+    cluster.wait_for_log(1, "invalid JSON")?;
+    cluster.wait_for_log(1, "falling back to S3-FIFO")?;
     assert_eq!(number(&cluster, 1, "model_keys_chosen")?, chosen);
 
     let _service = Service::start(port)?;

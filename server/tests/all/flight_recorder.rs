@@ -94,7 +94,7 @@ fn it_stays_within_its_size_and_replays_from_checkpoints_with_scripts_snapshots_
     let applied = number(&cluster, killed, "raft_applied")?;
     let said = operate(&cluster, killed, &format!("record save {}", file.display()))?;
     assert!(
-        said.contains("holds keys and values") && said.contains("Drop it on the page"),
+        said.contains("holds keys and values") && said.contains("Drop it on the playground"),
         "{said}"
     );
     assert_eq!(

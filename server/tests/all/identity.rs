@@ -44,7 +44,7 @@ fn servers_without_data_elect_no_leader_until_they_are_initialized() -> Result<(
         cluster.kill(node)?;
         let refused = cluster.command("init", node).output()?;
         let error = String::from_utf8(refused.stderr)?;
-        ensure!(error.contains("has data already"), "{error}");
+        ensure!(error.contains("already contains data"), "{error}");
         fs::remove_dir_all(cluster.folder(node))?;
         ensure!(cluster.command("init", node).status()?.success());
     }

@@ -14,17 +14,17 @@ fn nothing_is_taken_from_a_damaged_file() -> Result<()> {
     let mut flipped = bytes.clone();
     flipped[bytes.len() - 1] ^= 0x10;
     for (bytes, words) in [
-        (&flipped[..], "its checksum is wrong"),
-        (&bytes[..bytes.len() / 2], "cut short"),
+        (&flipped[..], "checksum mismatch"),
+        (&bytes[..bytes.len() / 2], "truncated"),
         (b"\x1f\x8b and so on", "compressed"),
         // A list, and then a string, with the highest length.
         (
             b"REDIS0011\x01\x01k\x81\xff\xff\xff\xff\xff\xff\xff\xff\x01a",
-            "cut short",
+            "truncated",
         ),
         (
             b"REDIS0011\x00\x01k\x81\xff\xff\xff\xff\xff\xff\xff\xffa",
-            "cut short or damaged after byte 21, in the key \"k\" of database 0",
+            "truncated or corrupt after byte 21, in the key \"k\" of database 0",
         ),
         // An intset that promises more than it has.
         (
@@ -77,8 +77,8 @@ fn what_only_newer_releases_have_is_imported_or_listed() -> Result<()> {
     let mut client = Connection::to(cluster.port(1))?;
     let of_redis = [
         "4 keys were not",
-        "\"array\" of database 0: Flotilla has no type array",
-        "\"producers\" of database 0 recognizes",
+        "\"array\" of database 0: Flotilla does not support the type array",
+        "\"producers\" of database 0: Flotilla does not support IDMP",
     ];
     for (name, listed) in [
         ("newer-valkey-9.1", &["2 keys were not"][..]),
@@ -88,7 +88,7 @@ fn what_only_newer_releases_have_is_imported_or_listed() -> Result<()> {
         let hashes = [
             "\"expiring:packed\"",
             "\"expiring:wide\"",
-            "no expiry of single fields",
+            "hash field expiry",
         ];
         refused_with_all(import(&cluster, &dump(name)), &[listed, &hashes].concat());
         for size in ["packed", "wide"] {
@@ -115,7 +115,7 @@ fn what_only_newer_releases_have_is_imported_or_listed() -> Result<()> {
     fs::write(&file, parts.concat())?;
     refused_with_all(
         import(&cluster, &file.display().to_string()),
-        &["Imported 3 keys", "the data of a module"],
+        &["Imported 3 keys", "module data"],
     );
     assert_eq!(client.text("HMGET packed a b")?, r#"["7" "8"]"#);
     assert_eq!(client.text("HMGET plain a b")?, r#"["x" "y"]"#);

@@ -96,7 +96,7 @@ fn the_first_command_of_a_server_is_listed_once() -> Result<()> {
     cluster.start_all()?;
     cluster.wait_for_log(
         1,
-        &format!("the cluster has level {}", flotilla_types::Level::NEWEST),
+        &format!("feature_level={}", flotilla_types::Level::NEWEST),
     )?;
     ask(&cluster, 1, "GET color")?;
     let rows = find(&mut saved(&cluster, 1)?.0, "color");

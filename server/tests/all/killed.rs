@@ -156,7 +156,7 @@ fn every_acknowledged_write_survives_every_kill() -> Result<()> {
     // That is the rarest: a kill must come while a file is written.
     let set_aside = |seen: &Seen, cluster: &Cluster| {
         let log = cluster.log(1).unwrap_or_default();
-        log.matches("set aside").count() + seen.count(".quarantine")
+        log.matches("moved_to=").count() + seen.count(".quarantine")
     };
     while seen.kills < MIN_KILLS
         || (seen.kills < KILLS && (begin.elapsed() < MAX_TIME || set_aside(&seen, &cluster) == 0))
@@ -200,7 +200,7 @@ fn every_acknowledged_write_survives_every_kill() -> Result<()> {
     }
     let segments = seen.count("wal-");
     let snapshots = seen.count(".snap");
-    let torn = cluster.log(1)?.matches("TornTail").count();
+    let torn = cluster.log(1)?.matches("case=torn-tail").count();
     let aside = set_aside(&seen, &cluster);
     println!(
         "{} kills in {} ms, {} before the server was ready; {} writes acknowledged; {segments} \

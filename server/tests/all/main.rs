@@ -45,6 +45,7 @@ mod monitoring;
 mod play;
 mod port;
 mod record;
+mod recovery;
 mod released;
 mod renewal;
 mod scripts;

@@ -15,7 +15,7 @@ fn bootstrap_founds_a_cluster_once_all_are_there_and_never_a_second() -> Result<
     fs::create_dir(cluster.folder(1))?;
     fs::write(cluster.folder(1).join("README"), "a foreign file")?;
     cluster.start(1).and(cluster.start(2))?;
-    cluster.wait_for_log(1, "waits for n3 at")?;
+    cluster.wait_for_log(1, "peers=\"n3 at")?;
     ensure!(!cluster.folder(1).join("wal-00000001.log").exists());
     cluster.start(3).and(cluster.wait_until_whole())?;
     write(&cluster, 1, "k", 3).and(wait_for_keys(&cluster, 3))?;
@@ -27,11 +27,11 @@ fn bootstrap_founds_a_cluster_once_all_are_there_and_never_a_second() -> Result<
             .and(fs::remove_file(cluster.folder(node).with_extension("log")))?;
         cluster.start(node)?;
     }
-    cluster.wait_for_log(2, "waits for n3 at")?;
+    cluster.wait_for_log(2, "peers=\"n3 at")?;
     cluster.start(3)?;
     [1, 2]
         .into_iter()
-        .try_for_each(|node| cluster.wait_for_log(node, "the cluster exists"))?;
+        .try_for_each(|node| cluster.wait_for_log(node, "joining the existing cluster"))?;
     wait_for("n3", || {
         cluster.info(3, "cache_keys").filter(|keys| keys == "3")
     })
@@ -65,10 +65,7 @@ fn members_change_from_one_to_five_and_back_under_load() -> Result<()> {
         );
         ask(&cluster, asked, "INCR changes")?.parse::<u8>()?;
     }
-    cluster.wait_for_log(
-        4,
-        "this is over: this server does not vote until it has caught up. That is normal",
-    )?;
+    cluster.wait_for_log(4, "alert resolved node=n4 alert=vote-on-hold")?;
     refused(
         operate(&cluster, 3, "member add 1"),
         "a new server needs a new id",
@@ -117,7 +114,7 @@ fn check_reads_the_environment_and_starts_nothing() -> Result<()> {
     let text = check(&[("FLOTILLA_MAXMEMORY", "1gb"), ("FLOTILLA_MAXMEMROY", "1gb")])?;
     ensure!(
         text.contains("This is n2 of 2")
-            && text.contains("FLOTILLA_MAXMEMROY is no setting")
+            && text.contains("FLOTILLA_MAXMEMROY is not a setting")
             && !dir.exists(),
         "{text}"
     );

@@ -20,10 +20,7 @@ fn the_right_cluster_id_brings_back_what_a_mistyped_one_set_aside() -> Result<()
     cluster.start_all()?;
     cluster.wait_until_whole()?;
     wait_for_keys(&cluster, 30)?;
-    cluster.wait_for_log(
-        1,
-        &format!("data of cluster {right}, but `cluster` is 00000000deadbeef"),
-    )
+    cluster.wait_for_log(1, &format!("found={right} configured=00000000deadbeef"))
 }
 
 #[test]
@@ -38,7 +35,7 @@ fn a_server_refuses_a_cluster_that_began_anew_and_keeps_its_data() -> Result<()>
     }
     write(&cluster, 2, "new", 30)?;
     cluster.start(1)?;
-    cluster.wait_for_log(1, "belongs to another founding")?;
+    cluster.wait_for_log(1, "was bootstrapped separately, so the two servers")?;
     ensure!(!cluster.process(1)?.wait()?.success());
 
     // What its message says.

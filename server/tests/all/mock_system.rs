@@ -38,7 +38,7 @@ fn servers_connect_although_each_lookup_takes_longer_than_an_attempt() -> Result
         start_named(&mut cluster, node, &["db1.test", "db2.test"], &mock)?;
     }
     cluster.wait_until_whole()?;
-    cluster.wait_for_log(1, "the lookup of db2.test took")
+    cluster.wait_for_log(1, "DNS lookup of db2.test took")
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn names_with_only_ipv6_addresses_work_and_an_unknown_name_is_reported() -> Resu
         )?;
     }
     cluster.wait_for_leader()?;
-    let why = "can't be reached: its name can't be looked up";
+    let why = "can't be reached: DNS lookup failed";
     wait_for_status(&cluster, 1, why)?;
     cluster.kill(2)?;
     cluster.wait_for_log(1, "can't be reached: Connection refused")?;
@@ -78,7 +78,7 @@ fn the_second_address_of_a_name_is_tried_if_the_first_is_another_member() -> Res
         start_named(&mut cluster, node, &hosts, &mock)?;
     }
     cluster.wait_for_log(3, "wants to reach n2, but this is n3")?;
-    cluster.wait_for_log(1, "connected to n2")
+    cluster.wait_for_log(1, "connected peer=n2")
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn a_leader_whose_syncs_never_return_hands_over() -> Result<()> {
         let status = operate(&cluster, other, "status").ok()?;
         status.lines().any(is_reported).then_some(())
     })?;
-    cluster.wait_for_log(leader, "the disk has not finished a write for")?;
+    cluster.wait_for_log(leader, "a disk write has been stalled for")?;
     fs::remove_file(switch)?;
     cluster.wait_until_whole()
 }

@@ -66,13 +66,10 @@ fn a_server_without_a_majority_is_alive_and_not_ready_and_says_so_everywhere() -
         "flotilla_alert{alert=\"no-leader\",severity=\"critical\"} 1",
     )?;
     let status = operate(&cluster, 1, "status")?;
-    ensure!(
-        status.contains("n1, critical: this server has had no leader"),
-        "{status}"
-    );
+    ensure!(status.contains("n1, critical: no leader for"), "{status}");
     cluster.start(2)?;
     says("/readyz", "200 OK")
-        .and(cluster.wait_for_log(1, "this is over: this server has had no leader"))?;
+        .and(cluster.wait_for_log(1, r#"resolved","node":"n1","alert":"no-leader"#))?;
     let log = cluster.log(1)?;
     let lines = log
         .lines()
@@ -152,15 +149,15 @@ fn the_bound_in_force_is_shown_and_a_full_cache_is_reported() -> Result<()> {
     let page = "x".repeat(1_000);
     fill(&mut client, 0..1_480, &page)?;
     says("with noeviction a full one refuses writes")?;
-    ensure!(!cluster.log(1)?.contains("begun to evict"));
+    ensure!(!cluster.log(1)?.contains("eviction started"));
     set("maxmemory-policy lru")?;
     fill(&mut client, 2_000..2_500, &page)?;
-    cluster.wait_for_log(1, "has begun to evict")?;
-    cluster.wait_for_log(1, "this is over: the cache has reached")?;
+    cluster.wait_for_log(1, "eviction started")?;
+    cluster.wait_for_log(1, "resolved node=n1 alert=cache-nearly-full")?;
     ensure!(!cluster.log(1)?.contains("queue-evicted"));
     ask(&cluster, 1, "RPUSH jobs one")?;
     fill(&mut client, 3_000..5_000, &page)?;
     says("has evicted one list or stream without an expiry")?;
-    assert_eq!(cluster.log(1)?.matches("begun to evict").count(), 1);
+    assert_eq!(cluster.log(1)?.matches("eviction started").count(), 1);
     Ok(())
 }

@@ -85,7 +85,7 @@ fn an_earlier_recording_is_kept() -> Result<()> {
     serve.arg("--until-input-closes").arg("--record").arg(&file);
     let refused = serve.output()?;
     let error = String::from_utf8(refused.stderr)?;
-    ensure!(error.contains("exists already: remove it"), "{error}");
+    ensure!(error.contains("already exists: remove it"), "{error}");
     assert_eq!(fs::read(&file)?, b"FLOTREC kept");
     Ok(())
 }

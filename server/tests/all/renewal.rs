@@ -52,7 +52,9 @@ fn the_end_of_a_certificate_is_announced_and_a_failed_renewal_is_tried_again() -
             &format!("http=:{port}"),
         ],
     )?;
-    ensure!(output(&mut cluster.command("check", 1))?.contains("Warning: the certificate ends on"));
+    ensure!(
+        output(&mut cluster.command("check", 1))?.contains("Warning: the certificate expires on")
+    );
     cluster.start(1)?;
     let says = |path, words: &str| {
         wait_for(words, || {
@@ -66,7 +68,7 @@ fn the_end_of_a_certificate_is_announced_and_a_failed_renewal_is_tried_again() -
     )?;
 
     fs::remove_file(dir.join("tls.crt"))?;
-    cluster.wait_for_log(1, "tries again: can't read")?;
+    cluster.wait_for_log(1, "a retry succeeds: can't read")?;
     issue(dir, "other.test", |_| {})?;
     cluster.wait_for_log(1, "lacks the name 127.0.0.1")?;
     issue(dir, "127.0.0.1", |it| it.not_before += DAY)?;
@@ -84,7 +86,7 @@ fn the_end_of_a_certificate_is_announced_and_a_failed_renewal_is_tried_again() -
         "\"certificate-ends-soon\",severity=\"warning\"} 0",
     )?;
     says("/metrics", "\"renewal-failed\",severity=\"warning\"} 0")?;
-    ensure!(status()?.contains("The certificate of n1 ends on 2040-02-29 00:00 UTC."));
+    ensure!(status()?.contains("The certificate of n1 expires on 2040-02-29 00:00 UTC."));
 
     issue(dir, "127.0.0.1", |it| {
         it.not_after = it.not_before + Duration::from_secs(6)
@@ -104,7 +106,7 @@ fn check_tests_the_names_the_uses_and_the_key_of_a_certificate() -> Result<()> {
     let check = || output(&mut cluster.command("check", 1));
     let text = check()?;
     ensure!(
-        text.contains("the names *.example.org, localhost, 127.0.0.1, ::1.")
+        text.contains("valid for *.example.org, localhost, 127.0.0.1, ::1.")
             && !text.contains("Warning: the cert"),
         "{text}"
     );
@@ -115,7 +117,7 @@ fn check_tests_the_names_the_uses_and_the_key_of_a_certificate() -> Result<()> {
         it.not_after = date_time_ymd(9999, 1, 1)
     })?;
     ensure!(
-        !check()?.contains("ends on 9999"),
+        !check()?.contains("expires on 9999"),
         "its authority ends earlier"
     );
     issue(dir, "other.test", |_| {})?;
@@ -129,7 +131,7 @@ fn check_tests_the_names_the_uses_and_the_key_of_a_certificate() -> Result<()> {
     }
     issue(dir, "127.0.0.1", |_| {})?;
     fs::write(dir.join("tls.key"), KeyPair::generate()?.serialize_pem())?;
-    refused(check(), "tls.key does not fit");
+    refused(check(), "tls.key does not match");
     // The key 1 on the curve P-521 (RFC 5915).
     let label = "EC PRIVATE KEY";
     let key = format!("MFACAQEEQg{}AaAHBgUrgQQAIw==", "A".repeat(86));
@@ -137,7 +139,7 @@ fn check_tests_the_names_the_uses_and_the_key_of_a_certificate() -> Result<()> {
         dir.join("tls.key"),
         format!("-----BEGIN {label}-----\n{key}\n-----END {label}-----\n"),
     )?;
-    refused(check(), "a kind of key that is not supported");
+    refused(check(), "an unsupported key type");
     Ok(())
 }
 
@@ -196,7 +198,7 @@ fn an_old_and_a_new_password_are_valid_together_as_people_save_them() -> Result<
     refused(backup, "needs a password");
 
     fs::write(&file, "old\r\nor\r\nnew\nor\nwrapped\nQ==\n")?;
-    cluster.wait_for_log(1, "which has 3")?;
+    cluster.wait_for_log(1, "count=3")?;
     ensure!(accepts("old") && accepts("new") && accepts("wrapped\\nQ=="));
     ensure!(!accepts("or") && !accepts("Q=="));
     fs::rename(&file, &of_tool)?;
@@ -205,7 +207,7 @@ fn an_old_and_a_new_password_are_valid_together_as_people_save_them() -> Result<
     cluster.wait_for_log(1, "a password must have 1 to")?;
     ensure!(accepts("old") && !accepts("") && !accepts(" "));
     fs::write(&file, "new")?;
-    cluster.wait_for_log(1, "which has 1")?;
+    cluster.wait_for_log(1, "count=1")?;
     ensure!(accepts("new") && !accepts("old"));
     assert_eq!(client.text("PING")?, "PONG");
     operate(

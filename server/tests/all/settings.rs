@@ -26,10 +26,7 @@ fn one_server_with_another_limit_says_so_and_uses_that_of_the_cluster() -> Resul
     assert_eq!(set_long(&cluster, 2, "after")?, "OK");
     write(&cluster, 2, &"k".repeat(50), 30)?;
     wait_for_keys(&cluster, 32)?;
-    cluster.wait_for_log(
-        2,
-        "cache.value_bytes is 20 in this server's settings, but it uses the cluster's 16777216",
-    )
+    cluster.wait_for_log(2, "setting=cache.value_bytes local=20 effective=16777216")
 }
 
 #[test]
@@ -51,7 +48,7 @@ fn a_new_value_counts_once_all_voters_name_it_and_not_for_the_past() -> Result<(
         cluster.start_with(node, &["--set", SMALL])?;
     }
     for node in cluster.nodes() {
-        cluster.wait_for_log(node, "but it uses the cluster's 500")?;
+        cluster.wait_for_log(node, "effective=500")?;
     }
     assert_eq!(set_long(&cluster, 3, "later")?, "OK");
     wait_for_keys(&cluster, 5)
@@ -168,9 +165,9 @@ fn differing(limits: &[&str]) -> Result<(Cluster, tempfile::TempDir)> {
 fn a_server_with_other_results_takes_the_snapshot_of_the_majority() -> Result<()> {
     let (cluster, _place) = differing(&[SMALL])?;
     ask(&cluster, 1, "CONFIG SET level 2")?;
-    cluster.wait_for_log(3, "the same entries had other results here")?;
+    cluster.wait_for_log(3, "local state has diverged")?;
     cluster.wait_for_log(3, "installed the leader's snapshot")?;
-    cluster.wait_for_log(3, "set wal-00000001.log aside")?;
+    cluster.wait_for_log(3, "file=wal-00000001.log moved_to=")?;
     cluster.wait_until_whole()?;
     wait_for_keys(&cluster, 2)
 }
@@ -183,7 +180,7 @@ fn without_a_majority_that_agrees_the_servers_stop() -> Result<()> {
     for node in cluster.nodes() {
         cluster.wait_for_log(node, "no majority agrees")?;
         ensure!(!cluster.process(node)?.wait()?.success());
-        ensure!(!cluster.log(node)?.contains("aside"));
+        ensure!(!cluster.log(node)?.contains("quarantin"));
     }
     Ok(())
 }
@@ -207,5 +204,21 @@ fn the_level_rises_only_if_all_members_can_use_it() -> Result<()> {
             .filter(|it| it != "none")
     };
     ensure!(founding(1).is_some() && founding(1) == founding(3));
+    Ok(())
+}
+
+#[test]
+fn config_set_warns_of_a_size_below_one_byte() -> Result<()> {
+    let (cluster, _place) = crate::common::servers(1, &[])?;
+
+    for size in ["0", "0.5gb", "0.5"] {
+        assert_eq!(
+            ask(&cluster, 1, &format!("CONFIG SET maxmemory {size}"))?,
+            "OK"
+        );
+    }
+
+    cluster.wait_for_log(1, "less than a byte")?;
+    assert_eq!(cluster.log(1)?.matches("less than a byte").count(), 1);
     Ok(())
 }

@@ -70,7 +70,7 @@ fn a_server_that_wakes_applies_no_write_that_its_client_has_given_up() -> Result
     assert_eq!(patient.receive()?, Reply::Integer(1));
     let later = send_last(connect(port)?, "SET later 1\r\nGET order\r\nLLEN jobs\r\n")?;
     assert_eq!(replies(later)?, ["+OK", "$7", "shipped", ":1"]);
-    cluster.wait_for_log(paused, "refused the writes of clients")
+    cluster.wait_for_log(paused, "rejected writes")
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn servers_that_run_only_now_and_then_elect_a_leader() -> Result<()> {
     cluster.kill(leader)?;
     let elections = || {
         let logs = others.iter().flat_map(|node| cluster.log(*node));
-        String::from_iter(logs).matches("leads in term").count()
+        String::from_iter(logs).matches("became leader").count()
     };
     let before = elections();
     wait_for("an election", || {

@@ -169,7 +169,7 @@ fn a_backup_of_each_level_is_exported_without_a_server() -> Result<()> {
         export()?;
         // A failure leaves the former file.
         fs::write(&backup, &fs::read(&backup)?[..40])?;
-        refused(export(), "cut short");
+        refused(export(), "truncated");
         let redis = loading(Path::new("redis-server"), place.path())?;
         let mut loaded = Connection::to(redis.1)?;
         assert_eq!(loaded.text("MGET lasting expiring")?, r#"["1" "2"]"#);

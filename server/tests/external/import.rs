@@ -142,7 +142,7 @@ fn what_cannot_be_taken_is_listed_and_replaces_nothing() -> Result<()> {
                 "2 keys were not",
                 "\"huge\" of database 0: the value has 2000001 bytes",
                 "\"late\" of database 0: the value has 2000000 bytes",
-                "a library of functions",
+                "a function library",
             ],
         );
         assert_eq!(
@@ -188,7 +188,7 @@ fn a_full_cluster_fails_the_import() -> Result<()> {
         &mut client,
         &["FLUSHALL", "CONFIG SET maxmemory-policy noeviction"],
     )?;
-    refused(import(&cluster, &file), "can be repeated: OOM");
+    refused(import(&cluster, &file), "run the import again: OOM");
     Ok(())
 }
 
@@ -246,7 +246,7 @@ fn a_source_that_shows_only_a_part_fails_the_import() -> Result<()> {
     )?;
     refused(
         import(&cluster, &running),
-        "\"jobs\" of database 0: the source answered NOPERM",
+        "\"jobs\" of database 0: the source replied NOPERM",
     );
     let base = format!(
         "{}/appendonlydir/appendonly.aof.1.base.rdb",
@@ -335,7 +335,7 @@ fn a_certificate_that_only_openssl_accepts_gets_its_reason_and_the_way_around() 
     }
     let first = "--source-cert first.crt --source-key own.key";
     for (certificate, flags, why) in [
-        ("authority.crt", "", "marked as an authority"),
+        ("authority.crt", "", "(CA:TRUE)"),
         ("unnamed.crt", "", "its common name does not count. Save"),
         ("unnamed.crt", first, "X.509 version 1"),
     ] {

@@ -49,7 +49,7 @@ fn tls_admits_only_the_clusters_authority_and_is_renewed_without_a_restart() -> 
             .filter(|text| text.contains("leads") && text.contains("unreachable"))
     })?;
     cluster
-        .wait_for_log(1, "closed the connection from")
+        .wait_for_log(1, "incoming peer connection closed")
         .and(cluster.wait_for_log(3, "refused the connection"))?;
     refused(status(1, &other), "certificate");
     refused(operate(&cluster, 1, "status"), "needs TLS");
@@ -68,13 +68,13 @@ fn tls_admits_only_the_clusters_authority_and_is_renewed_without_a_restart() -> 
     ["ca.crt", "ca.key"]
         .iter()
         .try_for_each(|name| fs::copy(own.join(name), forged.join(name)).map(drop))?;
-    ensure!(certs(&forged)?.contains("its existing authority"));
+    ensure!(certs(&forged)?.contains("its existing CA"));
     wait_for("n3 to join", || {
         cli(3, &["STRLEN", "large"])
             .ok()
             .filter(|reply| reply == "1000000\n")
     })?;
-    cluster.wait_for_log(3, "uses the new certificates")?;
+    cluster.wait_for_log(3, "certificates reloaded")?;
     assert_eq!(
         own.join("tls.key").metadata()?.permissions().mode() & 0o777,
         0o600

@@ -68,7 +68,7 @@ impl Listpack {
         let before = self.elements;
         ensure!(
             !words.is_empty() && words.len().is_multiple_of(2),
-            "its entry {id} is damaged"
+            "its entry {id} is corrupt"
         );
         let milliseconds = id.milliseconds.wrapping_sub(first.milliseconds) as i64;
         let sequence = id.sequence.wrapping_sub(first.sequence) as i64;

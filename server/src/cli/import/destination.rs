@@ -82,7 +82,7 @@ impl Destination {
                     Value::Status(_) => {}
                     Value::Array(counts) => match counts[..] {
                         [Value::Integer(count)] => present += count as u64,
-                        _ => bail!("EXISTS got {reply}"),
+                        _ => bail!("unexpected reply to EXISTS: {reply}"),
                     },
                     _ => bail!("the keys were written, but can't be verified: {reply}"),
                 }

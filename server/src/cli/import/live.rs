@@ -40,8 +40,8 @@ enum Kind {
 /// Reports the keys of all databases, or of the database `only`, to `each`. It fetches at most
 /// `value_bytes + 1` bytes of a string.
 pub fn read(mut redis: Remote, only: Option<u64>, value_bytes: u64, each: Each<'_>) -> Result<()> {
-    let info =
-        Info::of(&mut redis).context("can't read Redis; its password belongs in REDISCLI_AUTH")?;
+    let info = Info::of(&mut redis)
+        .context("can't read from Redis; if it needs a password, set REDISCLI_AUTH")?;
     if let Some(why) = why_partial(&mut redis, &info)? {
         each(Found::Partial(why))?;
     }
@@ -176,9 +176,10 @@ impl Database<'_> {
                         collections.push((key, kind));
                         continue;
                     }
-                    None => {
-                        Found::Unusable(format!("Flotilla has no type {}", kind.escape_ascii()))
-                    }
+                    None => Found::Unusable(format!(
+                        "Flotilla does not support the type {}",
+                        kind.escape_ascii()
+                    )),
                 },
                 (_, _, refusal) => Found::Unusable(refusal.to_string()),
             };

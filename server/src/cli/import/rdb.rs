@@ -23,7 +23,7 @@ const MAX_STRING_BYTES: u64 = 1 << 30;
 
 const PIECE_BYTES: usize = 16 << 10;
 
-const MODULE_DATA: &str = "the data of a module: Flotilla has no modules";
+const MODULE_DATA: &str = "module data: Flotilla does not support modules";
 const SHARD: &str = "it is one shard of a Redis Cluster. Import the file of each shard";
 const MOVING_SLOTS: &str = "it is one shard of a Redis Cluster, and was saved while slots were moving to it. Save it again afterwards";
 
@@ -95,7 +95,7 @@ pub fn read(file: &mut dyn Read, each: Each<'_>) -> Result<()> {
 
 impl Reader<'_> {
     fn damage(&self, what: &str) -> Error {
-        anyhow!("it is damaged before {}: {what}", self.place())
+        anyhow!("it is corrupt before {}: {what}", self.place())
     }
 
     fn place(&self) -> String {
@@ -106,7 +106,7 @@ impl Reader<'_> {
     }
 
     fn version(&mut self) -> Result<u32> {
-        let head: [u8; 9] = self.array().context("it is no RDB file")?;
+        let head: [u8; 9] = self.array().context("it is not an RDB file")?;
         self.is_valkey = head.starts_with(b"VALKEY");
         let digits = match &head {
             [b'R', b'E', b'D', b'I', b'S', digits @ ..] => &digits[..],
@@ -114,11 +114,11 @@ impl Reader<'_> {
             [b'*', ..] => {
                 bail!("it is an append-only file: load it into Redis, and import from there")
             }
-            _ => bail!("it is no RDB file, which begins with REDIS"),
+            _ => bail!("it is not an RDB file: it does not begin with REDIS"),
         };
         String::from_utf8_lossy(digits)
             .parse()
-            .context("it is no RDB file: it has no version")
+            .context("it is not an RDB file: it has no version")
     }
 
     fn item(&mut self, kind: u8) -> Result<()> {
@@ -181,7 +181,8 @@ impl Reader<'_> {
         let why = match (&self.string()?[..], &self.string()?[..]) {
             (b"slot-info", _) => SHARD,
             (b"aof-base", b"1") => {
-                "it is the base of an append-only file, and lacks the later writes. Load its folder into Redis, and import from there"
+                "it is the base of an append-only file, and lacks the later writes. Load its \
+                 directory into Redis, and import from there"
             }
             _ => return Ok(()),
         };
@@ -194,7 +195,7 @@ impl Reader<'_> {
             // Redis writes 0 with `rdbchecksum no`.
             ensure!(
                 [0, expected].contains(&u64::from_le_bytes(self.array()?)),
-                "it is damaged: its checksum is wrong"
+                "it is corrupt: checksum mismatch"
             );
         }
         let end = self.offset;
@@ -204,7 +205,7 @@ impl Reader<'_> {
                 "commands follow its end, as in an append-only file. Load it into Redis, and import from there".into(),
             ),
             Ok(b'R' | b'V') => Found::Partial(format!(
-                "another file seems to follow after byte {end}. Import each by itself"
+                "another file seems to follow after byte {end}. Import each separately"
             )),
             // `redis-cli --rdb -` leaves the mark that ends a transfer.
             Ok(_) => Found::Remark(format!(
@@ -219,7 +220,7 @@ impl Reader<'_> {
             .read_exact(bytes)
             .map_err(|error| match error.kind() {
                 std::io::ErrorKind::UnexpectedEof => {
-                    anyhow!("it is cut short or damaged after {}", self.place())
+                    anyhow!("it is truncated or corrupt after {}", self.place())
                 }
                 _ => error.into(),
             })?;

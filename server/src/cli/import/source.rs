@@ -17,11 +17,10 @@ const TLS_SCHEMES: [&str; 2] = ["rediss", "valkeys"];
 
 #[derive(Args)]
 pub struct Certificates {
-    /// For rediss://: the certificate of that server's authority. Without it, the system's
-    /// authorities are trusted.
+    /// For rediss://: the source's CA certificate. Defaults to the system's trusted CAs.
     #[arg(long, value_name = "FILE")]
     source_ca: Option<PathBuf>,
-    /// For rediss://: a client certificate, if that server asks for one.
+    /// For rediss://: a client certificate, if the source requires one.
     #[arg(long, value_name = "FILE", requires = "source_key")]
     source_cert: Option<PathBuf>,
     /// The private key of --source-cert.
@@ -72,7 +71,7 @@ fn refusal(whose: &str, error: &Error) -> anyhow::Error {
     let first = match error {
         Error::InvalidCertificate(
             CertificateError::UnknownIssuer | CertificateError::BadSignature,
-        ) => "Pass that of its authority with --source-ca, or save",
+        ) => "Pass its CA certificate with --source-ca, or save",
         _ => "Save",
     };
     anyhow!(
@@ -102,7 +101,8 @@ pub fn connect(
         ),
         _ if TLS_SCHEMES.contains(&scheme) => (
             Some(certificates.config()?),
-            "can't reach the source (it may need --source-ca for its authority, and --source-cert for a client certificate)",
+            "can't reach the source (it may need --source-ca for its CA, and --source-cert for a \
+             client certificate)",
         ),
         _ => bail!(
             "{scheme}:// is not supported: use redis:// or rediss://, or save a file with `redis-cli --rdb`"
@@ -111,11 +111,12 @@ pub fn connect(
 
     ensure!(
         !address.contains('@'),
-        "give the password of Redis in REDISCLI_AUTH, as PASSWORD or USER:PASSWORD, not in the address"
+        "put the Redis password in REDISCLI_AUTH, as PASSWORD or USER:PASSWORD, not in the \
+         address"
     );
     let (address, only) = address.split_once('/').unwrap_or((address, ""));
     let only = (!only.is_empty()).then(|| only.parse::<u64>()).transpose();
-    let only = only.context("a database's number may follow the address")?;
+    let only = only.context("only a database number may follow the address")?;
 
     let mut redis =
         Remote::connect_with(&with_port(address), config).map_err(|error| {
@@ -143,7 +144,7 @@ impl Info {
     pub fn of(server: &mut Remote) -> Result<Info> {
         match server.ask_all(&[vec!["INFO".into()]])?.remove(0) {
             Value::Bulk(text) => Ok(Info(String::from_utf8_lossy(&text).into())),
-            other => bail!("INFO got {other}"),
+            other => bail!("unexpected reply to INFO: {other}"),
         }
     }
 

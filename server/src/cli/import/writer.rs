@@ -171,7 +171,7 @@ impl Writer {
             left_out == 0,
             "{left_out} keys were not imported; they are listed above"
         );
-        ensure!(self.others == 0, "what is listed above was not imported");
+        ensure!(self.others == 0, "the items listed above were not imported");
         Ok(())
     }
 
@@ -190,7 +190,9 @@ impl Writer {
         }
         match self.taken.len() {
             0 => Err(error),
-            keys => Err(error).context(format!("stopped after {keys} keys, and can be repeated")),
+            keys => Err(error).context(format!(
+                "stopped after {keys} keys; it is safe to run the import again"
+            )),
         }
     }
 
@@ -210,7 +212,7 @@ impl Writer {
     fn begin_stream(&mut self, key: &str, stream: Stream) -> Builder {
         if stream.has_producers {
             self.leave_out_other(&format!(
-                "the ids by which {key} recognizes a repeated XADD: Flotilla has no IDMP"
+                "the XADD idempotency IDs of {key}: Flotilla does not support IDMP"
             ));
         }
         if self.destination.has_groups {
@@ -255,7 +257,7 @@ impl Writer {
         if key.expires.is_some_and(|at| at <= now_ms()) {
             self.expired += 1;
         } else if key.database >= DATABASES.into() {
-            self.leave_out(&key, "Flotilla has the databases 0 to 15");
+            self.leave_out(&key, "Flotilla supports only databases 0 to 15");
         } else {
             self.open = Some(Open {
                 key,

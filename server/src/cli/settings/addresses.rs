@@ -56,7 +56,7 @@ impl Address {
             let address = Address::parse(one.trim())?;
             if all.contains(&address) {
                 return Err(format!(
-                    "an address for each server, and {address} stands twice"
+                    "an address for each server, but {address} is listed twice"
                 ));
             }
             all.push(address);
@@ -125,12 +125,7 @@ pub fn loopback(text: &str) -> Result<SocketAddr, String> {
         .ip()
         .is_loopback()
         .then_some(address)
-        .ok_or_else(|| {
-            format!(
-                "an address of this machine only, like 127.0.0.1:{}",
-                address.port()
-            )
-        })
+        .ok_or_else(|| format!("a loopback address, like 127.0.0.1:{}", address.port()))
 }
 
 /// Parses an address to listen on. `is_safe` says that other machines may connect. Without it, only
@@ -148,5 +143,5 @@ pub(crate) fn listening(text: &str, is_safe: bool) -> Result<SocketAddr, String>
         .to_socket_addrs()
         .ok()
         .and_then(|mut all| all.next());
-    found.ok_or_else(|| "an address, or a name that can be looked up".into())
+    found.ok_or_else(|| "an IP address or a resolvable host name".into())
 }

@@ -121,7 +121,7 @@ impl Given {
     /// settings file and the data lies beside that file.
     fn dir(&mut self) -> Result<PathBuf, SettingsError> {
         let source = self.source_of("dir");
-        let dir = self.required("dir", "the folder for the server's data", path)?;
+        let dir = self.required("dir", "the server's data directory", path)?;
         let Some((file, folder)) = self
             .file_folder
             .as_ref()
@@ -151,7 +151,8 @@ impl Given {
                 Err(SettingsError::new(
                     file,
                     format_args!(
-                        "`dir` is relative, and both {} and {} have data: write the whole path of the right one",
+                        "`dir` is relative, and both {} and {} have data: give the absolute path \
+                         of the right one",
                         here.display(),
                         beside.display()
                     ),

@@ -49,7 +49,7 @@ pub(super) fn explain(text: &str) -> Option<String> {
     }
 
     let mut text = format!(
-        "this is a file of Redis, and Flotilla's settings are TOML. These carry over:\n\n    {}\n\n",
+        "this is a Redis configuration file, but Flotilla's settings are TOML. These carry over:\n\n    {}\n\n",
         carried.join("\n    ")
     );
     if !directives.is_empty() {
@@ -110,7 +110,7 @@ fn others(directives: &Directives<'_>) -> String {
     let own = names();
     for name in directives.keys() {
         let advice = match &**name {
-            "dir" => "give `dir` an empty folder, and read the data with `flotilla import`",
+            "dir" => "set `dir` to an empty directory, and load the data with `flotilla import`",
             "include" => "pass that file to `flotilla check --config` too",
             _ if own.contains(name) => "Flotilla has it, but does not accept this value",
             _ => redis_names::instead(name).unwrap_or("there is no such setting"),

@@ -86,9 +86,9 @@ impl Given {
             let variable = variable(&name);
             unknown.retain(|it| *it != variable);
             match std::env::var_os(&variable) {
-                Some(text) if text.is_empty() => self
-                    .warnings
-                    .push(format!("the variable {variable} is empty, and is ignored")),
+                Some(text) if text.is_empty() => self.warnings.push(format!(
+                    "the environment variable {variable} is empty, and is ignored"
+                )),
                 Some(text) => self.insert(&name, text.to_string_lossy().into(), &variable),
                 None => {}
             }
@@ -97,7 +97,7 @@ impl Given {
             let advice = redis_names::advice(&name[PREFIX.len()..]);
             let advice = advice.map_or(String::new(), |it| format!(". {it}"));
             self.warnings.push(format!(
-                "the variable {name} is no setting, and is ignored{advice}"
+                "the environment variable {name} is not a setting, and is ignored{advice}"
             ));
         }
     }
@@ -134,11 +134,11 @@ impl Given {
             }
             let Some(text) = text_of(&value) else {
                 let shown = if name.contains("pass") {
-                    "no text".into()
+                    "not a string".into()
                 } else {
                     value.to_string()
                 };
-                let error = ConfigError::new(&name, shown, "a text, a number, true or false");
+                let error = ConfigError::new(&name, shown, "a string, a number, true or false");
                 return Err(SettingsError::new(source, error));
             };
             self.insert(&name, text, source);
@@ -175,15 +175,14 @@ impl Given {
             };
             let is_same_source = from == source || (is_variable(&from) && is_variable(source));
             if replaced != name && !name.starts_with("password") {
-                self.warnings
-                    .push(format!("{from}: `{former}` is no setting, and is ignored"));
+                self.warnings.push(format!(
+                    "{from}: `{former}` is not a setting, and is ignored"
+                ));
             } else if is_same_source {
                 self.warnings.push(if former == written {
                     format!("{place}: `{written}` is given twice, and only the last counts")
                 } else {
-                    format!(
-                        "{place}: `{former}` has no effect beside `{written}`. Remove one of them"
-                    )
+                    format!("{place}: `{former}` is overridden by `{written}`. Remove one of them")
                 });
             }
         }
@@ -227,7 +226,7 @@ fn other_meaning(name: &str, text: &str) -> Option<String> {
         _ => return None,
     };
     Some(format!(
-        "looks like {looks_like}, but this text itself is the password. {instead}"
+        "looks like {looks_like}, but is used literally as the password. {instead}"
     ))
 }
 
@@ -239,10 +238,10 @@ fn doubt(name: &str, value: &toml::Value) -> Option<&'static str> {
     let is_table = || names().iter().any(|it| it.starts_with(&format!("{name}.")));
     match value {
         Table(table) if table.is_empty() && !is_table() => {
-            Some("is no table of settings, and is ignored")
+            Some("is not a table of settings, and is ignored")
         }
         Array(items) if items.len() > 1 && name != "servers" => {
-            Some("takes one value, so its list is read as one text with commas")
+            Some("takes one value, so its list is read as one comma-separated string")
         }
         Integer(_) | Float(_) if is_password => {
             Some("is a number, so its spelling may change. Put it in quotes")

@@ -63,14 +63,14 @@ fn an_error_names_the_setting_its_source_and_what_is_right() {
         (
             "listen",
             "0.0.0.0:7001",
-            "listen is \"0.0.0.0:7001\", but must be an address of this machine only, like 127.0.0.1:7001",
+            "listen is \"0.0.0.0:7001\", but must be a loopback address, like 127.0.0.1:7001",
         ),
         (
             "servers",
             "127.0.0.1:1,10.0.0.1:1",
-            "n2's address in `servers` is \"10.0.0.1:1\", but must be an address of this machine only",
+            "n2's address in `servers` is \"10.0.0.1:1\", but must be a loopback address",
         ),
-        ("servers", "localhost:1, :1", "127.0.0.1:1 stands twice"),
+        ("servers", "localhost:1, :1", "127.0.0.1:1 is listed twice"),
         ("servers", "a:1,b", "a host and a port"),
         (
             "node",
@@ -119,7 +119,7 @@ fn an_error_names_the_setting_its_source_and_what_is_right() {
         ("maxmemory", "lots", "or a size with kb"),
         ("alerts.disk_percent", "0.9", "number between 1 and 100"),
         ("cache.subscriptions", "-1", "a whole number between"),
-        ("model.url", "ftp://host", "an address with http"),
+        ("model.url", "ftp://host", "an http URL"),
         ("maxmemory-clients", "5", "at least 1mb"),
     ];
     for (name, value, expected) in cases {
@@ -279,7 +279,7 @@ fn a_file_of_redis_is_translated_without_its_password() {
          requirepass se=cret\nsave 60 1\nappendonly yes\nhz 10\nproto-max-bulk-len 2mb\n",
     );
     let parts = Vec::from_iter(error.split("\n\n"));
-    assert!(parts[0].contains("a file of Redis") && !error.contains("cret"));
+    assert!(parts[0].contains("a Redis configuration file") && !error.contains("cret"));
     let file = format!(
         "cluster = '00000000000000ff'\nnode = 1\ndir = 'n1'\nservers = ':1'\n{}",
         parts[1]
@@ -337,13 +337,13 @@ fn what_has_no_effect_is_named() {
     for (more, warning) in [
         (
             "maxmemory-policy = 'lru'\n[cache]\npolicy = 'noeviction'",
-            "`cache.policy` has no effect beside `maxmemory-policy`",
+            "`cache.policy` is overridden by `maxmemory-policy`",
         ),
         (
             "'raft.pre_vote' = true\nraft.pre_vote = false",
             "`raft.pre_vote` is given twice",
         ),
-        ("[rafft]", "`rafft` is no table"),
+        ("[rafft]", "`rafft` is not a table"),
         ("password = ['secret', 'new']", "`password` takes one value"),
         ("password = '${secret}'", "`password` looks like a variable"),
         (
@@ -384,7 +384,8 @@ fn what_has_no_effect_is_named() {
             .starts_with("the command line: `dir` is given twice")
     );
     assert!(
-        warnings("reads_file = 'a'", &[("reads", "stale")]).contains("`reads_file` is no setting")
+        warnings("reads_file = 'a'", &[("reads", "stale")])
+            .contains("`reads_file` is not a setting")
     );
     assert_eq!(
         warnings("maxmemory = '1gb'\n[tls]", &[("cache.maxmemory", "2gb")]),
@@ -416,7 +417,9 @@ fn a_password_file_that_protects_nothing_is_named() -> std::io::Result<()> {
         ["n2.toml: `password_write_file` has no effect while it is the same as `password_file`"]
     );
     let of_files = settings.passwords.warnings();
-    assert!(matches!(&of_files[..], [one] if one.contains("password_write: run `chmod")));
+    assert!(
+        matches!(&of_files[..], [one] if one.contains("password_write is world-readable: run `chmod"))
+    );
     Ok(())
 }
 

@@ -23,7 +23,10 @@ impl ServerSettings {
 
 /// Formats all settings with their defaults, as a file.
 pub(crate) fn described_defaults() -> String {
-    let mut text = "# Settings of a server. A description names the default of a setting that has no value here.\n# Each is also a variable, like FLOTILLA_RAFT_PRE_VOTE.\n\n".to_owned();
+    let mut text =
+        "# Server configuration. Where no value is shown, the description gives the default.\n# \
+         Each setting is also an environment variable, such as FLOTILLA_RAFT_PRE_VOTE.\n\n"
+            .to_owned();
     for (name, about) in OWN {
         text += &format!("# {about}.\n# {name} =\n\n");
     }

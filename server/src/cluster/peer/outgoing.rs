@@ -90,7 +90,7 @@ pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
         if let Some(what) = what.filter(|_| reports) {
             let text = format!("{to} at {} {what}", network.address(to));
             if !logged.contains(&text) {
-                warn!("{text}");
+                warn!(peer = %to, address = %network.address(to), "peer {what}");
                 logged.insert(0, text.clone());
                 logged.truncate(REMEMBERED_REASONS);
             }
@@ -128,7 +128,7 @@ async fn open_newest(hello: Hello, network: &Network) -> Result<(Link, Reader), 
 /// Greets the other server.
 async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Reader), Failure> {
     let patience = ECHO_INTERVAL * SILENCE_CONNECTED;
-    let silent = |_| Failure::Unreachable("it does not answer".into());
+    let silent = |_| Failure::Unreachable("it is not responding".into());
     let dialed = timeout(DIAL_TIMEOUT, network.dial(hello.to)).await;
     let (socket, writer, address) =
         dialed
@@ -158,7 +158,7 @@ async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Rea
         Ok(Some(Frame::Echo)) => return Ok((link, reader)),
         Ok(Some(Frame::Refused(why))) => Failure::Refused(why),
         Ok(Some(_)) => Failure::Refused("it sent a frame of the wrong kind".into()),
-        Ok(None) => Failure::Unreachable("it closes the connection".into()),
+        Ok(None) => Failure::Unreachable("it closed the connection".into()),
         Err(error) if Damaged::is_cause_of(&error) => return Err(Failure::Damaged),
         Err(error) if is_refusal(&error) => Failure::Refused(error.to_string()),
         Err(error) => Failure::Unreachable(error.to_string()),

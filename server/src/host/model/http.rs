@@ -44,7 +44,7 @@ impl FromStr for ModelUrl {
             .ok()
             .filter(|url: &Uri| url.scheme_str() == Some("http") && url.host().is_some());
         url.map(ModelUrl)
-            .ok_or_else(|| "an address with http, like http://127.0.0.1:7300/".into())
+            .ok_or_else(|| "an http URL, like http://127.0.0.1:7300/".into())
     }
 }
 
@@ -65,7 +65,7 @@ impl Service {
     pub(super) async fn ask(&mut self, question: &Question) -> Result<Answer, String> {
         let answer = timeout(PATIENCE, self.post(question)).await;
         let answer =
-            answer.unwrap_or_else(|_| Err(format!("it sent no answer within {PATIENCE:?}").into()));
+            answer.unwrap_or_else(|_| Err(format!("no response within {PATIENCE:?}").into()));
         answer.map_err(|why| format!("can't use the model service at {}: {why}", self.url))
     }
 
@@ -91,7 +91,7 @@ impl Service {
 
         let response = connection.send_request(request).await?;
         if !response.status().is_success() {
-            return Err(format!("it answers {}", response.status()).into());
+            return Err(format!("it responded with {}", response.status()).into());
         }
         let answer = read(response.into_body()).await?;
         self.connection = Some(connection);
@@ -109,7 +109,7 @@ async fn connect(address: &str) -> Result<SendRequest<Full<Bytes>>, Failure> {
 
 async fn read<T: DeserializeOwned>(body: Incoming) -> Result<T, Failure> {
     let bytes = Limited::new(body, MAX_BYTES).collect().await?.to_bytes();
-    Ok(serde_json::from_slice(&bytes).map_err(|error| format!("the JSON is wrong: {error}"))?)
+    Ok(serde_json::from_slice(&bytes).map_err(|error| format!("invalid JSON: {error}"))?)
 }
 
 /// Answers the questions of all servers with one model, for ever.

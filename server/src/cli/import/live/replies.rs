@@ -7,7 +7,7 @@ use flotilla_redis::{Value, stream_id};
 
 /// The connection works, but this key can't be read.
 #[derive(Debug, thiserror::Error)]
-#[error("the source answered {0}")]
+#[error("the source replied {0}")]
 pub struct Unexpected(String);
 
 pub fn unexpected(reply: &Value) -> anyhow::Error {

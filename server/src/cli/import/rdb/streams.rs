@@ -31,7 +31,7 @@ impl Reader<'_> {
     pub(super) fn stream(&mut self, format: Format) -> Result<()> {
         let nodes = self.list(|reader| {
             let id = reader.string()?[..].try_into();
-            let id = id.map_err(|_| reader.damage("an id of a stream does not have 16 bytes"))?;
+            let id = id.map_err(|_| reader.damage("a stream ID is not 16 bytes long"))?;
             Ok((stream_id(id), reader.packed(Form::Listpack)?))
         })?;
         let counted = self.length()?;

@@ -106,7 +106,7 @@ fn a_changed_byte_gives_members_or_an_error_that_names_a_key() {
             let mut changed = unchecked.clone();
             changed[at] ^= [0xff, 0x80, 0x40, 0x01][at % 4];
             if let Err((error, has_key)) = decode(&changed) {
-                assert!(error.contains("damaged"), "{error}");
+                assert!(error.contains("corrupt"), "{error}");
                 let names_key = error.contains("of database") || error.contains("checksum");
                 assert!(names_key || !has_key, "{error}");
                 unpacking += usize::from(error.contains("unpacked"));

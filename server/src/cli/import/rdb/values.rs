@@ -26,7 +26,7 @@ impl Reader<'_> {
                 reader.field(pair, None)
             }),
             5 => self.counted(|reader| reader.scored(Self::binary_score)),
-            7 => self.leave_out("lm", "Flotilla has no modules"),
+            7 => self.leave_out("lm", "Flotilla does not support modules"),
             9 => self.packed_members(Form::Zipmap, "HSET"),
             10 => self.packed_members(Form::Ziplist, "RPUSH"),
             11 => self.packed_members(Form::Intset, "SADD"),
@@ -39,7 +39,7 @@ impl Reader<'_> {
             18 => self.counted(|reader| match reader.length()? {
                 1 => reader.member("RPUSH"),
                 2 => reader.packed_members(Form::Listpack, "RPUSH"),
-                _ => Err(reader.damage("a part of a list has an unknown encoding")),
+                _ => Err(reader.damage("a list node has an unknown encoding")),
             }),
             19 => self.stream(Format::Counts),
             20 => self.packed_members(Form::Listpack, "SADD"),
@@ -72,7 +72,8 @@ impl Reader<'_> {
 
     pub(super) fn unknown(&self, kind: u8) -> Error {
         anyhow!(
-            "it has the unknown type {kind} before {}, so it is damaged or of a newer release: import from the running Redis",
+            "it has the unknown type {kind} before {}, so it is corrupt or from a newer release: \
+             import from the running Redis",
             self.place()
         )
     }
@@ -207,7 +208,7 @@ impl Reader<'_> {
                 _ => return Err(self.damage("an element of an array has an unknown type")),
             }
         }
-        self.leave_out("", "Flotilla has no type array")
+        self.leave_out("", "Flotilla does not support the type array")
     }
 }
 
