@@ -146,10 +146,11 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
             let listed = cluster.client(node)?.ask(&["HKEYS", key])?;
             ensure!(listed == *expected, "n{node} lists {key} as {listed:?}");
         }
+        // Releases up to 0.6.0 log "differs", and later ones "diverged".
+        let log = cluster.log(node)?;
         ensure!(
-            !cluster.log(node)?.contains("differs"),
-            "{}",
-            cluster.log(node)?
+            !log.contains("differs") && !log.contains("diverged"),
+            "{log}"
         );
     }
     let left = cluster.client(1)?.ask(&["TTL", "token"])?;
