@@ -216,6 +216,13 @@ impl WriteWindow {
         allowed_delay(self.request_timeout, self.shortest_delay)
     }
 
+    /// Like [`allowed_delay`], but with room for two slow writes and not three, because the cost of
+    /// a script or pop is only an estimate.
+    fn allowed_operation_delay(&self) -> Duration {
+        let fifth = self.request_timeout.0 / 5;
+        Duration((2 * self.shortest_delay.0).clamp(fifth, 2 * fifth))
+    }
+
     pub(super) fn on_sent(
         &mut self,
         now: Instant,
@@ -282,7 +289,10 @@ impl WriteWindow {
         self.paces[write.lane as usize].note_delay(now, write.departure, delay);
         self.advance(now);
 
-        self.note_shortest_delay(&write, delay);
+        // The scripts or pops of a series wait for each other, so its delay is only an upper bound.
+        if write.load.operations <= 1 || delay < self.shortest_delay {
+            self.note_shortest_delay(&write, delay);
+        }
         let is_too_slow = self.paces[write.lane as usize].is_too_slow();
         let min_bytes = if is_too_slow { MIN_BYTES } else { FIRST_BYTES };
         self.bytes = self.fitting_bytes(&write, delay).max(min_bytes);
@@ -297,7 +307,7 @@ impl WriteWindow {
             let flows = write.flows.iter().flatten();
             let present_lane = flows.map(|flow| self.costs.lane(*flow)).max();
             if write.lane == Lane::Large || present_lane.is_none_or(|lane| lane == write.lane) {
-                let allowed = self.allowed_delay();
+                let allowed = self.allowed_operation_delay();
                 let pace = &mut self.paces[write.lane as usize];
                 pace.adapt_limit(write.departure, write.load.operations, answers, allowed);
             }
