@@ -10,7 +10,7 @@ use super::node::{Node, Status};
 use super::step::{Place, SimEventKind};
 use super::world::World;
 use flotilla_raft::Standing;
-use flotilla_replica::internal::{Alert, Health, HealthReport, Monitor};
+use flotilla_replica::internal::{Alert, AlertKind, Health, HealthReport, Monitor};
 use flotilla_replica::{DiskUsage, HostFacts, NotReady, PeerReport, Readiness, Replica};
 use flotilla_types::internal::{Convertible, FormerBehavior};
 use flotilla_types::{Instant, Level, NodeId, open};
@@ -88,6 +88,16 @@ impl Alerts {
         self.of_cluster = self.monitor.cluster_alerts(replica, now, &host).to_vec();
     }
 
+    /// Recomputes the one alert of the replica that new reports alone can change. A server whose
+    /// vote is on hold has no election timer, so nothing else would cause a check.
+    fn recheck_votes_on_hold(&mut self, replica: &Replica, now: Instant) {
+        let is_about_votes = |alert: &Alert| alert.kind() == AlertKind::TooManyVotesOnHold;
+        let mut current = self.monitor.replica_alerts(replica, now, None);
+        current.retain(is_about_votes);
+        self.of_replica.retain(|alert| !is_about_votes(alert));
+        self.of_replica.extend(current);
+    }
+
     /// Returns an event for each alert that is new or over. With `is_muted`, it raises no new ones.
     fn update(&mut self, now: Instant, is_muted: bool) -> Vec<SimEventKind> {
         let mut events = Vec::new();
@@ -121,6 +131,7 @@ impl Alerts {
 impl World {
     pub(super) fn update_alerts(&mut self, now: Instant) {
         let is_uncorrected = self.has(FormerBehavior::UncorrectedAlerts);
+        let ignores_reported_votes = self.has(FormerBehavior::ReportedVotesOnHoldIgnored);
         for index in 0..self.nodes.len() {
             let node = &self.nodes[index];
             let is_due = node.alerts.is_due(now);
@@ -176,6 +187,9 @@ impl World {
             if let Some((reports, host)) = reports_and_host {
                 alerts.next_reports = now + PeerReport::PAUSE;
                 alerts.on_reports(replica, clock_now, reports, host);
+                if !ignores_reported_votes && replica.raft().is_vote_on_hold() {
+                    alerts.recheck_votes_on_hold(replica, clock_now);
+                }
                 // The health monitor's inputs join the server's next step. A replay drops them,
                 // because the recording has them already.
                 let inputs = alerts.monitor.health.take_inputs();

@@ -337,6 +337,20 @@ fn wipe(world: &mut World, node: NodeId) -> Vec<Step> {
     run(world, until)
 }
 
+/// Runs until `seconds`, and causes a step then by cutting a link that n1 doesn't use. Alerts are
+/// checked only after a step, and a cluster without any vote may take none by itself.
+fn check_alerts_at(world: &mut World, seconds: u64) {
+    let mut scenario = Scenario::clone(world.current_scenario());
+    let at = Instant(seconds * 1_000_000);
+    let action = Action::Cut {
+        from: NodeId(2),
+        to: NodeId(3),
+    };
+    scenario.actions.push(TimedAction { at, action });
+    world.set_scenario(Arc::new(scenario));
+    run(world, seconds * 1_000);
+}
+
 fn of_release(release: Release, nodes: u32) -> World {
     let level = release.highest_level();
     let text = format!("flotilla = {level}\nname = 'x'\nend = '20s'\nnodes = {nodes}");
@@ -428,16 +442,17 @@ fn servers_that_have_all_lost_data_say_so_but_never_count_a_silent_one() {
         act(&mut world, Action::crash(NodeId(3)));
 
         wipe(&mut world, NodeId(1));
-        run(&mut world, 5_000);
+        check_alerts_at(&mut world, 5);
         assert!(!is_raised(&world), "the others are only silent");
 
         wipe(&mut world, NodeId(2));
         wipe(&mut world, NodeId(3));
+        check_alerts_at(&mut world, 9);
         assert_eq!(is_raised(&world), is_claimed, "{release}");
 
         act(&mut world, Action::crash(NodeId(2)));
         act(&mut world, Action::crash(NodeId(3)));
-        run(&mut world, 11_000);
+        check_alerts_at(&mut world, 12);
         assert!(!is_raised(&world), "their reports have expired");
     }
 }
