@@ -49,6 +49,6 @@ fn on_a_long_link_only_pipelines_of_unknown_cost_start_slowly() {
     });
     assert_eq!(
         round_trips,
-        [&[100, 100, 100][..], &[1, 2, 10, 40, 100, 100, 47]]
+        [&[100, 100, 100][..], &[1, 2, 4, 16, 64, 100, 100, 13]]
     );
 }
