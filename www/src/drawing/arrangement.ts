@@ -46,6 +46,15 @@ const STAGE_MARGIN = { side: 6, top: 8, bottom: 4, captionAbove: 76, captionBelo
 const VIEW_SWITCH = { width: 352, smallWidth: 150, height: 56 };
 const NAME_PITCH = 52;
 const BUTTON_HEIGHT = 40;
+/** How far a client that shows only its name extends from its center. */
+const NAME_EXTENT = { side: 22, sideWithMargin: 24, vertical: 14 };
+/** A column of cards: its top margin, its rise above the servers, and the gap within a pair. */
+const CARD_COLUMN = { top: 36, rise: 24, pairGap: 44 };
+/** The least height of the ring, beyond the radius of a server. */
+const MIN_RING_RISE = 24;
+const HALF_CROWN_WIDTH = 20;
+/** The gap from a cache to its server, by where it stands, and to another cache. */
+const CACHE_GAP = { besideLarge: 20, besideSmall: 10, below: 16, above: 26, toCache: 4 };
 
 interface CacheSize {
   width: number;
@@ -82,11 +91,11 @@ export function cacheBox(room: Box, height: number, server: Point): Box {
  * How the clients are drawn. Cards stand in the corner that the ring of servers leaves free, or in
  * a column or a row of their own. On the narrowest phones, that corner has their names.
  */
-type Clients = 'corner' | 'column' | 'row' | 'small' | 'names';
+type ClientStyle = 'corner' | 'column' | 'row' | 'small' | 'names';
 
 interface Plan {
   size: CacheSize;
-  clients: Clients;
+  clients: ClientStyle;
   radius: number;
   /** The space that the servers leave free for caches, in pixels. */
   side: number;
@@ -117,35 +126,35 @@ function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Pla
   const sizes = SIZES.filter(({ rows, hasTitle }) =>
     names ? !hasTitle : rows === 1 || plain.nodes.length <= 5,
   );
-  const cards: Clients[] =
+  const cards: ClientStyle[] =
     plain.clients.length > MAX_CARDS ? [] : ['corner', narrow ? 'row' : 'column'];
   // Smaller servers lose their words, so they come last.
   const readableIfWide =
     plain.nodes.length > 5 ? READABLE_RADIUS.manyServers : READABLE_RADIUS.normal;
   const readable = Math.min(plain.radius, narrow ? READABLE_RADIUS.narrow : readableIfWide);
-  const radii = (names ? SHRINK_FACTORS.withNames : SHRINK_FACTORS.normal).map((part) =>
-    Math.max(readable, plain.radius * part),
+  const radii = (names ? SHRINK_FACTORS.withNames : SHRINK_FACTORS.normal).map((factor) =>
+    Math.max(readable, plain.radius * factor),
   );
   const smallest = [Math.max(MIN_RADIUS, readable * 0.8), MIN_RADIUS];
-  const brief = names && plain.clients.length <= 2;
+  const namesOnly = names && plain.clients.length <= 2;
 
   // Each round pairs ways to draw the clients with radii for the servers. A round without such ways
   // is skipped.
-  const rounds: [Clients[], number[]][] = [
-    [brief ? ['names'] : cards, radii],
-    [brief ? ['names'] : [], smallest],
+  const rounds: [ClientStyle[], number[]][] = [
+    [namesOnly ? ['names'] : cards, radii],
+    [namesOnly ? ['names'] : [], smallest],
     [['small'], radii],
     [['small'], smallest],
     [narrow && plain.clients.length <= 2 ? ['names'] : [], [readable, ...smallest]],
   ];
-  for (const [kinds, tried] of rounds)
+  for (const [kinds, roundRadii] of rounds)
     for (const size of sizes) {
-      const wide = size.width;
-      const tall = cacheHeight(size.rows, size.hasTitle);
-      for (const radius of tried)
+      const width = size.width;
+      const height = cacheHeight(size.rows, size.hasTitle);
+      for (const radius of roundRadii)
         for (const clients of kinds)
-          for (const below of [0, narrow ? tall : tall - GAP])
-            for (const side of [0, wide / 4, wide / 2, wide - GAP, wide + GAP])
+          for (const below of [0, narrow ? height : height - GAP])
+            for (const side of [0, width / 4, width / 2, width - GAP, width + GAP])
               yield { size, clients, radius, side, below };
     }
 }
@@ -180,40 +189,49 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
   const room = roomOf(area);
 
   if (plan.clients === 'names') {
-    const place = (at: number): Point => ({
-      x: room.left + (at + 0.5) * NAME_PITCH,
-      y: room.top + 14,
+    const positionOf = (index: number): Point => ({
+      x: room.left + (index + 0.5) * NAME_PITCH,
+      y: room.top + NAME_EXTENT.vertical,
     });
     return {
       ...stage,
-      clients: Array.from({ length: clients }, (_, at) => place(at)),
+      clients: Array.from({ length: clients }, (_, at) => positionOf(at)),
       clientSize: 'name',
-      clientRoom: { side: 22, above: 14, below: 14 },
+      clientRoom: {
+        side: NAME_EXTENT.side,
+        above: NAME_EXTENT.vertical,
+        below: NAME_EXTENT.vertical,
+      },
     };
   }
 
-  const side = CARD.width / 2;
-  const half = CARD.height / 2;
-  const first = Math.min(...stage.nodes.map(({ x }) => x)) - stage.radius;
-  const before = plan.clients === 'column' ? plan.size.width + 2 * GAP : 2 * GAP;
-  const x = Math.max(room.left + (area.narrow ? 2 : GAP) + side, first - before - side);
+  const halfWidth = CARD.width / 2;
+  const halfHeight = CARD.height / 2;
+  const ringLeft = Math.min(...stage.nodes.map(({ x }) => x)) - stage.radius;
+  const gapToRing = plan.clients === 'column' ? plan.size.width + 2 * GAP : 2 * GAP;
+  const x = Math.max(
+    room.left + (area.narrow ? 2 : GAP) + halfWidth,
+    ringLeft - gapToRing - halfWidth,
+  );
 
   const highest = Math.min(...stage.nodes.map(({ y }) => y));
-  const y = area.narrow ? room.top + half : Math.max(room.top + 36 + half, highest - 24);
-  const pitch = clients > 2 ? CARD.height + GAP : CARD.height + 44;
-  const place = (at: number): Point =>
-    plan.clients === 'row' ? { x: x + at * (CARD.width + GAP), y } : { x, y: y + at * pitch };
+  const y = area.narrow
+    ? room.top + halfHeight
+    : Math.max(room.top + CARD_COLUMN.top + halfHeight, highest - CARD_COLUMN.rise);
+  const pitch = clients > 2 ? CARD.height + GAP : CARD.height + CARD_COLUMN.pairGap;
+  const positionOf = (index: number): Point =>
+    plan.clients === 'row' ? { x: x + index * (CARD.width + GAP), y } : { x, y: y + index * pitch };
 
   return {
     ...stage,
     left: area.left,
-    clients: Array.from({ length: clients }, (_, at) => place(at)),
+    clients: Array.from({ length: clients }, (_, at) => positionOf(at)),
     clientSize: 'card',
     // A single client has a button below it.
     clientRoom: {
-      side,
-      above: half,
-      below: half + (clients === 1 && !area.narrow ? BUTTON_HEIGHT : 0),
+      side: halfWidth,
+      above: halfHeight,
+      below: halfHeight + (clients === 1 && !area.narrow ? BUTTON_HEIGHT : 0),
     },
   };
 }
@@ -225,8 +243,8 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
 function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[] | undefined {
   const { nodes, radius, clientRoom, clientSize } = stage;
   const room = roomOf(area);
-  const links = nodes.flatMap((node, at) =>
-    nodes.slice(at + 1).map((other) => [node, other] as const),
+  const links = nodes.flatMap((node, index) =>
+    nodes.slice(index + 1).map((other) => [node, other] as const),
   );
   const shortest = Math.min(...links.map(([a, b]) => Math.hypot(a.x - b.x, a.y - b.y)));
   // Links must be long enough to show their messages.
@@ -237,16 +255,21 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
     return undefined;
   const heights = nodes.map(({ y }) => y);
   // In a flatter ring, a link would run through a server.
-  if (nodes.length > 2 && Math.max(...heights) - Math.min(...heights) < radius + 24)
+  if (nodes.length > 2 && Math.max(...heights) - Math.min(...heights) < radius + MIN_RING_RISE)
     return undefined;
 
   const model = area.model ? [modelBox(stage.model)] : [];
   const notes = noteBoxes(stage, model);
   if (area.notes && notes.length === 0) return undefined;
 
-  const taken = [
+  const obstacles = [
     ...nodes.map((at) =>
-      around(at, 20, radius + CROWN_HEIGHT * crownScale(radius), radius + BADGE_OVERHANG),
+      around(
+        at,
+        HALF_CROWN_WIDTH,
+        radius + CROWN_HEIGHT * crownScale(radius),
+        radius + BADGE_OVERHANG,
+      ),
     ),
     ...notes,
     ...model,
@@ -259,13 +282,13 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
     box.top >= room.top &&
     box.bottom <= room.bottom &&
     nodes.every((node) => distanceToBox(node, box) >= radius + distance) &&
-    !taken.some((other) => overlap(other, box)) &&
+    !obstacles.some((other) => overlap(other, box)) &&
     (mayCoverLinks || !links.some((link) => crosses(link, box)));
 
   for (const at of stage.clients) {
     const isTiny = clientSize === 'name' || clientSize === 'dot';
     const box = isTiny
-      ? around(at, 24, 14, 14)
+      ? around(at, NAME_EXTENT.sideWithMargin, NAME_EXTENT.vertical, NAME_EXTENT.vertical)
       : around(at, clientRoom.side, clientRoom.above, clientRoom.below);
     if (
       clientSize === 'card' &&
@@ -273,21 +296,25 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
     )
       return undefined;
     // Keep a margin around a card, because a cache that touches it would seem to be that client's.
-    taken.push(clientSize === 'card' ? grow(box, area.narrow ? 4 : CARD_MARGIN) : box);
+    obstacles.push(clientSize === 'card' ? grow(box, area.narrow ? 4 : CARD_MARGIN) : box);
   }
 
   const caches: Box[] = [];
   for (const node of nodes) {
-    const isOwn = (box: Box): boolean =>
+    const isNearestToOwner = (box: Box): boolean =>
       nodes.every(
         (other) => distanceToBox(other, box) >= distanceToBox(node, box) - stage.noteRoom,
       );
-    const box = placesAround(node, stage, size, room).find(
-      (candidate) => isFree(candidate, CACHE_CLEARANCE) && isOwn(candidate),
+    const box = candidateBoxes(node, stage, size, room).find(
+      (candidate) => isFree(candidate, CACHE_CLEARANCE) && isNearestToOwner(candidate),
     );
     if (box === undefined) return undefined;
     caches.push(box);
-    taken.push({ ...box, left: box.left - 4, right: box.right + 4 });
+    obstacles.push({
+      ...box,
+      left: box.left - CACHE_GAP.toCache,
+      right: box.right + CACHE_GAP.toCache,
+    });
   }
   return caches;
 }
@@ -296,23 +323,28 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
  * Returns the candidate boxes for a server's cache, best first: at the server's outer side, below
  * it, above it.
  */
-function placesAround({ x, y }: Point, stage: StageLayout, size: CacheSize, room: Box): Box[] {
+function candidateBoxes({ x, y }: Point, stage: StageLayout, size: CacheSize, room: Box): Box[] {
   const { radius, middle, noteRoom } = stage;
-  const side = size.width / 2;
-  const half = cacheHeight(size.rows, size.hasTitle) / 2;
+  const halfWidth = size.width / 2;
+  const halfHeight = cacheHeight(size.rows, size.hasTitle) / 2;
   const outward = x < middle - 1 ? -1 : 1;
-  const beside = x + outward * (radius + (radius > LARGE_RADIUS ? 20 : 10) + side);
-  const columns = [x, x + outward * (side - radius)].map((at) =>
-    Math.max(room.left + side, Math.min(room.right - side, at)),
+  const beside =
+    x +
+    outward *
+      (radius +
+        (radius > LARGE_RADIUS ? CACHE_GAP.besideLarge : CACHE_GAP.besideSmall) +
+        halfWidth);
+  const columns = [x, x + outward * (halfWidth - radius)].map((at) =>
+    Math.max(room.left + halfWidth, Math.min(room.right - halfWidth, at)),
   );
 
   return [
     ...CACHE_SHIFTS.map((by) => ({ x: beside, y: y + by })),
-    ...columns.map((at) => ({ x: at, y: y + radius + 16 + noteRoom + half })),
+    ...columns.map((at) => ({ x: at, y: y + radius + CACHE_GAP.below + noteRoom + halfHeight })),
     // With three servers, a cache above its server would seem to belong to the one at the top.
     ...(stage.nodes.length > 3 ? columns : []).map((at) => ({
       x: at,
-      y: y - radius - 26 * crownScale(radius) - half,
+      y: y - radius - CACHE_GAP.above * crownScale(radius) - halfHeight,
     })),
-  ].map((at) => around(at, side, half, half));
+  ].map((at) => around(at, halfWidth, halfHeight, halfHeight));
 }

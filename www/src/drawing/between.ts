@@ -8,7 +8,7 @@ const isObject = (value: unknown): value is Record<string, unknown> =>
 export function between<T>(from: unknown, to: T, share: number): T {
   if (typeof from === 'number' && typeof to === 'number') return (from + (to - from) * share) as T;
   if (!isObject(from) || !isObject(to)) return to;
-  if (Array.isArray(to)) return to.map((part, at) => between(from[at], part, share)) as T;
+  if (Array.isArray(to)) return to.map((part, index) => between(from[index], part, share)) as T;
 
   const parts = Object.entries(to).map(([key, part]) => [key, between(from[key], part, share)]);
   return Object.fromEntries(parts);

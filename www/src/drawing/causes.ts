@@ -15,19 +15,19 @@ export interface CauseRow {
  * The longest cycle that is folded. An election that is tried again takes about this many causes
  * each time.
  */
-const MAX_ROUND = 8;
+const MAX_CYCLE_LENGTH = 8;
 
 /**
  * Folds a repeated cause into one row, and a repeated cycle into one row for each of its causes.
  */
 export function foldRepetitions(causes: readonly CauseView[]): CauseRow[] {
   const rows: CauseRow[] = [];
-  for (let at = 0; at < causes.length; ) {
-    const { length, times } = longestRepetition(causes, at);
-    const last = at + (times - 1) * length;
-    for (const [place, cause] of causes.slice(at, at + length).entries())
-      rows.push({ cause, times, since: causes[last + place]?.time ?? cause.time });
-    at = last + length;
+  for (let start = 0; start < causes.length; ) {
+    const { length, times } = longestRepetition(causes, start);
+    const lastCycleStart = start + (times - 1) * length;
+    for (const [offset, cause] of causes.slice(start, start + length).entries())
+      rows.push({ cause, times, since: causes[lastCycleStart + offset]?.time ?? cause.time });
+    start = lastCycleStart + length;
   }
   return rows;
 }
@@ -38,7 +38,7 @@ function longestRepetition(
   at: number,
 ): { length: number; times: number } {
   let best = { length: 1, times: 1 };
-  for (let length = 1; length <= MAX_ROUND; length += 1) {
+  for (let length = 1; length <= MAX_CYCLE_LENGTH; length += 1) {
     let end = at + length;
     while (end < causes.length && causes[end]?.short === causes[end - length]?.short) end += 1;
     const times = Math.floor((end - at) / length);

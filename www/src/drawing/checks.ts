@@ -21,13 +21,13 @@ export function checkResults(
   states: readonly CheckState[],
   violations: readonly ViolationView[],
 ): CheckResult[] {
-  return infos.flatMap((info, place) => {
-    const state = states[place];
+  return infos.flatMap((info, index) => {
+    const state = states[index];
     if (state === undefined) return [];
-    const broken = violations.filter((violation) => violation.check === info.name);
-    const first = broken[0];
-    const last = broken.at(-1);
-    const times = broken.length;
+    const failures = violations.filter((violation) => violation.check === info.name);
+    const first = failures[0];
+    const last = failures.at(-1);
+    const times = failures.length;
     return [{ info, standing: state.standing, compared: state.compared, first, last, times }];
   });
 }
@@ -52,14 +52,14 @@ const STANDING_TEXTS: Record<Standing, string> = {
 export const isFailed = (standing: Standing): boolean =>
   standing === 'brokenHere' || standing === 'brokenEarlier';
 
-export const standingText = (rule: CheckResult): string => STANDING_TEXTS[rule.standing];
+export const standingText = (result: CheckResult): string => STANDING_TEXTS[result.standing];
 
 /** Words a violation: `At 4.170 s, n1 leads term 2 with a log that ends at 43 of term 2.` */
 export const failureText = ({ time, sentence }: ViolationView): string =>
   `At ${formatTime(time)}, ${sentence.replace(/@t(\d+)/g, ' of term $1').replace(/\.$/, '')}.`;
 
 /** Says how often there was something to check. */
-export const comparedText = (rule: CheckResult): string =>
-  rule.compared === 0
-    ? `Nothing to check yet: no ${rule.info.counted}.`
-    : `Checked ${formatCount(rule.compared, 'time')}: ${rule.info.counted}.`;
+export const comparedText = (result: CheckResult): string =>
+  result.compared === 0
+    ? `Nothing to check yet: no ${result.info.counted}.`
+    : `Checked ${formatCount(result.compared, 'time')}: ${result.info.counted}.`;

@@ -79,14 +79,14 @@ function entryForms(groups: StepMessage['entries'], stage: StageView | undefined
   const summary = [{ text: `${count === 1 ? 'entry' : 'entries'} ${range}`, term }];
   const hint = [{ lead: range, text: '', term }];
 
-  const known = groups.flatMap((group) =>
+  const entries = groups.flatMap((group) =>
     (stage?.entries ?? []).filter(
       ({ index, term }) => term === group.term && group.first <= index && index <= group.last,
     ),
   );
-  if (count > MAX_ENTRY_LINES || known.length < count) return [summary, hint];
+  if (count > MAX_ENTRY_LINES || entries.length < count) return [summary, hint];
 
-  const lines = known.map(({ index, text, term }) => ({
+  const lines = entries.map(({ index, text, term }) => ({
     lead: `${index}`,
     text: fitted(text),
     term,
@@ -157,14 +157,14 @@ export function shapeChips(
   }
 
   function bestShape({ id, at, forms }: (typeof chips)[number], mayHint: boolean): Choice {
-    const taken = [
+    const occupied = [
       ...obstacles,
       ...[...boxes].flatMap(([other, box]) => (other === id ? [] : box)),
     ];
     const choices = (mayHint ? forms : forms.slice(0, -1)).flatMap(shapesOf).map((shape) => {
       const box = boxAt(at, shape);
       const outside = sharedArea(box, box) - sharedArea(box, room);
-      const covered = taken.reduce((sum, other) => sum + sharedArea(box, other), 0);
+      const covered = occupied.reduce((sum, other) => sum + sharedArea(box, other), 0);
       return { shape, cost: covered + OUTSIDE_WEIGHT * outside };
     });
     return choices.reduce((best, choice) => (choice.cost < best.cost ? choice : best));

@@ -35,13 +35,14 @@ export function diskFault({ used, capacity, slowness }: DiskView): string | unde
 }
 
 /**
- * Whether a server would find damage at its next start. What recovery has set aside does no harm.
+ * Whether a server would find corruption at its next start. What recovery has quarantined does no
+ * harm.
  */
 export const isDamaged = (files: readonly FileView[]): boolean =>
   files.some((file) => file.damaged && file.kind !== 'quarantine');
 
 /**
- * Returns a text such as `4 entries`. For a server that is down, it counts what the next start
+ * Returns a string such as `4 entries`. For a server that is down, it counts what the next start
  * would find.
  */
 export function entriesText({ status, last }: NodeView, detail: NodeDetail | undefined): string {

@@ -56,6 +56,8 @@ const MIN_CLUSTER = { width: 400, wide: 760, height: 130 };
 const LOW_RING = 3;
 /** The least distance from a figure to a server. */
 const SERVER_CLEARANCE = 20;
+/** The box around a server's crown and badge. */
+const CROWN_BOX = { side: 28, radiiAbove: 1.4, belowCircle: 12 };
 /** The sizes of an evidence card. `frame` is its height without rows. */
 const EVIDENCE = { minWidth: 236, fontSize: 13, padding: 26, frame: 60, row: 23 };
 const STRIP_HEIGHT = { normal: 66, high: 88 };
@@ -96,7 +98,7 @@ export function arrangeWith(
   clients: number,
   groups: readonly Group[],
 ): Arranged {
-  const within = (rest: StageArea, place?: FigurePlace): Arranged => {
+  const arrangeIn = (rest: StageArea, place?: FigurePlace): Arranged => {
     const layout = arrangeStage(rest, servers, clients, groups);
     // In a low ring, messages and partition labels would cover the servers, so the clients give up
     // their cards.
@@ -108,33 +110,36 @@ export function arrangeWith(
     return { layout: arrangeStage(above, servers, clients, groups), place, clientLines };
   };
 
-  const whole = within(area);
+  const whole = arrangeIn(area);
   if (figure === undefined) return whole;
   const near = placeNear(figure, area, whole.layout);
   if (near) return { ...whole, place: near };
 
   const room = roomOf(area);
-  const wide = room.right - room.left;
-  const hasColumn = wide - figure.width >= (area.narrow ? MIN_CLUSTER.width : MIN_CLUSTER.wide);
+  const roomWidth = room.right - room.left;
+  const hasColumn =
+    roomWidth - figure.width >= (area.narrow ? MIN_CLUSTER.width : MIN_CLUSTER.wide);
   if (hasColumn && room.bottom - room.top >= figure.height) {
     const { nodes, radius } = whole.layout;
     const center = nodes.reduce((sum, { x }) => sum + x, 0) / nodes.length;
     // On a wide stage, the clients' cards would stand between a left column and the servers.
     const isLeft = area.narrow && (nodes[figure.server - 1]?.x ?? center) < center - radius;
     const side = isLeft ? 'left' : 'right';
-    const beside = within({ ...area, [side]: area[side] + figure.width + MARGIN });
+    const beside = arrangeIn({ ...area, [side]: area[side] + figure.width + MARGIN });
     const x = isLeft ? room.left + figure.width / 2 : room.right - figure.width / 2;
     const middle = { x, y: (room.top + room.bottom) / 2 };
     const place = { box: boxAt(middle, figure), isStrip: false };
     return { ...beside, place: placeNear(figure, area, beside.layout) ?? place };
   }
 
-  const taken = figure.strip + MARGIN;
-  if (room.bottom - room.top - taken < MIN_CLUSTER.height) return whole;
-  const foot = { x: room.left + wide / 2, y: room.bottom };
-  const box = around(foot, Math.min(wide / 2, figure.width), figure.strip, 0);
-  const rest = area.narrow ? { bottom: area.bottom + taken } : { height: area.height - taken };
-  return within({ ...area, ...rest }, { box, isStrip: true });
+  const stripHeight = figure.strip + MARGIN;
+  if (room.bottom - room.top - stripHeight < MIN_CLUSTER.height) return whole;
+  const foot = { x: room.left + roomWidth / 2, y: room.bottom };
+  const box = around(foot, Math.min(roomWidth / 2, figure.width), figure.strip, 0);
+  const rest = area.narrow
+    ? { bottom: area.bottom + stripHeight }
+    : { height: area.height - stripHeight };
+  return arrangeIn({ ...area, ...rest }, { box, isStrip: true });
 }
 
 /** Returns how far the highest server is above the lowest, in radii of a server. */
@@ -157,12 +162,16 @@ function placeNear(size: FigureSize, area: StageArea, stage: StageLayout): Figur
     ...stage.clients.map((at) => around(at, clientRoom.side, clientRoom.above, clientRoom.above)),
     ...(area.model ? [modelBox(stage.model)] : []),
   ];
-  const crowns = nodes.map((at) => around(at, 28, radius * 1.4, radius + 12));
-  const taken = [...cards, ...crowns, ...stage.sites, ...viewSwitchOf(area)];
-  const links = nodes.flatMap((node, at) => nodes.slice(at + 1).map((to) => [node, to] as const));
+  const crowns = nodes.map((at) =>
+    around(at, CROWN_BOX.side, radius * CROWN_BOX.radiiAbove, radius + CROWN_BOX.belowCircle),
+  );
+  const obstacles = [...cards, ...crowns, ...stage.sites, ...viewSwitchOf(area)];
+  const links = nodes.flatMap((node, index) =>
+    nodes.slice(index + 1).map((to) => [node, to] as const),
+  );
   const isFree = (box: Box): boolean =>
     nodes.every((node) => distanceToBox(node, box) > radius + SERVER_CLEARANCE + stage.noteRoom) &&
-    !taken.some((other) => overlap(other, grow(box, MARGIN))) &&
+    !obstacles.some((other) => overlap(other, grow(box, MARGIN))) &&
     !links.some((link) => crosses(link, grow(box, 3 * MARGIN)));
 
   let best: FigurePlace | undefined;

@@ -20,10 +20,10 @@ export const widthOf = (text: string, size: number): number =>
 export function cutTo(text: string, room: number, size: number): string {
   if (widthOf(text, size) <= room) return text;
   let kept = '';
-  let left = room - widthOf('…', size);
+  let remaining = room - widthOf('…', size);
   for (const letter of text) {
-    left -= letterWidth(letter) * size;
-    if (left < 0) break;
+    remaining -= letterWidth(letter) * size;
+    if (remaining < 0) break;
     kept += letter;
   }
   return `${kept.trimEnd()}…`;

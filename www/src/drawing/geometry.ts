@@ -100,6 +100,8 @@ export const LARGE_RADIUS = 40;
 /** How far a crown and a badge reach beyond the circle of a server of `FULL_RADIUS`. */
 export const CROWN_HEIGHT = 25;
 export const BADGE_OVERHANG = 11;
+const HALF_CROWN_WIDTH = 22;
+const MIN_CROWN_SCALE = 0.75;
 /** The space that other servers and messages keep from a server's circle. */
 const SERVER_MARGIN = 12;
 /** The factor by which overlapping servers shrink in each attempt. */
@@ -127,6 +129,8 @@ const RING_MARGIN = {
 };
 /** The ratio of the ring's width to its height. */
 const RING_ASPECT = { min: 1.16, upToThree: 1.32, upToFive: 1.5, max: 1.8 };
+/** Two limits for the ring's height, of which the larger one applies. */
+const MAX_RING_HEIGHT = { inHalfWidths: 2.2, inRadii: 5 };
 /** A row of clients: its margin at both ends, and its distance below the servers. */
 const CLIENT_ROW = { margin: 24, distance: 62 };
 const CLIENT_COLUMN = { minX: 64, maxClients: 24, maxPitch: 124, spacing: 24 };
@@ -187,12 +191,12 @@ export function overlaps({
   radius,
   noteRoom,
 }: Pick<StageLayout, 'nodes' | 'radius' | 'noteRoom'>): boolean {
-  const tall = 2 * radius + CROWN_AND_BADGE + noteRoom;
-  return nodes.some((node, at) =>
-    nodes.slice(at + 1).some((other) => {
+  const serverHeight = 2 * radius + CROWN_AND_BADGE + noteRoom;
+  return nodes.some((node, index) =>
+    nodes.slice(index + 1).some((other) => {
       const x = Math.abs(node.x - other.x);
       const y = Math.abs(node.y - other.y);
-      return Math.hypot(x, y) < 2 * radius + SERVER_MARGIN || (x < 2 * radius && y < tall);
+      return Math.hypot(x, y) < 2 * radius + SERVER_MARGIN || (x < 2 * radius && y < serverHeight);
     }),
   );
 }
@@ -218,28 +222,31 @@ export function layoutWithRadius(
 
   const middle = left + (openWidth(area) + clientColumnWidth(area, clients)) / 2;
   const top = topMargin(area, servers) + radius + (narrow ? spare.above : 0);
-  const low = height - radius - noteRoom - bottomMargin(area, clients) - spare.below;
+  const maxY = height - radius - noteRoom - bottomMargin(area, clients) - spare.below;
   const leftRoom = middle - left - leftMargin(area, clients);
   const rightRoom = width - right - middle - rightMargin(area, radius);
-  const widest = Math.min(leftRoom, rightRoom) - radius - spare.side;
+  const maxHalfWidth = Math.min(leftRoom, rightRoom) - radius - spare.side;
 
   // On a tall stage, the servers stay in the middle.
-  const tallest = Math.max(2.2 * widest, 5 * radius);
-  const unused = Math.max(0, low - top - tallest) / 2;
+  const maxHeight = Math.max(
+    MAX_RING_HEIGHT.inHalfWidths * maxHalfWidth,
+    MAX_RING_HEIGHT.inRadii * radius,
+  );
+  const unused = Math.max(0, maxY - top - maxHeight) / 2;
   const highest = top + unused;
-  const lowest = Math.max(top, low) - unused;
-  const nodes = ellipse(servers, middle, highest, lowest, (sine, tall) => {
-    const aspect = ringAspect(area, servers, tall);
-    return Math.max(0, narrow ? widest : Math.min(tall * aspect * sine, widest));
+  const lowest = Math.max(top, maxY) - unused;
+  const nodes = ellipse(servers, middle, highest, lowest, (sine, halfHeight) => {
+    const aspect = ringAspect(area, servers, halfHeight);
+    return Math.max(0, narrow ? maxHalfWidth : Math.min(halfHeight * aspect * sine, maxHalfWidth));
   });
 
-  const first = Math.min(...nodes.map((node) => node.x)) - radius - spare.side;
+  const ringLeft = Math.min(...nodes.map((node) => node.x)) - radius - spare.side;
   const clientSize = clientSizeFor(area, clients, lowest - highest + 2 * radius);
   const x = aboveSheet
     ? SMALL_CLIENT_WIDTH / 2
     : Math.max(
         left + CLIENT_COLUMN.minX,
-        first - CLIENT_WIDTH + SQUEEZE.distance * squeezeOf(area),
+        ringLeft - CLIENT_WIDTH + SQUEEZE.distance * squeezeOf(area),
       );
   const clientPositions =
     narrow && !aboveSheet
@@ -354,50 +361,51 @@ function farthestFrom(nodes: readonly Point[], preferred: Point, otherHeight: nu
 }
 
 /**
- * Returns points on an ellipse between the heights `top` and `low`. `wide` returns how far the
+ * Returns points on an ellipse between the heights `top` and `bottom`. `reachOf` says how far the
  * outermost point is from `middle`, given the sine of its angle and the ellipse's half height.
  */
 function ellipse(
   count: number,
   middle: number,
   top: number,
-  low: number,
-  wide: (sine: number, tall: number) => number,
+  bottom: number,
+  reachOf: (sine: number, halfHeight: number) => number,
 ): Point[] {
-  const at = (low + top) / 2;
-  if (count === 1) return [{ x: middle, y: at }];
-  const angles = Array.from({ length: count }, (_, place) => (place / count) * 2 * Math.PI);
+  const centerY = (bottom + top) / 2;
+  if (count === 1) return [{ x: middle, y: centerY }];
+  const angles = Array.from({ length: count }, (_, index) => (index / count) * 2 * Math.PI);
   const sine = Math.max(...angles.map(Math.sin));
   if (count === 2) {
-    const reach = wide(1, (low - top) / 2);
-    return [-1, 1].map((side) => ({ x: middle + side * reach, y: at }));
+    const reach = reachOf(1, (bottom - top) / 2);
+    return [-1, 1].map((side) => ({ x: middle + side * reach, y: centerY }));
   }
-  const tall = (low - top) / (1 - Math.min(...angles.map(Math.cos)));
-  const reach = wide(sine, tall) / sine;
+  const halfHeight = (bottom - top) / (1 - Math.min(...angles.map(Math.cos)));
+  const reach = reachOf(sine, halfHeight) / sine;
   return angles.map((angle) => ({
     x: middle + reach * Math.sin(angle),
-    y: top + tall * (1 - Math.cos(angle)),
+    y: top + halfHeight * (1 - Math.cos(angle)),
   }));
 }
 
 const evenlySpaced = (count: number, from: number, to: number): number[] =>
-  Array.from({ length: count }, (_, at) => from + ((to - from) * (at + 0.5)) / count);
+  Array.from({ length: count }, (_, index) => from + ((to - from) * (index + 0.5)) / count);
 
 /** Places the clients at the left, in two columns if there are many. */
-function clientColumns(count: number, x: number, top: number, low: number): Point[] {
+function clientColumns(count: number, x: number, top: number, bottom: number): Point[] {
   const columns = count > CLIENT_COLUMN.maxClients ? 2 : 1;
   const rows = Math.ceil(count / columns);
   // A few clients stand close to the middle.
-  const tall = Math.min(low - top, rows * CLIENT_COLUMN.maxPitch);
-  const middle = (top + low) / 2;
-  const heights = evenlySpaced(rows, middle - tall / 2, middle + tall / 2);
-  return Array.from({ length: count }, (_, at) => ({
-    x: x + (columns - 1) * CLIENT_COLUMN.spacing * ((at % columns) - 0.5),
-    y: heights[Math.floor(at / columns)] ?? middle,
+  const height = Math.min(bottom - top, rows * CLIENT_COLUMN.maxPitch);
+  const middle = (top + bottom) / 2;
+  const heights = evenlySpaced(rows, middle - height / 2, middle + height / 2);
+  return Array.from({ length: count }, (_, index) => ({
+    x: x + (columns - 1) * CLIENT_COLUMN.spacing * ((index % columns) - 0.5),
+    y: heights[Math.floor(index / columns)] ?? middle,
   }));
 }
 
-export const crownScale = (radius: number): number => Math.max(0.75, radius / FULL_RADIUS);
+export const crownScale = (radius: number): number =>
+  Math.max(MIN_CROWN_SCALE, radius / FULL_RADIUS);
 
 /** Returns the size of the badge that shows the term, on the lower edge of a server's circle. */
 export const badgeOf = (radius: number): { scale: number; width: number } => ({
@@ -433,7 +441,10 @@ export function serverPlace(at: Point, radius: number, noteRoom = 0): Place {
       side: (noteRoom > 0 ? NOTE.width / 2 : (width / 2) * scale) + HALF_MESSAGE,
       far: radius + BADGE_OVERHANG * scale + noteRoom + HALF_MESSAGE,
     },
-    crown: { side: 22 * crown + HALF_MESSAGE, far: radius + CROWN_HEIGHT * crown + HALF_MESSAGE },
+    crown: {
+      side: HALF_CROWN_WIDTH * crown + HALF_MESSAGE,
+      far: radius + CROWN_HEIGHT * crown + HALF_MESSAGE,
+    },
   };
 }
 
@@ -446,21 +457,21 @@ export function cardPlace(at: Point, { width, height }: { width: number; height:
 const MAX_EDGE_SHARE = { straight: 0.45, curved: 0.8, throughPipe: 0.9 };
 
 /**
- * Returns where a line leaves a place. A badge or crown takes no more than the share `most` of the
+ * Returns where a line leaves a place. A badge or crown takes no more than the share `limit` of the
  * line.
  */
-function edge(
+function exitPoint(
   { at, radius, badge, crown }: Place,
   toward: Point,
-  most = MAX_EDGE_SHARE.straight,
+  limit = MAX_EDGE_SHARE.straight,
 ): Point {
   const x = toward.x - at.x;
   const y = toward.y - at.y;
   const length = Math.hypot(x, y) || 1;
-  const part = y > 0 ? badge : crown;
-  const outside = part ? Math.min(part.side / Math.abs(x), part.far / Math.abs(y)) : 0;
+  const extent = y > 0 ? badge : crown;
+  const outside = extent ? Math.min(extent.side / Math.abs(x), extent.far / Math.abs(y)) : 0;
   // The limit leaves messages some distance to travel between places that are close.
-  const share = Math.max(radius / length, Math.min(outside, most));
+  const share = Math.max(radius / length, Math.min(outside, limit));
   return { x: at.x + x * share, y: at.y + y * share };
 }
 
@@ -484,8 +495,8 @@ const directionTo = (a: Point, b: Point): Point => {
 };
 
 export const straightRoute = (a: Place, b: Place): Route => ({
-  from: edge(a, b.at),
-  to: edge(b, a.at),
+  from: exitPoint(a, b.at),
+  to: exitPoint(b, a.at),
   direction: directionTo(a.at, b.at),
 });
 
@@ -493,8 +504,8 @@ export const routeThrough = (a: Place, b: Place, via: readonly Point[]): Route =
   // The line to a pipe can begin at the server itself.
   const corners = via.filter((at) => [a, b].every((end) => distance(at, end.at) > end.radius));
   return {
-    from: edge(a, corners[0] ?? b.at, MAX_EDGE_SHARE.throughPipe),
-    to: edge(b, corners.at(-1) ?? a.at, MAX_EDGE_SHARE.throughPipe),
+    from: exitPoint(a, corners[0] ?? b.at, MAX_EDGE_SHARE.throughPipe),
+    to: exitPoint(b, corners.at(-1) ?? a.at, MAX_EDGE_SHARE.throughPipe),
     direction: directionTo(a.at, b.at),
     via: corners,
   };
@@ -502,7 +513,7 @@ export const routeThrough = (a: Place, b: Place, via: readonly Point[]): Route =
 
 export const distance = (a: Point, b: Point): number => Math.hypot(b.x - a.x, b.y - a.y);
 export const piecesOf = (points: readonly Point[]): [Point, Point][] =>
-  points.slice(1).map((point, at) => [points[at] ?? point, point]);
+  points.slice(1).map((point, index) => [points[index] ?? point, point]);
 
 /**
  * Returns the ends of the straight segment that lies at `part` of a route, and how far along it
@@ -511,11 +522,11 @@ export const piecesOf = (points: readonly Point[]): [Point, Point][] =>
 function pieceOf({ from, to }: Route, via: readonly Point[], part: number): [Point, Point, number] {
   const pieces = piecesOf([from, ...via, to]);
   const lengths = pieces.map(([a, b]) => Math.hypot(b.x - a.x, b.y - a.y));
-  let left = part * lengths.reduce((sum, length) => sum + length);
-  for (const [at, [a, b]] of pieces.entries()) {
-    const length = lengths[at] ?? 0;
-    if (left < length) return [a, b, left / length];
-    left -= length;
+  let remaining = part * lengths.reduce((sum, length) => sum + length);
+  for (const [index, [a, b]] of pieces.entries()) {
+    const length = lengths[index] ?? 0;
+    if (remaining < length) return [a, b, remaining / length];
+    remaining -= length;
   }
   return [via.at(-1) ?? from, to, 1];
 }
@@ -548,8 +559,8 @@ export function routeAround(
     const by = part * length;
     const bend = { x: (a.x + b.x) / 2 + up.x * by, y: (a.y + b.y) / 2 + up.y * by };
     const route: Route = {
-      from: edge(from, bend, MAX_EDGE_SHARE.curved),
-      to: edge(to, bend, MAX_EDGE_SHARE.curved),
+      from: exitPoint(from, bend, MAX_EDGE_SHARE.curved),
+      to: exitPoint(to, bend, MAX_EDGE_SHARE.curved),
       direction,
       bend,
     };

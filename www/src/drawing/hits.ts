@@ -16,19 +16,19 @@ const RECENT_SPANS = 5;
  */
 const MIN_SPANS = 20;
 
-export function hitRateCurve(found: HitsView, width: number, height: number): HitRateCurve {
-  const spans = Math.max(MIN_SPANS, found.hits.length);
+export function hitRateCurve(series: HitsView, width: number, height: number): HitRateCurve {
+  const spans = Math.max(MIN_SPANS, series.hits.length);
   const points: string[] = [];
-  found.hits.forEach((hits, at) => {
-    const all = hits + (found.misses[at] ?? 0);
-    if (all === 0) return;
-    const x = ((at + 0.5) / spans) * width;
-    const y = height - (hits / all) * height;
+  series.hits.forEach((hits, index) => {
+    const reads = hits + (series.misses[index] ?? 0);
+    if (reads === 0) return;
+    const x = ((index + 0.5) / spans) * width;
+    const y = height - (hits / reads) * height;
     points.push(`${points.length === 0 ? 'M' : 'L'}${x.toFixed(1)} ${y.toFixed(1)}`);
   });
 
-  const recent = hitRate(found.hits.slice(-RECENT_SPANS), found.misses.slice(-RECENT_SPANS));
-  const overall = hitRate(found.hits, found.misses);
+  const recent = hitRate(series.hits.slice(-RECENT_SPANS), series.misses.slice(-RECENT_SPANS));
+  const overall = hitRate(series.hits, series.misses);
   return {
     // A single point becomes a line of length 0, whose round ends show as a dot.
     path: points.length === 1 ? `${points[0]}h0` : points.join(''),
@@ -39,7 +39,8 @@ export function hitRateCurve(found: HitsView, width: number, height: number): Hi
 }
 
 export function hitRate(hits: readonly number[], misses: readonly number[]) {
-  const sum = (of: readonly number[]): number => of.reduce((total, count) => total + count, 0);
+  const sum = (counts: readonly number[]): number =>
+    counts.reduce((total, count) => total + count, 0);
   const found = sum(hits);
   const missed = sum(misses);
   const reads = found + missed;

@@ -30,9 +30,15 @@ export const LINE_HEIGHT = 18;
 const BESIDE = 17;
 const HALF_SHAPE = 9;
 /** The least distance from a label to what covers the stage. */
-const EDGE = 4;
+const EDGE_MARGIN = 4;
 /** Two labels in one line that are closer than this read as one. */
-const APART = 28;
+const MIN_LABEL_GAP = 28;
+/** The box around a server's crown and badge. */
+const CROWN_BOX = { radiiAside: 0.4, radiiAbove: 1.4, belowCircle: 12 };
+const SERVER_CLEARANCE = 4;
+const CACHE_TEXT_OVERHANG = 6;
+/** How far a label reaches below its baseline. */
+const DESCENT = 5;
 
 export interface Label {
   text: string;
@@ -55,11 +61,11 @@ export const hasLabel = ({ kind, label }: MessageView): boolean =>
 export function labelTexts(label: string, letters: number): readonly [string, ...string[]] {
   const whole = withoutPadding(label);
   // The first clause: up to a comma, or up to and including a question mark.
-  const start = /^[a-z][^,?]*(\?(?= )|(?=, ))/.exec(whole)?.[0];
-  if (start === undefined) return [shorten(whole, letters)];
+  const firstClause = /^[a-z][^,?]*(\?(?= )|(?=, ))/.exec(whole)?.[0];
+  if (firstClause === undefined) return [shorten(whole, letters)];
   return whole.length > letters
-    ? [shorten(start, letters)]
-    : [whole, whole.replace(/([,?]) /, '$1\n'), start];
+    ? [shorten(firstClause, letters)]
+    : [whole, whole.replace(/([,?]) /, '$1\n'), firstClause];
 }
 function sizeOf(text: string): { width: number; height: number } {
   const widths = text.split('\n').map((line) => widthOf(line, FONT_SIZE));
@@ -72,7 +78,7 @@ const textsOf = (message: MessageView): readonly [string, ...string[]] =>
  * Returns where a label may stand, best first: above a message that moves horizontally, else on its
  * outer side. It is never cut off.
  */
-function labelPlaces(
+function labelCandidates(
   text: string,
   at: Point,
   direction: Point,
@@ -80,9 +86,9 @@ function labelPlaces(
 ): readonly [Label, ...Label[]] {
   const { width, height } = sizeOf(text);
   const below = OFFSET.below + height;
-  const first = left + width / 2 + EDGE;
-  const last = end - width / 2 - EDGE;
-  const x = Math.max(first, Math.min(last, at.x)) - at.x;
+  const minX = left + width / 2 + EDGE_MARGIN;
+  const maxX = end - width / 2 - EDGE_MARGIN;
+  const x = Math.max(minX, Math.min(maxX, at.x)) - at.x;
   const above: Label = { text, x, y: OFFSET.above, anchor: 'middle' };
   if (Math.abs(direction.y) < MAX_LEVEL_RISE) {
     const shifted = [width / 3, -width / 3].map((by): Label => ({ ...above, x: x + by }));
@@ -95,23 +101,27 @@ function labelPlaces(
     y,
     anchor: right ? 'start' : 'end',
   });
-  const outer =
-    at.x >= middle ? at.x + BESIDE + width + EDGE <= end : at.x - BESIDE - width - EDGE < left;
-  const others = [outer, !outer].flatMap((right) => OFFSETS_BESIDE.map((y) => beside(right, y)));
+  const prefersRight =
+    at.x >= middle
+      ? at.x + BESIDE + width + EDGE_MARGIN <= end
+      : at.x - BESIDE - width - EDGE_MARGIN < left;
+  const others = [prefersRight, !prefersRight].flatMap((right) =>
+    OFFSETS_BESIDE.map((y) => beside(right, y)),
+  );
   // Also try places above and below, because a long label has no room beside a short link.
   const farther = [OFFSET.above, below, OFFSET.farAbove].flatMap((y) =>
-    [x, first - at.x, last - at.x]
+    [x, minX - at.x, maxX - at.x]
       .filter((shift) => Math.abs(shift) <= width / 2 + BESIDE)
       .map((shift): Label => ({ ...above, x: shift, y })),
   );
-  return [beside(outer, OFFSETS_BESIDE[0]), ...others, ...farther];
+  return [beside(prefersRight, OFFSETS_BESIDE[0]), ...others, ...farther];
 }
 export const placeLabel = (
   message: MessageView,
   at: Point,
   direction: Point,
   stage: StageLayout,
-): Label => labelPlaces(textsOf(message)[0], at, direction, stage)[0];
+): Label => labelCandidates(textsOf(message)[0], at, direction, stage)[0];
 
 /**
  * Returns, by message, the labels that can be placed without covering a server, a client, a
@@ -125,23 +135,30 @@ export function readableLabels(
   others: readonly Box[] = [],
 ): ReadonlyMap<number, Label> {
   const { nodes, clients, clientRoom, radius } = stage;
-  const taken: Box[] = [
+  const obstacles: Box[] = [
     ...others,
     // A cache's box includes the words on its lower edge.
-    ...stage.caches.map((box) => ({ ...box, bottom: box.bottom + 6 })),
+    ...stage.caches.map((box) => ({ ...box, bottom: box.bottom + CACHE_TEXT_OVERHANG })),
     ...clients.map((at) => around(at, clientRoom.side, clientRoom.above, clientRoom.below)),
     // A server's box includes its crown and its term.
-    ...nodes.map((at) => around(at, radius * 0.4, radius * 1.4, radius + 12)),
+    ...nodes.map((at) =>
+      around(
+        at,
+        radius * CROWN_BOX.radiiAside,
+        radius * CROWN_BOX.radiiAbove,
+        radius + CROWN_BOX.belowCircle,
+      ),
+    ),
   ];
   const isFree = (box: Box): boolean =>
-    !taken.some((obstacle) => overlap(obstacle, box)) &&
+    !obstacles.some((obstacle) => overlap(obstacle, box)) &&
     nodes.every(
       ({ x, y }) =>
         Math.hypot(
           Math.max(box.left - x, 0, x - box.right),
           Math.max(box.top - y, 0, y - box.bottom),
         ) >=
-        radius + 4,
+        radius + SERVER_CLEARANCE,
     );
 
   const shown = new Map<number, Label>();
@@ -152,19 +169,21 @@ export function readableLabels(
     const at = pointOnRoute(route, progress);
     return [{ message, at, direction: directionOnRoute(route, progress) }];
   });
-  taken.push(...placed.map(({ at }) => around(at, HALF_SHAPE, HALF_SHAPE, HALF_SHAPE)));
+  obstacles.push(...placed.map(({ at }) => around(at, HALF_SHAPE, HALF_SHAPE, HALF_SHAPE)));
 
   for (const { message, at, direction } of placed) {
-    const places = textsOf(message).flatMap((text) => labelPlaces(text, at, direction, stage));
-    for (const label of places) {
+    const candidates = textsOf(message).flatMap((text) =>
+      labelCandidates(text, at, direction, stage),
+    );
+    for (const label of candidates) {
       const { width, height } = sizeOf(label.text);
       const left = at.x + label.x - { start: 0, middle: width / 2, end: width }[label.anchor];
-      const top = at.y + label.y + 5 - height;
+      const top = at.y + label.y + DESCENT - height;
       const box = { left, right: left + width, top, bottom: top + height };
       const isOutside =
         box.left < stage.left || box.right > stage.right || top < 0 || box.bottom > stage.bottom;
       if (isOutside || !isFree(box)) continue;
-      taken.push({ ...box, left: box.left - APART, right: box.right + APART });
+      obstacles.push({ ...box, left: box.left - MIN_LABEL_GAP, right: box.right + MIN_LABEL_GAP });
       shown.set(message.id, label);
       break;
     }

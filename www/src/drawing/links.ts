@@ -68,7 +68,7 @@ export interface PlacedPipe {
 
 const LINE_HEIGHT = 16;
 /** With more pipes, only the selected one and the full ones have words. */
-const MAX_WORDED = 3;
+const MAX_LABELED = 3;
 const THICKNESS = { large: 22, small: 12 };
 /** The shares of its room that a pipe always takes, and that depend on its delay. */
 const LENGTH_SHARE = { fixed: 0.6, byDelay: 0.4 };
@@ -77,6 +77,12 @@ const DIAGONAL_SHIFT = 0.7;
 /** A pipe counts as level if it rises by less than this share of its length. */
 const MAX_LEVEL_RISE = 0.3;
 const TEXT_WIDTH = { minIfLevel: 80, steep: 130 };
+/** The offsets of a text's baseline, by where it stands relative to its pipe. */
+const BASELINE = { above: 8, below: 18, beside: 12 };
+const TEXT_GAP = 6;
+const TEXT_BOX = { margin: 20, ascent: 13, descent: 4 };
+/** The gap between a server and a pipe, and the largest share of the link before the pipe. */
+const PIPE_INSET = { gap: 22, maxShare: 0.4 };
 
 export function placePipes(
   network: StageNetwork | undefined,
@@ -86,7 +92,7 @@ export function placePipes(
   selected: LinkEnds | undefined,
 ): PlacedPipe[] {
   const links = network?.links ?? [];
-  const size = pipeFontSize(stage);
+  const fontSize = pipeFontSize(stage);
   const spans = links.flatMap((link) => {
     const ends = pipeOf(link.ends, groups, stage);
     return ends ? { link, ends, room: distance(...ends), delay: delayOf(link, network) } : [];
@@ -109,11 +115,11 @@ export function placePipes(
     const to = interpolate(a, b, 1 - spare - shift);
 
     const cut = directionsOf(link.ends, network).every((direction) => isCut(cuts, direction));
-    const isLarge = isBetweenSites(link.ends) && links.length <= MAX_WORDED;
+    const isLarge = isBetweenSites(link.ends) && links.length <= MAX_LABELED;
     const thickness = isLarge ? THICKNESS.large : THICKNESS.small;
     const isFull = link.filledBy != null && !cut;
-    const isWorded =
-      links.length <= MAX_WORDED || isFull || (selected && isSameLink(selected, link.ends));
+    const isLabeled =
+      links.length <= MAX_LABELED || isFull || (selected && isSameLink(selected, link.ends));
 
     const length = Math.hypot(to.x - from.x, to.y - from.y);
     const isLevel = Math.abs(to.y - from.y) < length * MAX_LEVEL_RISE;
@@ -122,31 +128,36 @@ export function placePipes(
     const values = wrap(
       words.map((word, at) => (at < words.length - 1 ? `${word},` : word)),
       room,
-      size,
+      fontSize,
     );
 
-    const fullLines = isFull ? wrap(`full: ${link.filledBy}`.split(/ (?!n\d)/), room, size) : [];
+    const fullLines = isFull
+      ? wrap(`full: ${link.filledBy}`.split(/ (?!n\d)/), room, fontSize)
+      : [];
     const state = cut ? ['cut'] : fullLines;
     const stateTone = cut ? 'cut' : 'full';
-    const texts = isWorded ? [...values, ...state] : [];
+    const texts = isLabeled ? [...values, ...state] : [];
 
     const middle = { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 };
-    const half = Math.max(0, ...texts.map((text) => widthOf(text, size))) / 2;
+    const halfTextWidth = Math.max(0, ...texts.map((text) => widthOf(text, fontSize))) / 2;
     // Beside a steep pipe, the words stand on its outer side.
-    const aside = (half + thickness + 6) * (middle.x < stage.middle - 1 ? -1 : 1);
+    const aside = (halfTextWidth + thickness + TEXT_GAP) * (middle.x < stage.middle - 1 ? -1 : 1);
     const x = Math.max(
-      stage.left + half,
-      Math.min(stage.right - half, middle.x + (isLevel ? 0 : aside)),
+      stage.left + halfTextWidth,
+      Math.min(stage.right - halfTextWidth, middle.x + (isLevel ? 0 : aside)),
     );
 
     const lines = texts.map((text, row): PipeLine => {
       const isValue = row < values.length;
       const y = isLevel
-        ? (row - values.length) * LINE_HEIGHT + (isValue ? 8 - thickness / 2 : thickness / 2 + 18)
-        : (row - texts.length / 2) * LINE_HEIGHT + 12;
+        ? (row - values.length) * LINE_HEIGHT +
+          (isValue ? BASELINE.above - thickness / 2 : thickness / 2 + BASELINE.below)
+        : (row - texts.length / 2) * LINE_HEIGHT + BASELINE.beside;
       return { text, tone: isValue ? 'values' : stateTone, at: { x, y: middle.y + y } };
     });
-    const boxes = lines.map(({ text, at }) => around(at, widthOf(text, size) / 2 + 20, 13, 4));
+    const boxes = lines.map(({ text, at }) =>
+      around(at, widthOf(text, fontSize) / 2 + TEXT_BOX.margin, TEXT_BOX.ascent, TEXT_BOX.descent),
+    );
     return { link, from, to, thickness, isCut: cut, lines, boxes };
   });
 }
@@ -176,13 +187,17 @@ export function onePerPipe(
   messages: readonly MessageView[],
   network: StageNetwork | undefined,
 ): MessageView[] {
-  const taken = new Set<StageLink>();
+  const usedPipes = new Set<StageLink>();
   // Clients and the model become 0, which is no server's id and so matches no link.
   const server = (address: string): number =>
     address.startsWith('n') ? Number(address.slice(1)) : 0;
   return messages.filter(({ from, to }) => {
     const pipe = linksBetween(server(from), server(to), network).at(-1);
-    return pipe === undefined || (!taken.has(pipe) && taken.add(pipe));
+    if (pipe === undefined) return true;
+
+    const isFirst = !usedPipes.has(pipe);
+    usedPipes.add(pipe);
+    return isFirst;
   });
 }
 
@@ -202,15 +217,18 @@ function pipeOf(
   const a = stage.nodes[ends.from - 1];
   const b = stage.nodes[ends.to - 1];
   if (a === undefined || b === undefined) return undefined;
-  const margin = Math.min(0.4, (stage.radius + 22) / Math.hypot(b.x - a.x, b.y - a.y));
+  const margin = Math.min(
+    PIPE_INSET.maxShare,
+    (stage.radius + PIPE_INSET.gap) / Math.hypot(b.x - a.x, b.y - a.y),
+  );
   return [interpolate(a, b, margin), interpolate(a, b, 1 - margin)];
 }
 
-function wrap(words: readonly string[], room: number, size: number): string[] {
+function wrap(words: readonly string[], room: number, fontSize: number): string[] {
   const lines: string[] = [];
   for (const word of words) {
     const longer = `${lines.at(-1)} ${word}`;
-    if (lines.length > 0 && widthOf(longer, size) <= room) lines[lines.length - 1] = longer;
+    if (lines.length > 0 && widthOf(longer, fontSize) <= room) lines[lines.length - 1] = longer;
     else lines.push(word);
   }
   return lines;

@@ -3,10 +3,10 @@ import type { MembershipView, NodeView } from '../engine/core';
 
 /** Lists servers as `n1, n2 and n3`, or returns `none`. */
 export function serverNames(ids: readonly number[]): string {
-  const all = ids.map((id) => `n${id}`);
-  const last = all.pop();
+  const names = ids.map((id) => `n${id}`);
+  const last = names.pop();
   if (last === undefined) return 'none';
-  return all.length > 0 ? `${all.join(', ')} and ${last}` : last;
+  return names.length > 0 ? `${names.join(', ')} and ${last}` : last;
 }
 
 /** Returns the running leader with the highest term. */
@@ -27,8 +27,8 @@ export function changeText(members: MembershipView): string | undefined {
     return `${serverNames(members.votesOnHold)} may lack data: the vote is on hold until the server has caught up.`;
   }
   if (members.nextVoters) {
-    const coming = members.nextVoters.filter((id) => !members.voters.includes(id));
-    return `${serverNames(coming)} must catch up before the voters are ${serverNames(members.nextVoters)}.`;
+    const joining = members.nextVoters.filter((id) => !members.voters.includes(id));
+    return `${serverNames(joining)} must catch up before the voters are ${serverNames(members.nextVoters)}.`;
   }
   if (!members.committed && members.index > 0) {
     return `The new members are not committed yet.`;
@@ -44,9 +44,9 @@ export function withMemberKind(
   id: number,
   kind: MemberKind,
 ): { voters: number[]; learners: number[] } {
-  const without = (ids: readonly number[]) => ids.filter((known) => known !== id);
+  const without = (ids: readonly number[]) => ids.filter((member) => member !== id);
   const voters = without(members.nextVoters ?? members.voters);
-  const learners = without(members.learners).filter((known) => !voters.includes(known));
+  const learners = without(members.learners).filter((member) => !voters.includes(member));
   if (kind === 'voter') voters.push(id);
   if (kind === 'learner') learners.push(id);
   return { voters: voters.sort((a, b) => a - b), learners: learners.sort((a, b) => a - b) };

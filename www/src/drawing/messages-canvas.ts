@@ -32,17 +32,17 @@ export class MessagePainter {
   #spriteOf({ message: { kind, term }, route: { direction } }: PlacedMessage): OffscreenCanvas {
     const color = term ? (term - 1) % TERM_COLORS : undefined;
     const key = `${kind} ${color} ${direction.x.toFixed(2)} ${direction.y.toFixed(2)}`;
-    const known = this.#sprites.get(key);
-    if (known) return known;
-    const look = new OffscreenCanvas(2 * REACH * this.scale, 2 * REACH * this.scale);
-    const ctx = look.getContext('2d');
+    const cached = this.#sprites.get(key);
+    if (cached) return cached;
+    const sprite = new OffscreenCanvas(2 * REACH * this.scale, 2 * REACH * this.scale);
+    const ctx = sprite.getContext('2d');
     if (ctx) {
       ctx.scale(this.scale, this.scale);
       ctx.translate(REACH, REACH);
       this.#paintSprite(ctx, kind, color, direction);
     }
-    this.#sprites.set(key, look);
-    return look;
+    this.#sprites.set(key, sprite);
+    return sprite;
   }
 
   /** Paints one shape with its tail. Messages from and to clients have no term, and no color. */

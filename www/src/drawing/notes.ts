@@ -25,6 +25,9 @@ export interface Majority {
 
 /** The size of a note of two lines, beside a server. */
 const BESIDE = { gap: 8, width: 80, height: 34 };
+/** The distance from a server to a note below it, which leaves room for the badge. */
+const GAP_BELOW = 13;
+const SERVER_CLEARANCE = 3;
 
 /**
  * Returns the room for each server's note: below it, or else at its right. The result is empty
@@ -37,11 +40,11 @@ export function noteBoxes(stage: StageLayout, taken: readonly Box[] = []): Box[]
   const boxes: Box[] = [];
   const isFree = (box: Box): boolean =>
     box.right <= right &&
-    nodes.every((node) => distanceToBox(node, box) > radius + 3) &&
+    nodes.every((node) => distanceToBox(node, box) > radius + SERVER_CLEARANCE) &&
     ![...taken, ...boxes].some((other) => overlap(other, box));
 
   for (const { x, y } of nodes) {
-    const below = { x, y: y + radius + 13 * badgeOf(radius).scale };
+    const below = { x, y: y + radius + GAP_BELOW * badgeOf(radius).scale };
     const beside = { x: x + radius + BESIDE.gap + BESIDE.width / 2, y };
     const box = [
       around(below, NOTE.width / 2, 0, NOTE.height),
@@ -75,8 +78,10 @@ export function placeMajorities(
     const places = majority.servers.flatMap((id) => nodes[id - 1] ?? []);
     const middle = middleOf(places);
     // If the same servers form both majorities, stack the two names.
-    const same = majorities.filter(({ servers }) => servers.join() === majority.servers.join());
-    const row = same.indexOf(majority) - (same.length - 1) / 2;
+    const withSameServers = majorities.filter(
+      ({ servers }) => servers.join() === majority.servers.join(),
+    );
+    const row = withSameServers.indexOf(majority) - (withSameServers.length - 1) / 2;
     const boxAt = (x: number, y: number): Box =>
       around({ x, y: y + row * NAME.height }, NAME.width / 2, NAME.height / 2, NAME.height / 2);
     const between = boxAt(middle.x, middle.y);
@@ -90,7 +95,7 @@ export function placeMajorities(
 }
 
 function middleOf(places: readonly Point[]): Point {
-  const mean = (of: 'x' | 'y'): number =>
-    places.reduce((sum, place) => sum + place[of], 0) / places.length;
+  const mean = (axis: 'x' | 'y'): number =>
+    places.reduce((sum, place) => sum + place[axis], 0) / places.length;
   return { x: mean('x'), y: mean('y') };
 }

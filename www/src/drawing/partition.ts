@@ -31,6 +31,9 @@ const PITCH = 8;
 const PADDING = 6;
 /** The room for the ring of a selected server, or its alert. */
 const AROUND_SERVER = 12;
+/** The box around a server's crown and badge. Its heights count from the server's circle. */
+const CROWN_BOX = { side: 28, above: 26, aboveIfNarrow: 18, below: 12 };
+const CLIENT_CLEARANCE = { side: 60, above: 70, below: 80 };
 
 /**
  * The penalty for each flaw of a place, as pixels of extra distance from the middle of the group.
@@ -56,21 +59,21 @@ export function placeGroupLabels(
 ): (GroupLabel | undefined)[] {
   const { nodes, clients, radius } = stage;
   const { side, above, below } = stage.clientRoom;
-  const between = dividingLine(groups, stage);
+  const divider = dividingLine(groups, stage);
   /** The estimated width of a letter. */
-  const letter = narrow ? 6.2 : 7;
-  const crown = radius + (narrow ? 18 : 26);
+  const letterWidth = narrow ? 6.2 : 7;
+  const crown = radius + (narrow ? CROWN_BOX.aboveIfNarrow : CROWN_BOX.above);
 
-  const taken: Box[] = [
+  const obstacles: Box[] = [
     // Crowns and badges.
-    ...nodes.map((at) => around(at, 28, crown, radius + 12)),
+    ...nodes.map((at) => around(at, CROWN_BOX.side, crown, radius + CROWN_BOX.below)),
     ...noteBoxes(stage),
     ...stage.caches,
     // Closer to a client, a label would read as what that client can do.
     ...clients.map((at) =>
       stage.clientSize === 'card'
         ? around(at, side, above, below + PADDING)
-        : around(at, 60, 70, 80),
+        : around(at, CLIENT_CLEARANCE.side, CLIENT_CLEARANCE.above, CLIENT_CLEARANCE.below),
     ),
   ];
 
@@ -103,33 +106,34 @@ export function placeGroupLabels(
 
     let best: GroupLabel | undefined;
     /** The lowest cost so far: the distance to the middle, plus the penalties. */
-    let lowest = Number.POSITIVE_INFINITY;
-    for (const [shortened, lines] of texts.entries()) {
-      const half = (Math.max(...lines.map(({ length }) => length)) * letter) / 2 + PADDING;
-      const tall = lines.length * LINE_HEIGHT;
-      const first = room.left + half;
-      const last = room.right - half;
-      const highest = room.top + tall;
+    let lowestCost = Number.POSITIVE_INFINITY;
+    for (const [formIndex, lines] of texts.entries()) {
+      const halfWidth =
+        (Math.max(...lines.map(({ length }) => length)) * letterWidth) / 2 + PADDING;
+      const height = lines.length * LINE_HEIGHT;
+      const minX = room.left + halfWidth;
+      const maxX = room.right - halfWidth;
+      const minY = room.top + height;
 
       // Besides the grid's rows, try the one just above the crown, which suits a group of one
       // server.
-      const rows = [...steps(highest, room.bottom), Math.max(highest, middle.y - crown - 1)];
-      for (const x of [...steps(first, last), last, middle.x]) {
-        if (x < first || x > last) continue;
+      const rows = [...steps(minY, room.bottom), Math.max(minY, middle.y - crown - 1)];
+      for (const x of [...steps(minX, maxX), maxX, middle.x]) {
+        if (x < minX || x > maxX) continue;
         for (const y of rows) {
-          const center = { x, y: y - tall / 2 };
-          const away =
+          const center = { x, y: y - height / 2 };
+          const baseCost =
             Math.hypot(center.x - middle.x, center.y - middle.y) +
-            shortened ** 2 * COSTS.shortened +
+            formIndex ** 2 * COSTS.shortened +
             // Prefer the right side, because the clients stand at the left.
             (x < middle.x ? PITCH : 0);
           // Even without penalties, this place would not be better.
-          if (away >= lowest) continue;
-          const box = { left: x - half, right: x + half, top: y - tall, bottom: y };
+          if (baseCost >= lowestCost) continue;
+          const box = { left: x - halfWidth, right: x + halfWidth, top: y - height, bottom: y };
           if (
             nodes.some((at) => distanceToBox(at, box) < radius + AROUND_SERVER) ||
-            taken.some((obstacle) => overlap(obstacle, box)) ||
-            (between && sideOf(between, center) !== sideOf(between, middle))
+            obstacles.some((obstacle) => overlap(obstacle, box)) ||
+            (divider && sideOf(divider, center) !== sideOf(divider, middle))
           )
             continue;
 
@@ -141,27 +145,27 @@ export function placeGroupLabels(
             { x: box.right, y: box.top },
             { x: box.right, y: box.bottom },
           ];
-          const within = edge.filter((point) => areaTests[group]?.(point)).length;
-          const outside = within === edge.length ? 0 : COSTS.outside;
-          if (within === 0 || away + outside >= lowest) continue;
+          const pointsInside = edge.filter((point) => areaTests[group]?.(point)).length;
+          const outsideCost = pointsInside === edge.length ? 0 : COSTS.outside;
+          if (pointsInside === 0 || baseCost + outsideCost >= lowestCost) continue;
 
-          const foreign = edge.filter((point) => others.some((isIn) => isIn(point))).length;
-          const free = grow(box, HALF_MESSAGE);
-          const crossed = links.find(({ line }) => crosses(line, free));
+          const pointsInOthers = edge.filter((point) => others.some((isIn) => isIn(point))).length;
+          const padded = grow(box, HALF_MESSAGE);
+          const crossed = links.find(({ line }) => crosses(line, padded));
           const cost =
-            away +
-            outside +
-            foreign * COSTS.foreign +
-            (between && crosses(between, grow(box, -PADDING)) ? COSTS.line : 0) +
+            baseCost +
+            outsideCost +
+            pointsInOthers * COSTS.foreign +
+            (divider && crosses(divider, grow(box, -PADDING)) ? COSTS.line : 0) +
             (crossed?.cost ?? 0);
-          if (cost < lowest) {
+          if (cost < lowestCost) {
             best = { lines, box };
-            lowest = cost;
+            lowestCost = cost;
           }
         }
       }
     }
-    if (best) taken.push(best.box);
+    if (best) obstacles.push(best.box);
     return best;
   });
 }
@@ -251,13 +255,13 @@ export function dividingLine(
   if (groups.length !== 2 || one === undefined || other === undefined || nodes.length < 3)
     return undefined;
 
-  const at = (id: number): Point => nodes[id - 1] ?? { x: 0, y: 0 };
+  const positionOf = (id: number): Point => nodes[id - 1] ?? { x: 0, y: 0 };
   const next = (id: number): number => (id % nodes.length) + 1;
   const gaps = [...one.servers, ...other.servers]
     .filter((id) => one.servers.includes(id) !== one.servers.includes(next(id)))
     .map((id) => {
-      const a = at(id);
-      const b = at(next(id));
+      const a = positionOf(id);
+      const b = positionOf(next(id));
       return { x: (a.x + b.x) / 2, y: (a.y + b.y) / 2 };
     });
   const [p, q] = gaps;

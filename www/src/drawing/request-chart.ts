@@ -10,6 +10,8 @@ import { formatDuration, formatTime, shorten } from './words';
 const BAR = { thickness: 26, verticalThickness: 22, minSpacing: 4, padding: 6 };
 /** The room for labels above the first row and after the end of the axis, in pixels. */
 const LABEL_ROOM = 36;
+/** The gap between a label and what follows it, in pixels. */
+const LABEL_GAP = { nextRow: 7, nextBar: 8, nowLine: 7 };
 /**
  * By what factor a fitted span exceeds its requests, and where in it they begin or end, from 0 to
  * 1.
@@ -35,16 +37,16 @@ const MIN_LENGTH = 20_000;
  * steps, so that it seldom changes while time runs.
  */
 export function fitRequests(
-  all: readonly LabeledRequest[],
+  requests: readonly LabeledRequest[],
   time: number,
-  room: number,
+  maxRequests: number,
   shown: Span,
 ): Span | undefined {
-  const past = all.filter(({ began }) => began <= time);
+  const past = requests.filter(({ began }) => began <= time);
   // Back at a moment that is visible, later requests stay where they are.
-  if (past.length < all.length && time >= shown.from && time <= shown.to) return shown;
+  if (past.length < requests.length && time >= shown.from && time <= shown.to) return shown;
 
-  const newest = past.slice(-room);
+  const newest = past.slice(-maxRequests);
   const first = newest[0]?.began;
   if (first === undefined) return undefined;
   const last = Math.max(...newest.map(({ ended }) => Math.min(ended ?? time, time)));
@@ -52,12 +54,13 @@ export function fitRequests(
   const end = Math.min(time, last + (last - first) / 2 + MIN_LENGTH);
 
   const needed = Math.max(MIN_LENGTH, (end - first) * FIT.headroom);
-  const before = shown.to - shown.from;
+  const shownLength = shown.to - shown.from;
   const length =
-    before >= needed && before <= needed * SLACK
-      ? before
+    shownLength >= needed && shownLength <= needed * SLACK
+      ? shownLength
       : STEP ** Math.ceil(Math.log(needed) / Math.log(STEP));
-  const from = past.length > room ? end - length * FIT.newestAt : first - length * FIT.oldestAt;
+  const from =
+    past.length > maxRequests ? end - length * FIT.newestAt : first - length * FIT.oldestAt;
   return { from, to: from + length };
 }
 
@@ -129,23 +132,23 @@ export function layoutRequests(
   now: number,
 ): RequestChart {
   const clients = [...new Set(operations.map(({ client }) => client))].sort((a, b) => a - b);
-  const lanes = stack(operations);
-  const counts = clients.map((client) =>
+  const lanes = assignLanes(operations);
+  const laneCounts = clients.map((client) =>
     operations.reduce(
       (most, operation) =>
         operation.client === client ? Math.max(most, (lanes.get(operation) ?? 0) + 1) : most,
       1,
     ),
   );
-  const all = counts.reduce((sum, count) => sum + count, 0);
+  const totalLanes = laneCounts.reduce((sum, count) => sum + count, 0);
 
   const gapWithin = (length: number): number =>
-    Math.min(MAX_GAP, Math.max(MIN_GAP, length / Math.max(1, all - 1)));
+    Math.min(MAX_GAP, Math.max(MIN_GAP, length / Math.max(1, totalLanes - 1)));
   // Without labels above the bars, the rows begin earlier.
   const begin =
     gapWithin(last - first) < GAP_FOR_LABELS && !axis.vertical ? first - LABEL_ROOM : first;
   const gap = gapWithin(last - begin);
-  const top = Math.max(begin, (begin + last - gap * (all - 1)) / 2);
+  const top = Math.max(begin, (begin + last - gap * (totalLanes - 1)) / 2);
   const fullThickness = axis.vertical ? BAR.verticalThickness : BAR.thickness;
   const thickness =
     gap < GAP_FOR_LABELS ? Math.min(BAR.thickness, gap - BAR.minSpacing) : fullThickness;
@@ -153,8 +156,8 @@ export function layoutRequests(
   const starts = new Map<number, number>();
   const rows: Row[] = [];
   let lane = 0;
-  clients.forEach((client, place) => {
-    const count = counts[place] ?? 1;
+  clients.forEach((client, index) => {
+    const count = laneCounts[index] ?? 1;
     starts.set(client, top + lane * gap);
     rows.push({ client, across: top + (lane + (count - 1) / 2) * gap });
     lane += count;
@@ -176,20 +179,20 @@ export function layoutRequests(
       across: (starts.get(client) ?? 0) + (lanes.get(operation) ?? 0) * gap,
     };
   });
-  const seen = bars.filter((bar) => bar.end >= axis.begin - margin && bar.begin <= farEnd);
+  const visibleBars = bars.filter((bar) => bar.end >= axis.begin - margin && bar.begin <= farEnd);
   return {
     rows,
-    bars: seen,
-    labels: [...new Set(seen.map(({ across }) => across))].flatMap((across) => {
-      const row = seen.filter((bar) => bar.across === across);
+    bars: visibleBars,
+    labels: [...new Set(visibleBars.map(({ across }) => across))].flatMap((across) => {
+      const row = visibleBars.filter((bar) => bar.across === across);
       return axis.vertical
-        ? labelsBeside(row, gap - thickness - 7)
+        ? labelsBeside(row, gap - thickness - LABEL_GAP.nextRow)
         : labelsAlong(row, axis, gap, pixelAt(axis, now));
     }),
     thickness,
     gap,
-    breadth: top + (all - 1) * gap,
-    order: orderFound(bars, axis),
+    breadth: top + (totalLanes - 1) * gap,
+    order: linearizationPoints(bars, axis),
   };
 }
 
@@ -197,15 +200,15 @@ export function layoutRequests(
  * Gives each request a lane in its client's row, so that overlapping requests stand below each
  * other.
  */
-function stack(operations: readonly LabeledRequest[]): Map<LabeledRequest, number> {
+function assignLanes(operations: readonly LabeledRequest[]): Map<LabeledRequest, number> {
   const lanes = new Map<LabeledRequest, number>();
-  const busy = new Map<number, number[]>();
+  const laneEndsByClient = new Map<number, number[]>();
   for (const operation of operations) {
-    const until = busy.get(operation.client) ?? [];
-    busy.set(operation.client, until);
-    const free = until.findIndex((end) => end <= operation.began);
-    const lane = free === -1 ? until.length : free;
-    until[lane] = operation.ended ?? Number.POSITIVE_INFINITY;
+    const laneEnds = laneEndsByClient.get(operation.client) ?? [];
+    laneEndsByClient.set(operation.client, laneEnds);
+    const free = laneEnds.findIndex((end) => end <= operation.began);
+    const lane = free === -1 ? laneEnds.length : free;
+    laneEnds[lane] = operation.ended ?? Number.POSITIVE_INFINITY;
     lanes.set(operation, lane);
   }
   return lanes;
@@ -243,7 +246,11 @@ function labelsAlong(row: readonly Bar[], axis: TimeAxis, gap: number, now: numb
     const from = Math.max(begin, axis.begin) + (inside ? BAR.padding : 0);
     // End the label before the line of the moment shown, which would otherwise cross it.
     const line = begin < now ? now : Number.POSITIVE_INFINITY;
-    const until = Math.min(next - 8, line - 7, inside ? end - BAR.padding : next);
+    const until = Math.min(
+      next - LABEL_GAP.nextBar,
+      line - LABEL_GAP.nowLine,
+      inside ? end - BAR.padding : next,
+    );
     const full = operation.label.full;
     const width = full.length * LETTER_WIDTH;
     const isLast = next > Math.min(line, axis.end);
@@ -267,8 +274,8 @@ function labelsAlong(row: readonly Bar[], axis: TimeAxis, gap: number, now: numb
  * Without any answer, all moments that keep the order are possible, and the middle is easiest to
  * see.
  */
-function orderFound(bars: readonly Bar[], axis: TimeAxis): RequestChart['order'] {
-  const found = bars
+function linearizationPoints(bars: readonly Bar[], axis: TimeAxis): RequestChart['order'] {
+  const ordered = bars
     .filter(({ operation }) => operation.point !== undefined)
     .sort(
       ({ operation: a }, { operation: b }) =>
@@ -277,15 +284,15 @@ function orderFound(bars: readonly Bar[], axis: TimeAxis): RequestChart['order']
 
   const latest: number[] = [];
   let limit = Number.POSITIVE_INFINITY;
-  for (const { operation } of found.toReversed()) {
+  for (const { operation } of ordered.toReversed()) {
     limit = Math.min(limit, operation.ended ?? operation.point ?? limit);
     latest.unshift(limit);
   }
 
   let earliest = 0;
-  return found.map(({ operation, across }, place) => {
+  return ordered.map(({ operation, across }, index) => {
     earliest = Math.max(earliest, operation.began);
-    const end = Math.max(earliest, latest[place] ?? earliest);
+    const end = Math.max(earliest, latest[index] ?? earliest);
     const { sent } = operation;
     const time =
       sent === undefined ? (earliest + end) / 2 : Math.min(end, Math.max(earliest, sent));

@@ -19,7 +19,7 @@ import type { siteLines } from './sites';
 const RADIUS = { model: 52, narrowModel: 40, fullClient: 34, smallClient: 16 };
 const PIPE_CLEARANCE = 12;
 
-interface Drawn {
+interface RouteContext {
   stage: StageLayout;
   narrow: boolean;
   showsNotes: boolean;
@@ -29,7 +29,7 @@ interface Drawn {
   betweenSites: ReturnType<typeof siteLines>;
 }
 
-function place(address: string, { stage, narrow, showsNotes }: Drawn): Place | undefined {
+function placeOf(address: string, { stage, narrow, showsNotes }: RouteContext): Place | undefined {
   if (address === 'model')
     return { at: stage.model, radius: narrow ? RADIUS.narrowModel : RADIUS.model };
   const isServer = address.startsWith('n');
@@ -40,10 +40,10 @@ function place(address: string, { stage, narrow, showsNotes }: Drawn): Place | u
   return { at, radius: stage.clientSize === 'full' ? RADIUS.fullClient : RADIUS.smallClient };
 }
 
-function findRoute(from: string, to: string, drawn: Drawn): Route | undefined {
-  const { stage, cutLinks, divider, betweenSites } = drawn;
-  const a = place(from, drawn);
-  const b = place(to, drawn);
+function findRoute(from: string, to: string, context: RouteContext): Route | undefined {
+  const { stage, cutLinks, divider, betweenSites } = context;
+  const a = placeOf(from, context);
+  const b = placeOf(to, context);
   // A message to its own sender, which a trace can have, gets no route.
   if (a === undefined || b === undefined || from === to) return undefined;
 
@@ -69,12 +69,12 @@ function findRoute(from: string, to: string, drawn: Drawn): Route | undefined {
  * each is computed once.
  */
 export function routesIn(
-  drawn: Drawn,
+  context: RouteContext,
 ): (ends: Pick<MessageView, 'from' | 'to'>) => Route | undefined {
-  const known = new Map<string, Route | undefined>();
+  const cache = new Map<string, Route | undefined>();
   return ({ from, to }) => {
     const key = `${from}>${to}`;
-    if (!known.has(key)) known.set(key, findRoute(from, to, drawn));
-    return known.get(key);
+    if (!cache.has(key)) cache.set(key, findRoute(from, to, context));
+    return cache.get(key);
   };
 }

@@ -99,8 +99,33 @@ const CROSS_RADIUS = 4;
 /** The distance from the start of a band to its text, in pixels. */
 const BAND_PADDING = 10;
 const DOTTED = [0, 7];
+const LOST_DASHES = [1, 5];
+const OPACITY = { nonLeaderBand: 0.3, futureCover: 0.6, selection: 0.12 };
+
+// The sizes below are in pixels.
+const RADIUS = { bandCorner: 6, arrowStart: 3, chainDot: 5, nowDot: 5, highlight: 9 };
+const BAND_GAP = 2;
+/** The length that a band needs for its text: in all if vertical, or else beyond the text. */
+const BAND_TEXT_ROOM = { vertical: 22, horizontal: 16 };
+/** The distance from the start of a vertical band to the middle of its text. */
+const BAND_TEXT_OFFSET = { down: 13, running: 14 };
+const TICK_LABEL = { left: 12, belowRows: 18 };
+/** The distance from a line to the text beside it. */
+const TEXT_GAP = 8;
+const TEXT_PADDING = 4;
+const HEAD_CLEARANCE = 7;
+const HALF_MINOR_MARK = 3;
+const COMMIT_OVERHANG = 5;
+const CUT_LINE_INSET = 6;
+const FADE_OVERHANG = 8;
 
 const font = (size: number, weight: number): string => `${weight} ${size}px ${CANVAS_FONT}`;
+const FONTS = {
+  tick: font(12, 400),
+  annotation: font(12, 600),
+  arrow: font(13, 500),
+  down: font(13, 600),
+};
 
 /** Returns which end of an arrow is a client, if any. The lanes of servers come first. */
 function clientEnd(from: number, to: number, servers: number): 'from' | 'to' | undefined {
@@ -131,7 +156,7 @@ export function drawDiagram(
   drawCuts(ctx, layout, scene, palette);
 
   fadeFuture(ctx, layout, scene, palette);
-  drawPointed(ctx, layout, scene, palette);
+  drawHighlights(ctx, layout, scene, palette);
   drawFailures(ctx, layout, scene, palette);
   drawSelection(ctx, layout, scene, palette);
   ctx.restore();
@@ -164,18 +189,18 @@ function addMoment(
 }
 
 function drawAxis(ctx: Context, layout: DiagramLayout, palette: Palette): void {
-  const all = ticks(layout);
+  const axisTicks = ticks(layout);
   ctx.strokeStyle = palette.line;
   ctx.lineWidth = 1;
   ctx.beginPath();
-  for (const { at } of all) addMoment(ctx, layout, Math.round(at) + 0.5);
+  for (const { at } of axisTicks) addMoment(ctx, layout, Math.round(at) + 0.5);
   ctx.stroke();
-  ctx.font = font(12, 400);
+  ctx.font = FONTS.tick;
   ctx.fillStyle = palette.soft;
   ctx.textAlign = layout.vertical ? 'left' : 'center';
-  for (const { at, text } of all) {
-    if (layout.vertical) ctx.fillText(text, 12, at);
-    else ctx.fillText(text, at, layout.last + 18);
+  for (const { at, text } of axisTicks) {
+    if (layout.vertical) ctx.fillText(text, TICK_LABEL.left, at);
+    else ctx.fillText(text, at, layout.last + TICK_LABEL.belowRows);
   }
 }
 
@@ -216,7 +241,7 @@ const ROLE_NAMES: Record<BandRole, string> = {
 };
 
 /** What a text covers of its row. */
-interface Covered {
+interface TextExtent {
   lane: number;
   from: number;
   to: number;
@@ -225,9 +250,14 @@ interface Covered {
 /**
  * Draws each server's roles as bands in the colors of their terms. Returns where their names are.
  */
-function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): Covered[] {
-  const { vertical, band: thick } = layout;
-  const texts: Covered[] = [];
+function drawBands(
+  ctx: Context,
+  layout: DiagramLayout,
+  scene: Scene,
+  palette: Palette,
+): TextExtent[] {
+  const { vertical, band: thickness } = layout;
+  const texts: TextExtent[] = [];
   const newest = Math.max(...scene.view.bands.map((band) => band.to));
   for (const band of scene.view.bands) {
     const across = layout.lanes[band.lane];
@@ -243,38 +273,41 @@ function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
     const termText = vertical ? `${band.term}` : `term ${band.term}, ${name}`;
     const text = isDown(band) ? name : termText;
     if (isDown(band)) {
-      ctx.font = font(13, 600);
+      ctx.font = FONTS.down;
       if (!vertical && ctx.measureText(text).width > to - from) continue;
       ctx.textAlign = vertical ? 'center' : 'left';
-      const at = vertical ? { x: across, y: from + 13 } : { x: from + 8, y: across };
-      drawOver(ctx, text, at, palette.bad, palette);
+      const at = vertical
+        ? { x: across, y: from + BAND_TEXT_OFFSET.down }
+        : { x: from + TEXT_GAP, y: across };
+      drawOutlinedText(ctx, text, at, palette.bad, palette);
       continue;
     }
 
-    const leads = band.role === 'leader';
+    const isLeader = band.role === 'leader';
     const color = band.term === 0 ? palette.wire : palette.terms[(band.term - 1) % TERM_COLORS];
     ctx.fillStyle = color ?? palette.wire;
-    ctx.globalAlpha = leads ? 1 : 0.3;
-    const long = Math.max(1, to - from - 2);
+    ctx.globalAlpha = isLeader ? 1 : OPACITY.nonLeaderBand;
+    const length = Math.max(1, to - from - BAND_GAP);
     ctx.beginPath();
     const box = vertical
-      ? ([across - thick / 2, from, thick, long] as const)
-      : ([from, across - thick / 2, long, thick] as const);
-    ctx.roundRect(...box, Math.min(6, long / 2, thick / 2));
+      ? ([across - thickness / 2, from, thickness, length] as const)
+      : ([from, across - thickness / 2, length, thickness] as const);
+    ctx.roundRect(...box, Math.min(RADIUS.bandCorner, length / 2, thickness / 2));
     ctx.fill();
     ctx.globalAlpha = 1;
 
-    ctx.fillStyle = leads ? palette.onTerm : palette.ink;
-    if (thick < MIN_NAMED) continue;
-    ctx.font = font(12, 600);
+    ctx.fillStyle = isLeader ? palette.onTerm : palette.ink;
+    if (thickness < MIN_NAMED) continue;
+    ctx.font = FONTS.annotation;
     if (vertical) {
       ctx.textAlign = 'center';
-      if (long > 22) ctx.fillText(text, across, from + 14);
+      if (length > BAND_TEXT_ROOM.vertical)
+        ctx.fillText(text, across, from + BAND_TEXT_OFFSET.running);
     } else {
       ctx.textAlign = 'left';
       const short = `term ${band.term}`;
       const fitting = [text, short].find(
-        (candidate) => ctx.measureText(candidate).width + 16 < long,
+        (candidate) => ctx.measureText(candidate).width + BAND_TEXT_ROOM.horizontal < length,
       );
       if (fitting === undefined) continue;
       ctx.fillText(fitting, from + BAND_PADDING, across + 0.5);
@@ -289,7 +322,7 @@ function drawBands(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
 }
 
 /** Draws text on top of lines, with an outline in the color of the background. */
-function drawOver(
+function drawOutlinedText(
   ctx: Context,
   text: string,
   { x, y }: Point,
@@ -317,7 +350,7 @@ interface Arrow extends Line {
 }
 
 /** Groups the arrows by color, and by whether their messages arrive. */
-function sortArrows(
+function groupArrows(
   layout: DiagramLayout,
   view: WindowView,
   palette: Palette,
@@ -325,28 +358,32 @@ function sortArrows(
   const { arrows } = view;
   const bands = view.lanes.map((_, lane) => view.bands.filter((band) => band.lane === lane));
   const colors = new Map<string, { arrived: Arrow[]; lost: Arrow[] }>();
-  for (let at = 0; at < arrows.id.length; at += 1) {
-    const ends = arrowEnds(layout, view, at);
+  for (let index = 0; index < arrows.id.length; index += 1) {
+    const ends = arrowEnds(layout, view, index);
     if (ends === undefined) continue;
-    const from = arrows.from[at] ?? 0;
-    const to = arrows.to[at] ?? 0;
+    const from = arrows.from[index] ?? 0;
+    const to = arrows.to[index] ?? 0;
     // An arrow has the color of the sender's term.
-    const sent = arrows.sentAt[at] ?? 0;
+    const sent = arrows.sentAt[index] ?? 0;
     const term = bands[from]?.find((band) => band.from <= sent && sent <= band.to)?.term ?? 0;
     const color = (term > 0 && palette.edges[(term - 1) % TERM_COLORS]) || palette.faint;
     const group = colors.get(color) ?? { arrived: [], lost: [] };
     colors.set(color, group);
     const client = clientEnd(from, to, layout.servers);
-    const label = labelTexts(arrows.label[at] ?? '', MAX_LABEL_LETTERS)[0];
+    const label = labelTexts(arrows.label[index] ?? '', MAX_LABEL_LETTERS)[0];
 
-    (arrows.fate[at] === FATE_LOST ? group.lost : group.arrived).push({ ...ends, label, client });
+    (arrows.fate[index] === FATE_LOST ? group.lost : group.arrived).push({
+      ...ends,
+      label,
+      client,
+    });
   }
   return colors;
 }
 
 /** Draws the arrows, and returns those that may get a label. */
 function drawArrows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): Arrow[] {
-  const colors = sortArrows(layout, scene.view, palette);
+  const colors = groupArrows(layout, scene.view, palette);
   const count = scene.view.arrows.id.length;
   const strong = count <= MAX_STRONG;
   const lost = [...colors.values()].flatMap((group) => group.lost);
@@ -361,8 +398,8 @@ function drawArrows(ctx: Context, layout: DiagramLayout, scene: Scene, palette: 
     if (!strong) continue;
     ctx.beginPath();
     for (const { from } of arrived) {
-      ctx.moveTo(from.x + 3, from.y);
-      ctx.arc(from.x, from.y, 3, 0, 2 * Math.PI);
+      ctx.moveTo(from.x + RADIUS.arrowStart, from.y);
+      ctx.arc(from.x, from.y, RADIUS.arrowStart, 0, 2 * Math.PI);
     }
     ctx.fill();
   }
@@ -399,7 +436,7 @@ function drawLost(ctx: Context, arrows: readonly Arrow[], palette: Palette): voi
   ctx.strokeStyle = palette.wire;
   ctx.lineWidth = 1.5;
   ctx.lineCap = 'round';
-  ctx.setLineDash([1, 5]);
+  ctx.setLineDash(LOST_DASHES);
   drawLines(ctx, arrows);
   ctx.setLineDash([]);
 
@@ -417,7 +454,7 @@ function drawLost(ctx: Context, arrows: readonly Arrow[], palette: Palette): voi
 }
 
 /** The offsets from a label's preferred place that are tried, as shares of its arrow. */
-const ALONG = [0, -0.12, 0.12, -0.22, 0.22];
+const LABEL_SHIFTS = [0, -0.12, 0.12, -0.22, 0.22];
 
 /**
  * Draws each label near the middle of its arrow, unless it would cover another label, an arrowhead
@@ -429,35 +466,39 @@ function drawLabels(
   arrows: readonly Arrow[],
   palette: Palette,
 ): void {
-  ctx.font = font(13, 500);
+  ctx.font = FONTS.arrow;
   ctx.textAlign = 'center';
-  const half = 9;
+  const halfHeight = 9;
   const servers = layout.lanes.slice(0, layout.servers).filter((at) => at !== undefined);
-  const taken = arrows.map(({ to }) => ({ left: to.x - 7, right: to.x + 7, y: to.y }));
+  const obstacles = arrows.map(({ to }) => ({
+    left: to.x - HEAD_CLEARANCE,
+    right: to.x + HEAD_CLEARANCE,
+    y: to.y,
+  }));
 
   for (const { from, to, label, client } of arrows) {
-    const long = layout.vertical ? to.y - from.y : to.x - from.x;
-    if (label === '' || long < MIN_LABELED) continue;
+    const length = layout.vertical ? to.y - from.y : to.x - from.x;
+    if (label === '' || length < MIN_LABELED) continue;
 
     const part = LABEL_POSITION[client ?? 'none'];
-    const wide = ctx.measureText(label).width / 2 + 4;
-    const reach = layout.band / 2 + (layout.vertical ? wide : half);
-    const places = ALONG.map((by) => ({
+    const halfWidth = ctx.measureText(label).width / 2 + TEXT_PADDING;
+    const reach = layout.band / 2 + (layout.vertical ? halfWidth : halfHeight);
+    const places = LABEL_SHIFTS.map((by) => ({
       x: from.x + (to.x - from.x) * (part + by),
       y: from.y + (to.y - from.y) * (part + by),
     }));
     const free = places.find(({ x, y }) => {
       const across = layout.vertical ? x : y;
-      const covers = (obstacle: (typeof taken)[number]): boolean =>
-        Math.abs(obstacle.y - y) < 2 * half &&
-        obstacle.left < x + wide &&
-        x - wide < obstacle.right;
-      return !servers.some((at) => Math.abs(at - across) < reach - 2) && !taken.some(covers);
+      const covers = (obstacle: (typeof obstacles)[number]): boolean =>
+        Math.abs(obstacle.y - y) < 2 * halfHeight &&
+        obstacle.left < x + halfWidth &&
+        x - halfWidth < obstacle.right;
+      return !servers.some((at) => Math.abs(at - across) < reach - 2) && !obstacles.some(covers);
     });
     if (free === undefined) continue;
 
-    taken.push({ left: free.x - wide, right: free.x + wide, y: free.y });
-    drawOver(ctx, label, free, palette.ink, palette);
+    obstacles.push({ left: free.x - halfWidth, right: free.x + halfWidth, y: free.y });
+    drawOutlinedText(ctx, label, free, palette.ink, palette);
   }
 }
 
@@ -470,11 +511,11 @@ function drawMarks(
   layout: DiagramLayout,
   scene: Scene,
   palette: Palette,
-  texts: Covered[],
+  texts: TextExtent[],
 ): void {
   const { marks, bands } = scene.view;
-  const { vertical, band: thick } = layout;
-  const add = (time: number, across: number, reach: number): void => {
+  const { vertical, band: thickness } = layout;
+  const addMark = (time: number, across: number, reach: number): void => {
     const ends = { vertical, first: across - reach, last: across + reach };
     addMoment(ctx, ends, pixelAt(layout, time));
   };
@@ -483,31 +524,32 @@ function drawMarks(
   ctx.strokeStyle = palette.ink;
   ctx.lineWidth = 1.5;
   ctx.beginPath();
-  marks.id.forEach((_, place) => {
-    const lane = marks.lane[place] ?? -1;
-    const time = marks.time[place] ?? 0;
+  marks.id.forEach((_, markIndex) => {
+    const lane = marks.lane[markIndex] ?? -1;
+    const time = marks.time[markIndex] ?? 0;
     const across = layout.lanes[lane];
     if (across === undefined) return;
     // The index is 0 unless the event is a commit. A weight of 0 marks a minor event.
-    const index = marks.commits[place] ?? 0;
-    if (index > 0 && marks.weight[place] !== 0) commits.push({ lane, time, index });
-    else if (marks.weight[place] === 0) add(time, across + (vertical ? 0 : thick / 2 - 3), 3);
+    const index = marks.commits[markIndex] ?? 0;
+    if (index > 0 && marks.weight[markIndex] !== 0) commits.push({ lane, time, index });
+    else if (marks.weight[markIndex] === 0)
+      addMark(time, across + (vertical ? 0 : thickness / 2 - HALF_MINOR_MARK), HALF_MINOR_MARK);
   });
   ctx.stroke();
 
   const visible = commits.filter(({ time }) => layout.span.from <= time && time <= layout.span.to);
-  const many = visible.length > (layout.end - layout.begin) / MIN_COMMIT_DISTANCE;
-  ctx.lineWidth = many ? 1 : 2.5;
-  ctx.lineCap = many ? 'butt' : 'round';
+  const isDense = visible.length > (layout.end - layout.begin) / MIN_COMMIT_DISTANCE;
+  ctx.lineWidth = isDense ? 1 : 2.5;
+  ctx.lineCap = isDense ? 'butt' : 'round';
   ctx.beginPath();
   for (const { lane, time } of commits)
-    add(time, layout.lanes[lane] ?? 0, thick / 2 + (many ? 0 : 5));
+    addMark(time, layout.lanes[lane] ?? 0, thickness / 2 + (isDense ? 0 : COMMIT_OVERHANG));
   ctx.stroke();
   ctx.lineCap = 'butt';
 
-  if (vertical || many || thick < MIN_NAMED) return;
+  if (vertical || isDense || thickness < MIN_NAMED) return;
 
-  ctx.font = font(12, 600);
+  ctx.font = FONTS.annotation;
   ctx.textAlign = 'left';
   ctx.fillStyle = palette.onTerm;
   const ticks = commits.map(({ lane, time }) => ({ lane, at: pixelAt(layout, time) }));
@@ -520,24 +562,26 @@ function drawMarks(
 
     const text = `commits ${index}`;
     const at = pixelAt(layout, time);
-    const wide = ctx.measureText(text).width;
+    const textWidth = ctx.measureText(text).width;
     // The text goes after the commit's line, or else before it.
-    const from = [at + 8, at - 8 - wide].find((left) => {
-      const right = left + wide;
+    const from = [at + TEXT_GAP, at - TEXT_GAP - textWidth].find((left) => {
+      const right = left + textWidth;
       const inBand = left > pixelAt(layout, band.from) && right < pixelAt(layout, band.to);
       const free = texts.every(
-        (label) => label.lane !== lane || right < label.from || label.to + 8 < left,
+        (label) => label.lane !== lane || right < label.from || label.to + TEXT_GAP < left,
       );
       return (
         inBand &&
         free &&
-        !ticks.some((tick) => tick.lane === lane && left < tick.at && tick.at < right + 4)
+        !ticks.some(
+          (tick) => tick.lane === lane && left < tick.at && tick.at < right + TEXT_PADDING,
+        )
       );
     });
     if (from === undefined) continue;
 
     ctx.fillText(text, from, (layout.lanes[lane] ?? 0) + 0.5);
-    texts.push({ lane, from, to: from + wide });
+    texts.push({ lane, from, to: from + textWidth });
   }
 }
 
@@ -546,13 +590,13 @@ function drawCuts(ctx: Context, layout: DiagramLayout, { view }: Scene, palette:
   const spans = new Map<string, { from: number; to: number; ways: number[][] }>();
   for (const { from, to, fromLane, toLane } of view.cuts) {
     const key = `${from} ${to}`;
-    const known = spans.get(key) ?? { from, to, ways: [] };
-    known.ways.push([fromLane, toLane]);
-    spans.set(key, known);
+    const period = spans.get(key) ?? { from, to, ways: [] };
+    period.ways.push([fromLane, toLane]);
+    spans.set(key, period);
   }
 
   for (const { from, to, ways } of spans.values()) {
-    const across = layout.first + (layout.vertical ? 0 : 6);
+    const across = layout.first + (layout.vertical ? 0 : CUT_LINE_INSET);
     const start = pointAt(layout, Math.max(from, layout.span.from), across);
     const end = pointAt(layout, Math.min(to, layout.span.to), across);
 
@@ -566,34 +610,33 @@ function drawCuts(ctx: Context, layout: DiagramLayout, { view }: Scene, palette:
 
     if (layout.vertical) continue;
     const names = ways.map((way) => way.map((lane) => view.lanes[lane]).join(' to '));
-    const whole = ways.length === 1 ? `${names[0]} cut` : 'network cut';
-    ctx.font = font(12, 600);
+    const label = ways.length === 1 ? `${names[0]} cut` : 'network cut';
+    ctx.font = FONTS.annotation;
     ctx.textAlign = 'left';
-    if (ctx.measureText(whole).width + 8 < end.x - start.x)
-      drawOver(ctx, whole, { x: start.x + 4, y: start.y }, palette.bad, palette);
+    if (ctx.measureText(label).width + 2 * TEXT_PADDING < end.x - start.x)
+      drawOutlinedText(ctx, label, { x: start.x + TEXT_PADDING, y: start.y }, palette.bad, palette);
   }
 }
 
 /** Fades everything after the moment shown. */
 function fadeFuture(ctx: Context, layout: DiagramLayout, { now }: Scene, palette: Palette): void {
   const from = Math.max(layout.begin, pixelAt(layout, now));
-  const long = layout.end + 2 - from;
-  if (long <= 0) return;
-  ctx.globalAlpha = 0.6;
+  const length = layout.end + 2 - from;
+  if (length <= 0) return;
+  ctx.globalAlpha = OPACITY.futureCover;
   ctx.fillStyle = palette.stage;
-  const first = layout.first - 8;
-  const across = layout.last - layout.first + 16;
-  if (layout.vertical) ctx.fillRect(first, from, across, long);
-  else ctx.fillRect(from, first, long, across);
+  const first = layout.first - FADE_OVERHANG;
+  const across = layout.last - layout.first + 2 * FADE_OVERHANG;
+  if (layout.vertical) ctx.fillRect(first, from, across, length);
+  else ctx.fillRect(from, first, length, across);
   ctx.globalAlpha = 1;
 }
 
 function drawChain(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): void {
   const lines = scene.chain.flatMap((reason) => reasonEnds(layout, scene.view, reason) ?? []);
-  for (const [width, color] of [
-    [7, palette.stage],
-    [3, palette.ink],
-  ] as const) {
+  const outline = { width: 7, color: palette.stage };
+  const stroke = { width: 3, color: palette.ink };
+  for (const { width, color } of [outline, stroke]) {
     ctx.lineWidth = width;
     ctx.strokeStyle = color;
     drawLines(ctx, lines);
@@ -604,14 +647,14 @@ function drawChain(ctx: Context, layout: DiagramLayout, scene: Scene, palette: P
   ctx.lineWidth = 2;
   for (const end of lines.flatMap(({ from, to }) => [from, to])) {
     ctx.beginPath();
-    ctx.arc(end.x, end.y, 5, 0, 2 * Math.PI);
+    ctx.arc(end.x, end.y, RADIUS.chainDot, 0, 2 * Math.PI);
     ctx.fill();
     ctx.stroke();
   }
 }
 
 /** Highlights the selected event, and the arrow or mark under the pointer. */
-function drawPointed(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): void {
+function drawHighlights(ctx: Context, layout: DiagramLayout, scene: Scene, palette: Palette): void {
   const { view, hovered } = scene;
   const { marks } = view;
   ctx.strokeStyle = palette.ink;
@@ -627,13 +670,13 @@ function drawPointed(ctx: Context, layout: DiagramLayout, scene: Scene, palette:
   }
 
   const pointed = hovered && 'mark' in hovered ? hovered.mark : -1;
-  for (const place of new Set([pointed, marks.id.indexOf(scene.event ?? -1)])) {
-    const across = markAcross(layout, marks.lane[place] ?? -1);
-    if (place < 0 || across === undefined) continue;
-    const { x, y } = pointAt(layout, marks.time[place] ?? 0, across);
+  for (const markIndex of new Set([pointed, marks.id.indexOf(scene.event ?? -1)])) {
+    const across = markAcross(layout, marks.lane[markIndex] ?? -1);
+    if (markIndex < 0 || across === undefined) continue;
+    const { x, y } = pointAt(layout, marks.time[markIndex] ?? 0, across);
     ctx.lineWidth = 2.5;
     ctx.beginPath();
-    ctx.arc(x, y, 9, 0, 2 * Math.PI);
+    ctx.arc(x, y, RADIUS.highlight, 0, 2 * Math.PI);
     ctx.stroke();
   }
 }
@@ -646,13 +689,13 @@ function drawFailures(ctx: Context, layout: DiagramLayout, scene: Scene, palette
   ctx.beginPath();
   for (const { time } of scene.violations) addMoment(ctx, layout, pixelAt(layout, time));
   ctx.stroke();
-  ctx.font = font(12, 600);
+  ctx.font = FONTS.annotation;
   ctx.textAlign = 'left';
   const at = pixelAt(layout, first.time);
   const where = layout.vertical
-    ? { x: layout.first + 8, y: at - 12 }
-    : { x: at + 8, y: layout.last - 8 };
-  drawOver(ctx, 'check failed', where, palette.bad, palette);
+    ? { x: layout.first + TEXT_GAP, y: at - 12 }
+    : { x: at + TEXT_GAP, y: layout.last - TEXT_GAP };
+  drawOutlinedText(ctx, 'check failed', where, palette.bad, palette);
 }
 
 function drawSelection(
@@ -663,11 +706,11 @@ function drawSelection(
 ): void {
   if (selection === undefined) return;
   const from = pixelAt(layout, selection.from);
-  const long = pixelAt(layout, selection.to) - from;
-  ctx.globalAlpha = 0.12;
+  const length = pixelAt(layout, selection.to) - from;
+  ctx.globalAlpha = OPACITY.selection;
   ctx.fillStyle = palette.ink;
-  if (layout.vertical) ctx.fillRect(0, from, layout.width, long);
-  else ctx.fillRect(from, 0, long, layout.height);
+  if (layout.vertical) ctx.fillRect(0, from, layout.width, length);
+  else ctx.fillRect(from, 0, length, layout.height);
   ctx.globalAlpha = 1;
 }
 
@@ -683,6 +726,6 @@ function drawNow(ctx: Context, layout: DiagramLayout, { now }: Scene, palette: P
   ctx.stroke();
   ctx.beginPath();
   const [x, y] = layout.vertical ? [layout.first, at] : [at, layout.first];
-  ctx.arc(x, y, 5, 0, 2 * Math.PI);
+  ctx.arc(x, y, RADIUS.nowDot, 0, 2 * Math.PI);
   ctx.fill();
 }

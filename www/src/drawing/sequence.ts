@@ -49,8 +49,8 @@ export function layoutDiagram(
   view: Pick<WindowView, 'lanes' | 'servers'>,
   hidden: ReadonlySet<number>,
 ): DiagramLayout {
-  const all = view.lanes.map((_, lane) => lane);
-  const shown = [...all.slice(view.servers), ...all.slice(0, view.servers)].filter(
+  const allLanes = view.lanes.map((_, lane) => lane);
+  const shown = [...allLanes.slice(view.servers), ...allLanes.slice(0, view.servers)].filter(
     (lane) => !hidden.has(lane),
   );
 
@@ -65,11 +65,11 @@ export function layoutDiagram(
   const gap = Math.min(MAX_GAP, room / Math.max(1, shown.length - 1));
   const start = vertical ? top : top + (bottom - top - gap * (shown.length - 1)) / 2;
 
-  const lanes: (number | undefined)[] = all.map(() => undefined);
+  const lanes: (number | undefined)[] = allLanes.map(() => undefined);
   shown.forEach((lane, at) => {
     lanes[lane] = start + gap * at;
   });
-  const low = start + gap * (shown.length - 1);
+  const lastLane = start + gap * (shown.length - 1);
 
   return {
     width,
@@ -80,7 +80,7 @@ export function layoutDiagram(
     span,
     lanes,
     first: start - OVERHANG.before,
-    last: low + (vertical ? OVERHANG.afterIfVertical : OVERHANG.after),
+    last: lastLane + (vertical ? OVERHANG.afterIfVertical : OVERHANG.after),
     band: Math.min(MAX_BAND, gap * BAND_SHARE),
     servers: view.servers,
   };
@@ -114,27 +114,27 @@ export function hitTest(layout: DiagramLayout, view: WindowView, pointer: Point)
   let nearest = HIT_RADIUS;
   const { marks, arrows } = view;
 
-  for (let at = 0; at < marks.id.length; at += 1) {
-    const across = markAcross(layout, marks.lane[at] ?? -1);
+  for (let index = 0; index < marks.id.length; index += 1) {
+    const across = markAcross(layout, marks.lane[index] ?? -1);
     if (across === undefined) continue;
-    const where = pointAt(layout, marks.time[at] ?? 0, across);
+    const where = pointAt(layout, marks.time[index] ?? 0, across);
     const distance = Math.hypot(where.x - pointer.x, where.y - pointer.y);
     // Favor important marks, whose weight is higher, because they are drawn on top.
-    const weighted = distance - (marks.weight[at] ?? 0);
+    const weighted = distance - (marks.weight[index] ?? 0);
     if (weighted < nearest) {
       nearest = weighted;
-      best = { mark: at };
+      best = { mark: index };
     }
   }
   if (best !== undefined) return best;
 
-  for (let at = 0; at < arrows.id.length; at += 1) {
-    const ends = arrowEnds(layout, view, at);
+  for (let index = 0; index < arrows.id.length; index += 1) {
+    const ends = arrowEnds(layout, view, index);
     if (ends === undefined) continue;
     const distance = distanceToLine(pointer, ends.from, ends.to);
     if (distance < nearest) {
       nearest = distance;
-      best = { arrow: at };
+      best = { arrow: index };
     }
   }
   return best;
@@ -146,22 +146,22 @@ export function hitTest(layout: DiagramLayout, view: WindowView, pointer: Point)
 export function arrowEnds(
   layout: DiagramLayout,
   { arrows }: WindowView,
-  at: number,
+  index: number,
 ): { from: Point; to: Point } | undefined {
-  const sender = arrows.from[at] ?? -1;
-  const receiver = arrows.to[at] ?? -1;
+  const sender = arrows.from[index] ?? -1;
+  const receiver = arrows.to[index] ?? -1;
   const from = layout.lanes[sender];
   const to = layout.lanes[receiver];
   if (from === undefined || to === undefined) return undefined;
-  const way = Math.sign(to - from);
-  const lost = arrows.fate[at] === FATE_LOST;
-  const sentAt = arrows.sentAt[at] ?? 0;
-  const endedAt = arrows.endedAt[at] ?? 0;
+  const direction = Math.sign(to - from);
+  const lost = arrows.fate[index] === FATE_LOST;
+  const sentAt = arrows.sentAt[index] ?? 0;
+  const endedAt = arrows.endedAt[index] ?? 0;
   // A message that is lost as soon as it is sent ends on its way.
   const lostAt = sentAt === endedAt ? (from + to) / 2 : to;
-  const end = lost ? lostAt : to - way * halfBand(layout, receiver);
+  const end = lost ? lostAt : to - direction * halfBand(layout, receiver);
   return {
-    from: pointAt(layout, sentAt, from + way * halfBand(layout, sender)),
+    from: pointAt(layout, sentAt, from + direction * halfBand(layout, sender)),
     to: pointAt(layout, endedAt, end),
   };
 }
@@ -175,16 +175,16 @@ export function reasonEnds(
   view: WindowView,
   reason: ReasonView,
 ): { from: Point; to: Point } | undefined {
-  const last = view.lanes.indexOf(reason.to);
-  const own = view.lanes.indexOf(reason.from);
-  const first = layout.lanes[own] === undefined ? last : own;
-  const from = layout.lanes[first];
-  const to = layout.lanes[last];
+  const toLane = view.lanes.indexOf(reason.to);
+  const causeLane = view.lanes.indexOf(reason.from);
+  const fromLane = layout.lanes[causeLane] === undefined ? toLane : causeLane;
+  const from = layout.lanes[fromLane];
+  const to = layout.lanes[toLane];
   if (from === undefined || to === undefined) return undefined;
-  const way = Math.sign(to - from);
+  const direction = Math.sign(to - from);
   return {
-    from: pointAt(layout, reason.since, from + (way || 1) * halfBand(layout, first)),
-    to: pointAt(layout, reason.until, to + (-way || 1) * halfBand(layout, last)),
+    from: pointAt(layout, reason.since, from + (direction || 1) * halfBand(layout, fromLane)),
+    to: pointAt(layout, reason.until, to + (-direction || 1) * halfBand(layout, toLane)),
   };
 }
 
@@ -194,7 +194,10 @@ const halfBand = (layout: DiagramLayout, lane: number): number =>
 function distanceToLine(at: Point, from: Point, to: Point): number {
   const dx = to.x - from.x;
   const dy = to.y - from.y;
-  const length = dx * dx + dy * dy || 1;
-  const part = Math.max(0, Math.min(1, ((at.x - from.x) * dx + (at.y - from.y) * dy) / length));
+  const squaredLength = dx * dx + dy * dy || 1;
+  const part = Math.max(
+    0,
+    Math.min(1, ((at.x - from.x) * dx + (at.y - from.y) * dy) / squaredLength),
+  );
   return Math.hypot(from.x + dx * part - at.x, from.y + dy * part - at.y);
 }

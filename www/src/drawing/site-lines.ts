@@ -9,6 +9,11 @@ import { distanceToLine } from './partition';
 export const BYPASS = 62;
 /** The distance from the edge of an area to a line that follows it. */
 const INSET = 6;
+/** The distance from the bottom of the outer sites to the pipe that bypasses the middle one. */
+const BYPASS_INSET = 28;
+const SERVER_CLEARANCE = 3;
+/** The part of a link on which a line may begin, from 0 to 1. */
+const LINK_MIDDLE = { from: 0.3, to: 0.7 };
 /** An area has its name at the top, so its servers stand this far below its middle. */
 export const LOWERED = 10;
 
@@ -37,12 +42,12 @@ export function gateOf(area: Box, toward: Box, areas: readonly Box[]): Point {
   if (top >= bottom) return { x, y };
   const isBypass =
     areas.length === 3 && areas.some((site) => site.left > right && site.right < left);
-  return { x, y: isBypass ? bottom - 28 : (top + bottom) / 2 + LOWERED };
+  return { x, y: isBypass ? bottom - BYPASS_INSET : (top + bottom) / 2 + LOWERED };
 }
 
 /**
  * Returns the line from the servers of an area to a gate. It begins on one of `links` if one is in
- * reach, because a server at its start would seem to pass on the messages of the others.
+ * reach, because a server at its start would seem to forward the messages of the others.
  */
 export function lineToGate(
   gate: Point,
@@ -60,7 +65,7 @@ export function lineToGate(
   const onLinks = links.flatMap(([a, b]) => {
     const straight = (gate[along] - a[along]) / (b[along] - a[along]);
     return [straight, 0.5]
-      .filter((part) => part > 0.3 && part < 0.7)
+      .filter((part) => part > LINK_MIDDLE.from && part < LINK_MIDDLE.to)
       .map((part) => interpolate(a, b, part));
   });
 
@@ -71,7 +76,9 @@ export function lineToGate(
       .map((start) => [start, { ...inside, [along]: start[along] }, inside, gate]);
   const isClear = (line: readonly Point[]): boolean =>
     piecesOf(line).every((piece) =>
-      servers.every((at) => at === line[0] || distanceToLine(piece, at) > radius + 3),
+      servers.every(
+        (at) => at === line[0] || distanceToLine(piece, at) > radius + SERVER_CLEARANCE,
+      ),
     );
 
   const linked = links.length > 0 ? [...new Set(links.flat())] : servers;

@@ -83,6 +83,14 @@ const STAGE_MARGINS = {
 const CAPTION_BOTTOM = 76;
 /** The gap between two sites: its limits, and its share of the stage's width. */
 const SITE_GAP = { min: 84, max: 260, share: 0.27, narrowShare: 0.2 };
+/** The least gap between three sites in a row: its limits, and its share of the width. */
+const GAP_OF_THREE = { min: 44, max: 84, share: 1 / 8 };
+/** The largest gap between two rows of sites, and the share of the height for all such gaps. */
+const ROW_GAP = { max: 60, share: 0.16 };
+/** The least width and height of a ring, in radii of a server. */
+const MIN_RING_SIZE = 1.3;
+const CACHE_CLEARANCE = 4;
+const HALF_CROWN_WIDTH = 24;
 /** The height that two sites need for each size of the clients between them. */
 const MIN_SITE_HEIGHT = { full: 270, card: 330 };
 /** The width of each size of client in a row, and the height of a stage with full ones. */
@@ -131,10 +139,10 @@ export function layoutSites(
   const gapShare = narrow ? SITE_GAP.narrowShare : SITE_GAP.share;
   const gap = Math.max(SITE_GAP.min, Math.min(SITE_GAP.max, (room.right - room.left) * gapShare));
 
-  const isBetween = groups.length === 2 && clients <= 2 && !area.model;
+  const hasClientsBetween = groups.length === 2 && clients <= 2 && !area.model;
   const row = clientRow(room, clients, area.model === true);
-  const sites = areasOf(groups, isBetween ? room : { ...room, bottom: row.top }, gap);
-  const actors = isBetween ? clientsBetween(sites, clients, gap) : row;
+  const sites = areasOf(groups, hasClientsBetween ? room : { ...room, bottom: row.top }, gap);
+  const actors = hasClientsBetween ? clientsBetween(sites, clients, gap) : row;
   const base = {
     noteRoom: 0,
     sites,
@@ -195,9 +203,9 @@ type Clients = Pick<StageLayout, 'clients' | 'clientSize'>;
  */
 function clientsBetween([leftSite]: readonly Box[], count: number, gap: number): Clients {
   const { right = 0, top = 0, bottom = 0 } = leftSite ?? {};
-  const tall = bottom - top;
-  const fitsCard = gap > CARD.width + 16 && tall > MIN_SITE_HEIGHT.card;
-  const sizeWithoutCard = tall < MIN_SITE_HEIGHT.full ? 'name' : 'full';
+  const height = bottom - top;
+  const fitsCard = gap > CARD.width + 16 && height > MIN_SITE_HEIGHT.card;
+  const sizeWithoutCard = height < MIN_SITE_HEIGHT.full ? 'name' : 'full';
   const clientSize = fitsCard ? 'card' : sizeWithoutCard;
   const { above, below } = CLIENT_ROOMS[clientSize];
   const heights = [top + above + 2, bottom - below - 2].slice(0, count);
@@ -205,50 +213,58 @@ function clientsBetween([leftSite]: readonly Box[], count: number, gap: number):
 }
 
 function clientRow(room: Box, count: number, hasModel: boolean): Clients & { top: number } {
-  const wide = room.right - room.left - (hasModel ? MODEL.width : 0);
+  const width = room.right - room.left - (hasModel ? MODEL.width : 0);
   const isTall = room.bottom - room.top > CLIENT_ROW.minHeightForFull;
-  const compactSize = count * CLIENT_ROW.nameWidth <= wide ? 'name' : 'dot';
-  const clientSize = isTall && count * CLIENT_ROW.fullWidth <= wide ? 'full' : compactSize;
+  const compactSize = count * CLIENT_ROW.nameWidth <= width ? 'name' : 'dot';
+  const clientSize = isTall && count * CLIENT_ROW.fullWidth <= width ? 'full' : compactSize;
   const { above, below } = CLIENT_ROOMS[clientSize];
   const clients = Array.from({ length: count }, (_, at) => ({
-    x: room.left + (wide * (at + 0.5)) / count,
+    x: room.left + (width * (at + 0.5)) / count,
     y: room.bottom - below,
   }));
-  const tall = Math.max(hasModel ? MODEL.height : 0, count > 0 ? above + below + 6 : 0);
-  return { clientSize, clients, top: room.bottom - tall };
+  const height = Math.max(hasModel ? MODEL.height : 0, count > 0 ? above + below + 6 : 0);
+  return { clientSize, clients, top: room.bottom - height };
 }
 
 function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
   // Keep a least size, even if panels cover more than the whole stage.
-  const wide = Math.max(room.right - room.left, 2 * gap);
-  const tall = Math.max(room.bottom - room.top, 4 * MIN_RADIUS);
+  const totalWidth = Math.max(room.right - room.left, 2 * gap);
+  const totalHeight = Math.max(room.bottom - room.top, 4 * MIN_RADIUS);
   const count = groups.length;
   if (count === 2 || count === 3) {
-    const between = count === 2 ? gap : Math.max(44, gap / 2, Math.min(84, wide / 8));
+    const between =
+      count === 2
+        ? gap
+        : Math.max(
+            GAP_OF_THREE.min,
+            gap / 2,
+            Math.min(GAP_OF_THREE.max, totalWidth * GAP_OF_THREE.share),
+          );
     // A site's width grows with its servers. Two need no more than one, because they stand one
     // above the other.
     const weights = groups.map(({ servers }) => Math.sqrt(Math.max(2, servers.length) - 1));
-    const unit = (wide - between * (count - 1)) / weights.reduce((sum, weight) => sum + weight);
+    const unit =
+      (totalWidth - between * (count - 1)) / weights.reduce((sum, weight) => sum + weight);
     let right = room.left - between;
     return weights.map((weight, at) => {
       const left = right + between;
       right = left + weight * unit;
-      const lifted = count === 3 && at === 1 ? Math.min(BYPASS, tall / 3) : 0;
-      return { left, right, top: room.top, bottom: room.top + tall - lifted };
+      const lifted = count === 3 && at === 1 ? Math.min(BYPASS, totalHeight / 3) : 0;
+      return { left, right, top: room.top, bottom: room.top + totalHeight - lifted };
     });
   }
 
   const { columns, rows } = gridFor(count);
-  const beside = gap / (columns - 1 || 1);
-  const below = Math.min(60, (tall * 0.16) / (rows - 1 || 1));
-  const width = (wide - beside * (columns - 1)) / columns;
-  const height = (tall - below * (rows - 1)) / rows;
+  const columnGap = gap / (columns - 1 || 1);
+  const rowGap = Math.min(ROW_GAP.max, (totalHeight * ROW_GAP.share) / (rows - 1 || 1));
+  const width = (totalWidth - columnGap * (columns - 1)) / columns;
+  const height = (totalHeight - rowGap * (rows - 1)) / rows;
   const cells = (CELLS[count] ?? RING.slice(0, count)).toSorted(
-    (a, b) => a[0] - b[0] || b[1] - a[1],
+    ([columnA, rowA], [columnB, rowB]) => columnA - columnB || rowB - rowA,
   );
   return cells.map(([column, row]) => {
-    const left = room.left + column * (wide - width);
-    const top = room.top + row * (tall - height);
+    const left = room.left + column * (totalWidth - width);
+    const top = room.top + row * (totalHeight - height);
     return { left, right: left + width, top, bottom: top + height };
   });
 }
@@ -275,10 +291,10 @@ function placeServers(
   const nodes: Point[] = [];
   const caches: Box[] = [];
   let fits = true;
-  for (const [at, area] of areas.entries()) {
-    const { name, servers = [] } = groups[at] ?? {};
+  for (const [areaIndex, area] of areas.entries()) {
+    const { name, servers = [] } = groups[areaIndex] ?? {};
     const gates = areas
-      .filter((other, place) => name && groups[place]?.name && other !== area)
+      .filter((other, index) => name && groups[index]?.name && other !== area)
       .map((other) => gateOf(area, other, areas));
     const clear = placeInArea(servers.length, area, gates, { ...sizes, mayCoverLines: false });
     const site =
@@ -287,9 +303,9 @@ function placeServers(
         : clear;
     fits &&= site.caches !== undefined;
     if (!fits && sizes.radius > MIN_RADIUS) break;
-    servers.forEach((id, place) => {
-      nodes[id - 1] = site.ring[place] ?? middleOf(area);
-      const cache = site.caches?.[place];
+    servers.forEach((id, index) => {
+      nodes[id - 1] = site.ring[index] ?? middleOf(area);
+      const cache = site.caches?.[index];
       if (cache) caches[id - 1] = cache;
     });
   }
@@ -321,7 +337,7 @@ function placeInArea(
       bottom: area.bottom - end - cache,
     };
     // In a flatter ring, a link would run through a server.
-    const least = count > 2 ? 1.3 * radius : 0;
+    const least = count > 2 ? MIN_RING_SIZE * radius : 0;
     if (Math.min(inner.right - inner.left, inner.bottom - inner.top) < least) return [];
     return [0, 0.25, 0.75].map((turn) =>
       ringIn(inner, count, turn, turn === 0 ? outward : -outward, radius),
@@ -332,7 +348,7 @@ function placeInArea(
   // third.
   const [first, second, third] = rings[0] ?? [];
   if (count === 3 && first && second && third)
-    rings.splice(1, 0, [first, { ...second, y: third.y - CACHE_HEIGHT - 4 }, third]);
+    rings.splice(1, 0, [first, { ...second, y: third.y - CACHE_HEIGHT - CACHE_CLEARANCE }, third]);
 
   for (const ring of rings) {
     if (overlaps({ nodes: ring, radius, noteRoom: 0 })) continue;
@@ -358,32 +374,32 @@ function placeCaches(
   lines: readonly [Point, Point][],
   { radius, cacheWidth }: Sizes,
 ): Box[] | undefined {
-  const half = cacheWidth / 2;
+  const halfWidth = cacheWidth / 2;
   const crown = radius + CROWN_HEIGHT * crownScale(radius);
-  const first = area.left + half + 4;
-  const last = area.right - half - 4;
+  const minX = area.left + halfWidth + CACHE_CLEARANCE;
+  const maxX = area.right - halfWidth - CACHE_CLEARANCE;
   const caches: Box[] = [];
   const isFree = (box: Box): boolean =>
     box.top >= area.top + 2 * LOWERED &&
     ring.every(
       (at) =>
-        distanceToBox(at, box) > radius + 4 &&
-        !overlap(box, around(at, 24, crown, radius + BADGE_OVERHANG)),
+        distanceToBox(at, box) > radius + CACHE_CLEARANCE &&
+        !overlap(box, around(at, HALF_CROWN_WIDTH, crown, radius + BADGE_OVERHANG)),
     ) &&
     !caches.some((other) => overlap(grow(other, 2), box)) &&
     // The margin leaves room for the messages on the lines.
-    !lines.some((line) => crosses(line, grow(box, 4)));
+    !lines.some((line) => crosses(line, grow(box, CACHE_CLEARANCE)));
 
   for (const { x, y } of ring) {
-    const columns = [x, x - half + radius, x + half - radius].map((at) =>
-      Math.max(first, Math.min(last, at)),
+    const columns = [x, x - halfWidth + radius, x + halfWidth - radius].map((at) =>
+      Math.max(minX, Math.min(maxX, at)),
     );
-    const isOwn = (box: Box): boolean =>
+    const isNearestToOwner = (box: Box): boolean =>
       ring.every((at) => distanceToBox(at, box) >= distanceToBox({ x, y }, box));
     const box = [y + radius + BADGE, y - crown - CACHE_HEIGHT - 1]
-      .flatMap((top) => columns.map((at) => around({ x: at, y: top }, half, 0, CACHE_HEIGHT)))
-      .find((candidate) => isFree(candidate) && (candidate.top > y || isOwn(candidate)));
-    if (box === undefined || first > last) return undefined;
+      .flatMap((top) => columns.map((at) => around({ x: at, y: top }, halfWidth, 0, CACHE_HEIGHT)))
+      .find((candidate) => isFree(candidate) && (candidate.top > y || isNearestToOwner(candidate)));
+    if (box === undefined || minX > maxX) return undefined;
     caches.push(box);
   }
   return caches;
@@ -428,23 +444,23 @@ export function siteLines(
   { sites, nodes, radius }: StageLayout,
   isCut: (from: number, to: number) => boolean,
 ): { lines: Point[][]; bends: Bends } {
-  const half = (from: number, to: number): Point[] => {
+  const halfLine = (from: number, to: number): Point[] => {
     const [area, other] = [from, to].map((at) => groups[at]?.name && sites[at]);
     if (!area || !other || from === to) return [];
     const servers = groups[from]?.servers.flatMap((id) => nodes[id - 1] ?? []) ?? [];
-    const open = linksOf(servers).filter(
+    const uncutLinks = linksOf(servers).filter(
       ([a, b]) => !isCut(nodes.indexOf(a) + 1, nodes.indexOf(b) + 1),
     );
-    return lineToGate(gateOf(area, other, sites), area, servers, radius, open);
+    return lineToGate(gateOf(area, other, sites), area, servers, radius, uncutLinks);
   };
-  const all = groups.map((_, from) =>
-    groups.map((_, to) => [...half(from, to), ...half(to, from).reverse()]),
+  const linesByPair = groups.map((_, from) =>
+    groups.map((_, to) => [...halfLine(from, to), ...halfLine(to, from).reverse()]),
   );
   const groupOf = (id: number): number => groups.findIndex(({ servers }) => servers.includes(id));
   return {
-    lines: all.flatMap((row, from) => row.slice(from + 1)),
+    lines: linesByPair.flatMap((row, from) => row.slice(from + 1)),
     bends: (from, to) => {
-      const line = all[groupOf(from)]?.[groupOf(to)];
+      const line = linesByPair[groupOf(from)]?.[groupOf(to)];
       return line?.length ? line : undefined;
     },
   };

@@ -38,19 +38,20 @@ function crossedLinks(path: readonly Point[], servers: readonly Point[], bends?:
 
 /** If a stroke ends this close to its start, it goes around servers, in pixels. */
 const CLOSING_DISTANCE = 56;
+const MIN_LOOP_POINTS = 8;
 
 /** Returns the servers inside a closed stroke, by the even-odd rule. */
 function enclosedServers(path: readonly Point[], servers: readonly Point[]): number[] {
   const first = path[0];
   const last = path.at(-1);
-  if (path.length < 8 || !first || !last) return [];
+  if (path.length < MIN_LOOP_POINTS || !first || !last) return [];
   if (Math.hypot(first.x - last.x, first.y - last.y) > CLOSING_DISTANCE) return [];
   return servers.flatMap(({ x, y }, at) => {
     let inside = false;
-    path.forEach((a, place) => {
-      const b = path[(place + 1) % path.length] ?? a;
-      if (a.y > y !== b.y > y && x < ((b.x - a.x) * (y - a.y)) / (b.y - a.y) + a.x)
-        inside = !inside;
+    path.forEach((a, index) => {
+      const b = path[(index + 1) % path.length] ?? a;
+      const spansY = a.y > y !== b.y > y;
+      if (spansY && x < ((b.x - a.x) * (y - a.y)) / (b.y - a.y) + a.x) inside = !inside;
     });
     return inside ? [at + 1] : [];
   });
@@ -79,24 +80,27 @@ export function strokeEffect(
     : crossedLinks(path, servers, bends);
   const heals = crossed.length > 0 && crossed.every(([a, b]) => isCut(a, b) && isCut(b, a));
   const isCrossed = (a: number, b: number): boolean =>
-    crossed.some((pair) => pair[0] === Math.min(a, b) && pair[1] === Math.max(a, b));
-  const apart = (a: number, b: number): boolean =>
+    crossed.some(([lower, higher]) => lower === Math.min(a, b) && higher === Math.max(a, b));
+  const isDisconnected = (a: number, b: number): boolean =>
     isCrossed(a, b) ? !heals : isCut(a, b) && isCut(b, a);
-  return { crossed, heals, groups: connectedGroups(servers.length, apart) };
+  return { crossed, heals, groups: connectedGroups(servers.length, isDisconnected) };
 }
 
 /** Returns the groups of servers that reach each other, directly or through others. */
-function connectedGroups(count: number, apart: (a: number, b: number) => boolean): number[][] {
-  const left = new Set(Array.from({ length: count }, (_, at) => at + 1));
+function connectedGroups(
+  count: number,
+  isDisconnected: (a: number, b: number) => boolean,
+): number[][] {
+  const unvisited = new Set(Array.from({ length: count }, (_, at) => at + 1));
   const groups: number[][] = [];
-  for (const first of left) {
-    left.delete(first);
+  for (const first of unvisited) {
+    unvisited.delete(first);
     const group = [first];
     // The group grows during this loop.
-    for (const known of group) {
-      for (const other of left) {
-        if (apart(known, other)) continue;
-        left.delete(other);
+    for (const member of group) {
+      for (const other of unvisited) {
+        if (isDisconnected(member, other)) continue;
+        unvisited.delete(other);
         group.push(other);
       }
     }

@@ -39,24 +39,27 @@ export function ticks(
   const { span, vertical } = axis;
   // A recording's labels are times of day, which need more room. Only there does `timeOfDay` return
   // a text.
-  const more = !vertical && timeOfDay(0, 0) ? TICK_SPACING.extraForTimeOfDay : 0;
-  const least = Math.max(1, timeAt(axis, room + more) - timeAt(axis, 0));
-  const power = 10 ** Math.floor(Math.log10(least));
-  const every = ([1, 2, 5].find((by) => by * power >= least) ?? 10) * power;
-  const digits = Math.max(0, 6 - Math.floor(Math.log10(every)));
+  const extraRoom = !vertical && timeOfDay(0, 0) ? TICK_SPACING.extraForTimeOfDay : 0;
+  const minInterval = Math.max(1, timeAt(axis, room + extraRoom) - timeAt(axis, 0));
+  const power = 10 ** Math.floor(Math.log10(minInterval));
+  const interval = ([1, 2, 5].find((by) => by * power >= minInterval) ?? 10) * power;
+  const digits = Math.max(0, 6 - Math.floor(Math.log10(interval)));
 
   // Shift the ticks so that a recording's fall on round times of day.
   const shift = pastMinute();
-  const first = Math.ceil((span.from + shift) / every);
-  return Array.from({ length: Math.floor((span.to + shift) / every) - first + 1 }, (_, place) => {
-    const time = (first + place) * every - shift;
-    // Phones have no room for `hh:mm:ss`, so drop the hours, and with decimals the minutes too.
-    const dropped = digits === 0 ? 'hh:' : 'hh:mm:';
-    const ofDay = timeOfDay(time, digits)?.slice(vertical ? dropped.length : 0);
-    if (ofDay !== undefined) return { at: pixelAt(axis, time), text: ofDay };
-    const seconds = (time / 1_000_000).toFixed(digits);
-    return { at: pixelAt(axis, time), text: vertical ? seconds : `${seconds} s` };
-  });
+  const first = Math.ceil((span.from + shift) / interval);
+  return Array.from(
+    { length: Math.floor((span.to + shift) / interval) - first + 1 },
+    (_, index) => {
+      const time = (first + index) * interval - shift;
+      // Phones have no room for `hh:mm:ss`, so drop the hours, and with decimals the minutes too.
+      const dropped = digits === 0 ? 'hh:' : 'hh:mm:';
+      const ofDay = timeOfDay(time, digits)?.slice(vertical ? dropped.length : 0);
+      if (ofDay !== undefined) return { at: pixelAt(axis, time), text: ofDay };
+      const seconds = (time / 1_000_000).toFixed(digits);
+      return { at: pixelAt(axis, time), text: vertical ? seconds : `${seconds} s` };
+    },
+  );
 }
 
 /** The shortest span that zooming reaches, in microseconds. */

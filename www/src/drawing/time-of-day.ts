@@ -29,9 +29,8 @@ export function timeOfDay(time: number, digits: number): string | undefined {
 }
 
 /**
- * Converts a log's timestamp into the run's time. From compatibility level 2 on, real servers count
- * from 1970. Such a timestamp is recognized by its size: it is near `began`, and the others are
- * near 0.
+ * Converts a log's timestamp into the run's time. From feature level 2 on, real servers count from
+ * 1970. Such a timestamp is recognized by its size: it is near `began`, and the others are near 0.
  */
 export const ofLogTime = (time: number): number =>
   began !== undefined && time > began / 2 ? time - began : time;

@@ -32,15 +32,15 @@ export function speedText(speed: number): string {
 
 export const CANVAS_FONT = '"Inter Variable", system-ui, sans-serif';
 
-export const formatCount = (many: number, singular: string, more = `${singular}s`): string =>
-  `${many} ${many === 1 ? singular : more}`;
+export const formatCount = (count: number, singular: string, plural = `${singular}s`): string =>
+  `${count} ${count === 1 ? singular : plural}`;
 
 export const capitalize = (text: string): string =>
   `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 
 /**
- * Cites a source, as in `Raft paper, section 5.2.` A file of the repository is left out: the page
- * can't open it.
+ * Cites a source, as in `Raft paper, section 5.2.` A file of the repository is left out: the
+ * playground can't open it.
  */
 export const sourceText = (source: string): string =>
   source.startsWith('docs/') ? '' : `${source}.`;
@@ -52,7 +52,7 @@ export const ruleText = ({ name, source }: Rule): string =>
 const NUMBER_WORDS = 'zero one two three four five six seven eight nine'.split(' ');
 
 /** Spells out numbers below ten, and leaves the others as digits. */
-export const numberWord = (many: number): string => NUMBER_WORDS[many] ?? `${many}`;
+export const numberWord = (count: number): string => NUMBER_WORDS[count] ?? `${count}`;
 
 /** Formats a size, such as `1.9 kB`. */
 export function formatBytes(bytes: number): string {
@@ -69,7 +69,7 @@ export const withoutPadding = (text: string): string => text.replace(/\.{4,}…?
 /** Turns `heartbeat_interval` into `Heartbeat interval`. */
 export const settingName = (name: string): string => capitalize(name.replaceAll('_', ' '));
 
-const BINARY = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
+const BINARY_UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
 
 /** Returns a value in a larger unit or with separators; undefined if it is readable as it is. */
 export function readableValue(kind: SettingKind, text: string): string | undefined {
@@ -83,11 +83,11 @@ export function readableValue(kind: SettingKind, text: string): string | undefin
   if (kind === 'count') return value < 10_000 ? undefined : withThousands(value);
   if (kind !== 'bytes') return undefined;
   let unit = 0;
-  while (value >= 1024 && value % 1024 === 0 && unit < BINARY.length - 1) {
+  while (value >= 1024 && value % 1024 === 0 && unit < BINARY_UNITS.length - 1) {
     value /= 1024;
     unit += 1;
   }
-  return unit === 0 ? undefined : `${value} ${BINARY[unit]}`;
+  return unit === 0 ? undefined : `${value} ${BINARY_UNITS[unit]}`;
 }
 
 /** Returns the color of an answer. Only OK is green, because a value that was read may be stale. */
@@ -104,10 +104,12 @@ export const withThousands = (value: number): string =>
 export function defaultAndLimits({ kind, low, high, unit, default: usual }: SettingView): string {
   if (kind === 'choice') return `Default ${usual}.`;
   if (kind === 'switch') return `Default ${usual === 'true' ? 'on' : 'off'}.`;
-  const [from, to, otherwise] = [low, high, usual].map((text) => readableValue(kind, text) ?? text);
+  const [from, to, defaultText] = [low, high, usual].map(
+    (text) => readableValue(kind, text) ?? text,
+  );
   const each = kind === 'latency' ? 'each delay ' : '';
-  const counted = kind === 'count' || to === high ? ` ${unit}`.trimEnd() : '';
-  return `Default ${otherwise}; ${each}${from} to ${to}${counted}.`;
+  const unitSuffix = kind === 'count' || to === high ? ` ${unit}`.trimEnd() : '';
+  return `Default ${defaultText}; ${each}${from} to ${to}${unitSuffix}.`;
 }
 
 export const KIND_NAMES: Record<MessageKind, string> = {
@@ -246,6 +248,6 @@ export function messagesText(messages: readonly MessageView[]): string {
   const kinds = new Map<MessageKind, number>();
   for (const { kind } of messages) kinds.set(kind, (kinds.get(kind) ?? 0) + 1);
   const sorted = [...kinds].sort(([, one], [, other]) => other - one);
-  const listed = sorted.map(([kind, many]) => `${KIND_NAMES[kind]}, ${many}`);
+  const listed = sorted.map(([kind, count]) => `${KIND_NAMES[kind]}, ${count}`);
   return `${formatCount(messages.length, 'message')} in flight: ${listed.join('; ')}.`;
 }
