@@ -23,7 +23,7 @@
  * - A sentence stays in one text or in inline elements, because a browser translates the parts
  *   around a button one by one. An element that holds only a key, a value, a command or a reply
  *   gets `translate="no"`.
- * - A command, panel or view is offered for a trace only if its list `OF_TRACES` has it. It then
+ * - A command, panel or view is offered for a trace only if its `TRACE_*` list has it. It then
  *   takes the names of servers from `shown.nameOf`, and never passes a trace's text through
  *   `ui/Prose.svelte`.
  *

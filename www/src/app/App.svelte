@@ -72,27 +72,27 @@ const isFirstVisit = lessons.isFirstVisit && !liveToken(location.hash);
  */
 let awaitsOffer = $state(isFirstVisit);
 const atHome = $derived(panel.shown === 'home');
-const open = $derived(panel.shown !== undefined);
+const isPanelOpen = $derived(panel.shown !== undefined);
 const inLesson = $derived(lessons.lesson !== undefined);
 const offersLesson = $derived(
-  !inLesson && (awaitsOffer || lessons.offered) && !open && !presenting.isOn,
+  !inLesson && (awaitsOffer || lessons.offered) && !isPanelOpen && !presenting.isOn,
 );
 /**
  * The parts of the drawing that get a hint on the first visit, one after the other, each for
- * `MARK_TIME` ms.
+ * `HINT_TIME` ms.
  */
-const MARKS = ['timer', 'entry'] as const;
-const MARK_TIME = 7000;
-/** The index in `MARKS` of the mark that is explained now, or -1 before the first. */
-let mark = $state(-1);
-const explained = $derived(session.shown.trace ? undefined : MARKS[mark]);
+const HINTS = ['timer', 'entry'] as const;
+const HINT_TIME = 7000;
+/** The index in `HINTS` of the hint that is shown now, or -1 before the first. */
+let hintIndex = $state(-1);
+const explained = $derived(session.shown.trace ? undefined : HINTS[hintIndex]);
 $effect(() => {
-  if (!lessons.offered || untrack(() => mark) >= 0) return;
-  mark = 0;
+  if (!lessons.offered || untrack(() => hintIndex) >= 0) return;
+  hintIndex = 0;
   const timer = setInterval(() => {
-    mark += 1;
-    if (mark === MARKS.length) clearInterval(timer);
-  }, MARK_TIME);
+    hintIndex += 1;
+    if (hintIndex === HINTS.length) clearInterval(timer);
+  }, HINT_TIME);
 });
 // Close a sheet when a fault is picked: it would cover the servers to choose from, and the caption.
 $effect(() => {
@@ -101,7 +101,7 @@ $effect(() => {
   untrack(() => (page.telling.actionWalkthrough ? panel.clear() : panel.close()));
 });
 /** Whether the lesson is shown in brief, because another panel has taken its place. */
-const brief = $derived(inLesson && open);
+const brief = $derived(inLesson && isPanelOpen);
 /** The height of the caption, which is above the view on phones, in pixels. */
 const CAPTION_HEIGHT = 60;
 const NOTICE_HEIGHT = 12;
@@ -110,7 +110,7 @@ const captionHeight = $derived(CAPTION_HEIGHT + (feedback.notice === '' ? 0 : NO
  * Whether the caption needs the visitor's attention: a fault waits for its target, or a problem is
  * shown.
  */
-const asks = $derived(tool.fault !== undefined || feedback.problem !== undefined);
+const needsAttention = $derived(tool.fault !== undefined || feedback.problem !== undefined);
 /**
  * Whether the view switch has Summary. A narrow window offers that of a simulation only in Find
  * anything.
@@ -121,7 +121,7 @@ const offersSummary = $derived(
 const isOfWholeRun = $derived(views.shown === 'summary' || views.shown === 'compare');
 /** Whether Compare is shown. It is about many runs, and needs the room of the logs. */
 const isComparing = $derived(views.shown === 'compare');
-const hasSmallSwitch = $derived(open || inLesson || flat.current);
+const hasSmallSwitch = $derived(isPanelOpen || inLesson || flat.current);
 /** The width of the view switch in pixels, which depends on the views that it lists. */
 const switchWidth = $derived(
   session.shown.trace ? 184 : (offersSummary ? 444 : 352) + (views.offersCompare ? 88 : 0),
@@ -132,13 +132,15 @@ const isAboutMoment = $derived(
     ? page.incidents.caption !== undefined
     : !isOfWholeRun,
 );
-const hasCaption = $derived(isAboutMoment || asks || feedback.notice !== '' || playback.underway);
+const hasCaption = $derived(
+  isAboutMoment || needsAttention || feedback.notice !== '' || playback.underway,
+);
 const isSmall = $derived(phone.current || flat.current);
 const isAboutLogs = $derived(
   panel.shown === 'story' ||
     (lessons.step?.logs === true && panel.shown !== 'logs' && !(flat.current && brief)),
 );
-const showsTable = $derived(Boolean(session.shown.stage?.table) && !open && !flat.current);
+const showsTable = $derived(Boolean(session.shown.stage?.table) && !isPanelOpen && !flat.current);
 /** Small screens have room for the logs only while a text is about them. */
 const showsLogs = $derived(isAboutLogs || (!isComparing && (!isSmall || showsTable)));
 /**
@@ -158,7 +160,7 @@ let height = $state(0);
  * tall phone.
  */
 const aboveLesson = $derived(
-  phone.current && !open && (inLesson || (offersLesson && height > 560)),
+  phone.current && !isPanelOpen && (inLesson || (offersLesson && height > 560)),
 );
 let offerHeight = $state(0);
 let lessonHeight = $state(0);
@@ -167,7 +169,7 @@ let panelHeight = $state(0);
 const sheetPart = $derived.by(() => {
   if (!logsOnStage) return 0.54;
   if (panel.shown === 'story') return 0.38;
-  return open ? 0.46 : 0.42;
+  return isPanelOpen ? 0.46 : 0.42;
 });
 const sheetHeight = $derived(Math.min(sheetPart * height, 400));
 /** The most height that the cluster gives up. A sheet that is enlarged further covers it. */
@@ -184,15 +186,15 @@ const covered = $derived.by(() => {
   const logs = logsOnStage ? logsHeight : 0;
   if (sheets.current) {
     const cardHeight = inLesson ? lessonHeight : offerHeight;
-    const sheet = open ? panelHeight : cardHeight;
+    const sheet = isPanelOpen ? panelHeight : cardHeight;
     const bottom = Math.min(sheet, maxCovered) + logs;
-    const captionRoom = aboveLesson || (phone.current && asks) ? captionHeight : 0;
+    const captionRoom = aboveLesson || (phone.current && needsAttention) ? captionHeight : 0;
     const top = brief ? lessonHeight : captionRoom;
     return { left: 0, right: 0, top, bottom };
   }
 
   const left = offersLesson;
-  const right = open || inLesson;
+  const right = isPanelOpen || inLesson;
   if (flat.current) return { left: left ? 308 : 0, right: right ? 308 : 0, top: 0, bottom: logs };
   return {
     left: left ? 392 : 0,
@@ -249,21 +251,21 @@ const address = new Address(page, start);
 if (hasOwnDraft()) void address.arrived.then(() => panel.open('edit'));
 
 /** The text of the button that was clicked last. */
-let clicked = '';
+let lastClickedText = '';
 /** Takes the focus from a clicked button, so that keys work as shortcuts again. */
-function release(event: MouseEvent): void {
+function releaseFocus(event: MouseEvent): void {
   // `detail` counts the clicks of a pointer, so it is 0 if a key pressed the button.
   panel.byKey = event.detail === 0;
   const pressed =
     event.target instanceof Element ? event.target.closest('button, [role="button"]') : null;
   const text = pressed?.textContent ?? '';
-  if (event.detail > 1 && text !== clicked && pressed instanceof HTMLButtonElement) {
+  if (event.detail > 1 && text !== lastClickedText && pressed instanceof HTMLButtonElement) {
     // The second click of a double click was not meant for what has taken the button's place.
     event.preventDefault();
     event.stopPropagation();
     return;
   }
-  clicked = text;
+  lastClickedText = text;
   const focusable = pressed instanceof HTMLElement || pressed instanceof SVGElement;
   if (event.detail > 0 && focusable && !pressed.closest('[role="dialog"]')) pressed.blur();
 }
@@ -272,7 +274,7 @@ function release(event: MouseEvent): void {
 <svelte:window
   onkeydowncapture={() => (panel.byKey = true)}
   onkeydown={(event) => onKey(event, page)}
-  onclickcapture={release}
+  onclickcapture={releaseFocus}
 />
 
 {#if presenting.isOn}
@@ -303,7 +305,7 @@ function release(event: MouseEvent): void {
         fits={logsOnStage ? 'ring' : undefined}
         inset={covered}
         {narrow}
-        explains={explained === 'timer' && !open}
+        explains={explained === 'timer' && !isPanelOpen}
       />
       {#if lessons.picture.marks.length > 0}
         <Marks selectors={lessons.picture.marks} />
@@ -319,7 +321,9 @@ function release(event: MouseEvent): void {
         <View />
       </div>
     {/if}
-    {#if (hasCaption && covered.bottom === 0 && !(flat.current && brief)) || aboveLesson || asks}
+    {#if (hasCaption && covered.bottom === 0 && !(flat.current && brief)) ||
+      aboveLesson ||
+      needsAttention}
       <div class="caption"><Caption /></div>
     {/if}
     {#if covered.bottom === 0 && !inLesson && !tool.fault && !presenting.isOn}
@@ -330,7 +334,7 @@ function release(event: MouseEvent): void {
       !phone.current &&
       covered.bottom === 0 &&
       !brief &&
-      !(flat.current && (open || inLesson))}
+      !(flat.current && (isPanelOpen || inLesson))}
       <div class="switch">
         <ViewSwitch {offersSummary} small={hasSmallSwitch} />
       </div>
@@ -355,7 +359,7 @@ function release(event: MouseEvent): void {
   {#if offersLesson && startError === ''}
     <FirstCard bind:height={offerHeight} isLoading={awaitsOffer} loaded={address.arrived} />
   {/if}
-  {#if open && !isLoading}
+  {#if isPanelOpen && !isLoading}
     <Panel bind:height={panelHeight} />
   {/if}
   <NotSaved />

@@ -15,23 +15,24 @@ let { height = $bindable() }: { height: number } = $props();
 const { session, panel } = getPage();
 const shown = $derived(panel.shown);
 const loading = import('./panels');
-const still = matchMedia('(prefers-reduced-motion: reduce)').matches;
+const reducesMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
 let frame: HTMLElement | undefined = $state();
 /** Whether the visitor has enlarged the sheet. */
 let tall = $state(false);
 
 /** The element that gets the focus back when a panel closes that was opened by a key. */
-let before: Element | null = null;
+let previousFocus: Element | null = null;
 // Whenever a key opens another panel, move the focus into it. `void shown` makes the effect depend
 // on the panel.
 $effect(() => {
   void shown;
   const focused = document.activeElement;
   if (!panel.byKey || frame?.contains(focused)) return undefined;
-  before = focused;
+  previousFocus = focused;
   frame?.focus();
   return () => {
-    if (before instanceof HTMLElement || before instanceof SVGElement) before.focus();
+    if (previousFocus instanceof HTMLElement || previousFocus instanceof SVGElement)
+      previousFocus.focus();
   };
 });
 </script>
@@ -57,7 +58,7 @@ $effect(() => {
   data-panel={shown}
   bind:this={frame}
   bind:clientHeight={height}
-  in:fly={{ x: 12, duration: still ? 0 : 180, easing: cubicOut }}
+  in:fly={{ x: 12, duration: reducesMotion ? 0 : 180, easing: cubicOut }}
 >
   {#if shown !== 'home'}
     <SheetHandle bind:tall onclose={panel.close} />

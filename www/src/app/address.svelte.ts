@@ -50,7 +50,7 @@ export class Address {
    * The number of navigations in progress. Until they end, the page follows the address and does
    * not write it.
    */
-  #arriving = $state(0);
+  #pendingNavigations = $state(0);
   #arrived: Promise<void> = Promise.resolve();
 
   /** The name of the run, as in its address: `lesson=election`. */
@@ -74,44 +74,44 @@ export class Address {
    */
   constructor(page: Page, start: () => Promise<void>) {
     this.#page = page;
-    this.#arrive(async () => {
+    this.#navigate(async () => {
       await start();
       await this.#openAtStart();
     });
-    $effect(() => on(window, 'popstate', () => this.#arrive(() => this.#openEntry())));
+    $effect(() => on(window, 'popstate', () => this.#navigate(() => this.#openEntry())));
     $effect(() => {
-      if (this.#arriving > 0) return;
+      if (this.#pendingNavigations > 0) return;
       this.#write();
       // The title is set after the new entry exists, so that the previous entry keeps its own.
       document.title = this.#title;
     });
     $effect(() => {
-      if (this.#arriving === 0) this.#remember();
+      if (this.#pendingNavigations === 0) this.#remember();
     });
   }
 
-  /** Resolves when the page shows what its address names. */
+  /** Resolves when the playground shows what its address names. */
   get arrived(): Promise<void> {
     return this.#arrived;
   }
 
-  #arrive(open: () => Promise<void>): void {
-    this.#arriving += 1;
+  #navigate(open: () => Promise<void>): void {
+    this.#pendingNavigations += 1;
     this.#arrived = this.#arrived
       .then(async () => {
         await open();
         // Wait for Svelte's effects, because one of them ends the lesson after another run has
         // opened.
         await tick();
-        if (this.#arriving === 1) this.#adoptEntry();
+        if (this.#pendingNavigations === 1) this.#adoptEntry();
       })
       .catch(reportError)
       .finally(() => {
-        this.#arriving -= 1;
+        this.#pendingNavigations -= 1;
       });
   }
 
-  /** Makes the current history entry stand for what the page shows. */
+  /** Makes the current history entry stand for what the playground shows. */
   #adoptEntry(): void {
     const { session, lessons, scenarios } = this.#page;
     const { opened } = session.shown;
@@ -126,9 +126,9 @@ export class Address {
     // named one.
     const query = new URLSearchParams(location.search);
     const needsName = scenarios.continued || NAMES.some((name) => query.has(name));
-    const stays = !needsName || location.hash !== '';
+    const keepsAddress = !needsName || location.hash !== '';
     const name = this.#isHome ? HOME : this.#name;
-    history.replaceState(run, '', stays ? location.href : addressOf(name, ''));
+    history.replaceState(run, '', keepsAddress ? location.href : addressOf(name, ''));
   }
 
   /** Adds a history entry if the page now shows something with another name. */
@@ -223,7 +223,7 @@ export class Address {
   async #openEntry(): Promise<void> {
     const { session, scenarios, lessons, locator, panel, views } = this.#page;
     // A later entry is waiting.
-    if (this.#arriving > 1 || session.shown.scenario === undefined) return;
+    if (this.#pendingNavigations > 1 || session.shown.scenario === undefined) return;
 
     const query = new URLSearchParams(location.search);
     const run = runOfEntry();
@@ -235,18 +235,22 @@ export class Address {
     views.followAddress();
     if (isShown) return;
 
-    const left = this.#leftRuns.get(run ?? 0);
+    const savedRun = this.#leftRuns.get(run ?? 0);
     const lesson = query.get('lesson');
-    if (left) await locator.open(left);
+    if (savedRun) await locator.open(savedRun);
     else if (location.hash !== '') await scenarios.openLink();
     else if (lesson !== null) await lessons.begin(lesson);
-    else if (!(await this.#openNamed(query)) && run !== undefined) await this.#openFirstScreen();
+    else {
+      const namesRun = await this.#openNamed(query);
+      if (!namesRun && run !== undefined) await this.#openFirstScreen();
+    }
     // The notice is needless here, because the browser's own buttons lead back to the closed run.
     if (session.feedback.notice === RUN_CLOSED) session.feedback.notice = '';
   }
 
   async #openFirstScreen(): Promise<void> {
     const { lessons } = this.#page;
-    if (await lessons.prepareFirst()()) lessons.offerFirst();
+    const openFirst = lessons.prepareFirst();
+    if (await openFirst()) lessons.offerFirst();
   }
 }

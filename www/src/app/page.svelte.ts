@@ -165,7 +165,7 @@ export class Page {
         diagram.reset();
         zoom.reset();
         panel.closeOfRun();
-        if (session.shown.opened > 0) void this.#tellOfApplications();
+        if (session.shown.opened > 0) void this.#describeApplications();
       });
     });
 
@@ -213,11 +213,11 @@ export class Page {
    * Opens the description of a scenario with applications. It says what the failure search's
    * additional checks saw.
    */
-  async #tellOfApplications(): Promise<void> {
+  async #describeApplications(): Promise<void> {
     const { session, panel } = this;
-    const isTold =
+    const hasDescription =
       (await session.queue.ask('hasApplications')) === true && session.shown.scenario?.about;
-    if (isTold && panel.shown === undefined) panel.open('about');
+    if (hasDescription && panel.shown === undefined) panel.open('about');
   }
 
   #recordingTitle(): string | undefined {

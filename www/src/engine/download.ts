@@ -12,22 +12,22 @@ declare const CORE_SIZE: number;
 
 let received = 0;
 const watchers = new Set<(part: number) => void>();
-const part = (): number => Math.min(1, received / CORE_SIZE);
+const progress = (): number => Math.min(1, received / CORE_SIZE);
 
 /**
  * Reports the progress from 0 to 1, now and after each chunk. Returns a function that unsubscribes.
  */
 export function watchDownload(watcher: (part: number) => void): () => void {
   watchers.add(watcher);
-  watcher(part());
+  watcher(progress());
   return () => watchers.delete(watcher);
 }
 
-async function count({ body }: Response): Promise<void> {
+async function trackProgress({ body }: Response): Promise<void> {
   const reader = body?.getReader();
-  for (let piece = await reader?.read(); piece?.value; piece = await reader?.read()) {
-    received += piece.value.length;
-    for (const watcher of watchers) watcher(part());
+  for (let chunk = await reader?.read(); chunk?.value; chunk = await reader?.read()) {
+    received += chunk.value.length;
+    for (const watcher of watchers) watcher(progress());
   }
 }
 
@@ -42,7 +42,7 @@ async function download(): Promise<WebAssembly.Module> {
   const response = await fetch(address);
   if (!response.ok) throw new Error(`The host answered ${response.status} for ${response.url}`);
   // The compiler gets the response itself: only then does a browser keep the compiled code.
-  const [, module] = await Promise.all([count(response.clone()), compile(response)]);
+  const [, module] = await Promise.all([trackProgress(response.clone()), compile(response)]);
   return module;
 }
 

@@ -3,6 +3,8 @@
 /** A bug in the core. The core can't be used afterwards, unlike after a refused action. */
 export class CorePanic extends Error {}
 
+const PANIC_PREFIX = 'flotilla: ';
+
 let lastPanic = '';
 
 /** Turns a panic of the core into a `CorePanic`: unlike a refusal, it is a WebAssembly trap. */
@@ -25,7 +27,8 @@ export function keepPanicMessages(): void {
   const report = console.error.bind(console);
   console.error = (...args: unknown[]) => {
     const [first] = args;
-    if (typeof first === 'string' && first.startsWith('flotilla: ')) lastPanic = first.slice(10);
+    if (typeof first === 'string' && first.startsWith(PANIC_PREFIX))
+      lastPanic = first.slice(PANIC_PREFIX.length);
     report(...args);
   };
 }

@@ -3,16 +3,16 @@
  */
 const start = (): Worker => new Worker(new URL('./worker.ts', import.meta.url), { type: 'module' });
 
-let first: Worker | undefined = start();
+let earlyWorker: Worker | undefined = start();
 // Drop a worker that fails before the engine listens. The engine then starts another, and sees its
 // error.
-first.onerror = () => {
-  first = undefined;
+earlyWorker.onerror = () => {
+  earlyWorker = undefined;
 };
 
 /** Returns the worker that was started early, or a new one if it is already in use. */
 export function freshWorker(): Worker {
-  const worker = first ?? start();
-  first = undefined;
+  const worker = earlyWorker ?? start();
+  earlyWorker = undefined;
   return worker;
 }

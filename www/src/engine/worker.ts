@@ -60,11 +60,11 @@ function answer(request: Exclude<CoreRequest, { do: 'run' }>): unknown {
       return updateWithFile(next, undefined, request.options);
     }
     case 'ask':
-      return call(openPlayground(), request.method, request.args);
+      return call(requireOpenRun(), request.method, request.args);
     case 'go': {
       const { method, args } = request;
-      const result = method && call(openPlayground(), method, args);
-      return updateWithFile(openPlayground(), result, request.options);
+      const result = method && call(requireOpenRun(), method, args);
+      return updateWithFile(requireOpenRun(), result, request.options);
     }
   }
 }
@@ -77,7 +77,7 @@ async function run(
   id: number,
   request: CoreRequest & { do: 'run' },
 ): Promise<RawUpdate | undefined> {
-  const on = openPlayground();
+  const target = requireOpenRun();
   const args = [...request.args, STEPS_PER_CALL];
   const options = { ...request.options, servers: 0, newestOnly: true };
   const state = { options, drawn: true, halted: false };
@@ -87,12 +87,12 @@ async function run(
   for (;;) {
     const until = performance.now() + YIELD_EVERY;
     let done: unknown;
-    do done = guard(() => call(on, request.method, args));
+    do done = guard(() => call(target, request.method, args));
     while (done !== true && performance.now() < until);
-    if (done === true) return guard(() => update(on, true, request.options));
+    if (done === true) return guard(() => update(target, true, request.options));
 
     if (state.drawn && performance.now() >= updateAt) {
-      send({ id, progress: guard(() => update(on, false, state.options)) });
+      send({ id, progress: guard(() => update(target, false, state.options)) });
       state.drawn = false;
       updateAt = performance.now() + UPDATE_EVERY;
     }
@@ -126,44 +126,44 @@ function onControl(control: RunControl): void {
   resume();
 }
 
-function openPlayground(): OpenRun {
+function requireOpenRun(): OpenRun {
   if (playground === undefined) throw new Error('no scenario is open');
   return playground;
 }
 
-function call(on: OpenRun, method: Method, args: readonly unknown[]): unknown {
-  const found: AnyFunction | undefined = Reflect.get(on, method);
-  if (found === undefined) throw new MethodMissing(NOT_OF_TRACES);
+function call(target: OpenRun, method: Method, args: readonly unknown[]): unknown {
+  const implementation: AnyFunction | undefined = Reflect.get(target, method);
+  if (implementation === undefined) throw new MethodMissing(NOT_OF_TRACES);
   // The core writes absence as null; its types say undefined.
-  return found.apply(on, [...args]) ?? undefined;
+  return implementation.apply(target, [...args]) ?? undefined;
 }
 
-function update(on: OpenRun, result: unknown, options: UpdateOptions): RawUpdate {
+function update(target: OpenRun, result: unknown, options: UpdateOptions): RawUpdate {
   const { servers, message, server, newestOnly } = options;
   const next: RawUpdate = {
     result,
-    update: on.update(servers, message, server, newestOnly),
-    stage: on.stage(),
+    update: target.update(servers, message, server, newestOnly),
+    stage: target.stage(),
   };
-  const logs = on.changedLogs();
+  const logs = target.changedLogs();
   if (logs !== undefined) next.logs = logs;
-  if (on instanceof TracePlayground) return next;
-  const connections = on.connections();
+  if (target instanceof TracePlayground) return next;
+  const connections = target.connections();
   if (connections !== sentConnections) next.connections = connections;
   sentConnections = connections;
   return next;
 }
 
 /** Like `update`, but adds the scenario file if it has changed. */
-function updateWithFile(on: OpenRun, result: unknown, options: UpdateOptions): RawUpdate {
-  const next = update(on, result, options);
-  const changes = on instanceof TracePlayground ? 0 : on.changes();
+function updateWithFile(target: OpenRun, result: unknown, options: UpdateOptions): RawUpdate {
+  const next = update(target, result, options);
+  const changes = target instanceof TracePlayground ? 0 : target.changes();
   if (changes === sentChanges) return next;
   sentChanges = changes;
 
-  if (on instanceof TracePlayground) {
-    const scenario = on.scenario();
-    const trace = on.trace();
+  if (target instanceof TracePlayground) {
+    const scenario = target.scenario();
+    const trace = target.trace();
     const hasStory = trace.failure != null;
     return {
       ...next,
@@ -171,13 +171,13 @@ function updateWithFile(on: OpenRun, result: unknown, options: UpdateOptions): R
     };
   }
 
-  const toml = on.toml();
-  const recording = on.recording() ?? undefined;
-  const scenario = on.scenario();
-  const settings = on.settings();
-  const exercise = on.exercise() ?? undefined;
-  const actionFacts = on.actionFacts();
-  const hasStory = on.hasStory();
+  const toml = target.toml();
+  const recording = target.recording() ?? undefined;
+  const scenario = target.scenario();
+  const settings = target.settings();
+  const exercise = target.exercise() ?? undefined;
+  const actionFacts = target.actionFacts();
+  const hasStory = target.hasStory();
   return {
     ...next,
     scenarioFile: { toml, scenario, actionFacts, settings, exercise, recording, hasStory },

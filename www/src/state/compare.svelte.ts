@@ -85,7 +85,7 @@ export class Compare {
     $effect(() => {
       void session.shown.opened;
       untrack(() => {
-        this.#forget();
+        this.#reset();
         this.incident = 0;
         // Clear the changes, because they may name servers and faults that the new scenario lacks.
         this.#fillForm([], []);
@@ -108,7 +108,8 @@ export class Compare {
       // A recording always counts as current, or each update of a live one would restart the
       // comparison.
       const isCurrent = this.#files.includes(session.toml()) || session.shown.recording;
-      if (isShown && (this.#files.length === 0 || !isCurrent)) untrack(() => void this.#read());
+      if (isShown && (this.#files.length === 0 || !isCurrent))
+        untrack(() => void this.#loadSubject());
     });
     // Once the reader leaves the view, a reload continues their run instead of the link's
     // comparison.
@@ -129,8 +130,8 @@ export class Compare {
     this.views.show('compare');
   }
 
-  openIncident(at: number): void {
-    this.incident = at;
+  openIncident(index: number): void {
+    this.incident = index;
     this.#reopen([]);
   }
 
@@ -170,7 +171,7 @@ export class Compare {
     this.#changes = withoutProxies([...changes]);
     this.focused = paths[0];
     this.open();
-    void this.#read();
+    void this.#loadSubject();
   }
 
   #fillForm(changes: readonly SettingChange[], paths: readonly string[]): void {
@@ -185,7 +186,7 @@ export class Compare {
     this.drafts[BOTH + path] = undefined;
   }
 
-  #forget(): void {
+  #reset(): void {
     this.stop();
     this.#opener?.stop();
     this.#requestCount += 1;
@@ -197,10 +198,10 @@ export class Compare {
     this.refusal = '';
   }
 
-  async #read(): Promise<void> {
+  async #loadSubject(): Promise<void> {
     const { session, incidents } = this;
-    this.#forget();
-    const asked = this.#requestCount;
+    this.#reset();
+    const request = this.#requestCount;
     this.#files = [session.toml()];
     try {
       // Pause, because Compare hides the run, and the indexes of a recording's incidents must not
@@ -209,8 +210,8 @@ export class Compare {
       if (session.shown.recording) await incidents.readSummary();
       await session.branches.refresh();
       const subject = await session.queue.ask('compareSubject', this.incident);
-      if (asked !== this.#requestCount) return;
-      if (subject === REPLACED) return this.#read();
+      if (request !== this.#requestCount) return;
+      if (subject === REPLACED) return this.#loadSubject();
       const isKnown = (path: string): boolean =>
         subject.fields.some((field) => field.path === path);
       if (!this.paths.some(isKnown)) this.paths = [...subject.offered, ...this.paths];
@@ -316,9 +317,9 @@ export class Compare {
   async #readReport(): Promise<void> {
     const { setup } = this;
     if (setup === undefined) return;
-    const asked = this.session.queue.library('compareReport', setup, this.#outcomes);
+    const pending = this.session.queue.library('compareReport', setup, this.#outcomes);
     // A failure is ignored here, because the page already reports a core that has stopped.
-    const report = await asked.catch(() => undefined);
+    const report = await pending.catch(() => undefined);
     if (setup === this.setup) this.report = report;
   }
 
@@ -327,7 +328,7 @@ export class Compare {
     const { session, views } = this;
     const name = `${'AB'[side]}, seed ${seed}`;
     const subject = this.subject?.encoded ?? '';
-    const show = async (report: Report): Promise<void> => {
+    const openRun = async (report: Report): Promise<void> => {
       this.#opener?.stop();
       if (!('encodedRun' in report)) throw new Error('error' in report ? report.error : '');
       // Add a history entry, so that Back leads to the comparison.
@@ -341,7 +342,7 @@ export class Compare {
 
     this.#opener?.stop();
     this.#opener = new Workers((report) =>
-      show(report).catch((error: unknown) => {
+      openRun(report).catch((error: unknown) => {
         session.feedback.problem = { title: "Can't open this run", text: errorText(error) };
       }),
     );

@@ -36,8 +36,8 @@ export class GivenLogs {
   /** The answers, for as long as they hold for the moment shown. */
   readonly atRest: LogAnswers | undefined = $derived.by(() => {
     const { stage, hasStory } = this.session.shown;
-    const holds = this.isOfRun && stage?.table?.isAtRest && !hasStory;
-    return holds ? this.answers : undefined;
+    const isValid = this.isOfRun && stage?.table?.isAtRest && !hasStory;
+    return isValid ? this.answers : undefined;
   });
   /** The table of the open run, unless that is an exercise. */
   readonly #runTable: string | undefined = $derived.by(() => {

@@ -73,13 +73,14 @@ export class Incidents {
   follow(read: () => Promise<unknown>): void {
     const { session } = this;
     let readAt = Number.NEGATIVE_INFINITY;
-    const known = $derived(
+    const progressKey = $derived(
       `${session.shown.run} ${session.shown.headTime} ${session.playback.playing}`,
     );
     $effect(() => {
-      void [known, session.shown.scenario];
-      if (this.isLoading || (session.playback.playing && performance.now() < readAt + READ_EVERY))
-        return;
+      void [progressKey, session.shown.scenario];
+      if (this.isLoading) return;
+      const isThrottled = session.playback.playing && performance.now() < readAt + READ_EVERY;
+      if (isThrottled) return;
       readAt = performance.now();
       untrack(() => void read());
     });
@@ -87,7 +88,8 @@ export class Incidents {
 
   readSummary = async (): Promise<void> => {
     const { session } = this;
-    while ((await session.queue.ask('summarize', STEPS_PER_CALL)) === false);
+    let hasMore = true;
+    while (hasMore) hasMore = (await session.queue.ask('summarize', STEPS_PER_CALL)) === false;
     const summary = await session.queue.ask('summary');
     if (summary === REPLACED) return;
     this.summary = summary;
@@ -96,13 +98,13 @@ export class Incidents {
 
   async showSteps({ title, steps }: IncidentView): Promise<void> {
     this.views.show('cluster');
-    const told = steps.map(({ time, title, text, server }) => ({
+    const storySteps = steps.map(({ time, title, text, server }) => ({
       position: 0,
       step: { title, text, mark: server == null ? [] : [`n${server}`] },
       time,
       event: undefined,
     }));
-    await this.telling.open({ of: 'incident', title, steps: told });
+    await this.telling.open({ of: 'incident', title, steps: storySteps });
     await this.story.show(0);
   }
 

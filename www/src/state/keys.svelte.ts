@@ -32,10 +32,10 @@ export class Keys {
   /** A line for each key that the present step names, but that the stage has no room for. */
   readonly undrawn: readonly string[] = $derived.by(() => {
     const named = this.story.present?.subject?.keys.map(keyText) ?? [];
-    const left = this.shown.filter(
+    const hidden = this.shown.filter(
       ({ key, rank }) => rank >= this.drawnRows && named.includes(keyText(key)),
     );
-    return left.flatMap(({ rank }) => this.lineOf(rank) ?? []);
+    return hidden.flatMap(({ rank }) => this.lineOf(rank) ?? []);
   });
 
   constructor(
@@ -93,7 +93,7 @@ export class Keys {
     const texts = values.map((value) => shorten(withoutPadding(value), MAX_VALUE_LETTERS));
     if (caches.length > MAX_EQUAL_VALUES && new Set(values).size === 1)
       return `${keyText(key)}: ${texts[0]} in all ${caches.length} caches`;
-    return `${keyText(key)}: ${caches.map(({ server }, at) => `n${server} ${texts[at]}`).join(', ')}`;
+    return `${keyText(key)}: ${caches.map(({ server }, index) => `n${server} ${texts[index]}`).join(', ')}`;
   }
 
   follow = (key: KeyName): void => {

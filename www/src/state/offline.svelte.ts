@@ -7,7 +7,7 @@ const CHECK_EVERY = 3_600_000;
 const LOOPBACK = ['localhost', '127.0.0.1', '[::1]'];
 
 export class Offline {
-  /** Whether a newer version of the page is available after a reload. */
+  /** Whether a newer version of the playground is available after a reload. */
   newer = $state(false);
   #checkedAt = 0;
   /**

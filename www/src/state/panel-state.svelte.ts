@@ -65,7 +65,7 @@ export const SECTION_NAMES: Record<Section, { name: string; keywords: string }> 
 };
 
 /** The panels that close when another run opens. */
-const OF_ONE_RUN: readonly PanelId[] = [
+const RUN_PANELS: readonly PanelId[] = [
   'why',
   'source',
   'about',
@@ -76,7 +76,7 @@ const OF_ONE_RUN: readonly PanelId[] = [
 ];
 
 /** The panels that work for a trace, which is the record of a run of a user's own Raft. */
-const OF_TRACES: readonly PanelId[] = [
+const TRACE_PANELS: readonly PanelId[] = [
   'card',
   'about',
   'story',
@@ -88,7 +88,7 @@ const OF_TRACES: readonly PanelId[] = [
   'logs',
   'home',
 ];
-const WIDE: readonly (PanelId | undefined)[] = [
+const WIDE_PANELS: readonly (PanelId | undefined)[] = [
   'branches',
   'edit',
   'failure',
@@ -113,10 +113,10 @@ export class Panel {
    * open.
    */
   readonly #usable = $derived.by(() =>
-    this.#session.shown.trace ? this.#open.filter((id) => OF_TRACES.includes(id)) : this.#open,
+    this.#session.shown.trace ? this.#open.filter((id) => TRACE_PANELS.includes(id)) : this.#open,
   );
   readonly shown = $derived(this.#usable.at(-1));
-  readonly isWide = $derived(this.section !== undefined || WIDE.includes(this.shown));
+  readonly isWide = $derived(this.section !== undefined || WIDE_PANELS.includes(this.shown));
   readonly hasEarlier = $derived(this.#usable.length > 1 || this.section !== undefined);
   /** Whether the last input was a key. If so, a panel that opens gets the focus. */
   byKey = false;
@@ -130,7 +130,7 @@ export class Panel {
 
   open(id: PanelId): void {
     if (id !== 'card') this.section = undefined;
-    this.#open = [...this.#open.filter((known) => known !== id), id];
+    this.#open = [...this.#open.filter((other) => other !== id), id];
   }
 
   /** The open panels, from the bottom. */
@@ -177,7 +177,7 @@ export class Panel {
 
   /** Closes the panels that belong to one run, even below another panel. */
   closeOfRun(): void {
-    this.#retain((id) => !OF_ONE_RUN.includes(id));
+    this.#retain((id) => !RUN_PANELS.includes(id));
   }
 
   /** Opens the card if something is selected, and closes it otherwise. */
@@ -190,7 +190,7 @@ export class Panel {
 
   /** Closes one panel, also below another. */
   drop(id: PanelId | undefined): void {
-    this.#retain((known) => known !== id);
+    this.#retain((other) => other !== id);
     if (id === 'card' && this.#session.shown.selected !== undefined)
       this.#session.select(undefined);
   }

@@ -12,17 +12,20 @@ export class Presenting {
 
   constructor(private readonly panel: Panel) {
     $effect(() => {
-      const fits = Math.min(
+      const fittingScale = Math.min(
         (innerWidth.current ?? 0) / LAYOUT.width,
         (innerHeight.current ?? 0) / LAYOUT.height,
       );
-      scale.by = this.isOn ? Math.max(1, fits) : 1;
+      scale.by = this.isOn ? Math.max(1, fittingScale) : 1;
       document.documentElement.style.setProperty('--scale', String(scale.by));
       document.documentElement.toggleAttribute('data-presenting', this.isOn);
     });
     // Stop presenting when Share opens, because its pictures need the page at its usual size.
     $effect(() => {
-      if (panel.shown === 'share') untrack(() => this.isOn && this.toggle());
+      if (panel.shown === 'share')
+        untrack(() => {
+          if (this.isOn) this.toggle();
+        });
     });
   }
 

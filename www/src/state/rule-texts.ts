@@ -1,4 +1,4 @@
-/** What the page says about each rule that a reader can write. The core names its values. */
+/** What the playground says about each rule that a reader can write. The core names its values. */
 export const RULES = [
   {
     name: 'vote',

@@ -49,7 +49,7 @@ export class OwnRules {
     this.test !== undefined && this.test.report === undefined && this.test.error === undefined,
   );
   /** The run that was open before a failure, and the number under which the failure was opened. */
-  #before: { run: KeptRun & { name: string }; opened: number } | undefined = $state.raw();
+  #runBeforeFailure: { run: KeptRun & { name: string }; opened: number } | undefined = $state.raw();
 
   readonly #session: Session;
   readonly #panel: Panel;
@@ -64,21 +64,25 @@ export class OwnRules {
         // Most runs have no rules, and need not wait for an answer of the core.
         if (!session.toml().includes('[rules]')) this.inRun = NONE;
         else
-          void session.queue.ask('rules').then((texts) => texts !== REPLACED && this.#adopt(texts));
+          void session.queue.ask('rules').then((texts) => {
+            if (texts !== REPLACED) this.#adopt(texts);
+          });
       });
     });
   }
 
   /** The run that an opened failure has replaced. */
   get replaced(): (KeptRun & { name: string }) | undefined {
-    return this.#before?.opened === this.#session.shown.opened ? this.#before.run : undefined;
+    return this.#runBeforeFailure?.opened === this.#session.shown.opened
+      ? this.#runBeforeFailure.run
+      : undefined;
   }
 
   /** Takes over the rules of the open run, and fills the fields with those that are new. */
   #adopt(texts: readonly string[]): void {
     const inRun = { ...NONE };
-    RULES.forEach(({ name }, place) => {
-      const text = texts[place] ?? '';
+    RULES.forEach(({ name }, index) => {
+      const text = texts[index] ?? '';
       inRun[name] = text;
       if (text === '' || text === this.inRun[name] || isSameRule(text, this.drafts[name])) return;
       // Keep the field if a failure has opened with the tested rule, because the reader may have
@@ -141,7 +145,7 @@ export class OwnRules {
     const run = this.replaced ?? { ...session.kept, name, time: undefined, step: undefined };
     const opened = session.shown.opened + 1;
     const done = await session.open(toml, { time: at.time, step: at.step });
-    if (done) this.#before = { run, opened };
+    if (done) this.#runBeforeFailure = { run, opened };
   }
 
   /**

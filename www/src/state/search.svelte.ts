@@ -31,7 +31,7 @@ interface Tally {
   seed: number;
 }
 
-const NOTHING: Tally = {
+const EMPTY_TALLY: Tally = {
   runs: 0,
   steps: 0,
   simulated: 0,
@@ -49,7 +49,7 @@ export class Search {
   options: SearchOptions | undefined = $state.raw();
   /** The injected bug that the search should show; undefined if any failure will do. */
   bug: string | undefined = $state();
-  tally: Tally = $state.raw(NOTHING);
+  tally: Tally = $state.raw(EMPTY_TALLY);
   /** Duration of the search, without the shrinking. */
   seconds = $state(0);
   workerCount = $state(0);
@@ -63,7 +63,7 @@ export class Search {
 
   readonly #workers = new Workers((report) => this.#onReport(report));
   /** The current sums, which are copied to `tally` at intervals. */
-  #runningTally: Tally = NOTHING;
+  #runningTally: Tally = EMPTY_TALLY;
   #startedAt = 0;
   #updatedAt = 0;
   #open: (found: FailureView) => void = () => undefined;
@@ -79,8 +79,8 @@ export class Search {
     this.bug = bug;
     this.#open = open;
 
-    this.#runningTally = NOTHING;
-    this.tally = NOTHING;
+    this.#runningTally = EMPTY_TALLY;
+    this.tally = EMPTY_TALLY;
     this.found = undefined;
     this.shrinking = undefined;
     this.shrunk = undefined;
@@ -99,7 +99,7 @@ export class Search {
   stop(): void {
     if (!this.busy) return;
     this.#workers.stop();
-    this.#update();
+    this.#publishTally();
     const { found } = this;
     if (found === undefined) {
       this.phase = 'stopped';
@@ -137,16 +137,16 @@ export class Search {
       seed: report.seed,
     };
     if (report.found !== undefined) {
-      this.#update();
+      this.#publishTally();
       this.#workers.stop();
       this.found = report.found;
       this.phase = 'shrinking';
       const toHarm = this.bug !== undefined;
       this.#workers.start({ do: 'shrink', found: report.found, maxRuns: MAX_SHRINK_RUNS, toHarm });
-    } else if (performance.now() - this.#updatedAt > UPDATE_EVERY) this.#update();
+    } else if (performance.now() - this.#updatedAt > UPDATE_EVERY) this.#publishTally();
   }
 
-  #update(): void {
+  #publishTally(): void {
     this.#updatedAt = performance.now();
     this.tally = this.#runningTally;
     if (this.phase === 'hunting') this.seconds = (this.#updatedAt - this.#startedAt) / 1000;
@@ -163,7 +163,7 @@ export class Search {
 
   #fail(error: string): void {
     this.#workers.stop();
-    this.#update();
+    this.#publishTally();
     this.error = error;
     this.phase = 'failed';
   }

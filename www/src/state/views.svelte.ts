@@ -13,7 +13,7 @@ const COMPARE = { id: 'compare', name: 'Compare' } as const;
 type View = (typeof VIEWS)[number] | typeof COMPARE;
 type ViewId = View['id'];
 
-const OF_TRACES = VIEWS.filter(({ id }) => id === 'cluster' || id === 'sequence');
+const TRACE_VIEWS = VIEWS.filter(({ id }) => id === 'cluster' || id === 'sequence');
 
 const PARAMETER = 'view';
 /** Names in old links. */
@@ -36,7 +36,7 @@ export class Views {
 
   offersCompare = $state(false);
   readonly offered: readonly View[] = $derived.by(() => {
-    if (this.run.trace) return OF_TRACES;
+    if (this.run.trace) return TRACE_VIEWS;
     return this.offersCompare || this.#shown === 'compare' ? [...VIEWS, COMPARE] : VIEWS;
   });
 
@@ -66,7 +66,7 @@ export class Views {
   }
 
   next(): void {
-    const at = this.offered.findIndex((view) => view.id === this.shown);
-    this.show(this.offered[at + 1]?.id ?? 'cluster');
+    const index = this.offered.findIndex((view) => view.id === this.shown);
+    this.show(this.offered[index + 1]?.id ?? 'cluster');
   }
 }

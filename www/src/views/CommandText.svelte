@@ -11,7 +11,7 @@ const { keys, tool } = getPage();
 
 const name = $derived(key?.name ?? '');
 /** Where the key begins in the text as a word of its own, or 0 if it isn't there. */
-const at = $derived(name === '' ? 0 : `${text} `.indexOf(` ${name} `) + 1);
+const keyOffset = $derived(name === '' ? 0 : `${text} `.indexOf(` ${name} `) + 1);
 
 function onclick(event: MouseEvent): void {
   if (!key || tool.fault) return;
@@ -22,13 +22,13 @@ function onclick(event: MouseEvent): void {
 
 <svelte:options namespace="svg" />
 
-{#if at > 0}
-  {text.slice(0, at - 1)}
+{#if keyOffset > 0}
+  {text.slice(0, keyOffset - 1)}
   <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions -->
   <tspan data-follow={name} data-tip="Follow the key {name}" {onclick}>
-    {text.slice(at - 1, at + name.length)}
+    {text.slice(keyOffset - 1, keyOffset + name.length)}
   </tspan>
-  {text.slice(at + name.length)}
+  {text.slice(keyOffset + name.length)}
 {:else}
   {text}
 {/if}

@@ -10,9 +10,9 @@ let { best = Number.POSITIVE_INFINITY }: { best?: number } = $props();
 const { session } = getPage();
 
 const shown = $derived.by(() => {
-  const [plain, ...others] = session.shown.stage?.shadows ?? [];
+  const [baseline, ...others] = session.shown.stage?.shadows ?? [];
   others.sort((a, b) => Number(b.isUsed) - Number(a.isUsed) || a.missPercent - b.missPercent);
-  return plain === undefined ? [] : [plain, ...others.slice(0, best)];
+  return baseline === undefined ? [] : [baseline, ...others.slice(0, best)];
 });
 </script>
 

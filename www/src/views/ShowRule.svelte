@@ -18,11 +18,11 @@ let found: DecisionView | undefined = $state.raw();
 const decision = $derived(given ?? found);
 
 $effect(() => {
-  const asked = event;
+  const requested = event;
   let isWanted = true;
   found = undefined;
-  if (asked && !session.shown.trace)
-    void untrack(() => session.queue.ask('decision', asked.id)).then((answer) => {
+  if (requested && !session.shown.trace)
+    void untrack(() => session.queue.ask('decision', requested.id)).then((answer) => {
       if (isWanted && answer !== REPLACED) found = answer;
     });
   return () => {

@@ -27,7 +27,7 @@ export const panAndZoom =
     const pressed = new Map<number, number>();
     let moved = false;
     /** Where the selection of a part began. */
-    let selected: number | undefined;
+    let selectionStart: number | undefined;
 
     const along = (event: MouseEvent): number =>
       pointIn(drawing, event)[axis().vertical ? 'y' : 'x'];
@@ -37,7 +37,7 @@ export const panAndZoom =
       const at = along(event);
       if (pressed.size === 0) moved = false;
       const selects = pressed.size === 0 && (event.shiftKey || isOnAxis(event));
-      selected = selects ? timeAt(axis(), at) : undefined;
+      selectionStart = selects ? timeAt(axis(), at) : undefined;
       part.selection = undefined;
       pressed.set(event.pointerId, at);
     }
@@ -47,22 +47,25 @@ export const panAndZoom =
       if (before === undefined) return;
       const at = along(event);
       const time = timeAt(axis(), at);
-      const [other] = [...pressed].flatMap(([id, place]) =>
-        id === event.pointerId ? [] : [place],
+      const [other] = [...pressed].flatMap(([id, position]) =>
+        id === event.pointerId ? [] : [position],
       );
       if (!moved && other === undefined && Math.abs(at - before) < CLICK_DISTANCE) return;
 
       if (!moved) {
         moved = true;
-        if (selected === undefined) part.remember();
+        if (selectionStart === undefined) part.remember();
         drawing.setPointerCapture(event.pointerId);
       }
-      if (selected !== undefined) {
-        part.selection = { from: Math.min(selected, time), to: Math.max(selected, time) };
+      if (selectionStart !== undefined) {
+        part.selection = {
+          from: Math.min(selectionStart, time),
+          to: Math.max(selectionStart, time),
+        };
       } else if (other === undefined) part.pan(timeAt(axis(), before) - time);
       else {
-        const apart = (place: number): number => Math.max(8, Math.abs(place - other));
-        part.zoom(apart(before) / apart(at), timeAt(axis(), (at + other) / 2));
+        const pinchDistance = (position: number): number => Math.max(8, Math.abs(position - other));
+        part.zoom(pinchDistance(before) / pinchDistance(at), timeAt(axis(), (at + other) / 2));
       }
       pressed.set(event.pointerId, at);
     }

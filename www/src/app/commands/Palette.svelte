@@ -18,7 +18,7 @@ const base = $props.id();
 const [early = '', ...entered] = page.typed.split('\n');
 page.typed = '';
 let text = $state(early);
-let at = $state(0);
+let activeIndex = $state(0);
 /**
  * The results among the run's keys and values, which arrive later, with the text that was searched
  * for.
@@ -35,7 +35,9 @@ $effect(() => {
   });
 });
 
-$effect(() => document.getElementById(`${base}-${at}`)?.scrollIntoView({ block: 'nearest' }));
+$effect(() =>
+  document.getElementById(`${base}-${activeIndex}`)?.scrollIntoView({ block: 'nearest' }),
+);
 
 function choose(result: SearchResult | undefined): void {
   if (result === undefined) return;
@@ -48,12 +50,12 @@ function choose(result: SearchResult | undefined): void {
 
 function onkeydown(event: KeyboardEvent): void {
   const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-  if (by !== undefined) at = (at + by + found.length) % Math.max(1, found.length);
-  else if (event.key === 'Enter') choose(found[at]);
+  if (by !== undefined) activeIndex = (activeIndex + by + found.length) % Math.max(1, found.length);
+  else if (event.key === 'Enter') choose(found[activeIndex]);
   else return;
   event.preventDefault();
 }
-function ready(field: HTMLInputElement): void {
+function initField(field: HTMLInputElement): void {
   field.focus();
   if (entered.length > 0) choose(untrack(() => found[0]));
 }
@@ -71,14 +73,14 @@ function ready(field: HTMLInputElement): void {
           aria-label="Find anything"
           aria-expanded="true"
           aria-controls="{base}-results"
-          aria-activedescendant={found.length > 0 ? `${base}-${at}` : undefined}
+          aria-activedescendant={found.length > 0 ? `${base}-${activeIndex}` : undefined}
           placeholder="Find anything"
           autocomplete="off"
           spellcheck="false"
           bind:value={text}
-          oninput={() => (at = 0)}
+          oninput={() => (activeIndex = 0)}
           {onkeydown}
-          {@attach ready}
+          {@attach initField}
         >
       </div>
       {#if inPage.length === 0}
@@ -92,9 +94,9 @@ function ready(field: HTMLInputElement): void {
             role="option"
             tabindex="-1"
             id="{base}-{place}"
-            aria-selected={place === at}
+            aria-selected={place === activeIndex}
             onclick={() => choose(result)}
-            onpointermove={() => (at = place)}
+            onpointermove={() => (activeIndex = place)}
           >
             <Icon />
             <span class="grow">{result.name}</span>

@@ -572,9 +572,9 @@ function command(id: string): Command {
   return found;
 }
 
-const OF_RECORDINGS: readonly string[] = ['simulate', 'what-if'];
+const RECORDING_COMMANDS: readonly string[] = ['simulate', 'what-if'];
 /** The commands that need a scenario file. */
-const OF_SCENARIOS: readonly string[] = [
+const SCENARIO_COMMANDS: readonly string[] = [
   'save',
   'edit',
   'reseed',
@@ -582,8 +582,8 @@ const OF_SCENARIOS: readonly string[] = [
   'compare-settings',
   'as-in-paper',
 ];
-const OF_REAL_SERVERS: readonly string[] = ['crash', 'pause'];
-const OF_SIMULATIONS: readonly string[] = [
+const REAL_SERVER_COMMANDS: readonly string[] = ['crash', 'pause'];
+const SIMULATION_COMMANDS: readonly string[] = [
   ...[...FAULTS, ...CLUSTER_COMMANDS].map(({ id }) => id),
   'heal',
   'align',
@@ -592,7 +592,7 @@ const OF_SIMULATIONS: readonly string[] = [
 ];
 
 /** The commands that work for a trace of a user's own Raft. */
-const OF_TRACES: readonly string[] = [
+const TRACE_COMMANDS: readonly string[] = [
   ...[...newClusterCommands, ...seekCommands].map(({ id }) => id),
   ...['find', 'open', 'save', 'share', 'home', 'start-over', 'reopen'],
   ...['story', 'next-step', 'play', 'back', 'forward', 'back-20', 'forward-20', 'start', 'end'],
@@ -603,13 +603,13 @@ const OF_TRACES: readonly string[] = [
 ];
 
 function isOffered(session: Session, id: string): boolean {
-  if (session.shown.trace) return OF_TRACES.includes(id);
+  if (session.shown.trace) return TRACE_COMMANDS.includes(id);
   if (session.shown.exercise && ['compare-settings', 'edit', 'as-in-paper'].includes(id))
     return false;
-  if (OF_RECORDINGS.includes(id)) return session.shown.isReplay;
-  if (OF_REAL_SERVERS.includes(id) && session.actions.actOnCluster) return true;
-  if (OF_SIMULATIONS.includes(id)) return !session.shown.isReplay;
-  return !(session.shown.recording && OF_SCENARIOS.includes(id));
+  if (RECORDING_COMMANDS.includes(id)) return session.shown.isReplay;
+  if (REAL_SERVER_COMMANDS.includes(id) && session.actions.actOnCluster) return true;
+  if (SIMULATION_COMMANDS.includes(id)) return !session.shown.isReplay;
+  return !(session.shown.recording && SCENARIO_COMMANDS.includes(id));
 }
 
 export const commandTable = (session: Session): CommandTable => ({

@@ -27,8 +27,8 @@ export function onKey(event: KeyboardEvent, page: Page): void {
   if (event.key === 'Escape') {
     page.escape();
     // Take the focus out of the closed panel at once, so that the next key is a shortcut again.
-    const left = page.panel.shown === undefined && target?.closest('[data-panel]');
-    if (left && target instanceof HTMLElement) target.blur();
+    const isInClosedPanel = page.panel.shown === undefined && target?.closest('[data-panel]');
+    if (isInClosedPanel && target instanceof HTMLElement) target.blur();
     return;
   }
 
@@ -69,7 +69,7 @@ function action(event: KeyboardEvent, page: Page): (() => unknown) | undefined {
   const pressed = keyOf(event);
   // Some keyboards have signs on the keys of the digits: a Russian one has ? on Shift 7.
   const isDigit = digit > 0 && !event.ctrlKey && !event.metaKey && pressed !== '?';
-  const chosen = isDigit ? choose(digit, event.shiftKey, page) : undefined;
+  const chosen = isDigit ? digitAction(digit, event.shiftKey, page) : undefined;
   if (chosen) return chosen;
 
   const found = page.commands.all.find((command) => command.key === pressed);
@@ -79,14 +79,14 @@ function action(event: KeyboardEvent, page: Page): (() => unknown) | undefined {
 }
 
 /** Returns the action of a digit key: 1 to 9 select a server, or with Shift a client. */
-function choose(id: number, client: boolean, page: Page): (() => void) | undefined {
+function digitAction(id: number, isClient: boolean, page: Page): (() => void) | undefined {
   const { session } = page;
-  if (client) {
-    return session.shown.clients.some((known) => known.id === id)
+  if (isClient) {
+    return session.shown.clients.some((candidate) => candidate.id === id)
       ? () => session.select({ client: id })
       : undefined;
   }
-  const node = session.shown.nodes.find((known) => known.id === id);
+  const node = session.shown.nodes.find((candidate) => candidate.id === id);
   return node && (() => page.clickServer(node));
 }
 

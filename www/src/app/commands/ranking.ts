@@ -1,4 +1,4 @@
-/** Decides which results match a search, and in which order. It knows nothing of the page. */
+/** Decides which results match a search, and in which order. It knows nothing of the playground. */
 import type { Searchable } from '../../state/commands/command';
 import { wordingsOf } from './synonyms';
 
@@ -36,7 +36,7 @@ type Match = (typeof MATCHES)[number];
 
 function matchOf({ name, terms = [], keywords = '' }: Searchable, text: string): Match | undefined {
   const title = name.toLowerCase();
-  const all = `${title} ${terms.join(' ')} ${keywords.toLowerCase()}`;
+  const searchedText = `${title} ${terms.join(' ')} ${keywords.toLowerCase()}`;
   const words = text.split(' ');
   const stems = stemsOf(text);
   const termStems = terms.map(stemsOf);
@@ -50,8 +50,8 @@ function matchOf({ name, terms = [], keywords = '' }: Searchable, text: string):
   if (words.every((word) => ` ${title}`.includes(` ${word}`))) return 'words of the name';
   if (terms.length > 0 && hasStems(`${title} ${terms.join(' ')}`)) return 'part of the terms';
   if (words.every((word) => title.includes(word))) return 'part of the name';
-  if (words.every((word) => all.includes(word))) return 'keywords';
-  if (hasStems(all)) return 'stems';
+  if (words.every((word) => searchedText.includes(word))) return 'keywords';
+  if (hasStems(searchedText)) return 'stems';
 
   const among = termStems.filter((term) => term.every((stem) => stems.includes(stem)));
   if (among.some((term) => term.length > 1)) return 'long term among other words';
@@ -61,7 +61,10 @@ function matchOf({ name, terms = [], keywords = '' }: Searchable, text: string):
 }
 
 /** Returns the results that match `text` or a synonym, the best first. `text` is in lower case. */
-export function ranked<Result extends Searchable>(all: readonly Result[], text: string): Result[] {
+export function ranked<Result extends Searchable>(
+  results: readonly Result[],
+  text: string,
+): Result[] {
   const wordings = wordingsOf(text);
   const rankOf = (result: Result): number => {
     // A whole name of several words means that result. A single word may also be a term,
@@ -75,7 +78,7 @@ export function ranked<Result extends Searchable>(all: readonly Result[], text: 
     return Math.min(...ranks);
   };
 
-  const found = all
+  const found = results
     .map((result) => ({ result, rank: rankOf(result) }))
     .filter(({ rank }) => Number.isFinite(rank))
     .sort((one, other) => one.rank - other.rank);

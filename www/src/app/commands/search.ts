@@ -39,7 +39,7 @@ const recentCommands: string[] = [];
 function serverResults(page: Page, node: NodeView): SearchResult[] {
   const { session, panel, tool } = page;
   const context = session.shown.placeOf(node);
-  const leads = node.status === 'up' && node.role === 'leader' ? 'leader' : '';
+  const leaderKeyword = node.status === 'up' && node.role === 'leader' ? 'leader' : '';
   const faults = SERVER_FAULTS.flatMap((fault): SearchResult[] => {
     if (!page.commands.isOffered(fault.id)) return [];
 
@@ -48,14 +48,14 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
     const choices = faultChoices(fault, context);
     if (!choices) {
       const run = (): unknown => tool.useOnServer(fault, node, '');
-      const own = session.shown.selectedNode?.id === node.id ? key : undefined;
+      const shortcut = session.shown.selectedNode?.id === node.id ? key : undefined;
       const [verb, ...more] = fault.id === 'foreign' ? name.split(' ') : [name];
       return [
         {
           name: [verb, `${fault.id === 'hang' ? 'of ' : ''}n${node.id}`, ...more].join(' '),
           icon,
-          key: own,
-          keywords: `the ${leads}`,
+          key: shortcut,
+          keywords: `the ${leaderKeyword}`,
           run,
         },
       ];
@@ -64,12 +64,12 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
     return choices.map(({ id, name: choice }) => ({
       name: `${name}${fault.id === 'slow' ? '' : ' of'} n${node.id}: ${choice}`,
       icon,
-      keywords: leads,
+      keywords: leaderKeyword,
       run: () => tool.useOnServer(fault, node, id),
     }));
   });
 
-  const orders = [
+  const adminCommands = [
     {
       name: `Make n${node.id} leader`,
       icon: Circle,
@@ -86,7 +86,7 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
   const sections = Object.entries(SECTION_NAMES).map(([id, { name, keywords }]) => ({
     name: `n${node.id}: ${name}`,
     icon: Circle,
-    keywords: `${keywords} ${leads}`,
+    keywords: `${keywords} ${leaderKeyword}`,
     run: () => {
       session.select({ node: node.id });
       panel.section = id as Section;
@@ -97,11 +97,11 @@ function serverResults(page: Page, node: NodeView): SearchResult[] {
       name: `Select ${session.shown.nameOf(node.id)}`,
       icon: Circle,
       key: String(node.id),
-      keywords: `server card state vote lease ${leads}`,
+      keywords: `server card state vote lease ${leaderKeyword}`,
       run: () => session.select({ node: node.id }),
     },
     ...faults,
-    ...(session.shown.isReplay ? [] : orders),
+    ...(session.shown.isReplay ? [] : adminCommands),
     ...(session.shown.trace ? [] : sections),
   ];
 }
@@ -204,11 +204,11 @@ function allResults(page: Page): SearchResult[] {
   );
 
   const subjects = TOPICS.flatMap((topic) =>
-    withNames(page, [...topic.best, ...topic.more]).map((subject, place) => ({
+    withNames(page, [...topic.best, ...topic.more]).map((subject, index) => ({
       name: subject.name,
       icon: Play,
       about: subject.about,
-      terms: place === 0 ? [topic.name.toLowerCase(), ...subject.terms] : subject.terms,
+      terms: index === 0 ? [topic.name.toLowerCase(), ...subject.terms] : subject.terms,
       keywords: `${subject.kind} ${topic.name} ${subject.about}`,
       run: () => openSubject(page, subject),
     })),
@@ -296,24 +296,23 @@ export function search(page: Page, text: string): SearchResult[] {
   if (words.length === 0) {
     const node = page.session.shown.selectedNode;
     // Skip the first result, which selects the server, and offer the next three.
-    const own = node ? serverResults(page, node).slice(1, 4) : [];
+    const forServer = node ? serverResults(page, node).slice(1, 4) : [];
 
-    const again = recentCommands
+    const recent = recentCommands
       .filter((id) => page.commands.isOffered(id))
       .map((id) => {
         const { run, ...rest } = page.commands.get(id);
         return { ...rest, run: () => run(page) };
       });
-    const usual = [...suggestedCommands(page), 'home', 'failure', 'help']
+    const suggested = [...suggestedCommands(page), 'home', 'failure', 'help']
       .filter((id) => page.commands.hasKey(id))
       .map((id) => {
         const { run, ...rest } = page.commands.get(id);
         return { ...rest, run: () => run(page) };
       });
 
-    const seen = new Set<string>();
-    return [...own, ...again, ...usual]
-      .filter(({ name }) => !seen.has(name) && seen.add(name))
+    return [...forServer, ...recent, ...suggested]
+      .filter(({ name }, index, list) => list.findIndex((other) => other.name === name) === index)
       .slice(0, MAX_RESULTS);
   }
 

@@ -69,9 +69,9 @@ const MAX_WORDINGS = 12;
 /** Returns a search as it was typed, and then in Flotilla's words. `text` is in lower case. */
 export function wordingsOf(text: string): string[] {
   let wordings = [text];
-  for (const [theirs, ...ours] of SYNONYMS) {
-    const reworded = wordings.flatMap((known) =>
-      ours.map((synonym) => known.replace(theirs, synonym)),
+  for (const [pattern, ...replacements] of SYNONYMS) {
+    const reworded = wordings.flatMap((wording) =>
+      replacements.map((synonym) => wording.replace(pattern, synonym)),
     );
     wordings = [...new Set([...wordings, ...reworded])].slice(0, MAX_WORDINGS);
   }

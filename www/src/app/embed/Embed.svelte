@@ -63,7 +63,7 @@ async function begin(): Promise<void> {
  * Gives the focus back to the article after a click, so that its keys work. Selected text keeps it,
  * to be copied.
  */
-function release({ detail, target }: MouseEvent): void {
+function releaseFocus({ detail, target }: MouseEvent): void {
   const button = target instanceof Element ? target.closest('button') : null;
   // `detail` is 0 if a key pressed the button, and the focus then stays.
   if (detail === 0 || !(button || (showsStory && getSelection()?.isCollapsed))) return;
@@ -77,7 +77,7 @@ function leaveToArticle(event: WheelEvent): void {
 }
 </script>
 
-<svelte:window onclickcapture={release} onwheelcapture={leaveToArticle} />
+<svelte:window onclickcapture={releaseFocus} onwheelcapture={leaveToArticle} />
 
 {#if showsStory}
   <EmbeddedStory />

@@ -82,12 +82,12 @@ function compare({ subject, changes, done, index, count }: Task & { do: 'compare
   const experiment = new Experiment(subject, changes);
   const setup = experiment.setup();
   send({ setup });
-  let place = 0;
+  let runIndex = 0;
   for (let seed = 1; seed <= setup.seeds; seed += 1) {
     for (const side of setup.hasChange ? [0, 1] : [0]) {
       if (done.some((run) => run.side === side && run.seed === seed)) continue;
-      if (place % count === index) send({ outcome: experiment.run(side, seed) });
-      place += 1;
+      if (runIndex % count === index) send({ outcome: experiment.run(side, seed) });
+      runIndex += 1;
     }
   }
 }

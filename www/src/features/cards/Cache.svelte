@@ -25,12 +25,12 @@ $effect(() => {
 });
 const rows = $derived(listed?.id === detail.id ? listed.rows : []);
 const policy = askPolicy(session, () => detail);
-const PAGE = 100;
-let wanted = $state('');
-let maxRows = $state(PAGE);
+const PAGE_SIZE = 100;
+let filter = $state('');
+let maxRows = $state(PAGE_SIZE);
 let found: FoundKeys = $state.raw({ rows: [], more: 0 });
 $effect(() => {
-  void session.queue.ask('findKeys', wanted, maxRows, detail.id).then((next) => {
+  void session.queue.ask('findKeys', filter, maxRows, detail.id).then((next) => {
     if (next !== REPLACED) found = next;
   });
 });
@@ -48,13 +48,13 @@ function expiryText(left: number | null | undefined): string {
   {#if cache.keys > FEW_KEYS}
     <CacheMap {cache} {rows} policy={policy.current?.used} />
   {/if}
-  {#if cache.keys > 1 || wanted !== ''}
+  {#if cache.keys > 1 || filter !== ''}
     <input
       type="search"
       aria-label="Find a key"
       placeholder="Find a key"
       spellcheck="false"
-      bind:value={wanted}
+      bind:value={filter}
     >
   {/if}
   {#if found.rows.length > 0}
@@ -107,8 +107,8 @@ function expiryText(left: number | null | undefined): string {
         </button>
       </p>
     {/if}
-  {:else if wanted !== ''}
-    <p class="soft">No key contains "{wanted}".</p>
+  {:else if filter !== ''}
+    <p class="soft">No key contains "{filter}".</p>
   {/if}
   {#if cache.keys <= FEW_KEYS}
     <CacheMap {cache} {rows} policy={policy.current?.used} />

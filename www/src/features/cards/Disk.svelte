@@ -18,7 +18,7 @@ const end = $derived(
 );
 const damaged = $derived(isDamaged(disk.files));
 let selected = $state<string>();
-const file = $derived(disk.files.find((known) => known.name === selected));
+const file = $derived(disk.files.find((candidate) => candidate.name === selected));
 
 const percent = (part: number, whole: number): string =>
   `${whole === 0 ? 0 : Math.max(0, Math.min(100, (part / whole) * 100))}%`;
@@ -30,8 +30,8 @@ const lostText = ({ lostBytes, lostFiles }: CrashView): string =>
     .filter(Boolean)
     .join(' and ');
 function storedText(file: FileView): string {
-  const left = file.bytes - file.synced;
-  if (left > 0) return `${formatBytes(file.bytes)}, ${formatBytes(left)} not stored`;
+  const unsynced = file.bytes - file.synced;
+  if (unsynced > 0) return `${formatBytes(file.bytes)}, ${formatBytes(unsynced)} not stored`;
   return file.named
     ? formatBytes(file.bytes)
     : `${formatBytes(file.bytes)}, its name is not stored`;

@@ -1,7 +1,7 @@
 <script lang="ts">
 import type { Action, FileView, NodeDetail, NodeView } from '../../engine/core';
 /**
- * The buttons at the end of a server's section Disk. They damage files, crash the server, and save
+ * The buttons at the end of a server's section Disk. They corrupt files, crash the server, and save
  * or restore its disk.
  */
 import { getPage } from '../../state/context';
@@ -17,7 +17,7 @@ let { node, detail, file }: Props = $props();
 const { session } = getPage();
 
 const id = $derived(node.id);
-const runs = $derived(node.status === 'up');
+const isRunning = $derived(node.status === 'up');
 let byte = $state(0);
 let cut = $state(10);
 /** What a crash keeps of the unsynced data. With `drawn`, the simulator decides at random. */
@@ -43,7 +43,7 @@ const act = (action: Action): void => void session.actions.act(action);
 
 <section>
   <h3>Damage the disk</h3>
-  {#if runs}
+  {#if isRunning}
     <p class="soft small">While n{id} runs, its files can't be cut, removed or wiped.</p>
   {/if}
   {#if file}
@@ -71,7 +71,7 @@ const act = (action: Action): void => void session.actions.act(action);
       <div class="row">
         <button
           class="quiet"
-          disabled={runs || file.bytes === 0}
+          disabled={isRunning || file.bytes === 0}
           onclick={() => act({ do: 'tear', node: id, file: file.name, bytes: cut })}
         >
           Cut off the end
@@ -82,7 +82,7 @@ const act = (action: Action): void => void session.actions.act(action);
         </label>
         <button
           class="quiet"
-          disabled={runs}
+          disabled={isRunning}
           onclick={() => act({ do: 'remove_file', node: id, file: file.name })}
         >
           Remove file
@@ -115,7 +115,7 @@ const act = (action: Action): void => void session.actions.act(action);
     >
       Full
     </button>
-    <button class="quiet" disabled={runs} onclick={() => act({ do: 'wipe_disk', node: id })}>
+    <button class="quiet" disabled={isRunning} onclick={() => act({ do: 'wipe_disk', node: id })}>
       Wipe
     </button>
   </div>
@@ -138,7 +138,7 @@ const act = (action: Action): void => void session.actions.act(action);
         <option value="drawn">survives by chance</option>
       </select>
     </label>
-    <button class="quiet" disabled={!runs} onclick={() => act({ do: 'kill', node: id })}>
+    <button class="quiet" disabled={!isRunning} onclick={() => act({ do: 'kill', node: id })}>
       Kill
     </button>
   </div>
@@ -160,7 +160,7 @@ const act = (action: Action): void => void session.actions.act(action);
     {#if images.length > 0}
       <button
         class="quiet"
-        disabled={runs || restored === undefined}
+        disabled={isRunning || restored === undefined}
         onclick={() => restored && act({ do: 'restore_image', node: id, image: restored })}
       >
         Restore the copy
@@ -179,7 +179,7 @@ const act = (action: Action): void => void session.actions.act(action);
   </p>
 </section>
 <p class="soft small">
-  {runs
+  {isRunning
     ? `Crash n${id} first to cut, remove or replace its files.`
     : `Restart n${id}, then look at Recovery: it says what the server did with its disk.`}
 </p>

@@ -46,10 +46,10 @@ const connection = $derived.by(() => {
  * Returns the value in effect: the link's own, or else its connection's, or else the network's
  * default.
  */
-const used = <K extends keyof LinkValues>(name: K): LinkValues[K] =>
+const effective = <K extends keyof LinkValues>(name: K): LinkValues[K] =>
   link?.own[name] ?? connection?.own[name] ?? network.usual[name];
-const bandwidth = $derived(used('bandwidth') ?? UNLIMITED);
-const loss = $derived(used('lossPpm') ?? 0);
+const bandwidth = $derived(effective('bandwidth') ?? UNLIMITED);
+const loss = $derived(effective('lossPpm') ?? 0);
 const directions = $derived(directionsOf(ends, network));
 const cuts = $derived(directions.filter((direction) => isCut(shown.cuts, direction)).length);
 const about = $derived.by(() => {
@@ -76,9 +76,9 @@ interface Fields {
 /** Changes some values of the link and keeps the others. Returns the core's refusal, if any. */
 async function set(change: Fields): Promise<string | undefined> {
   const { latency, bandwidth: bits, lossPpm } = link?.own ?? {};
-  const all = { latency, bandwidth: bits && `${bits} bit/s`, loss_ppm: lossPpm, ...change };
+  const merged = { latency, bandwidth: bits && `${bits} bit/s`, loss_ppm: lossPpm, ...change };
   const fields = Object.fromEntries(
-    Object.entries(all).filter(([, value]) => value != null && value !== ''),
+    Object.entries(merged).filter(([, value]) => value != null && value !== ''),
   );
   const isDone = await actions.act(
     isBetweenSites(ends)
@@ -111,8 +111,8 @@ async function setLoss(text: string): Promise<string | undefined> {
     <div class="fields">
       <LinkField
         name="Delay, each way"
-        text={used('latency') ?? ''}
-        value={used('delay') ?? 0}
+        text={effective('latency') ?? ''}
+        value={effective('delay') ?? 0}
         steps={DELAYS}
         textOf={(us) => `${us / 1_000} ms`}
         apply={(text) => set({ latency: withUnit(text, 'ms') })}

@@ -51,15 +51,15 @@ let keys: readonly KeyName[] = $state.raw([]);
  * Identifies the chosen entry by a string, so that its keys are fetched only when the choice really
  * changes.
  */
-const chosenPlace = $derived(chosen && `${node.id} ${chosen.index} ${chosen.term}`);
-async function findKeys(place: string | undefined): Promise<void> {
+const chosenId = $derived(chosen && `${node.id} ${chosen.index} ${chosen.term}`);
+async function findKeys(entryId: string | undefined): Promise<void> {
   keys = [];
   const found = chosen ? await page.session.queue.ask('entryKeys', node.id, chosen.index) : [];
-  if (found !== REPLACED && place === chosenPlace) keys = found;
+  if (found !== REPLACED && entryId === chosenId) keys = found;
 }
 $effect(() => {
-  const place = chosenPlace;
-  untrack(() => void findKeys(place));
+  const entryId = chosenId;
+  untrack(() => void findKeys(entryId));
 });
 </script>
 

@@ -20,10 +20,10 @@ function progressText(progress: ProgressView | undefined): string {
   if (snapshot) {
     return `receives a snapshot: ${formatBytes(snapshot.acknowledged)} of ${formatBytes(snapshot.total)}`;
   }
-  const sending =
-    progress.inflight === 0
-      ? ''
-      : `, sending ${progress.next - 1 > progress.matched + 1 ? `${progress.matched + 1} to ${progress.next - 1}` : progress.next - 1}`;
+  const first = progress.matched + 1;
+  const last = progress.next - 1;
+  const range = last > first ? `${first} to ${last}` : last;
+  const sending = progress.inflight === 0 ? '' : `, sending ${range}`;
   return `has ${progress.matched}${sending}${progress.departing ? ', is being removed' : ''}`;
 }
 </script>

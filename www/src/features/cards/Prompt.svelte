@@ -36,7 +36,7 @@ let text = $state(untrack(() => wanted) ?? '');
 let field: HTMLInputElement | undefined = $state();
 let list: HTMLElement | undefined = $state();
 /** How far the arrow keys have gone back in the history, and what was typed before. */
-let back = 0;
+let historyOffset = 0;
 let draft = '';
 
 const terminal = $derived(prompt.of(client.id));
@@ -48,28 +48,28 @@ const row = $derived(commandOf(prompt.commands, text));
 const names = $derived(completions(prompt.commands, text).slice(0, MAX_COMPLETIONS));
 
 const changedAt = $derived(terminal?.state?.changedAt);
-const number = $derived(client.id);
+const clientId = $derived(client.id);
 $effect(() => {
   void [changedAt, session.shown.run, session.shown.scenario?.actions, terminal];
-  untrack(() => void prompt.open(number).read());
+  untrack(() => void prompt.open(clientId).read());
 });
 /**
  * A value that changes whenever the end of the list does, so that the newest line is scrolled into
  * view.
  */
-const end = $derived(
+const scrollKey = $derived(
   [lines.length, lines.at(-1)?.step, lines.at(-1)?.output, ahead.length, changedAt].join(),
 );
 let listHeight = $state(0);
 $effect(() => {
-  void [end, listHeight];
+  void [scrollKey, listHeight];
   list?.scrollTo({ top: list.scrollHeight });
 });
 
 function send(line: string): void {
   void prompt.send(client.id, line);
   text = '';
-  back = 0;
+  historyOffset = 0;
 }
 function complete(name: string): void {
   text = text.replace(/\S+$/, `${name} `);
@@ -79,9 +79,9 @@ function onkeydown(event: KeyboardEvent): void {
   const by = { ArrowUp: 1, ArrowDown: -1 }[event.key];
   const [first] = names;
   if (by !== undefined) {
-    if (back === 0) draft = text;
-    back = Math.max(0, Math.min(prompt.history.length, back + by));
-    text = back === 0 ? draft : (prompt.history.at(-back) ?? '');
+    if (historyOffset === 0) draft = text;
+    historyOffset = Math.max(0, Math.min(prompt.history.length, historyOffset + by));
+    text = historyOffset === 0 ? draft : (prompt.history.at(-historyOffset) ?? '');
   } else if (event.key === 'Tab' && !event.shiftKey && first !== undefined) complete(first);
   else return;
   event.preventDefault();
@@ -98,7 +98,7 @@ function onpaste(event: ClipboardEvent): void {
  * Focuses the field, except on a touch screen, whose keyboard would cover the cluster and the
  * examples.
  */
-function ready(input: HTMLInputElement): () => void {
+function focusField(input: HTMLInputElement): () => void {
   // Wait until a dialog that opened this card has given its focus back.
   const timer = setTimeout(() => {
     if (touch.current) return;
@@ -198,7 +198,7 @@ function ready(input: HTMLInputElement): () => void {
       bind:value={text}
       {onkeydown}
       {onpaste}
-      {@attach ready}
+      {@attach focusField}
     >
     <button class="bare" type="submit" aria-label="Send" data-send><CornerDownLeft /></button>
   </form>

@@ -47,19 +47,19 @@ let {
 
 const forms = getPage().requestForms;
 /** `owner` is read only once, because another run can begin before this form closes. */
-const kept = untrack(() => owner);
-const opensWith = untrack(() =>
+const formKey = untrack(() => owner);
+const initial = untrack(() =>
   wanted
     ? { name: wanted.do, values: { ...INITIAL_VALUES, ...formValues(wanted) } }
-    : (forms.get(kept) ?? {
+    : (forms.get(formKey) ?? {
         name: 'put',
         values: { ...INITIAL_VALUES, ...(lastWritten && { key: lastWritten }) },
       }),
 );
-let name = $state(opensWith.name);
-const values = $state<FormValues>({ ...opensWith.values });
+let name = $state(initial.name);
+const values = $state<FormValues>({ ...initial.values });
 $effect(() => {
-  forms.set(kept, { name, values: { ...values } });
+  forms.set(formKey, { name, values: { ...values } });
 });
 let batch = $state<Operation[]>([]);
 let form = $state<HTMLFormElement>();
@@ -80,11 +80,13 @@ const main = $derived(chosen?.fields.filter(isMain) ?? []);
 const optional = $derived(chosen?.fields.filter((field) => !isMain(field)) ?? []);
 /** Whether the reader has opened the options. An option that is set is never hidden. */
 let opened = $state(false);
-const more = $derived(opened || optional.some((field) => (values[field.name] ?? '') !== ''));
+const showsOptions = $derived(
+  opened || optional.some((field) => (values[field.name] ?? '') !== ''),
+);
 
 /** Shows or hides the options. Hiding them also clears them. */
-function showOptions(): void {
-  opened = !more;
+function toggleOptions(): void {
+  opened = !showsOptions;
   if (!opened) for (const field of optional) delete values[field.name];
 }
 function add(): void {
@@ -94,7 +96,7 @@ function sendBatch(): void {
   send({ do: 'batch', operations: $state.snapshot(batch) });
   batch = [];
 }
-const ready = (field: HTMLSelectElement): void => field.focus({ preventScroll: true });
+const focusField = (field: HTMLSelectElement): void => field.focus({ preventScroll: true });
 </script>
 
 {#snippet input(field: Field)}
@@ -147,7 +149,7 @@ const ready = (field: HTMLSelectElement): void => field.focus({ preventScroll: t
 >
   <label class="labeled">
     Operation
-    <select bind:value={name} {@attach ready}>
+    <select bind:value={name} {@attach focusField}>
       {#each single as verb (verb.name)}
         <option value={verb.name}>{requestName(verb.name)}</option>
       {/each}
@@ -156,17 +158,17 @@ const ready = (field: HTMLSelectElement): void => field.focus({ preventScroll: t
   {#each main as field (field.name)}
     {@render input(field)}
   {/each}
-  {#if more}
+  {#if showsOptions}
     {#each optional as field (field.name)}
       {@render input(field)}
     {/each}
   {/if}
   <div class="row">
-    <button class="soft more" type="button" aria-expanded={more} onclick={showOptions}>
-      {more ? 'Fewer' : 'More options'}
+    <button class="soft more" type="button" aria-expanded={showsOptions} onclick={toggleOptions}>
+      {showsOptions ? 'Fewer' : 'More options'}
     </button>
     <span class="push"></span>
-    {#if more || batch.length > 0}
+    {#if showsOptions || batch.length > 0}
       <button class="quiet" type="button" data-tip="Several requests, all or none" onclick={add}>
         Add to batch
       </button>

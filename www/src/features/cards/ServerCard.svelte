@@ -45,14 +45,14 @@ const VIEWS: Record<Section, Component<{ node: NodeView; detail: NodeDetail }>> 
 };
 const View = $derived(panel.section && VIEWS[panel.section]);
 const up = $derived(node.status === 'up');
-const detail = $derived(shown.details.find((known) => known.id === node.id));
+const detail = $derived(shown.details.find((candidate) => candidate.id === node.id));
 const faultContext = $derived(shown.placeOf(node));
 const mainFaults = SERVER_FAULTS.filter(({ id }) => ['crash', 'pause', 'isolate'].includes(id));
 
 const metrics = $derived(detail?.metrics.flatMap((group) => group.rows) ?? []);
 const hintOf = (metric: string): string | undefined =>
   metrics.find((row) => row.name === metric)?.hint;
-const left = (until = 0): string | undefined =>
+const timeLeft = (until = 0): string | undefined =>
   until > shown.time ? formatDuration(until - shown.time) : undefined;
 /** The numbers on the card, each as its name, value and explanation. */
 const numbers = $derived(
@@ -63,10 +63,10 @@ const numbers = $derived(
       ['Committed', node.commit, hintOf('Committed')],
       ['Applied', node.applied, hintOf('Applied')],
       node.lease
-        ? ['Lease', left(node.lease.until) ?? 'ended', hintOf('Lease left')]
+        ? ['Lease', timeLeft(node.lease.until) ?? 'ended', hintOf('Lease left')]
         : [
             'May vote in',
-            node.standing === 'voter' ? left(node.stickiness?.until) : undefined,
+            node.standing === 'voter' ? timeLeft(node.stickiness?.until) : undefined,
             'Until then it refuses to vote, because it has just heard from a leader, or has just started',
           ],
     ] as const

@@ -44,8 +44,8 @@ let distribution = $state<(typeof DISTRIBUTIONS)[number]['id']>('zipf');
 let keys = $state(200);
 let rate = $state(25);
 let reads = $state(90);
-let least = $state(60);
-let most = $state(140);
+let minValueSize = $state(60);
+let maxValueSize = $state(140);
 let path = $state<(typeof READS)[number]['id']>('quorum');
 let ttl = $state(0);
 let readThrough = $state(true);
@@ -60,12 +60,15 @@ function start(): void {
     distribution,
     reads_percent: reads,
     ...(reads > 0 && { path, read_through: readThrough }),
-    ...(writes && { value_least: Math.min(least, most), value_most: Math.max(least, most) }),
+    ...(writes && {
+      value_least: Math.min(minValueSize, maxValueSize),
+      value_most: Math.max(minValueSize, maxValueSize),
+    }),
     ...(writes && ttl > 0 && { ttl: `${ttl}ms` }),
   };
   void actions.act(action);
 }
-function use(preset: (typeof PRESETS)[number]): void {
+function startPreset(preset: (typeof PRESETS)[number]): void {
   ({ rate, keys, reads } = preset);
   start();
 }
@@ -96,7 +99,7 @@ const queued = $derived(shown.clients.reduce((sum, client) => sum + client.queue
 </p>
 <div class="row">
   {#each PRESETS as preset (preset.name)}
-    <button class="quiet" onclick={() => use(preset)}>{preset.name}</button>
+    <button class="quiet" onclick={() => startPreset(preset)}>{preset.name}</button>
   {/each}
   <button class="quiet" onclick={() => writeTenMegabytes(session)}>Write 10 MB</button>
   {#if busy > 0}
@@ -151,11 +154,11 @@ const queued = $derived(shown.clients.reduce((sum, client) => sum + client.queue
   </label>
   <label class="labeled">
     Smallest value, bytes
-    <input type="number" min="0" max="60000" required bind:value={least}>
+    <input type="number" min="0" max="60000" required bind:value={minValueSize}>
   </label>
   <label class="labeled">
     Largest value, bytes
-    <input type="number" min="0" max="60000" required bind:value={most}>
+    <input type="number" min="0" max="60000" required bind:value={maxValueSize}>
   </label>
   <label class="check">
     <input type="checkbox" bind:checked={readThrough}>

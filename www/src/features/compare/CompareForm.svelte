@@ -19,14 +19,16 @@ const shown = $derived(
 );
 const others = $derived(subject.fields.filter(({ path }) => !compare.paths.includes(path)));
 const groupOf = (path: string): string => /^(.*?)\./.exec(path)?.[1] ?? 'general';
-const all = $derived(session.shown.recording ? (incidents.summary?.incidents ?? []) : []);
+const recordedIncidents = $derived(
+  session.shown.recording ? (incidents.summary?.incidents ?? []) : [],
+);
 /**
  * Whether a recording's incident is compared. A then has the recorded settings, which can't be
  * changed.
  */
 const isIncident = $derived(subject.toml == null);
 /** The field to focus. A phone has none, because its keyboard would cover the view. */
-let wanted = $derived(phone.current ? undefined : compare.focused);
+let focusedPath = $derived(phone.current ? undefined : compare.focused);
 
 function submit(event: SubmitEvent): void {
   event.preventDefault();
@@ -34,8 +36,8 @@ function submit(event: SubmitEvent): void {
 }
 
 function add({ currentTarget }: { currentTarget: HTMLSelectElement }): void {
-  wanted = currentTarget.value;
-  compare.paths.push(wanted);
+  focusedPath = currentTarget.value;
+  compare.paths.push(focusedPath);
   currentTarget.value = '';
 }
 
@@ -71,7 +73,7 @@ function label({ choices, labels }: CompareField, choice: string): string {
       {value}
       oninput={({ currentTarget }) => (compare.drafts[key] = currentTarget.value)}
       {@attach (input) => {
-        if (key !== wanted) return;
+        if (key !== focusedPath) return;
         input.focus();
         input.select();
       }}
@@ -91,14 +93,14 @@ function label({ choices, labels }: CompareField, choice: string): string {
 {/snippet}
 
 <form onsubmit={submit}>
-  {#if all.length > 1}
+  {#if recordedIncidents.length > 1}
     <label class="labeled">
       Incident
       <select
         value={compare.incident}
         onchange={({ currentTarget }) => compare.openIncident(currentTarget.selectedIndex)}
       >
-        {#each all as { title }, at (at)}
+        {#each recordedIncidents as { title }, at (at)}
           <option value={at}>{at + 1}. {title}</option>
         {/each}
       </select>

@@ -26,11 +26,11 @@ let isUnfolded = $state(false);
 
 /** Returns `17 ms` if all lines agree, and else `A 17 ms, B 18 ms`. */
 function inShort({ lines }: MeasureRow): string {
-  const known = lines.filter(({ typical }) => typical !== '');
+  const measured = lines.filter(({ typical }) => typical !== '');
   const first = lines[0]?.typical ?? '';
-  return known.every(({ typical }) => typical === first)
+  return measured.every(({ typical }) => typical === first)
     ? first
-    : known.map(({ label, typical }) => `${label} ${typical}`).join(', ');
+    : measured.map(({ label, typical }) => `${label} ${typical}`).join(', ');
 }
 
 /** The result of Copy link, which is cleared when the report changes. */

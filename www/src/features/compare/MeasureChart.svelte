@@ -20,12 +20,12 @@ const MOVES: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1 }
  * Returns a dot's horizontal offset. Equal dots spread around their value, but never to the left of
  * 0.
  */
-function shift(dots: readonly RunDot[], at: number): number {
-  const isTied = ({ value }: RunDot): boolean => value === dots[at]?.value;
-  const column = (place: number): number =>
-    Math.floor((place - dots.findIndex(isTied)) / LIFTS.length);
-  const middle = dots[at]?.value === 0 ? 0 : column(dots.findLastIndex(isTied)) / 2;
-  return (column(at) - middle) * COLUMN;
+function shift(dots: readonly RunDot[], index: number): number {
+  const isTied = ({ value }: RunDot): boolean => value === dots[index]?.value;
+  const column = (dotIndex: number): number =>
+    Math.floor((dotIndex - dots.findIndex(isTied)) / LIFTS.length);
+  const middle = dots[index]?.value === 0 ? 0 : column(dots.findLastIndex(isTied)) / 2;
+  return (column(index) - middle) * COLUMN;
 }
 
 /** Moves the focus between dots with the arrow keys. A whole line is one tab stop. */

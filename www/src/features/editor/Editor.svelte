@@ -34,7 +34,10 @@ const lastAction = $derived(current?.actions.findLast(([time]) => time <= shown.
 
 $effect(() => {
   void shown.scenario;
-  untrack(() => (shown.recording || shown.exercise ? panel.drop('edit') : void editor.read()));
+  untrack(() => {
+    if (shown.recording || shown.exercise) panel.drop('edit');
+    else void editor.read();
+  });
 });
 $effect(() => field?.show(editor.text ?? ''));
 $effect(() => {
@@ -96,10 +99,10 @@ function saveText(): void {
   save(`${scenarios.stem}.toml`, new Blob([editor.text ?? ''], { type: 'application/toml' }));
 }
 
-function mount(host: HTMLElement, Made: typeof Field): () => void {
-  const made = untrack(
+function mount(host: HTMLElement, FieldClass: typeof Field): () => void {
+  const instance = untrack(
     () =>
-      new Made(host, editor.text ?? '', {
+      new FieldClass(host, editor.text ?? '', {
         change: (text) => editor.change(text),
         complete: (text, at) => queue.library('completeText', text, at),
         onList: (isOpen) => {
@@ -109,8 +112,8 @@ function mount(host: HTMLElement, Made: typeof Field): () => void {
         save: saveText,
       }),
   );
-  field = made;
-  return () => made.destroy();
+  field = instance;
+  return () => instance.destroy();
 }
 </script>
 

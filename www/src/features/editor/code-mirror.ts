@@ -81,14 +81,14 @@ async function completions(
 ): Promise<CompletionResult | null> {
   if (!context.explicit && !context.matchBefore(/[\w"]|= /)) return null;
   const text = context.state.doc.toString();
-  const all = await owner.complete(text, context.pos);
-  if (all[0] === undefined) return null;
+  const candidates = await owner.complete(text, context.pos);
+  if (candidates[0] === undefined) return null;
 
-  const { from, to } = all[0].replacement;
+  const { from, to } = candidates[0].replacement;
   return {
     // Skip an opening quote, because the names that are matched have none.
     from: text[from] === '"' && from < context.pos ? from + 1 : from,
-    options: all.map(({ name, about, replacement }) => ({
+    options: candidates.map(({ name, about, replacement }) => ({
       label: name,
       ...(about && { info: about }),
       apply: (view: EditorView) =>
@@ -154,11 +154,15 @@ export class Field {
     if (old === text) return;
     const shorter = Math.min(old.length, text.length);
     let from = 0;
-    let kept = 0;
+    let suffixLength = 0;
     while (from < shorter && old[from] === text[from]) from += 1;
-    while (from + kept < shorter && old.at(-1 - kept) === text.at(-1 - kept)) kept += 1;
-    const insert = text.slice(from, text.length - kept);
-    this.#view.dispatch({ changes: { from, to: old.length - kept, insert } });
+    while (
+      from + suffixLength < shorter &&
+      old.at(-1 - suffixLength) === text.at(-1 - suffixLength)
+    )
+      suffixLength += 1;
+    const insert = text.slice(from, text.length - suffixLength);
+    this.#view.dispatch({ changes: { from, to: old.length - suffixLength, insert } });
   }
 
   /**

@@ -27,7 +27,7 @@ const answer = $derived(exercise?.file.answer ?? {});
 /**
  * The student's own actions. `own_actions` lists their positions in the scenario, counted from 1.
  */
-const own = $derived(
+const studentActions = $derived(
   shown.scenario?.actions.filter((_, at) => answer.own_actions?.includes(at + 1)) ?? [],
 );
 const atEnd = $derived(shown.time === shown.endTime && !playback.moving);
@@ -35,17 +35,17 @@ const atEnd = $derived(shown.time === shown.endTime && !playback.moving);
 let goals: readonly Expectation[] = $state.raw([]);
 /** Whether `goals` were read at the end of the run, where they count. */
 let areFinal = $state(false);
-let asked = 0;
+let requestCount = 0;
 $effect(() => {
   void [shown.step, shown.scenario];
   const wasAtEnd = atEnd;
   areFinal = false;
   if (playback.moving && goals.length > 0) return;
   // Queries are numbered, because one that waits for a command can be answered after a later one.
-  const number = ++asked;
-  void session.queue.ask('goals').then((now) => {
-    if (now === REPLACED || (number !== asked && goals.length > 0)) return;
-    goals = now;
+  const request = ++requestCount;
+  void session.queue.ask('goals').then((latest) => {
+    if (latest === REPLACED || (request !== requestCount && goals.length > 0)) return;
+    goals = latest;
     areFinal = wasAtEnd && atEnd;
   });
 });
@@ -144,7 +144,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
             <p class="soft small">
               Allowed from {formatTime(exercise.start)} on: {verbList(allow)}.
             </p>
-            {#each own as { id, label, time } (id)}
+            {#each studentActions as { id, label, time } (id)}
               <div class="row action">
                 <span class="grow">{label}</span>
                 <span class="soft small num">{formatTime(time)}</span>

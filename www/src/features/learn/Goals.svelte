@@ -17,9 +17,9 @@ const STATE_TEXTS = { met: 'done: ', now: '', later: 'later: ' } as const;
 const goals = $derived(lessons.step?.goals ?? []);
 const current = $derived(Math.min(lessons.met, goals.length - 1));
 
-function goalState(place: number): 'met' | 'now' | 'later' {
-  if (place < lessons.met) return 'met';
-  return place === lessons.met ? 'now' : 'later';
+function goalState(index: number): 'met' | 'now' | 'later' {
+  if (index < lessons.met) return 'met';
+  return index === lessons.met ? 'now' : 'later';
 }
 </script>
 

@@ -13,14 +13,14 @@ const MARGIN = 4;
 
 const frames: (HTMLElement | null)[] = $state([]);
 
-function place(frame: HTMLElement, selector: string): void {
-  const all = [...document.querySelectorAll(selector)].flatMap((element) => boxOf(element) ?? []);
-  frame.toggleAttribute('hidden', all.length === 0);
+function placeFrame(frame: HTMLElement, selector: string): void {
+  const boxes = [...document.querySelectorAll(selector)].flatMap((element) => boxOf(element) ?? []);
+  frame.toggleAttribute('hidden', boxes.length === 0);
   if (frame.hidden) return;
-  const left = Math.min(...all.map((box) => box.left)) - MARGIN;
-  const top = Math.min(...all.map((box) => box.top)) - MARGIN;
-  const right = Math.max(...all.map((box) => box.right)) + MARGIN;
-  const bottom = Math.max(...all.map((box) => box.bottom)) + MARGIN;
+  const left = Math.min(...boxes.map((box) => box.left)) - MARGIN;
+  const top = Math.min(...boxes.map((box) => box.top)) - MARGIN;
+  const right = Math.max(...boxes.map((box) => box.right)) + MARGIN;
+  const bottom = Math.max(...boxes.map((box) => box.bottom)) + MARGIN;
   Object.assign(frame.style, {
     left: `${left}px`,
     top: `${top}px`,
@@ -32,7 +32,7 @@ function place(frame: HTMLElement, selector: string): void {
 function placeFrames(): void {
   for (const [at, selector] of selectors.entries()) {
     const frame = frames[at];
-    if (frame) place(frame, selector);
+    if (frame) placeFrame(frame, selector);
   }
 }
 

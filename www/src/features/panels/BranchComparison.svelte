@@ -31,8 +31,8 @@ const ROWS: readonly { name: string; of: (server: ServerState) => string }[] = [
 /** The values that differ. If a server is down on either branch, only its role is compared. */
 const rows = $derived(
   comparison.servers.flatMap((server) => {
-    const known = server.ours.status === 'up' && server.theirs.status === 'up';
-    return (known ? ROWS : ROWS.slice(0, 1))
+    const areBothUp = server.ours.status === 'up' && server.theirs.status === 'up';
+    return (areBothUp ? ROWS : ROWS.slice(0, 1))
       .map(({ name, of }) => ({
         name: `n${server.id} ${name}`,
         ours: of(server.ours),

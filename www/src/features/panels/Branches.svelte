@@ -36,7 +36,7 @@ function onkeydown(event: KeyboardEvent): void {
   event.stopPropagation();
   renamed = undefined;
 }
-const ready = (field: HTMLInputElement): void => field.select();
+const selectText = (field: HTMLInputElement): void => field.select();
 </script>
 
 <PanelHeader title="Branches" />
@@ -57,7 +57,7 @@ const ready = (field: HTMLInputElement): void => field.select();
               spellcheck="false"
               aria-invalid={refusal !== ''}
               bind:value={name}
-              {@attach ready}
+              {@attach selectText}
               {onkeydown}
             >
             <button class="solid">Rename</button>

@@ -23,12 +23,12 @@ import PanelHeader from '../../views/PanelHeader.svelte';
 
 const { session, lessons, panel, rules, views } = getPage();
 
-const all = $derived(
+const results = $derived(
   checkResults(session.catalogue.checks, session.shown.rules, session.shown.violations),
 );
-const failed = $derived(all.filter((check) => isFailed(check.standing)));
-const passed = $derived(all.filter((check) => check.standing === 'holds'));
-const idle = $derived(all.filter((check) => check.standing === 'nothing'));
+const failed = $derived(results.filter((check) => isFailed(check.standing)));
+const passed = $derived(results.filter((check) => check.standing === 'holds'));
+const idle = $derived(results.filter((check) => check.standing === 'nothing'));
 const alerts = $derived(
   session.shown.nodes
     .flatMap((node) => node.alerts.map((alert) => ({ ...alert, node: node.id })))
@@ -50,13 +50,13 @@ const otherExpectations = $derived(
 const about = $derived.by(() => {
   if (failed.length === 0 && unmet.length > 0)
     return `${formatCount(unmet.length, 'expectation')} not met`;
-  const result = failed.length > 0 ? `${failed.length} of ${all.length} failed` : 'all pass';
+  const result = failed.length > 0 ? `${failed.length} of ${results.length} failed` : 'all pass';
   return alerts.length > 0 ? `${result}, ${formatCount(alerts.length, 'alert')}` : result;
 });
 let opened = $state<string>();
 
 /** The view Requests marks the requests that these checks have found to contradict each other. */
-const OF_REQUESTS = ['Linearizable', 'Replies are right'];
+const REQUEST_CHECKS = ['Linearizable', 'Replies are right'];
 
 function showRequests({ time, step }: ViolationView): void {
   void session.playback.seek(time, step);
@@ -108,7 +108,7 @@ function showRequests({ time, step }: ViolationView): void {
         {/if}
       </div>
       <p>{first ? failureText(first) : rule.info.description}</p>
-      {#if first && OF_REQUESTS.includes(rule.info.name)}
+      {#if first && REQUEST_CHECKS.includes(rule.info.name)}
         <button class="quiet requests" onclick={() => showRequests(first)}>
           Show the requests
         </button>
@@ -157,7 +157,7 @@ function showRequests({ time, step }: ViolationView): void {
   {/if}
   <section class="list">
     {#if idle.length > 0}
-      <p class="soft small">{idle.length} of {all.length} have nothing to check yet</p>
+      <p class="soft small">{idle.length} of {results.length} have nothing to check yet</p>
     {/if}
     {#each [...passed, ...idle] as rule (rule.info.name)}
       <button

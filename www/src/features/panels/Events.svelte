@@ -28,7 +28,7 @@ const TAP_TIME = 400;
  * is all.
  */
 let weight = $state<Weight>('story');
-let more = $state(0);
+let extraRows = $state(0);
 let list: HTMLElement | undefined = $state();
 let past: readonly EventView[] = $state.raw([]);
 let future: readonly EventView[] = $state.raw([]);
@@ -67,33 +67,36 @@ function singleRequests(events: readonly EventView[]): ReadonlySet<number> {
     if (kind === 'asks' && sent.has(time)) {
       found.add(id);
       waiting.add(place);
-    } else if (kind === 'answered' && waiting.delete(place)) found.add(id);
+    } else if (kind === 'answered' && waiting.has(place)) {
+      found.add(id);
+      waiting.delete(place);
+    }
   }
   return found;
 }
 
 $effect(() => {
-  const known = session.shown.history;
+  const history = session.shown.history;
   const { moving } = session.playback;
-  const rowCount = moving ? ROWS_RUNNING : ROWS_BEFORE + more;
+  const rowCount = moving ? ROWS_RUNNING : ROWS_BEFORE + extraRows;
   void weight;
   if (moving && (held || performance.now() - drawnAt < UPDATE_EVERY)) return;
   drawnAt = performance.now();
 
-  const single = singleRequests([...known.past, ...known.future]);
+  const single = singleRequests([...history.past, ...history.future]);
   const isShown = (event: EventView): boolean =>
     weight === 'trace' ||
     event.weight === 'story' ||
     event.weight === weight ||
     single.has(event.id);
   const before: EventView[] = [];
-  for (let at = known.past.length - 1; at >= 0 && before.length < rowCount; at -= 1) {
-    const event = known.past[at];
+  for (let at = history.past.length - 1; at >= 0 && before.length < rowCount; at -= 1) {
+    const event = history.past[at];
     if (event !== undefined && isShown(event)) before.push(event);
   }
 
   past = before.reverse();
-  future = moving ? [] : known.future.filter(isShown).slice(0, ROWS_AFTER);
+  future = moving ? [] : history.future.filter(isShown).slice(0, ROWS_AFTER);
   // Scroll in the next frame, when the new rows are laid out. While time runs, the list shows its
   // end anyway.
   if (!moving) requestAnimationFrame(scrollToCurrent);
@@ -130,12 +133,12 @@ const hidden = $derived(session.shown.history.past.length > past.length);
  * Returns the name of the event's server or client if the caption begins with it, or else an empty
  * string.
  */
-function named({ caption, place }: EventView): string {
+function actorOf({ caption, place }: EventView): string {
   const name = session.shown.nameOf(place);
   return caption.startsWith(name) ? name : '';
 }
-const rest = (event: EventView): string =>
-  named(event) ? event.caption.slice(named(event).length) : ` ${event.caption}`;
+const textAfterActor = (event: EventView): string =>
+  actorOf(event) ? event.caption.slice(actorOf(event).length) : ` ${event.caption}`;
 
 function onkeydown(event: KeyboardEvent): void {
   const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
@@ -168,7 +171,7 @@ function onkeydown(event: KeyboardEvent): void {
   onpointerleave={release}
 >
   {#if hidden && past.length >= ROWS_BEFORE}
-    <li><button class="quiet" onclick={() => (more += 400)}>Show earlier</button></li>
+    <li><button class="quiet" onclick={() => (extraRows += 400)}>Show earlier</button></li>
   {/if}
   {#each [...past, ...future] as event (event.id)}
     <li>
@@ -185,7 +188,7 @@ function onkeydown(event: KeyboardEvent): void {
         ondblclick={() => page.why(event.id)}
       >
         <span class="num">{(event.time / 1e6).toFixed(3)}</span>
-        <span><b>{named(event)}</b><Words text={rest(event)} /></span>
+        <span><b>{actorOf(event)}</b><Words text={textAfterActor(event)} /></span>
       </button>
     </li>
   {:else}

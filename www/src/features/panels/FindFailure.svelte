@@ -29,7 +29,8 @@ const seedError = $derived(
 );
 
 function toggle(name: string): void {
-  if (!toggled.delete(name)) toggled.add(name);
+  if (toggled.has(name)) toggled.delete(name);
+  else toggled.add(name);
 }
 const open = (found: FailureView): void => {
   void session.open(found.toml, { time: found.time, step: found.step });

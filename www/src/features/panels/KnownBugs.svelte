@@ -15,9 +15,9 @@ import SearchProgress from './SearchProgress.svelte';
 
 const { session, search } = getPage();
 const { subjects, coverage } = $derived(session.catalogue);
-const on = $derived(session.shown.scenario?.mutants ?? []);
+const enabledBugs = $derived(session.shown.scenario?.mutants ?? []);
 const trial = new ScenarioTrial();
-let find = $state('');
+let filter = $state('');
 onDestroy(() => trial.stop());
 
 /**
@@ -27,7 +27,7 @@ onDestroy(() => trial.stop());
 const opened: FailureView | undefined = $derived(
   session.shown.scenario && search.found?.toml === session.toml() ? search.found : undefined,
 );
-const wanted = $derived(find.toLowerCase().split(/\s+/).filter(Boolean));
+const filterWords = $derived(filter.toLowerCase().split(/\s+/).filter(Boolean));
 // The bugs that match the search, and those that are on.
 const shown = $derived(
   subjects
@@ -35,7 +35,7 @@ const shown = $derived(
       ...subject,
       mutants: subject.mutants.filter((bug) => {
         const text = `${bug.name} ${bug.description} ${bug.source}`.toLowerCase();
-        return on.includes(bug.name) || wanted.every((word) => text.includes(word));
+        return enabledBugs.includes(bug.name) || filterWords.every((word) => text.includes(word));
       }),
     }))
     .filter((subject) => subject.mutants.length > 0),
@@ -43,14 +43,16 @@ const shown = $derived(
 
 // The open scenario is run to its end with the bugs that are on, whenever either changes.
 $effect(() => {
-  if (session.shown.scenario && !session.shown.recording && on.length > 0)
+  if (session.shown.scenario && !session.shown.recording && enabledBugs.length > 0)
     trial.start(session.toml());
   else trial.stop();
 });
 
 async function toggle(name: string): Promise<void> {
   await session.setMutants(
-    on.includes(name) ? on.filter((enabled) => enabled !== name) : [...on, name],
+    enabledBugs.includes(name)
+      ? enabledBugs.filter((enabled) => enabled !== name)
+      : [...enabledBugs, name],
   );
 }
 const open = (found: FailureView): void => {
@@ -59,14 +61,17 @@ const open = (found: FailureView): void => {
 const findRun = (name: string): void => search.start(session.catalogue.searchFor(name), open, name);
 </script>
 
-<PanelHeader title="Injected bugs" about={on.length > 0 ? `${on.length} on` : ''} />
-<SearchField label="Find a bug" bind:value={find}>
-  {#if on.length > 0}
+<PanelHeader
+  title="Injected bugs"
+  about={enabledBugs.length > 0 ? `${enabledBugs.length} on` : ''}
+/>
+<SearchField label="Find a bug" bind:value={filter}>
+  {#if enabledBugs.length > 0}
     <button class="quiet" onclick={() => void session.setMutants([])}>Turn off</button>
   {/if}
 </SearchField>
 <PanelBody label="Injected bugs">
-  {#if on.length === 0}
+  {#if enabledBugs.length === 0}
     <p class="soft">
       Well-known mistakes in Raft and in caches. Switch one on to run this scenario with it, or find
       a run that shows it.
@@ -100,7 +105,7 @@ const findRun = (name: string): void => search.start(session.catalogue.searchFor
           <label>
             <input
               type="checkbox"
-              checked={on.includes(bug.name)}
+              checked={enabledBugs.includes(bug.name)}
               onchange={() => void toggle(bug.name)}
             >
             <span>{bug.description}</span>
@@ -121,7 +126,7 @@ const findRun = (name: string): void => search.start(session.catalogue.searchFor
       {/each}
     </section>
   {:else}
-    <p>No bug matches "{find}".</p>
+    <p>No bug matches "{filter}".</p>
   {/each}
 </PanelBody>
 

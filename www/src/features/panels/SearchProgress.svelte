@@ -3,7 +3,7 @@
  * The progress and the result of a failure search, in the panels Find a failure and Injected bugs.
  */
 
-/** The page's names for the core's kinds of faults. */
+/** The playground's names for the core's kinds of faults. */
 export const FAULT_NAMES: Record<string, string> = {
   calm: 'None',
   'flaky-network': 'Network',
@@ -45,7 +45,7 @@ function simulatedText(us: number): string {
 }
 const covered = $derived(
   coverage
-    .map((name, place) => ({ name, count: search.tally.coverage[place] ?? 0 }))
+    .map((name, index) => ({ name, count: search.tally.coverage[index] ?? 0 }))
     .sort((a, b) => b.count - a.count),
 );
 const unseen = $derived(covered.filter((situation) => situation.count === 0).length);

@@ -17,17 +17,19 @@ import SettingField from './SettingField.svelte';
 const page = getPage();
 const { session } = page;
 const settings = $derived(new Settings(session));
-let find = $state('');
+let filter = $state('');
 /** The setting that was chosen in Find anything. */
-const first = page.wantedSetting;
+const requestedPath = page.wantedSetting;
 onMount(() => {
   page.wantedSetting = undefined;
-  if (first === undefined) return;
-  find = first;
+  if (requestedPath === undefined) return;
+  filter = requestedPath;
   requestAnimationFrame(() => {
-    const own = document.querySelector<HTMLElement>(`[data-setting="${first}"] :is(input, select)`);
-    own?.focus();
-    if (own instanceof HTMLInputElement) own.select();
+    const field = document.querySelector<HTMLElement>(
+      `[data-setting="${requestedPath}"] :is(input, select)`,
+    );
+    field?.focus();
+    if (field instanceof HTMLInputElement) field.select();
   });
 });
 
@@ -38,13 +40,13 @@ onMount(() => {
 const notAtDefault = new Set(untrack(() => settings.changed.map(({ path }) => path)));
 const isFirst = ({ path }: SettingView): boolean => notAtDefault.has(path);
 
-const wanted = $derived(find.toLowerCase().split(/\s+/).filter(Boolean));
+const filterWords = $derived(filter.toLowerCase().split(/\s+/).filter(Boolean));
 /** The number of servers is no setting, but readers look for it here. */
 const SIZE_WORDS = 'number of servers nodes new cluster size';
-const showsSizes = $derived(wanted.every((word) => SIZE_WORDS.includes(word)));
+const showsSizes = $derived(filterWords.every((word) => SIZE_WORDS.includes(word)));
 const showsPaper = $derived(
   page.commands.isOffered('as-in-paper') &&
-    wanted.every((word) => 'as in the paper'.includes(word)),
+    filterWords.every((word) => 'as in the paper'.includes(word)),
 );
 /**
  * The tables to show: first the settings that match the search, then any with a draft or a refusal.
@@ -52,9 +54,9 @@ const showsPaper = $derived(
 const tables = $derived.by(() => {
   const matches = (setting: SettingView): boolean => {
     const text = `${setting.path} ${settingName(setting.name)} ${setting.about}`.toLowerCase();
-    return wanted.every((word) => text.includes(word));
+    return filterWords.every((word) => text.includes(word));
   };
-  const attention = ({ path }: SettingView): boolean =>
+  const needsAttention = ({ path }: SettingView): boolean =>
     settings.drafts.has(path) || settings.refusals.has(path);
   const sorted = [
     { name: 'not_at_default', about: '', settings: settings.all.filter(isFirst) },
@@ -63,14 +65,14 @@ const tables = $derived.by(() => {
       settings: table.settings.filter((setting) => !isFirst(setting)),
     })),
   ];
-  const passes = sorted.map((table) => ({
+  const filtered = sorted.map((table) => ({
     ...table,
     settings: [
       ...table.settings.filter(matches),
-      ...table.settings.filter((setting) => !matches(setting) && attention(setting)),
+      ...table.settings.filter((setting) => !matches(setting) && needsAttention(setting)),
     ],
   }));
-  return passes.filter((table) => table.settings.length > 0);
+  return filtered.filter((table) => table.settings.length > 0);
 });
 </script>
 
@@ -78,7 +80,7 @@ const tables = $derived.by(() => {
   title="Settings"
   about={settings.changed.length > 0 ? `${settings.changed.length} not at default` : ''}
 />
-<SearchField label="Find a setting" bind:value={find} focused={first === undefined}>
+<SearchField label="Find a setting" bind:value={filter} focused={requestedPath === undefined}>
   {#if settings.changed.length > 0}
     <button class="quiet" onclick={() => settings.resetAll()}>Reset all</button>
   {/if}
@@ -119,7 +121,7 @@ const tables = $derived.by(() => {
     </section>
   {:else}
     {#if !showsSizes && !showsPaper}
-      <p>No setting matches "{find}".</p>
+      <p>No setting matches "{filter}".</p>
     {/if}
   {/each}
 </PanelBody>

@@ -31,16 +31,18 @@ const { focus, session, panel } = getPage();
 const { shown } = session;
 onMount(() => focus.watch());
 /** Returns the most important event of a cause; a vote rather than the new term before it. */
-const first = ({ events }: CauseView): EventView | undefined =>
+const mainEventOf = ({ events }: CauseView): EventView | undefined =>
   events.find((event) => event.weight === 'story') ??
   events.find((event) => !hasKind(event, 'new-term')) ??
   events[0];
 const answer = $derived(focus.answer);
 /** The cause that was clicked, while its moment is shown: then the panel explains it. */
 const chosen = $derived(
-  answer?.causes.find((cause) => cause.step === shown.step && first(cause)?.id === focus.event),
+  answer?.causes.find(
+    (cause) => cause.step === shown.step && mainEventOf(cause)?.id === focus.event,
+  ),
 );
-const event = $derived(chosen ? first(chosen) : answer?.event);
+const event = $derived(chosen ? mainEventOf(chosen) : answer?.event);
 const origin = $derived(chosen ? chosen.origin : answer?.origin);
 const commit = $derived(chosen ? undefined : answer?.commit);
 /** The scenario's action that this event stands for, if any. */
@@ -70,7 +72,7 @@ const others = $derived(
       return found && found.id !== event?.id ? [{ id: found.id, label }] : [];
     })
     // List each event once, even if it has several markers.
-    .filter(({ id }, place, all) => all.findIndex((other) => other.id === id) === place),
+    .filter(({ id }, index, all) => all.findIndex((other) => other.id === id) === index),
 );
 
 /** Takes the action back and closes the panel, which then has nothing left to explain. */
@@ -173,7 +175,8 @@ function takeBack(id: number): void {
           <button
             data-cause={cause.step}
             aria-current={cause.step === shown.step ? 'step' : undefined}
-            onclick={() => focus.select(first(cause)?.id ?? firstEventOf(cause.step), cause.time)}
+            onclick={() =>
+              focus.select(mainEventOf(cause)?.id ?? firstEventOf(cause.step), cause.time)}
           >
             <span class="what" class:origin={cause.origin}>
               {cause.short}

@@ -10,16 +10,16 @@ let { lines, decision }: { lines: QuotedLine[]; decision: DecisionView | undefin
 const COMMENT = /^\s*\/{2,3}/;
 /** The lines of one comment or string are one row, so that they wrap as a whole. */
 const rows = $derived.by(() => {
-  const all: { texts: string[]; indent: number; isComment: boolean; isMarked: boolean }[] = [];
+  const merged: { texts: string[]; indent: number; isComment: boolean; isMarked: boolean }[] = [];
   for (const { text, isMarked } of lines) {
     const isComment = COMMENT.test(text);
-    const last = all.at(-1);
+    const last = merged.at(-1);
     if (isComment && last?.isComment) last.texts.push(text.trim());
     else if (last?.texts[0]?.endsWith('\\'))
       last.texts = [last.texts[0].slice(0, -1) + text.trim()];
-    else all.push({ texts: [text.trim()], indent: text.search(/\S/), isComment, isMarked });
+    else merged.push({ texts: [text.trim()], indent: text.search(/\S/), isComment, isMarked });
   }
-  return all;
+  return merged;
 });
 const code = $derived(rows.filter((row) => row.isMarked && !row.isComment));
 /** The line that gives the rule's answer. */

@@ -21,7 +21,7 @@ const quoted = $derived(quote(rule, decision?.reason ?? ''));
 const canChange = $derived(!shown.recording && !shown.exercise);
 const bug = $derived(catalogue.mutants.find(({ name }) => name === decision?.bug));
 const isBugOn = $derived(bug !== undefined && shown.scenario?.mutants.includes(bug.name));
-const own = $derived(SOURCE_RULES[rule]?.own);
+const writableRule = $derived(SOURCE_RULES[rule]?.own);
 const origin = $derived.by(() => {
   if (rule === RECOVERY) return 'Recovery has a table of all that it can find. This row applies.';
   if (!decision?.reason) return 'This Rust runs in your browser, and on real servers.';
@@ -91,7 +91,7 @@ function write(name: RuleName): void {
     {/if}
   </div>
 </PanelBody>
-{#if canChange && (bug || own)}
+{#if canChange && (bug || writableRule)}
   <footer class="row">
     {#if source.isBranching}
       <p class="soft grow" role="status">The run starts again…</p>
@@ -106,8 +106,8 @@ function write(name: RuleName): void {
         What if it skipped this?
       </button>
     {/if}
-    {#if own}
-      <button class="quiet" onclick={() => write(own)}>Write your own rule</button>
+    {#if writableRule}
+      <button class="quiet" onclick={() => write(writableRule)}>Write your own rule</button>
     {/if}
   </footer>
 {/if}

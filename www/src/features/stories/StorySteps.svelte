@@ -26,21 +26,23 @@ const { story, telling, ownWrites, recovery, session, scenarios, lessons, panel,
  */
 const run = $derived(story.view?.run);
 const whatIf = $derived(story.isOver && run === 'told' ? story.view?.whatIf : undefined);
-/** The id of the story, if it comes with the page. */
-const own = $derived(
+/** The id of the story, if it comes with the playground. */
+const builtInId = $derived(
   story.generated ? undefined : STORY_ORDER.find((id) => id === scenarios.basis),
 );
 const isActionWalkthrough = $derived(story.generated?.of === 'actions');
-const next = $derived(scenarios.builtIn.find(({ id }) => id === storyAfter(own)));
+const next = $derived(scenarios.builtIn.find(({ id }) => id === storyAfter(builtInId)));
 /** The short lesson "Your turn" that is offered at the story's end. */
-const turn = $derived(story.isOver && !whatIf ? TURNS.find(({ id }) => id === own) : undefined);
+const turn = $derived(
+  story.isOver && !whatIf ? TURNS.find(({ id }) => id === builtInId) : undefined,
+);
 /** Small screens have one row for all buttons. */
 const isSmall = $derived(phone.current || flat.current);
 const isCrowded = $derived(isSmall && (run === 'changed' || turn));
 const offersTrust = $derived(recovery.view?.trusted != null);
 
 $effect(() => {
-  if (own && story.isOver && run === 'told') untrack(() => lessons.complete(own));
+  if (builtInId && story.isOver && run === 'told') untrack(() => lessons.complete(builtInId));
 });
 
 const hasEnded = $derived(isActionWalkthrough && story.isOver);
@@ -170,7 +172,7 @@ function done(): void {
       {/if}
     {:else if repeat}
       <button class="quiet" onclick={() => copyCommand(repeat)}>Copy command to repeat</button>
-    {:else if own === undefined}
+    {:else if builtInId === undefined}
       <button class="quiet" onclick={done}>Done</button>
     {:else if next === undefined}
       <button class="solid" onclick={() => panel.open('home')}>All topics</button>

@@ -36,9 +36,9 @@ const current = $derived(
 );
 
 async function read(): Promise<void> {
-  const asked = query;
-  const found = await session.queue.ask('sent', asked);
-  if (found === REPLACED || asked !== query) return;
+  const requested = query;
+  const found = await session.queue.ask('sent', requested);
+  if (found === REPLACED || requested !== query) return;
   list = found;
   await tick();
   const row = rows?.querySelector<HTMLElement>('[aria-current="true"]');
@@ -58,7 +58,11 @@ $effect(() => {
 $effect(() => {
   const { time } = session.shown;
   const { moving } = session.playback;
-  if (!moving) untrack(() => list?.rows.some((row) => row.time === time) || void read());
+  if (!moving)
+    untrack(() => {
+      const isListed = list?.rows.some((row) => row.time === time);
+      if (!isListed) void read();
+    });
 });
 
 function change(changes: Partial<SentQuery>): void {

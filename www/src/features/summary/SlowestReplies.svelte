@@ -37,30 +37,32 @@ const bottom = $derived(mostFailed > 0 ? base + FAILED_ROOM : base);
 const pitch = $derived(Math.max(1, width - LEFT) / summary.bars.length);
 const slowest = $derived(Math.max(...summary.bars.map((bar) => bar.slowest)));
 /** The top of the scale. It is at least 50 ms, so that a quiet run has low bars. */
-const most = $derived(Math.max(50_000, slowest));
+const scaleMax = $derived(Math.max(50_000, slowest));
 /** The values of the horizontal grid lines: 0 and two or three multiples of a round duration. */
 const lines = $derived.by(() => {
-  const power = 10 ** Math.floor(Math.log10(most / 2));
-  const every = ([5, 4, 3, 2].find((by) => 2 * by * power <= most) ?? 1) * power;
-  return [0, every, 2 * every, 3 * every].filter((value) => value <= most);
+  const power = 10 ** Math.floor(Math.log10(scaleMax / 2));
+  const interval = ([5, 4, 3, 2].find((by) => 2 * by * power <= scaleMax) ?? 1) * power;
+  return [0, interval, 2 * interval, 3 * interval].filter((value) => value <= scaleMax);
 });
-const y = (value: number): number => base - ((base - TOP) * value) / most;
+const y = (value: number): number => base - ((base - TOP) * value) / scaleMax;
 
-const barAt = (at: number, top: number, incident: number | undefined, text: string): Bar => ({
-  x: LEFT + at * pitch,
+const barAt = (index: number, top: number, incident: number | undefined, text: string): Bar => ({
+  x: LEFT + index * pitch,
   top,
   incident: incident ?? undefined,
-  tip: `${formatTime((at * summary.end) / summary.bars.length)}: ${text}`,
+  tip: `${formatTime((index * summary.end) / summary.bars.length)}: ${text}`,
 });
 const waits = $derived(
-  summary.bars.flatMap(({ slowest, incident }, at) =>
-    slowest > 0 ? barAt(at, Math.min(base - 2, y(slowest)), incident, formatDuration(slowest)) : [],
+  summary.bars.flatMap(({ slowest, incident }, index) =>
+    slowest > 0
+      ? barAt(index, Math.min(base - 2, y(slowest)), incident, formatDuration(slowest))
+      : [],
   ),
 );
 const failures = $derived(
-  summary.bars.flatMap(({ failed, failedBy }, at) => {
+  summary.bars.flatMap(({ failed, failedBy }, index) => {
     const top = bottom - Math.max(3, (FAILED_HEIGHT * failed) / mostFailed);
-    return failed > 0 ? barAt(at, top, failedBy, withThousands(failed)) : [];
+    return failed > 0 ? barAt(index, top, failedBy, withThousands(failed)) : [];
   }),
 );
 

@@ -78,13 +78,13 @@ export function setCut(
   ends: LinkEnds,
   cut: boolean,
 ): Promise<boolean> {
-  const all = directionsOf(ends, shown.stage?.network);
+  const directions = directionsOf(ends, shown.stage?.network);
   if (cut && isBetweenSites(ends)) {
     const sites = shown.stage?.network.sites ?? [];
     const both = sites.filter(({ name }) => name === ends.from || name === ends.to);
     return actions.act({ do: 'partition', groups: both.map(({ servers }) => servers) });
   }
-  const changed = all.filter((direction) => isCut(shown.cuts, direction) !== cut);
+  const changed = directions.filter((direction) => isCut(shown.cuts, direction) !== cut);
   if (!cut && changed.length === shown.cuts.length) return actions.act({ do: 'heal' });
   return actions.act(
     ...changed.map((direction) => ({ do: cut ? 'cut' : 'mend', ...direction }) as const),
@@ -146,11 +146,11 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
 export function memberItems({ session }: Page, node: NodeView): Item[] {
   const { leader, stage } = session.shown;
   const sites = sitesOf(session);
-  const own = siteOf(stage?.network, node.id);
+  const currentSite = siteOf(stage?.network, node.id);
   const unused = SITE_NAMES.find((name) => sites.every((site) => site.name !== name));
   const targets = [...sites, ...(unused ? [{ name: unused, servers: [] }] : [])];
   const moves = targets
-    .filter(({ name }) => name !== own)
+    .filter(({ name }) => name !== currentSite)
     .map(({ name, servers }) => ({
       name: servers.length > 0 ? name : `${name}, a new site`,
       run: () => session.actions.act({ do: 'set_site', name, nodes: [...servers, node.id] }),

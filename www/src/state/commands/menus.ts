@@ -101,9 +101,9 @@ export const newClusterMenu = (page: Page): Item[] =>
 
 export function moreMenu(page: Page): MenuEntry[] {
   /** On phones, some things have no button of their own. */
-  const small = phone.current || flat.current;
+  const isSmallScreen = phone.current || flat.current;
   return [
-    ...(small
+    ...(isSmallScreen
       ? [
           ...items(page, 'find', 'share', 'logs'),
           { heading: 'View' },
@@ -118,10 +118,10 @@ export function moreMenu(page: Page): MenuEntry[] {
     ...items(page, 'home', 'failure', 'bugs'),
     { name: 'New cluster', icon: Plus, entries: newClusterMenu(page) },
     'line',
-    ...(small ? [] : items(page, 'present')),
+    ...(isSmallScreen ? [] : items(page, 'present')),
     { ...item(page, 'theme'), name: `Theme: ${page.theme.theme}` },
     ...items(page, 'help', 'manual', 'source-code'),
-    ...(small && page.views.shown === 'sequence'
+    ...(isSmallScreen && page.views.shown === 'sequence'
       ? [{ heading: 'Sequence' }, ...sequenceItems(page)]
       : []),
   ];
@@ -241,7 +241,7 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
   const context = session.shown.placeOf(node);
   const act = (action: Action) => () => session.actions.act(action);
   const up = node.status === 'up';
-  const fault = (serverFault: ServerFault): Item => {
+  const faultItem = (serverFault: ServerFault): Item => {
     const choices = faultChoices(serverFault, context);
     return {
       name: faultName(serverFault, context),
@@ -263,12 +263,15 @@ export function serverMenu(page: Page, node: NodeView): MenuEntry[] {
   const faults = SERVER_FAULTS.filter(
     ({ id }) => page.commands.isOffered(id) && (up || id !== 'kill'),
   );
-  const first = [{ heading: session.shown.nameOf(node.id) }, ...faults.map(fault)];
+  const faultEntries = [{ heading: session.shown.nameOf(node.id) }, ...faults.map(faultItem)];
   if (session.shown.trace)
-    return [...first, { name: 'Show its state', run: () => session.select({ node: node.id }) }];
-  if (session.shown.isReplay) return [...first, ...simulationItems(page)];
+    return [
+      ...faultEntries,
+      { name: 'Show its state', run: () => session.select({ node: node.id }) },
+    ];
+  if (session.shown.isReplay) return [...faultEntries, ...simulationItems(page)];
   return [
-    ...first,
+    ...faultEntries,
     'line',
     {
       name: 'Make leader',

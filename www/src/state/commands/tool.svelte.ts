@@ -79,8 +79,9 @@ export class FaultTool {
       return;
     }
     // A foreign snapshot is chosen for the steps of its recovery.
-    if (!(await session.actions[fault.id === 'foreign' ? 'actAndExplain' : 'act'](...actions)))
-      return;
+    const method = fault.id === 'foreign' ? 'actAndExplain' : 'act';
+    const succeeded = await session.actions[method](...actions);
+    if (!succeeded) return;
     // Sum up the healing: each link has an action of its own, and the caption would tell only of
     // the last.
     if (actions.length > 1 && fault.id === 'isolate')

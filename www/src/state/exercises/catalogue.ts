@@ -1,5 +1,6 @@
 /**
- * The exercises that come with the page, the easiest first. Each file is loaded when it is opened.
+ * The exercises that come with the playground, the easiest first. Each file is loaded when it is
+ * opened.
  */
 export interface ExerciseEntry {
   /** The name of its file, and its name in links. */

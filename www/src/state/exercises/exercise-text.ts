@@ -6,6 +6,6 @@ const FILES = import.meta.glob<string>('./files/*.toml', { query: '?raw', import
 export async function exerciseText(id: string): Promise<string> {
   const load = FILES[`./files/${id}.toml`];
   if (load !== undefined) return load();
-  const known = EXERCISES.map((exercise) => exercise.id).join(', ');
-  throw new Error(`there is no exercise "${id}". Choose one of ${known}`);
+  const ids = EXERCISES.map((exercise) => exercise.id).join(', ');
+  throw new Error(`there is no exercise "${id}". Choose one of ${ids}`);
 }

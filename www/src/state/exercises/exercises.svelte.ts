@@ -79,7 +79,9 @@ export class Exercises {
     panel.open('rule');
   }
 
-  /** Puts the typed rule into the run. Returns false if it is invalid; the page then says why. */
+  /**
+   * Puts the typed rule into the run. Returns false if it is invalid; the playground then says why.
+   */
   async useRule(): Promise<boolean> {
     const { session, rules } = this;
     const { rule } = this;

@@ -1,6 +1,6 @@
-/** The actions that an exercise can allow, in the page's words. */
+/** The actions that an exercise can allow, in the playground's words. */
 
-/** The page's words for the actions that a scenario file names differently. */
+/** The playground's words for the actions that a scenario file names differently. */
 const WORDS: Readonly<Record<string, string>> = {
   put: 'set',
   mend: 'heal a link',

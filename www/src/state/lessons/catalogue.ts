@@ -1,4 +1,4 @@
-/** The lessons that come with the page. Each is loaded when it is begun. */
+/** The lessons that come with the playground. Each is loaded when it is begun. */
 import type { LessonEntry } from './lesson';
 
 /** The lessons on subjects that have no story. */

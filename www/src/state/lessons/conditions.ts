@@ -4,7 +4,7 @@ import type { Condition, DemoStep, FindElement, FindServer, Note, RunState } fro
 
 // Servers.
 
-const up = (node: NodeView): boolean => node.status === 'up';
+const isUp = (node: NodeView): boolean => node.status === 'up';
 
 export const server =
   (id: number): FindServer =>
@@ -14,7 +14,7 @@ export const server =
 /** The leader of the newest term. */
 export const leader: FindServer = (run) =>
   run.nodes
-    .filter((node) => up(node) && node.role === 'leader')
+    .filter((node) => isUp(node) && node.role === 'leader')
     .reduce<NodeView | undefined>(
       (best, node) => (best && best.term >= node.term ? best : node),
       undefined,
@@ -24,41 +24,43 @@ export const leader: FindServer = (run) =>
 export const oldLeader: FindServer = (run) => {
   const newest = leader(run);
   return run.nodes.find(
-    (node) => up(node) && node.role === 'leader' && newest && node.term < newest.term,
+    (node) => isUp(node) && node.role === 'leader' && newest && node.term < newest.term,
   );
 };
 
 /** Returns the one of `nodes` that the learner has selected. */
-const chosen = ({ selected }: RunState, nodes: readonly NodeView[]): NodeView | undefined =>
+const selectedAmong = ({ selected }: RunState, nodes: readonly NodeView[]): NodeView | undefined =>
   nodes.find(({ id }) => selected !== undefined && 'node' in selected && selected.node === id);
 
 /** A voter that follows and is not isolated. */
 export const follower: FindServer = (run) => {
-  const all = run.nodes.filter(
+  const followers = run.nodes.filter(
     (node) =>
-      up(node) &&
+      isUp(node) &&
       node.role === 'follower' &&
       node.standing === 'voter' &&
       !isIsolated(run, node.id),
   );
-  return chosen(run, all) ?? all.at(-1);
+  return selectedAmong(run, followers) ?? followers.at(-1);
 };
 
 export const downServer: FindServer = (run) => {
-  const all = run.nodes.filter((node) => !up(node));
-  return chosen(run, all) ?? all[0];
+  const downServers = run.nodes.filter((node) => !isUp(node));
+  return selectedAmong(run, downServers) ?? downServers[0];
 };
 
 /** A server that asks for votes or pre-votes. */
 export const candidate: FindServer = (run) =>
-  run.nodes.find((node) => up(node) && (node.role === 'candidate' || node.role === 'preCandidate'));
+  run.nodes.find(
+    (node) => isUp(node) && (node.role === 'candidate' || node.role === 'preCandidate'),
+  );
 
 export const isolatedServer: FindServer = (run) =>
-  run.nodes.find((node) => up(node) && isIsolated(run, node.id));
+  run.nodes.find((node) => isUp(node) && isIsolated(run, node.id));
 
 /** A follower that has received entries and not stored them yet. */
 export const storingFollower: FindServer = (run) =>
-  run.nodes.find((node) => up(node) && node.role === 'follower' && node.durable < node.last);
+  run.nodes.find((node) => isUp(node) && node.role === 'follower' && node.durable < node.last);
 
 export function isIsolated(run: RunState, id: number): boolean {
   const isCut = (from: number, to: number): boolean =>
@@ -113,7 +115,7 @@ export const exists =
 export const atLeast =
   (count: number, matches: (node: NodeView, run: RunState) => boolean): Condition =>
   (context) =>
-    context.nodes.filter((node) => up(node) && matches(node, context)).length >= count;
+    context.nodes.filter((node) => isUp(node) && matches(node, context)).length >= count;
 
 /** Holds if the leader is running and not isolated. */
 export const leaderConnected: Condition = (context) =>
@@ -123,14 +125,14 @@ export const leaderConnected: Condition = (context) =>
 export const downOrIsolated =
   (count: number): Condition =>
   (context) =>
-    context.nodes.filter((node) => !up(node) || isIsolated(context, node.id)).length >= count;
+    context.nodes.filter((node) => !isUp(node) || isIsolated(context, node.id)).length >= count;
 
 /** Holds if at least `count` servers lead at this moment, each its own term. */
 export const leadersAtOnce =
   (count: number): Condition =>
   (context) =>
     new Set(
-      context.nodes.filter((node) => up(node) && node.role === 'leader').map((node) => node.term),
+      context.nodes.filter((node) => isUp(node) && node.role === 'leader').map((node) => node.term),
     ).size >= count;
 
 /** Holds if a server leads a later term than any server knew before. */
@@ -150,12 +152,12 @@ export const leaderChanged: Condition = (context) => {
 export const leaderDownOrIsolated: Condition = (context) => {
   const before = leader(context.before);
   const now = before && context.nodes.find((node) => node.id === before.id);
-  return now !== undefined && (!up(now) || isIsolated(context, now.id));
+  return now !== undefined && (!isUp(now) || isIsolated(context, now.id));
 };
 
 /** Holds if all servers run, and no link is cut. */
 export const allConnected: Condition = (context) =>
-  context.cuts.length === 0 && context.nodes.every(up);
+  context.cuts.length === 0 && context.nodes.every(isUp);
 
 /** Holds if all servers run, and have stored and applied the same entries. */
 export const allCaughtUp: Condition = ({ nodes }) => {
@@ -164,7 +166,7 @@ export const allCaughtUp: Condition = ({ nodes }) => {
     first !== undefined &&
     nodes.every(
       (node) =>
-        up(node) &&
+        isUp(node) &&
         node.last === first.last &&
         node.lastTerm === first.lastTerm &&
         node.durable === first.last &&
@@ -322,5 +324,5 @@ export const BREAK = element('[data-break]');
  */
 export function voteNote(node: NodeView): Note {
   const vote = node.votedFor == null ? 'no vote' : `voted for n${node.votedFor}`;
-  return { text: up(node) ? vote : `term ${node.term}, ${vote}` };
+  return { text: isUp(node) ? vote : `term ${node.term}, ${vote}` };
 }

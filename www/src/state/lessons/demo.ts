@@ -14,7 +14,7 @@ export interface DemoControls {
 export class Demo {
   readonly #steps: readonly DemoStep[];
   readonly #controls: DemoControls;
-  #at = 0;
+  #stepIndex = 0;
   /** Whether the current step has acted, and waits until its condition is true. */
   #acted = false;
 
@@ -25,7 +25,11 @@ export class Demo {
 
   /** Advances the demo. Call it for each moment shown, until the goal is met. */
   update(context: GoalContext): void {
-    for (let step = this.#steps[this.#at]; step !== undefined; step = this.#steps[this.#at]) {
+    for (
+      let step = this.#steps[this.#stepIndex];
+      step !== undefined;
+      step = this.#steps[this.#stepIndex]
+    ) {
       if (!this.#acted) {
         this.#acted = true;
         if (this.#act(step, context)) return;
@@ -35,7 +39,7 @@ export class Demo {
         else this.#controls.play();
         return;
       }
-      this.#at += 1;
+      this.#stepIndex += 1;
       this.#acted = false;
     }
     this.#controls.play();

@@ -25,10 +25,10 @@ const answered = (run: RunState): boolean => run.clients[0]?.current == null;
 const answerInFlight = (run: RunState): boolean =>
   run.messages.some((message) => message.kind === 'response' && message.to === 'c1');
 /** The entry of an increment, counted from the end of the leader's log. */
-const incrementAt = (place: number) =>
+const incrementAt = (index: number) =>
   entryElement((run) => {
     const entries = run.stage?.entries.filter(({ key }) => key?.name === 'visits');
-    return entries?.at(place)?.index;
+    return entries?.at(index)?.index;
   });
 
 export const lesson: Lesson = {

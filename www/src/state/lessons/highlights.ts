@@ -17,11 +17,11 @@ function inCard(selector: string | undefined, goal: Goal, run: RunState): string
   if (node === undefined) return selector;
   const { id } = node;
   const actions = goal.show?.flatMap((step) => step.act?.(run) ?? []);
-  const does = actions?.find((action) => 'node' in action && action.node === id)?.do;
-  if (does === 'isolate' && isIsolated(run, id)) return PLAY(run);
+  const verb = actions?.find((action) => 'node' in action && action.node === id)?.do;
+  if (verb === 'isolate' && isIsolated(run, id)) return PLAY(run);
   const { selected } = run;
   if (selected === undefined || !('node' in selected) || selected.node !== id) return selector;
   // The same button crashes and restarts.
-  const fault = does === 'restart' ? 'crash' : does;
+  const fault = verb === 'restart' ? 'crash' : verb;
   return fault === 'crash' || fault === 'isolate' ? `[data-fault="${fault}"]` : selector;
 }

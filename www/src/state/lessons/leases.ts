@@ -1,4 +1,4 @@
-/** The lesson on majority reads and lease reads, and the clocks that a lease relies on. */
+/** The lesson on quorum reads and lease reads, and the clocks that a lease relies on. */
 import { formatDuration } from '../../drawing/words';
 import {
   act,
@@ -39,9 +39,9 @@ const drift = (find: FindServer, ppm: number): DemoStep =>
   });
 
 const followerAt =
-  (place: number): FindServer =>
+  (index: number): FindServer =>
   (run) =>
-    run.nodes.filter((node) => node.id !== leader(run)?.id)[place];
+    run.nodes.filter((node) => node.id !== leader(run)?.id)[index];
 
 /**
  * The shortest election timer of the scenario, in microseconds. It is a full bar, for the lease
@@ -55,9 +55,9 @@ const timeLeft: NonNullable<Step['note']> = ({ status, role, lease, stickiness }
   const leads = role === 'leader';
   const left = Math.max(0, ((leads ? lease : stickiness)?.until ?? 0) - time);
   const withoutLease = lease ? 'lease ended' : 'no lease yet';
-  const over = leads ? withoutLease : 'may vote';
-  const lasts = `${leads ? 'lease' : 'no vote'} for ${formatDuration(left)}`;
-  return { text: left > 0 ? lasts : over, left: left / FULL_BAR };
+  const expiredText = leads ? withoutLease : 'may vote';
+  const remainingText = `${leads ? 'lease' : 'no vote'} for ${formatDuration(left)}`;
+  return { text: left > 0 ? remainingText : expiredText, left: left / FULL_BAR };
 };
 
 export const lesson: Lesson = {

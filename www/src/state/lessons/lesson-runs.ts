@@ -25,7 +25,7 @@ export async function scenarioText(name: string): Promise<string> {
 export const openerOf = ({ steps }: Lesson, at: number): number =>
   Math.max(
     0,
-    steps.findLastIndex((step, place) => place <= at && step.open !== undefined),
+    steps.findLastIndex((step, index) => index <= at && step.open !== undefined),
   );
 
 export class LessonRuns {
@@ -33,7 +33,7 @@ export class LessonRuns {
   readonly left = new Map<number, string>();
   /** Resolves when all requests so far are done. */
   arrived: Promise<void> = Promise.resolve();
-  #requests = 0;
+  #pendingRequests = 0;
   /** The lesson's run that the session has opened last. */
   #shown: { opener: number; opened: number } | undefined;
   #closed = false;
@@ -47,7 +47,7 @@ export class LessonRuns {
 
   /** Whether the session has yet to show what the lesson has asked for. */
   get moving(): boolean {
-    return this.#requests > 0;
+    return this.#pendingRequests > 0;
   }
 
   /**
@@ -77,14 +77,14 @@ export class LessonRuns {
     return this.request(async () => {
       const { session, lesson } = this;
       const opener = openerOf(lesson, at);
-      const shown = this.#shown?.opener;
-      if (opener === shown && (toml === undefined || toml === session.toml())) {
+      const shownOpener = this.#shown?.opener;
+      if (opener === shownOpener && (toml === undefined || toml === session.toml())) {
         if (moment && moment.step !== session.shown.step)
           await session.playback.seek(moment.time, moment.step);
         return true;
       }
 
-      if (shown !== undefined) this.left.set(shown, session.toml());
+      if (shownOpener !== undefined) this.left.set(shownOpener, session.toml());
       const opening = lesson.steps[opener]?.open ?? lesson.opening;
       // Pass the text as a promise, so that this run is queued now, before any that the learner
       // opens while it loads.
@@ -94,7 +94,7 @@ export class LessonRuns {
         return false;
 
       this.#shown = { opener, opened: session.shown.opened };
-      if (shown !== undefined) session.feedback.notice = '';
+      if (shownOpener !== undefined) session.feedback.notice = '';
       await this.#runTo(moment?.time ?? opening.at ?? 0, moment?.step);
       return true;
     });
@@ -105,11 +105,12 @@ export class LessonRuns {
    * the session by then.
    */
   request(action: () => Promise<boolean>): Promise<void> {
-    this.#requests += 1;
+    this.#pendingRequests += 1;
     this.arrived = this.arrived.then(async () => {
       const worked = !this.#hasSession() || (await action());
-      this.#requests -= 1;
-      if (!this.#closed && !(worked && this.moving)) this.onDone(!worked);
+      this.#pendingRequests -= 1;
+      const isFinished = !worked || !this.moving;
+      if (!this.#closed && isFinished) this.onDone(!worked);
     });
     return this.arrived;
   }

@@ -1,7 +1,7 @@
 /**
  * Keeps track of one lesson: which step is open, and which goals are met. A met goal stays met,
  * even if the learner goes back in time, until what met it is deleted. This knows nothing of the
- * page.
+ * playground.
  */
 import type { EventView } from '../../engine/core';
 import { type GoalContext, isQuestion, type Lesson, type RunState, type Step } from './lesson';
@@ -33,7 +33,7 @@ const STARTED_AT = 1_000;
 const MAX_EVENTS = 2_000;
 
 const allMet = ({ steps }: Lesson, met: readonly number[]): boolean =>
-  steps.every((step, place) => (met[place] ?? 0) >= step.goals.length);
+  steps.every((step, index) => (met[index] ?? 0) >= step.goals.length);
 
 export class LessonState {
   readonly lesson: Lesson;
@@ -61,8 +61,8 @@ export class LessonState {
    */
   static resumed(lesson: Lesson, { at, met, answers }: Omit<Progress, 'over'>): LessonState {
     const state = new LessonState(lesson);
-    const fitted = lesson.steps.map((step, place) => Math.min(met[place] ?? 0, step.goals.length));
-    state.progress = { at, met: fitted, answers, over: allMet(lesson, fitted) };
+    const clamped = lesson.steps.map((step, index) => Math.min(met[index] ?? 0, step.goals.length));
+    state.progress = { at, met: clamped, answers, over: allMet(lesson, clamped) };
     state.openStep(at);
     return state;
   }
@@ -90,20 +90,22 @@ export class LessonState {
   /** Opens a step, or the first one that is not done if that comes earlier. */
   openStep(at: number): void {
     const { lesson, progress } = this;
-    const open = lesson.steps.findIndex((step, place) => this.#isOpen(step, place));
-    const last = open < 0 ? lesson.steps.length - 1 : open;
+    const firstUnfinished = lesson.steps.findIndex((step, index) =>
+      this.#isUnfinished(step, index),
+    );
+    const last = firstUnfinished < 0 ? lesson.steps.length - 1 : firstUnfinished;
     this.progress = { ...progress, at: Math.max(0, Math.min(at, last)) };
     this.#before = undefined;
   }
 
-  #isOpen = (step: Step, place: number): boolean =>
-    (this.progress.met[place] ?? 0) < step.goals.length;
+  #isUnfinished = (step: Step, index: number): boolean =>
+    (this.progress.met[index] ?? 0) < step.goals.length;
 
   /** Marks this goal and all later ones as not met. */
   reopen(step: number, goal: number): void {
-    const met = this.progress.met.map((count, place) => {
-      if (place < step) return count;
-      return place === step ? goal : 0;
+    const met = this.progress.met.map((count, index) => {
+      if (index < step) return count;
+      return index === step ? goal : 0;
     });
     this.progress = { ...this.progress, at: step, met, over: false };
     this.#before = undefined;
@@ -207,8 +209,8 @@ export class LessonState {
    */
   #completeGoal(previous: RunState): void {
     const { at, met } = this.progress;
-    const now = met.map((count, place) => (place === at ? count + 1 : count));
-    this.progress = { ...this.progress, met: now, over: allMet(this.lesson, now) };
+    const updated = met.map((count, index) => (index === at ? count + 1 : count));
+    this.progress = { ...this.progress, met: updated, over: allMet(this.lesson, updated) };
     this.#before = previous;
     this.#wentBack = false;
     this.#eventsSinceGoal = this.#newEvents;

@@ -22,7 +22,7 @@ import { storyOfLesson } from './released';
 
 const DEFAULT_SPEED = 1 / 50;
 /** A step that begins this far from the moment shown says so, in microseconds. */
-const FAR = 5_000;
+const MIN_ANNOUNCED_JUMP = 5_000;
 const FIRST_KEY = 'color';
 
 const speedOf = (step: Step): number => step.speed ?? DEFAULT_SPEED;
@@ -84,7 +84,7 @@ export class Lessons implements StepList {
   /** `session.shown.opened` of the run beside which the first lesson is offered. */
   #offeredWith: number | undefined;
   /** The visitor's own speed, which returns when the lesson closes. */
-  #ownSpeed: number | undefined;
+  #speedBeforeLesson: number | undefined;
   /** The run when the current goal was set. */
   #goalStart: (Moment & { key: string; toml: string; actions: readonly string[] }) | undefined;
   /** When each goal was set, by `goalKey`. */
@@ -92,7 +92,7 @@ export class Lessons implements StepList {
   /** What the learner did for each met goal. */
   #doneGoals: readonly DoneGoal[] = [];
   /** Where the learner was when the run had other actions: on the branches that were left. */
-  #places = new Map<string, { progress: Progress; done: readonly DoneGoal[] }>();
+  #progressByActions = new Map<string, { progress: Progress; done: readonly DoneGoal[] }>();
   /** Whether the learner has switched branches since the last update. */
   #switched = false;
   /** The run's actions at the last update. */
@@ -101,7 +101,7 @@ export class Lessons implements StepList {
   constructor(session: Session) {
     this.#session = session;
     $effect(() => {
-      const run = this.#run();
+      const run = this.#runState();
       void session.branches.switching;
       untrack(() => this.#update(run));
     });
@@ -111,7 +111,7 @@ export class Lessons implements StepList {
       }),
     );
     this.#ending = new StepEnding(session.shown, this);
-    this.picture = new LessonPicture(session, this, () => this.#run());
+    this.picture = new LessonPicture(session, this, () => this.#runState());
   }
 
   /** The event that has ended the step, while its moment is shown. */
@@ -134,19 +134,19 @@ export class Lessons implements StepList {
     if (id === null) {
       if (!visitedBefore && this.isFirstVisit) this.offerFirst();
     } else if (lessonEntry(id) === undefined) {
-      const known = LESSONS.map((entry) => entry.id).join(', ');
+      const lessonIds = LESSONS.map((entry) => entry.id).join(', ');
       this.#session.feedback.problem = {
         title: 'This lesson does not exist',
-        text: `The address asks for the lesson "${id}"; there are ${known}.`,
+        text: `The address asks for the lesson "${id}"; there are ${lessonIds}.`,
       };
     } else await this.begin(id);
   }
 
   get isFirstVisit(): boolean {
     const address = new URLSearchParams(location.search);
-    const asks =
+    const namesRun =
       location.hash !== '' || ['embed', ...RUN_PARAMETERS].some((name) => address.has(name));
-    return !asks && !this.memory.greeted && this.memory.done.length === 0;
+    return !namesRun && !this.memory.greeted && this.memory.done.length === 0;
   }
 
   /**
@@ -223,7 +223,7 @@ export class Lessons implements StepList {
     void runs.show(at, place.goalStart, toml, byHand);
     // A goal compares the run with what it was when the goal was set.
     void runs.request(async () => {
-      state.contextOf(this.#runNow());
+      state.contextOf(this.#untrackedRunState());
       return true;
     });
     await runs.show(at, { time, step });
@@ -248,7 +248,7 @@ export class Lessons implements StepList {
   }
 
   #start(state: LessonState): LessonRuns {
-    this.#ownSpeed ??= this.#session.playback.speed;
+    this.#speedBeforeLesson ??= this.#session.playback.speed;
     this.#runs?.close();
     this.#runs = new LessonRuns(this.#session, state.lesson, (failed) =>
       failed ? this.leave() : this.#updateNow(),
@@ -265,8 +265,8 @@ export class Lessons implements StepList {
   }
 
   leave(): void {
-    this.#session.playback.speed = this.#ownSpeed ?? this.#session.playback.speed;
-    this.#ownSpeed = undefined;
+    this.#session.playback.speed = this.#speedBeforeLesson ?? this.#session.playback.speed;
+    this.#speedBeforeLesson = undefined;
 
     this.#stopShowing();
     this.#runs?.close();
@@ -296,16 +296,20 @@ export class Lessons implements StepList {
     const begin =
       this.#goalStartTimes.get(state.goalKey) ?? this.#goalStartTimes.get(goalKey(at, 0));
     await runs.show(at, begin);
-    if (sameRun && begin?.step === session.shown.step && Math.abs(from.time - begin.time) > FAR)
+    if (
+      sameRun &&
+      begin?.step === session.shown.step &&
+      Math.abs(from.time - begin.time) > MIN_ANNOUNCED_JUMP
+    )
       session.feedback.notice = `This step begins at ${formatTime(begin.time)}.`;
   }
 
-  goTo(place: number): Promise<void> {
-    return this.go(place - this.at);
+  goTo(index: number): Promise<void> {
+    return this.go(index - this.at);
   }
 
-  isLocked(place: number): boolean {
-    const earlier = this.lesson?.steps.slice(0, place) ?? [];
+  isLocked(index: number): boolean {
+    const earlier = this.lesson?.steps.slice(0, index) ?? [];
     return earlier.some(({ goals }, at) => (this.progress?.met[at] ?? 0) < goals.length);
   }
 
@@ -319,15 +323,15 @@ export class Lessons implements StepList {
     if (this.canGoBack) await this.go(-1);
   }
 
-  result(place: number): 'passed' | undefined {
-    return place < this.at || (place === this.at && this.stepDone) ? 'passed' : undefined;
+  result(index: number): 'passed' | undefined {
+    return index < this.at || (index === this.at && this.stepDone) ? 'passed' : undefined;
   }
 
   /** Returns the request to a client that the current goal waits for. */
   requestTo(client: number): Action | undefined {
     const { goal } = this;
     if (goal === undefined || isQuestion(goal)) return undefined;
-    const run = this.#runNow();
+    const run = this.#untrackedRunState();
     return goal.show
       ?.map((step) => step.act?.(run))
       .find((action) => action !== undefined && 'client' in action && action.client === client);
@@ -336,7 +340,7 @@ export class Lessons implements StepList {
   async answer(choice: number): Promise<void> {
     const state = await this.#stateOnArrival();
     if (state === undefined) return;
-    if (state.answer(choice, this.#runNow())) this.#onAnswered();
+    if (state.answer(choice, this.#untrackedRunState())) this.#onAnswered();
     else this.wrong = choice;
   }
 
@@ -375,7 +379,9 @@ export class Lessons implements StepList {
     if (session.shown.step !== this.#goalStart?.step) this.tryAgain();
 
     if (isQuestion(goal)) {
-      if ((await this.#stateOnArrival())?.reveal(this.#runNow())) this.#onAnswered();
+      const state = await this.#stateOnArrival();
+      const isRevealed = state?.reveal(this.#untrackedRunState());
+      if (isRevealed) this.#onAnswered();
       return;
     }
 
@@ -399,7 +405,7 @@ export class Lessons implements StepList {
 
   /** Sets the goal at the moment shown, before the learner can do anything. */
   #updateNow(): void {
-    this.#update(this.#runNow());
+    this.#update(this.#untrackedRunState());
   }
 
   #enterStep(): void {
@@ -412,7 +418,7 @@ export class Lessons implements StepList {
 
   /** Forgets the learner's actions, which belong to one run. */
   #forgetActions(): void {
-    this.#places.clear();
+    this.#progressByActions.clear();
     this.#doneGoals = [];
   }
 
@@ -422,12 +428,12 @@ export class Lessons implements StepList {
     this.wrong = undefined;
   }
 
-  #runNow(): RunState {
-    return untrack(() => this.#run());
+  #untrackedRunState(): RunState {
+    return untrack(() => this.#runState());
   }
 
   /** Returns the state of the run. An effect that reads this runs for each moment shown. */
-  #run(): RunState {
+  #runState(): RunState {
     const { time, step, nodes, clients, messages, cuts, violations } = this.#session.shown;
     const { service, details, history, selected, stage } = this.#session.shown;
     const { playing } = this.#session.playback;
@@ -504,21 +510,25 @@ export class Lessons implements StepList {
     const before = this.#actions;
     this.#actions = actions;
     if (actions.join() !== before.join())
-      this.#places.set(before.join(), { progress: state.progress, done: this.#doneGoals });
+      this.#progressByActions.set(before.join(), {
+        progress: state.progress,
+        done: this.#doneGoals,
+      });
 
-    const place = this.#switched ? this.#places.get(actions.join()) : undefined;
+    const saved = this.#switched ? this.#progressByActions.get(actions.join()) : undefined;
     this.#switched = false;
-    if (place) {
-      this.#doneGoals = place.done;
-      state.restore(place.progress);
+    if (saved) {
+      this.#doneGoals = saved.done;
+      state.restore(saved.progress);
       this.#enterStep();
       return;
     }
 
     // After a change in the past, actions are missing and there is a new one: then the lesson goes
     // on.
-    if (actions.length >= before.length || !actions.every((action) => before.includes(action)))
-      return;
+    const isUndo =
+      actions.length < before.length && actions.every((action) => before.includes(action));
+    if (!isUndo) return;
     const at = this.#doneGoals.findIndex((record) =>
       record.actions.some((action) => !actions.includes(action)),
     );
@@ -566,7 +576,8 @@ export class Lessons implements StepList {
 
   #remember(memory: LessonMemory): void {
     this.memory = mergeMemory(memory);
-    if (!saveMemory(this.memory) && memory.done.length > 0)
+    const isSaved = saveMemory(this.memory);
+    if (!isSaved && memory.done.length > 0)
       this.#session.feedback.notice =
         "Your progress isn't saved: the browser's storage is full or turned off.";
   }

@@ -5,7 +5,7 @@ const KEY = 'flotilla.lessons';
 
 /**
  * The stored progress. Its form must stay, because browsers have it from earlier versions of the
- * page.
+ * playground.
  */
 export interface LessonMemory {
   /** Ids of completed lessons. */
@@ -18,12 +18,12 @@ const NOTHING: LessonMemory = { done: [], greeted: false };
 
 export function loadMemory(): LessonMemory {
   try {
-    const known: unknown = JSON.parse(readSetting(KEY) ?? '{}');
-    if (typeof known !== 'object' || known === null) return NOTHING;
-    const done = 'done' in known && Array.isArray(known.done) ? known.done : [];
+    const stored: unknown = JSON.parse(readSetting(KEY) ?? '{}');
+    if (typeof stored !== 'object' || stored === null) return NOTHING;
+    const done = 'done' in stored && Array.isArray(stored.done) ? stored.done : [];
     return {
       done: done.filter((id): id is string => typeof id === 'string'),
-      greeted: 'greeted' in known && known.greeted === true,
+      greeted: 'greeted' in stored && stored.greeted === true,
     };
   } catch {
     return NOTHING;

@@ -25,16 +25,15 @@ import type { Condition, Lesson, RunState } from './lesson';
  * others.
  */
 function groups(run: RunState): number[][] {
-  const cut = (one: number, other: number): boolean =>
+  const isCut = (one: number, other: number): boolean =>
     run.cuts.some(
-      (known) =>
-        (known.from === one && known.to === other) || (known.from === other && known.to === one),
+      (cut) => (cut.from === one && cut.to === other) || (cut.from === other && cut.to === one),
     );
   const found: number[][] = [];
   for (const { id } of run.nodes) {
-    const near = found.filter((group) => group.some((other) => !cut(id, other)));
-    const merged = [id, ...near.flat()];
-    found.splice(0, found.length, ...found.filter((group) => !near.includes(group)), merged);
+    const connected = found.filter((group) => group.some((other) => !isCut(id, other)));
+    const merged = [id, ...connected.flat()];
+    found.splice(0, found.length, ...found.filter((group) => !connected.includes(group)), merged);
   }
   return found;
 }

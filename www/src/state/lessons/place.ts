@@ -26,15 +26,15 @@ export interface LessonPlace {
 
 /** Parses a `LessonPlace` from JSON, and throws if the text is not one. */
 export function parsePlace(json: string): LessonPlace {
-  const { id, at, met, answers, begins, runs, goalStart } = fields(JSON.parse(json));
+  const { id, at, met, answers, begins, runs, goalStart } = parseObject(JSON.parse(json));
   return withAddedStep({
-    id: text(id),
-    at: whole(at),
-    met: Object.values(fields(met)).map(whole),
-    answers: each(answers, answer),
-    begins: each(begins, moment),
-    runs: each(runs, text),
-    goalStart: { ...moment(goalStart), toml: text(fields(goalStart).toml) },
+    id: parseString(id),
+    at: parseCount(at),
+    met: Object.values(parseObject(met)).map(parseCount),
+    answers: parseRecord(answers, parseAnswer),
+    begins: parseRecord(begins, parseMoment),
+    runs: parseRecord(runs, parseString),
+    goalStart: { ...parseMoment(goalStart), toml: parseString(parseObject(goalStart).toml) },
   });
 }
 
@@ -45,8 +45,8 @@ export function parsePlace(json: string): LessonPlace {
 function withAddedStep(place: LessonPlace): LessonPlace {
   if (place.id !== 'advisor' || place.met.length !== 5) return place;
   const movedKey = (key: string): string => key.replace(/^\d+/, (step) => `${Number(step) + 1}`);
-  const byStep = <T>(all: Readonly<Record<string, T>>): Record<string, T> =>
-    Object.fromEntries(Object.entries(all).map(([key, entry]) => [movedKey(key), entry]));
+  const byStep = <T>(record: Readonly<Record<string, T>>): Record<string, T> =>
+    Object.fromEntries(Object.entries(record).map(([key, entry]) => [movedKey(key), entry]));
   return {
     ...place,
     at: place.at + 1,
@@ -57,30 +57,30 @@ function withAddedStep(place: LessonPlace): LessonPlace {
   };
 }
 
-function fields(value: unknown): Record<string, unknown> {
+function parseObject(value: unknown): Record<string, unknown> {
   if (typeof value !== 'object' || value === null) throw new TypeError('not an object');
   return { ...value };
 }
 
-function whole(value: unknown): number {
+function parseCount(value: unknown): number {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
   throw new TypeError('not a whole number');
 }
 
-function text(value: unknown): string {
+function parseString(value: unknown): string {
   if (typeof value !== 'string') throw new TypeError('not a text');
   return value;
 }
 
-function moment(value: unknown): Moment {
-  const { time, step } = fields(value);
-  return { time: whole(time), step: whole(step) };
+function parseMoment(value: unknown): Moment {
+  const { time, step } = parseObject(value);
+  return { time: parseCount(time), step: parseCount(step) };
 }
 
-function answer(value: unknown): Answer {
-  const { choice, shown } = fields(value);
-  return { choice: whole(choice), shown: shown === true };
+function parseAnswer(value: unknown): Answer {
+  const { choice, shown } = parseObject(value);
+  return { choice: parseCount(choice), shown: shown === true };
 }
 
-const each = <T>(value: unknown, parse: (one: unknown) => T): Record<string, T> =>
-  Object.fromEntries(Object.entries(fields(value)).map(([key, entry]) => [key, parse(entry)]));
+const parseRecord = <T>(value: unknown, parse: (one: unknown) => T): Record<string, T> =>
+  Object.fromEntries(Object.entries(parseObject(value)).map(([key, entry]) => [key, parse(entry)]));

@@ -38,7 +38,7 @@ const writes = (count: number): DemoStep =>
 /** A server that has received a part of a snapshot. */
 const receiver: FindServer = (run) => {
   const part = leader(run)?.progress.find(
-    (known) => known.state === 'snapshot' && (known.snapshot?.acknowledged ?? 0) > 0,
+    (progress) => progress.state === 'snapshot' && (progress.snapshot?.acknowledged ?? 0) > 0,
   );
   return run.nodes.find((node) => node.id === part?.node && node.status === 'up');
 };
@@ -46,8 +46,8 @@ const receiver: FindServer = (run) => {
 /** Tells whether the leader `node` has dropped the next entry that the crashed server needs. */
 const entryDropped = (node: NodeView, run: RunState): boolean => {
   const down = downServer(run);
-  const known = node.progress.find((progress) => progress.node === down?.id);
-  return known !== undefined && node.first > known.matched + 1;
+  const downProgress = node.progress.find((progress) => progress.node === down?.id);
+  return downProgress !== undefined && node.first > downProgress.matched + 1;
 };
 
 /**
@@ -55,9 +55,9 @@ const entryDropped = (node: NodeView, run: RunState): boolean => {
  * earlier one.
  */
 function gapNote(node: NodeView, run: RunState): Note | undefined {
-  const leads = leader(run);
-  if (node.id === leads?.id) return { text: `log starts at ${node.first}` };
-  const behind = node.status !== 'up' || node.last + 1 < (leads?.first ?? 0);
+  const currentLeader = leader(run);
+  if (node.id === currentLeader?.id) return { text: `log starts at ${node.first}` };
+  const behind = node.status !== 'up' || node.last + 1 < (currentLeader?.first ?? 0);
   return behind ? { text: `needs entry ${node.last + 1}` } : undefined;
 }
 
@@ -115,12 +115,19 @@ export const lesson: Lesson = {
         {
           says: 'Restart it, and crash it when it has a part of the snapshot',
           when: (context) => {
-            const was = receiver(context.before);
-            const half = context.since.some((event) => hasKind(event, 'snapshot-received'));
-            const whole = context.since.some((event) => hasKind(event, 'snapshot-installed'));
+            const earlierReceiver = receiver(context.before);
+            const hasReceivedChunk = context.since.some((event) =>
+              hasKind(event, 'snapshot-received'),
+            );
+            const hasInstalled = context.since.some((event) =>
+              hasKind(event, 'snapshot-installed'),
+            );
             const down = downServer(context);
             return (
-              down !== undefined && ((was !== undefined && was.id === down.id) || half) && !whole
+              down !== undefined &&
+              ((earlierReceiver !== undefined && earlierReceiver.id === down.id) ||
+                hasReceivedChunk) &&
+              !hasInstalled
             );
           },
           show: [restart, stepUntil(exists(receiver)), onServer(receiver, 'crash')],

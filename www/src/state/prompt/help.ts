@@ -15,10 +15,10 @@ export function commandOf(table: Table, line: string): CommandRow | undefined {
 
 /** Returns the command names that begin with the word being typed, the shortest first. */
 export function completions(table: Table, line: string): string[] {
-  const begun = /^\s*(?:help\s+)?(\S+)$/i.exec(line)?.[1]?.toLowerCase();
-  if (begun === undefined) return [];
+  const prefix = /^\s*(?:help\s+)?(\S+)$/i.exec(line)?.[1]?.toLowerCase();
+  if (prefix === undefined) return [];
   return table
-    .filter((row) => row.runsHere && row.name.startsWith(begun))
+    .filter((row) => row.runsHere && row.name.startsWith(prefix))
     .map(({ name }) => name.toUpperCase())
     .sort((a, b) => a.length - b.length);
 }

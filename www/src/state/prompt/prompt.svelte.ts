@@ -59,11 +59,11 @@ export class Prompt {
 
   async #load(): Promise<void> {
     await this.session.queue.firstRun;
-    const [rows, lacking] = await Promise.all([
+    const [rows, unsupported] = await Promise.all([
       this.session.queue.library('redisCommands'),
       this.session.queue.library('realServerCommands'),
     ]);
-    this.commands = rows.map((row) => ({ ...row, runsHere: !lacking.includes(row.name) }));
+    this.commands = rows.map((row) => ({ ...row, runsHere: !unsupported.includes(row.name) }));
   }
 
   /** Returns a client's terminal, or undefined until `open` was called for it in this run. */
@@ -88,8 +88,7 @@ export class Prompt {
   }
 
   /**
-   * Raises the cluster to the compatibility level that Redis commands need, after the reader has
-   * agreed.
+   * Raises the cluster to the feature level that Redis commands need, after the reader has agreed.
    */
   async raiseLevel(client: number): Promise<void> {
     const terminal = this.open(client);
@@ -104,9 +103,11 @@ export class Prompt {
   }
 
   #nextToSend(): Terminal | undefined {
-    const all = [...this.#terminals.values()];
-    for (const terminal of all) terminal.dropOutdated();
-    return this.session.playback.underway ? undefined : all.find((terminal) => terminal.canAdvance);
+    const terminals = [...this.#terminals.values()];
+    for (const terminal of terminals) terminal.dropOutdated();
+    return this.session.playback.underway
+      ? undefined
+      : terminals.find((terminal) => terminal.canAdvance);
   }
 
   /** Sends all typed lines that can be sent now, and then starts or stops the playback. */

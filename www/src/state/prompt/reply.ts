@@ -18,16 +18,16 @@ const utf8 = (bytes: string): string =>
 
 /** Formats one or more RESP2 values. `reply` has a character for each byte. */
 export function replyText(reply: string): string {
-  let at = 0;
+  let offset = 0;
   /**
-   * Parses the value at `at`, moves past it, and returns its lines. An array calls this for each
-   * element.
+   * Parses the value at `offset`, moves past it, and returns its lines. An array calls this for
+   * each element.
    */
-  function lines(): string[] {
-    const end = reply.indexOf('\r\n', at);
-    const kind = reply[at];
-    const text = reply.slice(at + 1, end);
-    at = end + 2;
+  function parseValue(): string[] {
+    const end = reply.indexOf('\r\n', offset);
+    const kind = reply[offset];
+    const text = reply.slice(offset + 1, end);
+    offset = end + 2;
 
     if (kind === '+') return [utf8(text)];
     if (kind === '-') return [`(error) ${utf8(text)}`];
@@ -36,16 +36,16 @@ export function replyText(reply: string): string {
     const length = Number(text);
     if (length < 0) return ['(nil)'];
     if (kind === '$') {
-      at += length + 2;
-      return [quoted(reply.slice(end + 2, at - 2))];
+      offset += length + 2;
+      return [quoted(reply.slice(end + 2, offset - 2))];
     }
     if (length === 0) return ['(empty array)'];
-    return Array.from({ length }, lines).flatMap((item, place) => {
-      const number = `${String(place + 1).padStart(text.length)}) `;
+    return Array.from({ length }, parseValue).flatMap((item, index) => {
+      const number = `${String(index + 1).padStart(text.length)}) `;
       return item.map((line, row) => (row === 0 ? number : ' '.repeat(number.length)) + line);
     });
   }
   const values: string[][] = [];
-  while (at < reply.length) values.push(lines());
+  while (offset < reply.length) values.push(parseValue());
   return values.flat().join('\n');
 }

@@ -10,7 +10,7 @@ import type { Session } from '../session/session.svelte';
 import { type CommandRow, commandOf, helpText } from './help';
 import { replyText } from './reply';
 
-const MAX_OWN_LINES = 200;
+const MAX_LOCAL_LINES = 200;
 export const RAISE_LEVEL = 'CONFIG SET level 2';
 
 /** A line of the transcript, with its output as `redis-cli` prints it. */
@@ -57,10 +57,7 @@ export class Terminal {
       .sort((a, b) => a.step - b.step);
   }
 
-  /**
-   * Whether the next line waits for the reader's consent to raise the cluster's compatibility
-   * level.
-   */
+  /** Whether the next line waits for the reader's consent to raise the cluster's feature level. */
   get asksForLevel(): boolean {
     const row = commandOf(this.table(), this.ahead[0] ?? '');
     const { connections, isReplay } = this.session.shown;
@@ -104,7 +101,7 @@ export class Terminal {
     this.#clearedAt = Math.min(this.#clearedAt, step);
     const print = (content: Partial<Line>): void => {
       const line: Line = { step, label, input, waits: false, isError: false, ...content };
-      this.#localLines = [...this.#localLines, line].slice(-MAX_OWN_LINES);
+      this.#localLines = [...this.#localLines, line].slice(-MAX_LOCAL_LINES);
     };
 
     const help = /^(?:help|\?)(?:\s+(.*))?$/i.exec(input);

@@ -68,9 +68,9 @@ export class Actions {
 
   async #actAndTell(moves: readonly Move[], isPromised: boolean): Promise<boolean> {
     const actions = moves.filter((move) => 'do' in move);
-    const first = this.actionsBefore?.(actions) ?? [];
+    const prerequisites = this.actionsBefore?.(actions) ?? [];
     const { isReplay } = this.shown;
-    if (!(await this.#actAll([...first, ...moves]))) return false;
+    if (!(await this.#actAll([...prerequisites, ...moves]))) return false;
 
     const ids = this.#byHand.map(({ id }) => id).sort((a, b) => a - b);
     if (!isReplay && actions.length > 0)
@@ -132,15 +132,15 @@ export class Actions {
           });
 
         this.feedback.problem = undefined;
-        const left = update.result;
+        const oldBranch = update.result;
         const before = this.#byHand;
         this.playback.show(update);
-        if (left !== undefined) {
-          this.feedback.left = left;
+        if (oldBranch !== undefined) {
+          this.feedback.left = oldBranch;
           const dropped = before.filter(({ id }) =>
             this.#byHand.every((action) => action.id !== id),
           );
-          this.feedback.notice = branchNotice(left, dropped);
+          this.feedback.notice = branchNotice(oldBranch, dropped);
           void this.branches.refresh();
         }
         return true;
@@ -182,7 +182,7 @@ export class Actions {
   }
 
   async #changeActions<M extends 'removeAction' | 'moveAction'>(
-    says: string,
+    notice: string,
     moment: number | undefined,
     method: M,
     ...args: Args<M>
@@ -193,14 +193,14 @@ export class Actions {
     const changed = this.playback.execute(method, ...args);
     // Both commands are queued at once, so that no query reaches the run before it has come this
     // far again.
-    const shown = this.playback.seek(wanted);
-    const left = await changed;
-    await shown;
+    const seeking = this.playback.seek(wanted);
+    const oldBranch = await changed;
+    await seeking;
     if (opened !== this.shown.opened) return;
-    this.feedback.left = left;
+    this.feedback.left = oldBranch;
     // Keep a notice that a later action of the visitor has set meanwhile.
-    if (this.feedback.notice === '') this.feedback.notice = says || branchNotice(left);
-    if (left !== undefined) void this.branches.refresh();
+    if (this.feedback.notice === '') this.feedback.notice = notice || branchNotice(oldBranch);
+    if (oldBranch !== undefined) void this.branches.refresh();
     if (playing && !this.playback.playing) this.playback.togglePlay();
   }
 }
@@ -211,13 +211,13 @@ function forbiddenNotice(allowed: readonly string[]): string {
 }
 
 /**
- * Returns the notice that the old run is now the branch `left`, which alone keeps the `dropped`
+ * Returns the notice that the old run is now `oldBranch`, which alone keeps the `dropped`
  * later actions.
  */
-function branchNotice(left: string | undefined, dropped: readonly ActionView[] = []): string {
-  if (left === undefined) return '';
+function branchNotice(oldBranch: string | undefined, dropped: readonly ActionView[] = []): string {
+  if (oldBranch === undefined) return '';
   const [first, ...others] = dropped;
-  if (first === undefined) return `The old run is now branch "${left}".`;
+  if (first === undefined) return `The old run is now branch "${oldBranch}".`;
   const what = `"${first.label}"${others.length > 0 ? ` and ${others.length} more` : ''}`;
-  return `${what} now happen${others.length > 0 ? '' : 's'} only in branch "${left}".`;
+  return `${what} now happen${others.length > 0 ? '' : 's'} only in branch "${oldBranch}".`;
 }

@@ -1,4 +1,4 @@
-/** What the page tells the reader about the last command. */
+/** What the playground tells the reader about the last command. */
 
 export interface Problem {
   title: string;

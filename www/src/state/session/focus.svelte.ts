@@ -53,7 +53,7 @@ export class Focus {
   readonly hasEarlier = $derived(this.#allRows.length > this.#maxRows);
   /** How the causes of the rows lead to each other, while the answer is on the screen. */
   readonly chain: readonly ReasonView[] = $derived.by(() => {
-    if (this.#panels === 0 || this.answer === undefined) return [];
+    if (this.#watcherCount === 0 || this.answer === undefined) return [];
     const oldest = Math.min(...this.rows.map((row) => row.since));
     const causes = this.answer.causes.filter((cause) => cause.time >= oldest);
     return [...this.answer.reasons, ...causes.flatMap((cause) => cause.leadsTo)];
@@ -61,7 +61,7 @@ export class Focus {
 
   #selected: number | undefined = $state();
   /** The number of panels that show the answer. One may open while another still closes. */
-  #panels = $state(0);
+  #watcherCount = $state(0);
 
   constructor(private readonly session: Session) {}
 
@@ -92,16 +92,16 @@ export class Focus {
    * watches is not read.
    */
   watch(): () => void {
-    this.#panels += 1;
+    this.#watcherCount += 1;
     this.refresh();
     return () => {
-      this.#panels -= 1;
+      this.#watcherCount -= 1;
     };
   }
 
   /** Reads the answer again, after the run has changed. */
   refresh(): void {
-    if (this.#panels > 0) void this.#read();
+    if (this.#watcherCount > 0) void this.#read();
   }
 
   close(): void {

@@ -123,7 +123,7 @@ export class Gesture {
   }
 
   async #applyDrag({ message, effect }: Drag): Promise<void> {
-    if (!this.#session.shown.messages.some((known) => known.id === message.id)) return;
+    if (!this.#session.shown.messages.some((inFlight) => inFlight.id === message.id)) return;
     if (effect.do === 'delay') {
       await this.#session.actions.act({ do: 'delay', message: message.id, by: `${effect.by}us` });
     } else if (effect.do !== 'nothing') {
@@ -137,18 +137,18 @@ export class Gesture {
    */
   async #applyStroke({ crossed, heals, groups }: StrokeEffect): Promise<void> {
     const group = (server: number): number => groups.findIndex((group) => group.includes(server));
-    const partitions = !heals && groups.length > 1;
+    const isPartition = !heals && groups.length > 1;
     const isCut = (from: number, to: number): boolean =>
       this.#session.shown.cuts.some((cut) => cut.from === from && cut.to === to);
     const links = crossed
-      .filter(([a, b]) => !partitions || group(a) === group(b))
+      .filter(([a, b]) => !isPartition || group(a) === group(b))
       .flatMap(([a, b]) => [
         { from: a, to: b },
         { from: b, to: a },
       ])
       .filter(({ from, to }) => isCut(from, to) === heals);
     await this.#session.actions.act(
-      ...(partitions
+      ...(isPartition
         ? [{ do: 'partition' as const, groups: groups.map((group) => [...group]) }]
         : []),
       ...links.map((link) => ({ do: heals ? ('mend' as const) : ('cut' as const), ...link })),

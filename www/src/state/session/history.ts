@@ -24,18 +24,18 @@ export function updateHistory(before: History, frame: Frame): History {
     return { past, future: known.future.filter((event) => event.id > last.id) };
   }
 
-  const all = [...known.past, ...known.future];
-  const oldest = all[0];
+  const knownEvents = [...known.past, ...known.future];
+  const oldest = knownEvents[0];
   // If the known events don't adjoin the frame's, start anew, so that the list has no gap.
   if (first === undefined || oldest === undefined || oldest.step > frame.step + 1) {
-    const future = frame.step === 0 ? all : [];
+    const future = frame.step === 0 ? knownEvents : [];
     return { past: frame.events, future };
   }
 
-  const newest = all.at(-1);
+  const newest = knownEvents.at(-1);
   const joined = newest !== undefined && newest.step >= first.step;
-  const earlier = joined ? all.filter((event) => event.id < first.id) : [];
-  const future = all.filter((event) => event.step > frame.step);
+  const earlier = joined ? knownEvents.filter((event) => event.id < first.id) : [];
+  const future = knownEvents.filter((event) => event.step > frame.step);
   return { past: [...earlier, ...frame.events].slice(-MAX_EVENTS), future };
 }
 
@@ -85,7 +85,7 @@ const DECISIONS: ReadonlySet<string> = new Set<EventKind>([
 ]);
 
 /** Ranks the events of one step that have the same weight. */
-function news({ kind }: EventView): number {
+function tieBreakRank({ kind }: EventView): number {
   if (CONSEQUENCES.includes(kind)) return CONSEQUENCES.indexOf(kind);
   return CONSEQUENCES.length + (DECISIONS.has(kind) ? 1 : 0);
 }
@@ -119,13 +119,14 @@ function importantEvent(history: History, hasRun: boolean): EventView | undefine
     weight === 'story' || ALSO_SHOWN.has(kind);
   const last = hasRun ? history.past.findLast(isShown) : undefined;
   const step = (last ?? history.past.at(-1))?.step;
-  const all = history.past.filter(
+  const candidates = history.past.filter(
     (event) => event.step === step && (last === undefined || isShown(event)),
   );
-  return all.reduce<EventView | undefined>((best, event) => {
+  return candidates.reduce<EventView | undefined>((best, event) => {
     if (best === undefined) return event;
-    const more = RANK[event.weight] - RANK[best.weight] || news(event) - news(best);
+    const rankDifference =
+      RANK[event.weight] - RANK[best.weight] || tieBreakRank(event) - tieBreakRank(best);
     // Among equals, the last event wins while time runs, and the first wins after a single step.
-    return more > 0 || (more === 0 && last !== undefined) ? event : best;
+    return rankDifference > 0 || (rankDifference === 0 && last !== undefined) ? event : best;
   }, undefined);
 }

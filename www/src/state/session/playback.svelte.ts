@@ -185,7 +185,7 @@ export class Playback {
 
   /**
    * Calls a method that changes the moment shown, and shows the new one. If the core refuses, the
-   * page shows the problem, and the result is undefined.
+   * playground shows the problem, and the result is undefined.
    */
   execute<M extends Method>(method: M, ...args: Args<M>): Promise<Result<M> | undefined> {
     const copy = withoutProxies(args);
@@ -256,7 +256,7 @@ export class Playback {
     await this.#refresh();
   }
 
-  /** Whether open questions keep the run from going to `time`. If so, the page says it. */
+  /** Whether open questions keep the run from going to `time`. If so, the playground says it. */
   isHeld(time = Number.POSITIVE_INFINITY): boolean {
     if (this.heldAt === undefined || time <= this.heldAt) return false;
     this.feedback.notice = 'Answer the questions first.';

@@ -30,14 +30,14 @@ export class RequestHistory extends VisiblePart {
    * Whether the view fits itself to the newest requests, as it does until the reader chooses a
    * part.
    */
-  #fits = $state(true);
+  #autoFits = $state(true);
   /** The latest start of a request that is needed, or undefined to read the newest ones. */
-  readonly until = $derived(this.#fits ? undefined : Math.ceil(this.span.to));
+  readonly until = $derived(this.#autoFits ? undefined : Math.ceil(this.span.to));
   /**
    * The run, actions and filters that `operations` were read for. If one changes, none of them are
    * kept.
    */
-  #basis: readonly unknown[] = [];
+  #cacheKey: readonly unknown[] = [];
   #requestCount = 0;
   #readAt = 0;
   #timer = 0;
@@ -50,23 +50,23 @@ export class RequestHistory extends VisiblePart {
 
   override remember(): void {
     super.remember();
-    this.#fits = false;
+    this.#autoFits = false;
   }
 
   override zoom(factor: number, about?: number): void {
-    this.#fits = false;
+    this.#autoFits = false;
     super.zoom(factor, about);
   }
 
   override pan(by: number): void {
-    this.#fits = false;
+    this.#autoFits = false;
     super.pan(by);
   }
 
   /** Shows the newest requests again. */
   fit(): void {
     this.reset();
-    this.#fits = true;
+    this.#autoFits = true;
     this.follow();
   }
 
@@ -75,7 +75,7 @@ export class RequestHistory extends VisiblePart {
   }
 
   override follow(): void {
-    if (!this.#fits) {
+    if (!this.#autoFits) {
       super.follow();
       return;
     }
@@ -107,7 +107,7 @@ export class RequestHistory extends VisiblePart {
   async #read(): Promise<void> {
     this.#readAt = performance.now();
     this.#requestCount += 1;
-    const asked = this.#requestCount;
+    const request = this.#requestCount;
     const { key, contradiction, until, session } = this;
     const answer = await session.queue.ask('labeledHistory', {
       key: key === '' ? undefined : key,
@@ -116,17 +116,17 @@ export class RequestHistory extends VisiblePart {
       limit: LIMIT,
     });
     // Only the answer to the last question is shown.
-    if (answer === REPLACED || asked !== this.#requestCount) return;
+    if (answer === REPLACED || request !== this.#requestCount) return;
 
     const { history: view, labels } = answer;
-    const labeled = view.operations.flatMap((operation, at) =>
-      labels[at] ? [{ ...operation, label: labels[at] }] : [],
+    const labeled = view.operations.flatMap((operation, index) =>
+      labels[index] ? [{ ...operation, label: labels[index] }] : [],
     );
-    const basis = [session.shown.run, session.shown.scenario?.actions, key, contradiction];
-    const isSame = basis.every((input, place) => input === this.#basis[place]);
+    const cacheKey = [session.shown.run, session.shown.scenario?.actions, key, contradiction];
+    const isSame = cacheKey.every((input, index) => input === this.#cacheKey[index]);
     const later = isSame ? this.#laterThan(session.shown.time) : [];
 
-    this.#basis = basis;
+    this.#cacheKey = cacheKey;
     this.view = view;
     const replaced = new Set(later.map(({ id }) => id));
     this.operations = [...labeled.filter(({ id }) => !replaced.has(id)), ...later].sort(

@@ -46,9 +46,9 @@ export class SequenceDiagram extends VisiblePart {
     const lanes = this.view?.lanes ?? [];
     const hidden = new Set<number>();
     lanes.forEach((name, lane) => {
-      const usual = name === 'model' ? !this.#isModelUsed() : this.#isExtraClient(name);
+      const isHiddenByDefault = name === 'model' ? !this.#isModelUsed() : this.#isExtraClient(name);
       const isServer = lane < (this.view?.servers ?? 0);
-      if (this.#laneChoices.get(name) ?? (usual && !isServer)) hidden.add(lane);
+      if (this.#laneChoices.get(name) ?? (isHiddenByDefault && !isServer)) hidden.add(lane);
     });
     return hidden;
   });
@@ -59,8 +59,8 @@ export class SequenceDiagram extends VisiblePart {
    */
   #fetched: { key: string; version: string; span: Span } | undefined;
   /** The run that the pending query is about. If the run was replaced, no answer comes. */
-  #askedRun: number | undefined;
-  #askedAt = 0;
+  #pendingRun: number | undefined;
+  #queriedAt = 0;
   #timer = 0;
 
   constructor(session: Session) {
@@ -95,9 +95,11 @@ export class SequenceDiagram extends VisiblePart {
     const key = JSON.stringify([[...this.hiddenGroups], this.traces]);
     const { run, headTime, scenario } = this.session.shown;
     const version = `${run} ${headTime} ${scenario?.actions.length}`;
-    if (this.#isEnough(key, version)) return;
-    if (this.#askedRun === run) return;
-    const wait = this.session.playback.moving ? this.#askedAt + FETCH_EVERY - performance.now() : 0;
+    if (this.#isCached(key, version)) return;
+    if (this.#pendingRun === run) return;
+    const wait = this.session.playback.moving
+      ? this.#queriedAt + FETCH_EVERY - performance.now()
+      : 0;
     if (wait > 0) {
       if (this.#timer === 0)
         this.#timer = window.setTimeout(() => {
@@ -106,26 +108,26 @@ export class SequenceDiagram extends VisiblePart {
         }, wait);
       return;
     }
-    void this.#ask(key, version);
+    void this.#query(key, version);
   }
 
   /** Tells whether the fetched data is current, and covers the visible span in enough detail. */
-  #isEnough(key: string, version: string): boolean {
-    const known = this.#fetched;
-    if (known === undefined || known.key !== key || known.version !== version || this.reading)
+  #isCached(key: string, version: string): boolean {
+    const fetched = this.#fetched;
+    if (fetched === undefined || fetched.key !== key || fetched.version !== version || this.reading)
       return false;
     const { from, to } = this.span;
     // The core merges arrows in a crowded span, so fetch again after zooming in on less than an
     // eighth of it.
-    const coarse = (known.span.to - known.span.from) / Math.max(1, to - from) > 8;
+    const coarse = (fetched.span.to - fetched.span.from) / Math.max(1, to - from) > 8;
     const exact = this.view?.mergedWithin === 0;
-    return known.span.from <= from && known.span.to >= to && (exact || !coarse);
+    return fetched.span.from <= from && fetched.span.to >= to && (exact || !coarse);
   }
 
-  async #ask(key: string, version: string): Promise<void> {
+  async #query(key: string, version: string): Promise<void> {
     const { run } = this.session.shown;
-    this.#askedRun = run;
-    this.#askedAt = performance.now();
+    this.#pendingRun = run;
+    this.#queriedAt = performance.now();
 
     const margin = (this.span.to - this.span.from) / 2;
     const span = {
@@ -145,11 +147,11 @@ export class SequenceDiagram extends VisiblePart {
       this.view = view;
       this.reading = view.readTo < Math.min(span.to, this.session.shown.headTime);
       this.#fetched = { key, version, span };
-      const all = view.counts.reduce((sum, count) => sum + count, 0);
+      const messageCount = view.counts.reduce((sum, count) => sum + count, 0);
       // With its margins, the fetched span is twice as long as the visible one.
-      this.#crowded = all / 2 > MAX_WITH_HEARTBEATS;
+      this.#crowded = messageCount / 2 > MAX_WITH_HEARTBEATS;
     } finally {
-      if (this.#askedRun === run) this.#askedRun = undefined;
+      if (this.#pendingRun === run) this.#pendingRun = undefined;
     }
     this.fetch();
   }

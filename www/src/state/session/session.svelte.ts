@@ -107,10 +107,10 @@ export class Session {
    * Whether the file has work of the visitor: an action, an answer, a setting, a seed or a rule.
    */
   get isEdited(): boolean {
-    return !this.#givenFiles.includes(this.shown.toml);
+    return !this.#uneditedFiles.includes(this.shown.toml);
   }
   /** The file as it was opened, and those of its story's other runs. */
-  #givenFiles: (string | undefined)[] = [];
+  #uneditedFiles: (string | undefined)[] = [];
 
   /** The recording or the trace that was opened. */
   recordingOrTrace: RunSource | undefined;
@@ -232,7 +232,7 @@ export class Session {
       this.actions.actOnCluster = undefined;
       this.shown.opened += 1;
       this.#openedChanged = at?.changed ?? false;
-      this.#givenFiles = at?.changed ? [] : [first.scenarioFile?.toml];
+      this.#uneditedFiles = at?.changed ? [] : [first.scenarioFile?.toml];
       this.basis = at?.basis;
       this.#crashedToml = undefined;
       if (at?.byHand?.length)
@@ -276,7 +276,7 @@ export class Session {
     this.playback.halt();
     await this.queue.runCommand("Can't open this branch", async () => {
       const update = await this.queue.engine.go(this.playback.updateOptions(), method);
-      this.#givenFiles.push(update.scenarioFile?.toml);
+      this.#uneditedFiles.push(update.scenarioFile?.toml);
       if (update.result) this.shown.clients = [];
       this.playback.show(update);
     });
@@ -313,7 +313,7 @@ export class Session {
    */
   async configure(changes: SettingChange[]): Promise<SettingRefusal | undefined> {
     const copy = withoutProxies(changes);
-    const wanted = this.playback.target ?? this.shown.time;
+    const targetTime = this.playback.target ?? this.shown.time;
     const done = await this.queue.runCommand("Can't use these settings", async () => {
       // Both requests leave at once, so that a save can't get between them and miss the change.
       const [branches, first] = await Promise.all([
@@ -325,7 +325,7 @@ export class Session {
       const { playing } = this.playback;
       const { selected } = this.shown;
       await this.#showNewRun(first, selected && 'node' in selected ? undefined : selected);
-      void this.playback.seek(wanted);
+      void this.playback.seek(targetTime);
       this.playback.playing = playing;
       this.feedback.notice = 'The scenario ran again with the new settings.';
       await this.#offerWayBack(former?.name);
@@ -377,7 +377,7 @@ export class Session {
 
   /** Runs the same scenario with these injected bugs, up to the moment shown. */
   async setMutants(names: readonly string[]): Promise<void> {
-    const wanted = this.playback.target ?? this.shown.time;
+    const targetTime = this.playback.target ?? this.shown.time;
     const copy = [...names];
     const { selected } = this.shown;
     await this.queue.runCommand("Can't switch this on", async () => {
@@ -385,7 +385,7 @@ export class Session {
         await this.queue.engine.go({ servers: 0 }, 'setMutants', copy),
         selected,
       );
-      void this.playback.seek(wanted);
+      void this.playback.seek(targetTime);
       this.feedback.notice =
         copy.length === 0
           ? 'The injected bug is off, and the scenario ran again.'
@@ -398,14 +398,14 @@ export class Session {
    * rule.
    */
   async setRule(name: string, text: string): Promise<void> {
-    const wanted = this.playback.target ?? this.shown.time;
+    const targetTime = this.playback.target ?? this.shown.time;
     const { selected } = this.shown;
     await this.queue.runCommand("Can't use this rule", async () => {
       await this.#showNewRun(
         await this.queue.engine.go({ servers: 0 }, 'setRule', name, text),
         selected,
       );
-      void this.playback.seek(wanted);
+      void this.playback.seek(targetTime);
       this.feedback.notice = `The scenario ran again with ${text === '' ? "Raft's" : 'your'} rule.`;
     });
   }

@@ -71,13 +71,14 @@ export class Settings {
   async #apply(path: string): Promise<void> {
     this.refusals.clear();
     this.status = '';
-    const together = new Set(this.drafts.keys());
-    while (together.size > 0) {
-      const refused = await this.#applyDrafts([...together]);
-      if (refused === undefined || !together.delete(refused)) break;
+    const batch = new Set(this.drafts.keys());
+    while (batch.size > 0) {
+      const refused = await this.#applyDrafts([...batch]);
+      if (refused === undefined || !batch.has(refused)) break;
+      batch.delete(refused);
     }
-    const waits = this.drafts.has(path) && !this.refusals.has(path);
-    if (waits && this.drafts.size > 1) await this.#applyDrafts([path]);
+    const isPending = this.drafts.has(path) && !this.refusals.has(path);
+    if (isPending && this.drafts.size > 1) await this.#applyDrafts([path]);
   }
 
   /** Applies the drafts at `paths` together. Returns the path that the core refuses, if any. */
@@ -106,8 +107,8 @@ export class Settings {
 
   /** Returns why a draft is not applied: its own refusal, or else that of another draft. */
   refusalOf(setting: SettingView): string | undefined {
-    const own = this.refusals.get(setting.path);
-    if (own !== undefined || !this.drafts.has(setting.path)) return own;
+    const refusal = this.refusals.get(setting.path);
+    if (refusal !== undefined || !this.drafts.has(setting.path)) return refusal;
     const [other] = this.refusals.values();
     return other;
   }

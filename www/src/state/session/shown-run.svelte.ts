@@ -143,13 +143,13 @@ export class ShownRun {
    * `ids`. Unlike an id, a number still names its action after the file is opened again.
    */
   actionNumbers(ids: readonly number[]): number[] {
-    const numbers = new Map(this.scenario?.actions.map(({ id }, at) => [id, at + 1]));
+    const numbers = new Map(this.scenario?.actions.map(({ id }, index) => [id, index + 1]));
     return ids.flatMap((id) => numbers.get(id) ?? []);
   }
 
   /** Returns what the faults need to know of a server. */
   placeOf(node: NodeView): FaultContext {
-    const detail = this.details.find((known) => known.id === node.id);
+    const detail = this.details.find((candidate) => candidate.id === node.id);
     const machine = this.stage?.servers[node.id - 1];
     return { node, detail, machine, servers: this.nodes.length, cuts: this.cuts };
   }
@@ -225,18 +225,18 @@ export class ShownRun {
     this.details = mergeById(this.details, details, servers);
 
     const selected = this.selected;
-    const open = selected && 'message' in selected && message?.view.id === selected.message;
-    this.message = open ? message : undefined;
+    const isSelected = selected && 'message' in selected && message?.view.id === selected.message;
+    this.message = isSelected ? message : undefined;
   }
 }
 
 /** Replaces the changed items, and drops those above `lastId`. The others stay the same objects. */
 function mergeById<T extends { id: number }>(
-  known: readonly T[],
+  previous: readonly T[],
   changed: readonly T[],
   lastId = Number.POSITIVE_INFINITY,
 ): readonly T[] {
-  if (changed.length === 0 && known.every(({ id }) => id <= lastId)) return known;
-  const byId = new Map([...known, ...changed].map((view) => [view.id, view]));
+  if (changed.length === 0 && previous.every(({ id }) => id <= lastId)) return previous;
+  const byId = new Map([...previous, ...changed].map((view) => [view.id, view]));
   return [...byId.values()].filter(({ id }) => id <= lastId);
 }

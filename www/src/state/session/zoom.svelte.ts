@@ -29,7 +29,7 @@ export class Zoom {
   /** Where a message would be dropped that is dragged over the timeline. */
   dropTime: number | undefined = $state();
   /** The span that the reader has zoomed to, or undefined if all that was played is visible. */
-  #part: Span | undefined = $state.raw();
+  #zoomedSpan: Span | undefined = $state.raw();
   /**
    * The length that the timeline keeps while the pointer is on it, so that marks don't move away.
    * Otherwise 0.
@@ -59,15 +59,17 @@ export class Zoom {
     );
   });
   readonly #played: Span = $derived({ from: 0, to: this.#playedLength });
-  readonly span: Span = $derived(this.#part ? clampSpan(this.#part, this.whole) : this.#played);
-  readonly zoomed = $derived(this.#part !== undefined);
+  readonly span: Span = $derived(
+    this.#zoomedSpan ? clampSpan(this.#zoomedSpan, this.whole) : this.#played,
+  );
+  readonly zoomed = $derived(this.#zoomedSpan !== undefined);
 
   constructor(private readonly session: Session) {}
 
   show(span: Span): void {
     const middle = (span.from + span.to) / 2;
     // Zooming by 1 only enforces the least length and the limits.
-    this.#part = zoomSpan(span, middle, 1, this.whole);
+    this.#zoomedSpan = zoomSpan(span, middle, 1, this.whole);
   }
 
   /** Zooms in by a factor below 1, out by one above, around the moment shown if it is visible. */
@@ -102,21 +104,21 @@ export class Zoom {
   };
 
   reset = (): void => {
-    this.#part = undefined;
+    this.#zoomedSpan = undefined;
   };
 
   /** Shows all that was played, or the whole scenario if that is visible already. */
   showAll(): void {
-    this.#part = this.#part === undefined ? this.whole : undefined;
+    this.#zoomedSpan = this.#zoomedSpan === undefined ? this.whole : undefined;
   }
 
   /** Moves the visible part to the moment shown. */
   follow(): void {
     const { time } = this.session.shown;
     const { from, to } = this.span;
-    if (this.#part === undefined || (time >= from && time <= to)) return;
+    if (this.#zoomedSpan === undefined || (time >= from && time <= to)) return;
     if (this.#heldLength > 0 && this.session.playback.moving) return;
     const begin = time - (to - from) * (time > to ? MARGIN : 1 - MARGIN);
-    this.#part = clampSpan({ from: begin, to: begin + to - from }, this.whole);
+    this.#zoomedSpan = clampSpan({ from: begin, to: begin + to - from }, this.whole);
   }
 }

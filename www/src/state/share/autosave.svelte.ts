@@ -32,7 +32,7 @@ export class Autosave {
    * Whether saving has begun. It stays false in an article's frame, which neither saves nor
    * continues runs.
    */
-  #isOn = false;
+  #isEnabled = false;
 
   constructor(
     private readonly session: Session,
@@ -57,37 +57,44 @@ export class Autosave {
 
   /** Finds the newest work on the exercise with this name or text. */
   async workOn(origin: string): Promise<SavedRun | undefined> {
-    if (!this.#isOn) return undefined;
+    if (!this.#isEnabled) return undefined;
     return workOn(origin, await this.session.queue.whileBusy(() => this.#read()));
   }
 
   /** Begins to save. Returns the run to continue, unless the address asks for another. */
   async begin(): Promise<SavedRun | undefined> {
-    this.#isOn = true;
+    this.#isEnabled = true;
     window.setInterval(() => this.#save(), SAVE_EVERY);
     document.addEventListener('visibilitychange', () => this.#saveBeforeClosing());
     addEventListener('pagehide', () => this.#saveBeforeClosing());
 
     const runs = await this.#read();
-    const left = readRunOfTab();
-    if (left) this.#changedAt.set(left.toml, left.at);
+    const storedInTab = readRunOfTab();
+    if (storedInTab) this.#changedAt.set(storedInTab.toml, storedInTab.at);
 
     // Only a reload continues a lesson or a replay.
     const isReload = isReloaded();
-    if (isReload && (left?.lesson || left?.replay) && left.fragment === location.hash) return left;
-    const ofTab = left?.replay ? undefined : left && { ...left, lesson: undefined };
+    if (
+      isReload &&
+      (storedInTab?.lesson || storedInTab?.replay) &&
+      storedInTab.fragment === location.hash
+    )
+      return storedInTab;
+    const ofTab = storedInTab?.replay
+      ? undefined
+      : storedInTab && { ...storedInTab, lesson: undefined };
 
     // This tab's run gives way to the newest work on the same exercise, unless it was changed and
     // is reloaded.
-    const own = isReload && ofTab?.changed ? ofTab : (workOn(ofTab?.origin, runs) ?? ofTab);
-    if (location.hash !== '') return ofTab?.fragment === location.hash ? own : undefined;
-    if (isReload && own) return own;
+    const preferred = isReload && ofTab?.changed ? ofTab : (workOn(ofTab?.origin, runs) ?? ofTab);
+    if (location.hash !== '') return ofTab?.fragment === location.hash ? preferred : undefined;
+    if (isReload && preferred) return preferred;
 
     const query = new URLSearchParams(location.search);
     if (RUN_PARAMETERS.some((name) => query.has(name))) return undefined;
     // Prefer this tab's run if it is changed, then the newest changed run, then this tab's, then
     // the newest.
-    return [own, ...runs].find((run) => run?.changed) ?? own ?? runs[0];
+    return [preferred, ...runs].find((run) => run?.changed) ?? preferred ?? runs[0];
   }
 
   /** Describes the open run. It is undefined if the run would not open again. */
@@ -113,21 +120,21 @@ export class Autosave {
   }
 
   #save(): void {
-    const current = this.#isOn ? this.#current() : undefined;
+    const current = this.#isEnabled ? this.#current() : undefined;
     if (current === undefined) return;
     const { opened } = this.session.shown;
     const before = this.#last?.opened === opened ? this.#last.run : undefined;
     const isEdit = before !== undefined && before.toml !== current.toml;
-    const knownAt = isEdit ? undefined : (before?.at ?? this.#changedAt.get(current.toml));
-    const run: SavedRun = { ...current, at: knownAt ?? Date.now() };
+    const changedAt = isEdit ? undefined : (before?.at ?? this.#changedAt.get(current.toml));
+    const run: SavedRun = { ...current, at: changedAt ?? Date.now() };
     this.#last = { run, opened };
     if (run.changed) this.#changedAt.set(run.toml, run.at);
 
     // While a run opens or seeks, save only edits: its passing moment would replace the one at
     // which it was left.
-    const isOnItsWay = before === undefined || this.session.playback.target !== undefined;
+    const isOpeningOrSeeking = before === undefined || this.session.playback.target !== undefined;
     const text = JSON.stringify(run);
-    if (text === this.#written || (isOnItsWay && !isEdit)) return;
+    if (text === this.#written || (isOpeningOrSeeking && !isEdit)) return;
     this.#written = text;
     writeRunOfTab(run);
     // The next visit need not continue a run that was only opened.

@@ -18,15 +18,17 @@ export function save(name: string, content: Blob): void {
   setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }
 
-/** Offers a scenario file for download. Throws if it is too large for the page to open again. */
+/**
+ * Offers a scenario file for download. Throws if it is too large for the playground to open again.
+ */
 export function saveToml(name: string, toml: string): void {
   checkSavable(toml);
   save(`${name}.toml`, new Blob([toml], { type: 'application/toml' }));
 }
 
 /**
- * Tells whether a file looks like a scenario. An invalid one counts, so that the page can say what
- * is wrong.
+ * Tells whether a file looks like a scenario. An invalid one counts, so that the playground can say
+ * what is wrong.
  */
 async function isScenario(file: File): Promise<boolean> {
   if (/\.toml$/i.test(file.name)) return true;

@@ -1,4 +1,4 @@
-/** The sizes and the HTML of the `<iframe>` that embeds the page in an article. */
+/** The sizes and the HTML of the `<iframe>` that embeds the playground in an article. */
 
 /**
  * A frame's height in pixels. It can't resize itself, so a story's has room for its longest step on

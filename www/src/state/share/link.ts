@@ -2,9 +2,10 @@
  * A run as the fragment of a link: `#s1=<scenario, deflated,
  * base64url>&t=<µs>&n=<step>`. In a lesson, `&l=<its place as JSON, deflated with the scenario as
  * dictionary, base64url>` follows. In a comparison, `&c=<the changes of A and B as JSON, deflated,
- * base64url>` does. `&p=<place>` names the steps that are open, as `WalkthroughPlace` does. The trace of a user's own Raft is `#r1=<trace,
- * deflated, base64url>&t=<µs>`. The number after `s` or `r` is the version of this format; the
- * scenario has a version of its own.
+ * base64url>` does. `&p=<place>` names the steps that are open, as `WalkthroughPlace` does.
+ *
+ * The trace of a user's own Raft is `#r1=<trace, deflated, base64url>&t=<µs>`. The number after `s`
+ * or `r` is the version of this format; the scenario has a version of its own.
  */
 import {
   type DeflateOptions,
@@ -34,7 +35,7 @@ const MAX_LINK_LENGTH = 64 << 10;
  */
 const MAX_LINKED_TRACE = 8 << 20;
 const VERSION = 1;
-const DAMAGED = 'The link is damaged. Copy it again, up to its end.';
+const CORRUPT_LINK = 'The link is damaged. Copy it again, up to its end.';
 
 /** Encodes a run. Throws if it is too long for `fromFragment` to read. */
 export function toFragment(shared: SharedRun): string {
@@ -72,7 +73,7 @@ export function fromTraceFragment(fragment: string): { trace: string; time: numb
   const [text, parameters] = split(fragment);
   return {
     trace: inflate(decodeBase64(text), {}, MAX_TRACE_BYTES, 'a trace'),
-    time: parseWholeNumber('t', parameters.get('t')),
+    time: parseInteger('t', parameters.get('t')),
   };
 }
 
@@ -86,14 +87,14 @@ function split(fragment: string): [string, URLSearchParams] {
     );
   }
 
-  const found = /^#[sr](\d{1,9})=([^&]*)((?:&.*)?)$/s.exec(fragment);
-  if (found === null) {
+  const match = /^#[sr](\d{1,9})=([^&]*)((?:&.*)?)$/s.exec(fragment);
+  if (match === null) {
     throw new Error(
       `the link holds no session: it must begin with #s${VERSION}=, but begins with ${fragment.slice(0, 24)}`,
     );
   }
 
-  const [, version = '', text = '', rest = ''] = found;
+  const [, version = '', text = '', rest = ''] = match;
   if (Number(version) !== VERSION) {
     throw new Error(
       `the link is of version ${version}; this page reads version ${VERSION}. A newer Flotilla may have made it: reload the page, or open the link where it was made`,
@@ -112,8 +113,8 @@ export function fromFragment(fragment: string): SharedRun | undefined {
   const toml = inflate(decodeBase64(text));
   return {
     toml,
-    time: parseWholeNumber('t', parameters.get('t')),
-    step: parseWholeNumber('n', parameters.get('n')),
+    time: parseInteger('t', parameters.get('t')),
+    step: parseInteger('n', parameters.get('n')),
     lesson: parseLesson(parameters.get('l'), toml),
     changes: parseChanges(parameters.get('c')),
     steps: parameters.get('p') ?? undefined,
@@ -129,7 +130,7 @@ function parseChanges(text: string | null): SettingChange[] {
       value: value.trim(),
     }));
   } catch {
-    throw new Error(DAMAGED);
+    throw new Error(CORRUPT_LINK);
   }
 }
 
@@ -148,11 +149,11 @@ function parseLesson(text: string | null, toml: string): LessonPlace | undefined
   try {
     return parsePlace(json);
   } catch {
-    throw new Error(DAMAGED);
+    throw new Error(CORRUPT_LINK);
   }
 }
 
-function parseWholeNumber(name: string, text: string | null): number | undefined {
+function parseInteger(name: string, text: string | null): number | undefined {
   if (text === null) return undefined;
   if (!/^\d{1,15}$/.test(text)) {
     throw new Error(`the link's ${name} must be a whole number of up to 15 digits, but is ${text}`);
@@ -205,9 +206,9 @@ function inflate(
   });
 
   try {
-    const piece = 256;
-    for (let at = 0; at < packed.length; at += piece) {
-      stream.push(packed.subarray(at, at + piece), at + piece >= packed.length);
+    const chunkSize = 256;
+    for (let offset = 0; offset < packed.length; offset += chunkSize) {
+      stream.push(packed.subarray(offset, offset + chunkSize), offset + chunkSize >= packed.length);
     }
   } catch (error) {
     if (error instanceof TooLarge) {
@@ -215,19 +216,19 @@ function inflate(
         `the link unfolds to more than ${kib(maxBytes)}, the most that ${contentName} may have`,
       );
     }
-    throw new Error(DAMAGED);
+    throw new Error(CORRUPT_LINK);
   }
   if (!complete || size === 0) {
     throw new Error('the link is damaged: it ends too early. Was it copied to its end?');
   }
 
-  const all = new Uint8Array(size);
-  let at = 0;
+  const bytes = new Uint8Array(size);
+  let offset = 0;
   for (const part of parts) {
-    all.set(part, at);
-    at += part.length;
+    bytes.set(part, offset);
+    offset += part.length;
   }
-  return strFromU8(all);
+  return strFromU8(bytes);
 }
 
 class TooLarge extends Error {}

@@ -11,9 +11,8 @@ export const hasTrace = (text: string): boolean => /"raft_trace"\s*:/.test(text)
 /** Decodes a file as UTF-8, or as the UTF-16 in which Windows PowerShell redirects output. */
 async function textOf(file: Blob): Promise<string> {
   const bytes = new Uint8Array(await file.arrayBuffer());
-  return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8').decode(
-    bytes,
-  );
+  const hasUtf16Bom = bytes[0] === 0xff && bytes[1] === 0xfe;
+  return new TextDecoder(hasUtf16Bom ? 'utf-16le' : 'utf-8').decode(bytes);
 }
 
 /**

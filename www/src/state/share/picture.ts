@@ -176,7 +176,7 @@ function inlineStyles(element: Element): Element | undefined {
 
   const copy = document.createElementNS(SVG, element.localName);
   for (const { name, value } of element.attributes) {
-    if (GEOMETRY.test(name) && !STYLES.some((known) => known === name)) {
+    if (GEOMETRY.test(name) && !STYLES.some((styleName) => styleName === name)) {
       copy.setAttribute(name, value);
     }
   }
@@ -210,8 +210,8 @@ function copyColor(copy: Element, name: string, value: string): void {
     copy.setAttribute(name, `url(${gradient})`);
     return;
   }
-  const { color: found, alpha } = toHex(value);
-  if (found !== '#000000' || name !== 'fill') copy.setAttribute(name, found);
+  const { color: hex, alpha } = toHex(value);
+  if (hex !== '#000000' || name !== 'fill') copy.setAttribute(name, hex);
   if (alpha >= 1) return;
   const opacity = Number(copy.getAttribute(`${name}-opacity`) ?? 1) * alpha;
   copy.setAttribute(`${name}-opacity`, String(Number(opacity.toFixed(4))));
@@ -221,23 +221,23 @@ const hexColors = new Map<string, { color: string; alpha: number }>();
 
 /** Converts any CSS color to hex, because not all viewers of SVG know the newer notations. */
 function toHex(value: string): { color: string; alpha: number } {
-  const known = hexColors.get(value);
-  if (known !== undefined) return known;
+  const cached = hexColors.get(value);
+  if (cached !== undefined) return cached;
   const ctx = new OffscreenCanvas(1, 1).getContext('2d', { willReadFrequently: true });
   if (ctx === null) return { color: '#000000', alpha: 1 };
   ctx.fillStyle = value;
   ctx.fillRect(0, 0, 1, 1);
   const [r = 0, g = 0, b = 0, a = 255] = ctx.getImageData(0, 0, 1, 1).data;
   const digits = [r, g, b].map((part) => part.toString(16).padStart(2, '0')).join('');
-  const found = { color: `#${digits}`, alpha: a / 255 };
-  hexColors.set(value, found);
-  return found;
+  const hex = { color: `#${digits}`, alpha: a / 255 };
+  hexColors.set(value, hex);
+  return hex;
 }
 
 /** Returns the background color behind an element. */
 function backgroundOf(element: Element | undefined): string {
-  for (let at = element ?? null; at !== null; at = at.parentElement) {
-    const { backgroundColor } = getComputedStyle(at);
+  for (let ancestor = element ?? null; ancestor !== null; ancestor = ancestor.parentElement) {
+    const { backgroundColor } = getComputedStyle(ancestor);
     if (!/^(transparent|rgba\(0, 0, 0, 0\))$/.test(backgroundColor)) return backgroundColor;
   }
   return 'white';

@@ -15,7 +15,7 @@ const MAX_BYTES = 300_000_000;
 /** The first bytes of a recording. The later frames of a live one never begin with them. */
 const MAGIC = 'FLOTCLU';
 /** How often a live view polls for new frames, in milliseconds. */
-const ASK_EVERY = 200;
+const POLL_EVERY = 200;
 /** What `flotilla dev` does to a process for an action. */
 const REAL_ACTIONS: Record<string, string> = {
   crash: 'crash',
@@ -93,7 +93,7 @@ export async function openExample(session: Session): Promise<void> {
 export const liveToken = (fragment: string): string | undefined =>
   /^#live=([0-9a-f]+)$/.exec(fragment)?.[1];
 
-async function ask(path: string, method: string): Promise<Uint8Array> {
+async function fetchBytes(path: string, method: string): Promise<Uint8Array> {
   const response = await fetch(path, { method }).catch(() => {
     throw new Error(
       '`flotilla dev` does not answer. Start it, and open the address that it prints',
@@ -110,30 +110,30 @@ async function ask(path: string, method: string): Promise<Uint8Array> {
 
 /** Follows the cluster until another run is opened. Returns whether it could be opened. */
 export async function openLive(session: Session, token: string): Promise<boolean> {
-  const frames = `live/${token}/frames/${crypto.randomUUID()}`;
-  const first = ask(frames, 'GET').then((recording) => ({ recording, isLive: true }));
+  const framesPath = `live/${token}/frames/${crypto.randomUUID()}`;
+  const first = fetchBytes(framesPath, 'GET').then((recording) => ({ recording, isLive: true }));
   if (!(await session.open(first, undefined, undefined, "Can't show the cluster"))) return false;
   session.actions.actOnCluster = (action) => act(session, token, action);
   session.playback.speed = 1;
   session.playback.togglePlay();
-  void follow(session, token, frames);
+  void follow(session, token, framesPath);
   return true;
 }
 
-async function follow(session: Session, token: string, frames: string): Promise<void> {
+async function follow(session: Session, token: string, framesPath: string): Promise<void> {
   const { opened } = session.shown;
   try {
     for (;;) {
-      await new Promise((resolve) => setTimeout(resolve, ASK_EVERY));
-      const next = await ask(frames, 'GET');
+      await new Promise((resolve) => setTimeout(resolve, POLL_EVERY));
+      const next = await fetchBytes(framesPath, 'GET');
       if (session.shown.opened !== opened) return;
-      const fits =
+      const isExtended =
         !startsWith(next, MAGIC) &&
         (await session.extendRecording(next).then(
           () => true,
           () => false,
         ));
-      if (fits) continue;
+      if (isExtended) continue;
       // The recording has become too large, or this tab has slept. Begin anew, unless the reader is
       // studying it.
       if (!session.playback.playing || !session.shown.isReplay)
@@ -160,7 +160,7 @@ async function act(session: Session, token: string, action: Action): Promise<boo
   }
 
   try {
-    await ask(`live/${token}/${verb}/${action.node}`, 'POST');
+    await fetchBytes(`live/${token}/${verb}/${action.node}`, 'POST');
   } catch (error) {
     session.feedback.problem = {
       title: "That isn't possible",

@@ -98,8 +98,8 @@ export class Scenarios {
    */
   async find(): Promise<SavedRun | undefined> {
     const saved = await this.autosave.begin();
-    const winners = saved?.lesson || saved?.replay ? [] : [isInLesson, isOfTrace];
-    return [isOfComparison, liveToken, ...winners].some((is) => is(location.hash))
+    const overridingLinks = saved?.lesson || saved?.replay ? [] : [isInLesson, isOfTrace];
+    return [isOfComparison, liveToken, ...overridingLinks].some((matches) => matches(location.hash))
       ? undefined
       : saved;
   }
@@ -117,7 +117,9 @@ export class Scenarios {
   /** Opens a saved run as it was left. Returns whether it could be opened. */
   async #continue(run: SavedRun): Promise<boolean> {
     const file = await this.#fileOf(run);
-    if ((run.replay && !file) || !(await this.#locator.open({ ...run, file }))) return false;
+    if (run.replay && !file) return false;
+    const isOpen = await this.#locator.open({ ...run, file });
+    if (!isOpen) return false;
     if (run.pending?.length) await this.#session.actions.carryOut(...run.pending);
     // Use the moment shown instead of the saved one, because a pending action may have advanced the
     // time.
@@ -217,17 +219,17 @@ count = 2
         return;
       }
 
-      const found = fromFragment(fragment);
-      if (found === undefined) return;
-      const { toml, lesson } = found;
+      const linked = fromFragment(fragment);
+      if (linked === undefined) return;
+      const { toml, lesson } = linked;
       const work = isUnansweredExercise(toml) ? await this.autosave.workOn(toml) : undefined;
       isContinued = work !== undefined && (await this.#continue(work));
       if (isContinued) return;
 
-      opened = await this.#locator.open(found);
+      opened = await this.#locator.open(linked);
       if (opened && lesson)
         this.#linkedLesson = { id: lesson.id, opened: this.#session.shown.opened };
-      if (opened) this.linkedChanges = found.changes ?? [];
+      if (opened) this.linkedChanges = linked.changes ?? [];
     });
     if (opened) this.dismiss();
     return opened || isContinued;
@@ -270,7 +272,8 @@ count = 2
   /** Continues the work on an exercise, or else begins it. */
   async openExercise(id: string): Promise<void> {
     const work = await this.autosave.workOn(id);
-    if (!(work && (await this.openSaved(work)))) await this.#beginExercise(id);
+    const isContinued = work ? await this.openSaved(work) : false;
+    if (!isContinued) await this.#beginExercise(id);
   }
 
   async #beginExercise(id: string): Promise<void> {
@@ -297,7 +300,7 @@ count = 2
 
   /**
    * Returns a link to this moment in the current view and lesson; with `embed`, to the small form
-   * of the page.
+   * of the playground.
    */
   link(embed = false): string {
     // Reuse a trace's fragment from the address, which is where an embedded frame got the trace.

@@ -1,6 +1,6 @@
 /**
- * The size limits of scenario files and traces. The core reads nothing larger, so the page writes
- * nothing larger.
+ * The size limits of scenario files and traces. The core reads nothing larger, so the playground
+ * writes nothing larger.
  */
 
 /** The same limit as `bounds::TEXT` of the core. */
@@ -26,7 +26,7 @@ export function tooLargeToSave(text: string): string | undefined {
   return `This run is too large to save or share: ${kib(size)}, and at most ${kib(MAX_SCENARIO_BYTES)} open again. Take back some actions.`;
 }
 
-/** Throws if the page would not open this text again. */
+/** Throws if the playground would not open this text again. */
 export function checkSavable(text: string): void {
   const why = tooLargeToSave(text);
   if (why !== undefined) throw new Error(why);

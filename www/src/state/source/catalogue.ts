@@ -1,4 +1,4 @@
-/** The rules whose source the page shows, by their names in the core. */
+/** The rules whose source the playground shows, by their names in the core. */
 import type { RuleName } from '../rule-texts';
 
 interface Rule {

@@ -30,7 +30,9 @@ export class RuleSource {
     // Another run may not have this decision.
     $effect(() => {
       if (session.shown.toml !== this.#toml && this.shown.decision && !this.isBranching)
-        untrack(() => panel.has('source') && panel.drop('source'));
+        untrack(() => {
+          if (panel.has('source')) panel.drop('source');
+        });
     });
   }
 

@@ -1,6 +1,6 @@
 /**
- * The stories that come with the page. The first screen names them before the core, which has their
- * files, is there.
+ * The stories that come with the playground. The first screen names them before the core, which has
+ * their files, is there.
  */
 export const FIRST_STORIES = [
   { id: 'story-write', name: 'A write is replicated' },

@@ -15,10 +15,10 @@ import type { StepList } from '../telling/steps';
 
 /**
  * The way to the next step is played at this speed, unless that takes more real microseconds than
- * `LONGEST_WAY`.
+ * `MAX_TRANSITION_TIME`.
  */
-const SPEED = 1 / 150;
-const LONGEST_WAY = 3_000_000;
+const TRANSITION_SPEED = 1 / 150;
+const MAX_TRANSITION_TIME = 3_000_000;
 
 /** Steps that the core has made, for an incident or for what follows an action. */
 interface Generated {
@@ -56,7 +56,7 @@ export class Story implements StepList {
   /** The step whose motion is being skipped. It stays current until its moment is shown. */
   #skipped: number | undefined = $state();
   /** The queue of moves forward, so that each of several quick clicks counts. */
-  #moves: Promise<void> = Promise.resolve();
+  #moveQueue: Promise<void> = Promise.resolve();
 
   readonly steps: readonly StoryStepView[] = $derived(this.view?.steps ?? []);
   /** The titles of the whole story, whose last step is its "What if". */
@@ -71,8 +71,8 @@ export class Story implements StepList {
   readonly isOpen: boolean = $derived.by(() => this.panel.has('story'));
   readonly openSteps: readonly StoryStepView[] = $derived(this.isOpen ? this.steps : []);
   /**
-   * Whether the steps on the screen tell a story or follow an action. The page then hides what they
-   * don't explain.
+   * Whether the steps on the screen tell a story or follow an action. The playground then hides
+   * what they don't explain.
    */
   readonly isTold: boolean = $derived.by(
     () =>
@@ -83,20 +83,20 @@ export class Story implements StepList {
       this.view?.run !== 'changed',
   );
   /** The last step that has happened; -1 before the first. */
-  readonly reached: number = $derived.by(() => this.#lastUntil(this.session.shown.time));
+  readonly reached: number = $derived.by(() => this.#lastStepUntil(this.session.shown.time));
   /** Which of `steps` the panel shows. */
-  readonly #place: number = $derived.by(() => {
+  readonly #stepIndex: number = $derived.by(() => {
     const { time } = this.session.shown;
     const { playsTo } = this.session.playback;
     if (this.#skipped !== undefined) return this.#skipped;
     return this.#stopped?.time === time
       ? this.#stopped.at
-      : Math.max(0, this.#lastUntil(playsTo ?? time));
+      : Math.max(0, this.#lastStepUntil(playsTo ?? time));
   });
   /** The index of the shown step among `titles`. */
-  readonly at: number = $derived((this.view?.earlier?.length ?? 0) + this.#place);
-  readonly current: StoryStepView | undefined = $derived(this.steps[this.#place]);
-  readonly isReached: boolean = $derived(this.#place <= this.reached);
+  readonly at: number = $derived((this.view?.earlier?.length ?? 0) + this.#stepIndex);
+  readonly current: StoryStepView | undefined = $derived(this.steps[this.#stepIndex]);
+  readonly isReached: boolean = $derived(this.#stepIndex <= this.reached);
   readonly neverComes: boolean = $derived(this.current !== undefined && this.current.time == null);
   /** Whether the run is on its way to the current step. */
   readonly #isApproached: boolean = $derived.by(
@@ -139,7 +139,7 @@ export class Story implements StepList {
     });
   }
 
-  #lastUntil(moment: number): number {
+  #lastStepUntil(moment: number): number {
     const chosen = this.#chosen?.time === moment ? (this.#chosen.position ?? 0) : 0;
     // The steps of a trace have no positions.
     return this.steps.findLastIndex(
@@ -229,23 +229,23 @@ export class Story implements StepList {
     if (time != null) await this.session.playback.seek(time);
   }
 
-  async goTo(place: number): Promise<void> {
+  async goTo(index: number): Promise<void> {
     if (this.view?.run === 'whatIf') {
-      if (place === this.at) return this.show(0);
+      if (index === this.at) return this.show(0);
       await this.#switchRun('returnToStory');
     }
-    await (place < this.steps.length ? this.show(place) : this.openWhatIf());
+    await (index < this.steps.length ? this.show(index) : this.openWhatIf());
   }
 
   /**
    * Plays to the next step, or stops before its question. It first skips any motion in progress.
    */
   forward(): Promise<void> {
-    const earlier = this.#moves;
-    this.#moves = this.session.queue.whileBusy(() =>
+    const earlier = this.#moveQueue;
+    this.#moveQueue = this.session.queue.whileBusy(() =>
       earlier.then(() => this.#forward()).catch(reportError),
     );
-    return this.#moves;
+    return this.#moveQueue;
   }
 
   async #forward(): Promise<void> {
@@ -254,7 +254,7 @@ export class Story implements StepList {
     // second.
     if (this.reached < 0) await this.#ready;
     if (session.playback.playsTo !== undefined) {
-      this.#skipped = this.#place;
+      this.#skipped = this.#stepIndex;
       await this.show(this.#skipped);
       this.#skipped = undefined;
     }
@@ -262,7 +262,7 @@ export class Story implements StepList {
     const at = this.reached + 1;
     const next = this.steps[at];
     if (next === undefined) return this.view?.run === 'whatIf' ? undefined : this.openWhatIf();
-    if (next.time == null || (next.step.ask && this.#place < at)) {
+    if (next.time == null || (next.step.ask && this.#stepIndex < at)) {
       if (session.playback.playing) await session.playback.seek(session.shown.time);
       this.#stopped = { at, time: session.shown.time };
     } else if (prefersReducedMotion.current || next.time === session.shown.time) {
@@ -272,7 +272,7 @@ export class Story implements StepList {
       this.#stopped = undefined;
       session.playback.playTo(
         next.time,
-        Math.max(SPEED, (next.time - session.shown.time) / LONGEST_WAY),
+        Math.max(TRANSITION_SPEED, (next.time - session.shown.time) / MAX_TRANSITION_TIME),
       );
     }
   }

@@ -8,8 +8,8 @@ import type { Story } from '../stories/story.svelte';
 const isAlert = (event: EventView | undefined): boolean => hasKind(event, 'alert', 'alert-cleared');
 
 /**
- * Chooses the one event that the page tells: the one that the reader has selected, else that of the
- * present step, else the most recent one.
+ * Chooses the one event that the playground tells: the one that the reader has selected, else that
+ * of the present step, else the most recent one.
  */
 export function currentEvent(
   shown: ShownRun,

@@ -28,8 +28,8 @@ export class Recovery {
       ...row.entries.filter(({ differs }) => differs).map(({ first }) => first),
       ...row.bars.filter((bar) => bar.differs && bar.look !== 'foreign').map(({ last }) => last),
     ]);
-    const own = rows.filter((row) => row.entries.length > 0).map(lastOf);
-    return [...marked, ...own].find((index) => index > 0);
+    const lastIndexes = rows.filter((row) => row.entries.length > 0).map(lastOf);
+    return [...marked, ...lastIndexes].find((index) => index > 0);
   });
 
   constructor(
@@ -111,8 +111,10 @@ export class Recovery {
 
   #choose(server: number, stage: number): void {
     const step = this.story.steps.find(({ time, subject }) => {
-      const own = subject?.recovery;
-      return time === this.session.shown.time && own?.server === server && own.stage === stage;
+      const recovery = subject?.recovery;
+      return (
+        time === this.session.shown.time && recovery?.server === server && recovery.stage === stage
+      );
     });
     if (step) this.story.choose(step.position);
   }

@@ -18,10 +18,10 @@ export interface StepList {
   readonly at: number;
   readonly canGoBack: boolean;
   /** Returns the mark that is shown in place of a step's number, if any. */
-  result?(place: number): 'passed' | undefined;
+  result?(index: number): 'passed' | undefined;
   /** Whether earlier steps must be done first, as in a lesson. */
-  isLocked?(place: number): boolean;
-  goTo(place: number): Promise<void>;
+  isLocked?(index: number): boolean;
+  goTo(index: number): Promise<void>;
   forward(): Promise<void>;
   back(): Promise<void>;
 }
@@ -41,10 +41,10 @@ export class Steps {
     private readonly lessons: Lessons,
   ) {}
 
-  get #open(): StepList | undefined {
+  get #activeList(): StepList | undefined {
     const { story, lessons } = this;
-    const givesWay = story.isOver && lessons.lesson !== undefined;
-    if (this.telling.walkthrough && !givesWay) return story;
+    const yieldsToLesson = story.isOver && lessons.lesson !== undefined;
+    if (this.telling.walkthrough && !yieldsToLesson) return story;
     return lessons.lesson && lessons;
   }
 
@@ -61,18 +61,19 @@ export class Steps {
    * covers the story.
    */
   next(): void {
-    const open = this.#open;
-    if (open === this.lessons ? this.lessons.stepDone : this.story.isShown) void open?.forward();
+    const list = this.#activeList;
+    const mayAdvance = list === this.lessons ? this.lessons.stepDone : this.story.isShown;
+    if (mayAdvance) void list?.forward();
   }
 
   /** Does what Page Down and Page Up do while presenting. They also turn the steps of a lesson. */
   turn(forward: boolean): Promise<void> {
     return this.#enqueue(() => {
-      const open = this.#open;
-      if (open) this.panel.clear();
-      if (open === undefined || (open === this.story && this.telling.actionWalkthrough))
+      const list = this.#activeList;
+      if (list) this.panel.clear();
+      if (list === undefined || (list === this.story && this.telling.actionWalkthrough))
         return this.#navigate(forward, false);
-      return forward ? open.forward() : open.back();
+      return forward ? list.forward() : list.back();
     });
   }
 

@@ -37,7 +37,7 @@ export class Telling implements ActionListener {
   #setting: string | null = $state(readSetting(SETTING));
   #view: SequelView | undefined = $state.raw();
   /** Counts the changes of the walkthrough. Only the steps of the last one are shown. */
-  #changes = 0;
+  #generation = 0;
   /** Whether the run is paused only while a message's card is open. */
   playsOnLater = false;
 
@@ -108,7 +108,7 @@ export class Telling implements ActionListener {
 
     const { walkthrough } = state;
     if (walkthrough === before && input.is !== 'requested') return walkthrough !== undefined;
-    this.#changes += 1;
+    this.#generation += 1;
     if (walkthrough?.of === 'actions') {
       const { from, ids, areOwn } = walkthrough;
       const begin = () => this.session.queue.ask('followFrom', from, Uint32Array.from(ids), areOwn);
@@ -127,13 +127,16 @@ export class Telling implements ActionListener {
    */
   async #lookAhead(begin: () => Promise<unknown>): Promise<boolean> {
     const { queue } = this.session;
-    const change = this.#changes;
+    const generation = this.#generation;
     const view = await queue.whileBusy(async () => {
       await begin();
-      while (change === this.#changes && !(await queue.ask('lookAhead', STEPS_PER_CALL)));
+      while (generation === this.#generation) {
+        const isDone = await queue.ask('lookAhead', STEPS_PER_CALL);
+        if (isDone) break;
+      }
       return queue.ask('sequel');
     });
-    if (change !== this.#changes) return false;
+    if (generation !== this.#generation) return false;
     if (view === REPLACED || view === undefined) {
       this.onOutdated();
       return false;

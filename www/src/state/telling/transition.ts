@@ -1,6 +1,6 @@
 /**
  * Decides which walkthrough is open after each thing that the visitor does. It knows nothing of the
- * page.
+ * playground.
  */
 import type { StoryStepView } from '../../engine/core';
 

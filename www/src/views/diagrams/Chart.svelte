@@ -38,21 +38,21 @@ let { chart, until, servers, chosen, span, time, faults, isDown, overall, ontime
   $props();
 
 /** Room for the names at the ends of the lines, in pixels. */
-const NAMES = 24;
+const NAMES_WIDTH = 24;
 /** The least distance between two ticks, in pixels. */
 const TICK_ROOM = 44;
 const SHORT_TICK_ROOM = 36;
 let boxWidth = $state(0);
 let height = $state(0);
-const width = $derived(Math.max(1, boxWidth - NAMES));
+const width = $derived(Math.max(1, boxWidth - NAMES_WIDTH));
 const drawn = $derived(layoutChart(chart, until, servers, span, { width, height }));
 const value = $derived(chart.servers[servers.indexOf(chosen)]?.[spanAt(until, time)]);
-const large = $derived(overall ?? value);
+const headlineValue = $derived(overall ?? value);
 /**
  * Says which period the large number covers, so that a current value is not taken for that of the
  * whole run.
  */
-const covers = $derived.by(() => {
+const periodText = $derived.by(() => {
   if (overall === undefined) return value == null ? '' : 'now';
   return value == null ? 'overall' : `overall, ${measureText(value, chart.unit)} now`;
 });
@@ -85,10 +85,12 @@ function ondrag(event: PointerEvent & { currentTarget: HTMLElement }): void {
   <button class="link" data-tip="{chart.help}. Click for a table." onclick={ontable}>
     <span class="soft" data-picture>{chart.name}</span>
     <span class="value">
-      <b class="num" class:none={large == null} data-number={chart.id} data-picture>
-        {isDown && large == null ? `n${chosen} is down` : measureText(large, chart.unit)}
+      <b class="num" class:none={headlineValue == null} data-number={chart.id} data-picture>
+        {isDown && headlineValue == null
+          ? `n${chosen} is down`
+          : measureText(headlineValue, chart.unit)}
       </b>
-      <small data-picture>{covers}</small>
+      <small data-picture>{periodText}</small>
     </span>
   </button>
   <div

@@ -16,10 +16,10 @@ let { series, chart = $bindable(), onclose }: Props = $props();
 const MAX_ROWS = 40;
 const shown = $derived(series.charts.find(({ id }) => id === chart));
 /** The indexes of the rows: the newest moment, and others at equal distances before it. */
-const places = $derived.by(() => {
+const rowIndexes = $derived.by(() => {
   const last = series.until.length - 1;
   const gap = Math.ceil((last + 1) / MAX_ROWS);
-  return series.until.flatMap((_, place) => ((last - place) % gap === 0 ? [place] : []));
+  return series.until.flatMap((_, index) => ((last - index) % gap === 0 ? [index] : []));
 });
 </script>
 
@@ -44,7 +44,7 @@ const places = $derived.by(() => {
       </tr>
     </thead>
     <tbody>
-      {#each places as place (place)}
+      {#each rowIndexes as place (place)}
         <tr>
           <th scope="row">{formatTime(series.until[place] ?? 0)}</th>
           {#each shown?.servers ?? [] as row, column (series.servers[column])}

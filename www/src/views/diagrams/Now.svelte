@@ -25,7 +25,7 @@ const rows = $derived(
 );
 
 /** Formats a cell, and shortens large counts of bytes. The line below the table has all digits. */
-function short(cell: CellView, unit: string): string {
+function shortText(cell: CellView, unit: string): string {
   const value = Number(cell.text);
   if (unit !== 'bytes' || !Number.isFinite(value) || value < 10_000) {
     return Number.isFinite(value) ? withThousands(value) : cell.text;
@@ -39,11 +39,11 @@ function inFull(row: ComparisonRow, server: number, cell: CellView): string {
   const value = Number(cell.text);
   const exact = Number.isFinite(value) ? withThousands(value) : cell.text;
   const unit = row.unit && ` ${row.unit}`;
-  const by = cell.besideLeader;
+  const difference = cell.besideLeader;
   const beside =
-    by == null
+    difference == null
       ? ''
-      : `, ${withThousands(Math.abs(by))} ${by > 0 ? 'more' : 'less'} than the leader n${comparison?.leader}`;
+      : `, ${withThousands(Math.abs(difference))} ${difference > 0 ? 'more' : 'less'} than the leader n${comparison?.leader}`;
   return `${row.name} of n${server}: ${exact}${unit}${beside}${row.hint && ` (${row.hint})`}`;
 }
 </script>
@@ -83,7 +83,7 @@ function inFull(row: ComparisonRow, server: number, cell: CellView): string {
                     onpointerenter={() => (active = { row, server, cell })}
                     onclick={() => (active = { row, server, cell })}
                   >
-                    {short(cell, row.unit)}
+                    {shortText(cell, row.unit)}
                     {#if by != null}
                       <span class="soft small"
                         >{by > 0 ? '+' : '−'}{withThousands(Math.abs(by))}</span

@@ -34,14 +34,14 @@ let allFaults: readonly EventView[] = $state.raw([]);
 const faults = $derived(
   allFaults.filter(({ time }) => time >= zoom.span.from && time <= zoom.span.to),
 );
-const named = $derived.by(() => {
+const listedFaults = $derived.by(() => {
   const first = Math.max(
     0,
     faults.filter(({ time }) => time <= session.shown.time).length - NAMED_FAULTS,
   );
   return faults.slice(first, first + NAMED_FAULTS);
 });
-const found = $derived(hitRate(session.shown.found?.hits ?? [], session.shown.found?.misses ?? []));
+const hits = $derived(hitRate(session.shown.found?.hits ?? [], session.shown.found?.misses ?? []));
 const isDown = $derived(session.shown.nodes.find(({ id }) => id === chosen)?.status !== 'up');
 
 $effect(() => {
@@ -51,8 +51,8 @@ $effect(() => {
 $effect(() => {
   const { result } = measures;
   if (result === undefined) return;
-  const known = untrack(() => series?.until.at(-1)) ?? 0;
-  if (outdated || (result.until.at(-1) ?? 0) >= known) series = result;
+  const loadedUntil = untrack(() => series?.until.at(-1)) ?? 0;
+  if (outdated || (result.until.at(-1) ?? 0) >= loadedUntil) series = result;
   outdated = false;
   void untrack(() => session.queue.ask('faults', MAX_FAULTS)).then((found) => {
     if (found !== REPLACED) allFaults = found;
@@ -74,13 +74,13 @@ $effect(() => {
         time={session.shown.time}
         {faults}
         {isDown}
-        overall={chart.id === 'hits' && found.reads > 0 ? found.percent : undefined}
+        overall={chart.id === 'hits' && hits.reads > 0 ? hits.percent : undefined}
         ontime={(time) => void session.playback.seek(Math.min(time, session.shown.headTime))}
         ontable={() => (table = chart.id)}
       />
     {/each}
     <ul class="soft small" aria-label="Faults">
-      {#each named as fault (fault.id)}
+      {#each listedFaults as fault (fault.id)}
         <li>
           <svg width="8" height="8" aria-hidden="true"><polygon points="0,8 8,8 4,1" /></svg>
           <span class="num">{formatTime(fault.time)}</span> {fault.caption}

@@ -8,14 +8,16 @@ interface Props {
   /** The ids of the requests whose answers contradict each other. */
   members: ReadonlySet<number>;
   why: string | undefined;
-  onpick: (one: LabeledRequest) => void;
+  onpick: (request: LabeledRequest) => void;
 }
 let { operations, members, why, onpick }: Props = $props();
 
 let slowestFirst = $state(false);
-const took = ({ began, ended }: LabeledRequest): number =>
+const latencyOf = ({ began, ended }: LabeledRequest): number =>
   (ended ?? Number.MAX_SAFE_INTEGER) - began;
-const rows = $derived(slowestFirst ? operations.toSorted((a, b) => took(b) - took(a)) : operations);
+const rows = $derived(
+  slowestFirst ? operations.toSorted((a, b) => latencyOf(b) - latencyOf(a)) : operations,
+);
 </script>
 
 <!-- A long list is scrolled, by keyboard too. -->
@@ -45,7 +47,7 @@ const rows = $derived(slowestFirst ? operations.toSorted((a, b) => took(b) - too
             <button class="link" onclick={() => onpick(request)}>{request.text}</button>
           </td>
           <td class="num">{formatTime(request.began)}</td>
-          <td class="num">{request.ended == null ? '–' : formatDuration(took(request))}</td>
+          <td class="num">{request.ended == null ? '–' : formatDuration(latencyOf(request))}</td>
           <td translate={request.answer == null ? 'yes' : 'no'}>
             {request.answer ?? outcomeText(request)}
           </td>

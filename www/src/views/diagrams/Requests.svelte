@@ -33,7 +33,7 @@ const KEYS_IN_MENU = 8;
 /** The length of axis that a request and its label need, in pixels. */
 const REQUEST_LENGTH = 110;
 /** With more requests than this, the line through them is thin. */
-const MANY = 30;
+const MANY_REQUESTS = 30;
 const MIN_NAMED_LENGTH = 200;
 
 let asList = $state(false);
@@ -85,7 +85,7 @@ const shift = $derived(pixelAt(axis, drawn.span.from) - axis.begin);
 const thin = $derived(chart.gap < 24);
 const dotSize = $derived.by(() => {
   if (thin) return 4;
-  return chart.bars.length > MANY ? 7 : 9;
+  return chart.bars.length > MANY_REQUESTS ? 7 : 9;
 });
 /** Only the rows that are scrolled into view are drawn, and some beyond them. */
 const SCROLL_STEP = 70;
@@ -113,8 +113,8 @@ const before = $derived(chart.bars.find(({ operation }) => operation.id === reas
 /** The position of the order line's label, on its longest stretch between two requests of a row. */
 const orderName = $derived.by(() => {
   if (vertical) return undefined;
-  const parts = chart.order.flatMap(({ operation, across }, place) => {
-    const next = chart.order[place + 1];
+  const parts = chart.order.flatMap(({ operation, across }, index) => {
+    const next = chart.order[index + 1];
     if (next?.across !== across || operation.ended === undefined) return [];
     const from = Math.max(axis.begin, pixelAt(drawnAxis, operation.ended));
     const to = Math.min(axis.end, pixelAt(drawnAxis, next.operation.began));
@@ -167,28 +167,28 @@ $effect(() => {
 /** Converts a position along and across the time axis into SVG coordinates. */
 const point = (along: number, across: number): string =>
   vertical ? `${across} ${along}` : `${along} ${across}`;
-const at = (along: number, across: number): { x: number; y: number } =>
+const positionAt = (along: number, across: number): { x: number; y: number } =>
   vertical ? { x: across, y: along } : { x: along, y: across };
 const box = (begin: number, end: number, across: number, thickness: number) => ({
-  ...at(begin, across - thickness / 2),
+  ...positionAt(begin, across - thickness / 2),
   width: vertical ? thickness : Math.max(0, end - begin),
   height: vertical ? Math.max(0, end - begin) : thickness,
 });
 
 /** Returns the path of a line across all rows at a moment. */
-const moment = (along: number): string =>
+const momentPath = (along: number): string =>
   `M${point(along, vertical ? 26 : 12)}L${point(along, breadth - (vertical ? 60 : 22))}`;
 
-const show = (request: LabeledRequest): void => {
+const seekToReply = (request: LabeledRequest): void => {
   void session.playback.seek(request.ended ?? request.began);
 };
 /** Goes to the answer of a request, or else to the moment under the pointer. */
 function onclick(event: MouseEvent & { currentTarget: HTMLElement }): void {
   const target = event.target instanceof Element ? event.target : undefined;
   const id = Number(target?.getAttribute('data-operation') ?? 0);
-  const one = requests.operations.find((known) => known.id === id);
+  const clicked = requests.operations.find((operation) => operation.id === id);
   const along = pointIn(event.currentTarget, event)[vertical ? 'y' : 'x'];
-  if (one) show(one);
+  if (clicked) seekToReply(clicked);
   else void session.playback.seek(timeAt(axis, along));
 }
 
@@ -199,10 +199,10 @@ function menu(): MenuEntry[] {
     checked: key === shown,
     run: () => requests.choose(key, undefined),
   }));
-  const found = (view?.contradictions ?? []).map(({ time }, place) => ({
+  const contradictionItems = (view?.contradictions ?? []).map(({ time }, index) => ({
     name: formatTime(time),
-    checked: place === chosen,
-    run: () => requests.choose('', place),
+    checked: index === chosen,
+    run: () => requests.choose('', index),
   }));
   const notes = [
     view && view.undecided > 0 && `The check gave up ${formatCount(view.undecided, 'time')}.`,
@@ -220,7 +220,9 @@ function menu(): MenuEntry[] {
     ...(keys.length > KEYS_IN_MENU
       ? [{ name: 'Other keys', entries: keys.slice(KEYS_IN_MENU) }]
       : []),
-    ...(found.length > 0 ? [{ name: 'Contradictions', entries: found }] : []),
+    ...(contradictionItems.length > 0
+      ? [{ name: 'Contradictions', entries: contradictionItems }]
+      : []),
     'line',
     { name: 'Newest requests', run: () => requests.fit() },
     { name: 'Earlier requests', run: () => requests.pan(requests.span.from - requests.span.to) },
@@ -293,7 +295,7 @@ function menu(): MenuEntry[] {
       operations={requests.operations}
       {members}
       why={contradiction?.why}
-      onpick={show}
+      onpick={seekToReply}
     />
   {:else}
     <svg class="times" aria-hidden="true" data-picture>
@@ -332,7 +334,7 @@ function menu(): MenuEntry[] {
           <rect {...box(axis.begin - 12, axis.end + 40, breadth / 2, breadth)} />
         </clipPath>
         {#each times as tick (tick.text)}
-          <path class="grid" d={moment(tick.at)} />
+          <path class="grid" d={momentPath(tick.at)} />
         {/each}
         {#each chart.rows as row (row.client)}
           <path class="lane" d="M{point(axis.begin, row.across)}L{point(axis.end, row.across)}" />
@@ -362,7 +364,7 @@ function menu(): MenuEntry[] {
             {#if !thin}
               <path
                 class="order"
-                class:thin={chart.bars.length > MANY}
+                class:thin={chart.bars.length > MANY_REQUESTS}
                 d="M{order.map(({ along, across }) => point(along, across)).join('L')}"
               />
             {/if}
@@ -401,10 +403,10 @@ function menu(): MenuEntry[] {
             class="future"
             {...box(now, axis.end + (vertical ? 10 : 36), breadth / 2, breadth)}
           />
-          <path class="now" d={moment(now)} />
-          <circle r="5" cx={at(now, 12).x} cy={at(now, 12).y} />
+          <path class="now" d={momentPath(now)} />
+          <circle r="5" cx={positionAt(now, 12).x} cy={positionAt(now, 12).y} />
         {:else if now > axis.end}
-          <path class="now beyond" d={moment(axis.end)} />
+          <path class="now beyond" d={momentPath(axis.end)} />
           <text
             class="label"
             text-anchor={vertical ? 'start' : 'end'}

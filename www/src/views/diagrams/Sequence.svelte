@@ -98,38 +98,38 @@ $effect(() => {
 });
 // The pointer.
 
-const at = (event: MouseEvent): Point => pointIn(canvas, event);
+const pointOf = (event: MouseEvent): Point => pointIn(canvas, event);
 const alongTime = (point: Point): number => (vertical ? point.y : point.x);
 const onAxis = ({ x, y }: Point): boolean => (vertical ? x < 50 : y > layout.last);
 
 function onpointermove(event: PointerEvent): void {
-  pointer = at(event);
+  pointer = pointOf(event);
   hovered = event.buttons === 0 && view ? hitTest(layout, view, pointer) : undefined;
 }
 
 function onclick(event: MouseEvent): void {
-  const point = at(event);
-  const found = view && hitTest(layout, view, point);
-  if (view && found) pick(view, found, point);
+  const point = pointOf(event);
+  const hit = view && hitTest(layout, view, point);
+  if (view && hit) pick(view, hit, point);
   else void session.playback.seek(timeAt(layout, alongTime(point)));
 }
 
 /** Shows the event of a mark or an arrow. If it stands for several, zooms in. */
-function pick(of: WindowView, found: Hit, point: Point): void {
-  const columns = 'arrow' in found ? of.arrows : of.marks;
-  const place = 'arrow' in found ? found.arrow : found.mark;
-  if ((columns.count[place] ?? 1) > 1) {
+function pick(windowView: WindowView, hit: Hit, point: Point): void {
+  const columns = 'arrow' in hit ? windowView.arrows : windowView.marks;
+  const index = 'arrow' in hit ? hit.arrow : hit.mark;
+  if ((columns.count[index] ?? 1) > 1) {
     const about = timeAt(layout, alongTime(point));
     const length = (diagram.span.to - diagram.span.from) / 8;
     diagram.show({ from: about - length / 2, to: about + length / 2 });
-  } else if ('mark' in found) {
-    focus.select(of.marks.id[place] ?? 0, of.marks.time[place] ?? 0);
+  } else if ('mark' in hit) {
+    focus.select(windowView.marks.id[index] ?? 0, windowView.marks.time[index] ?? 0);
   } else {
-    const { arrows } = of;
+    const { arrows } = windowView;
     // The step is 0 while the message is in flight.
-    const step = arrows.endedStep[place] ?? 0;
-    if (step > 0) focus.select(firstEventOf(step), arrows.endedAt[place] ?? 0);
-    if (step === 0 || shown.trace) session.select({ message: arrows.id[place] ?? 0 });
+    const step = arrows.endedStep[index] ?? 0;
+    if (step > 0) focus.select(firstEventOf(step), arrows.endedAt[index] ?? 0);
+    if (step === 0 || shown.trace) session.select({ message: arrows.id[index] ?? 0 });
   }
 }
 
@@ -214,7 +214,7 @@ const summary = $derived(
       {@attach panAndZoom(
         diagram,
         () => layout,
-        (event) => onAxis(at(event)),
+        (event) => onAxis(pointOf(event)),
       )}
       onpointerleave={() => (hovered = undefined)}
       oncontextmenu={(event) => {

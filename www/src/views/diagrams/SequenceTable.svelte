@@ -32,38 +32,38 @@ interface Row {
 }
 
 /** The words for a message's `fate`, which the core encodes as 0, 1 or 2. */
-const ENDS = ['arrives', 'is lost', 'is expected'];
+const FATE_TEXTS = ['arrives', 'is lost', 'is expected'];
 
 const rows = $derived.by(() => {
   const { arrows, marks } = view;
-  const all: Row[] = [];
-  arrows.id.forEach((id, at) => {
-    const from = arrows.from[at] ?? 0;
-    const to = arrows.to[at] ?? 0;
-    const sentAt = arrows.sentAt[at] ?? 0;
-    const endedAt = arrows.endedAt[at] ?? 0;
+  const unsorted: Row[] = [];
+  arrows.id.forEach((id, index) => {
+    const from = arrows.from[index] ?? 0;
+    const to = arrows.to[index] ?? 0;
+    const sentAt = arrows.sentAt[index] ?? 0;
+    const endedAt = arrows.endedAt[index] ?? 0;
     if (hidden.has(from) || hidden.has(to) || sentAt > span.to || endedAt < span.from) return;
 
-    const step = arrows.endedStep[at] ?? 0;
-    const kind = view.kinds[arrows.kind[at] ?? 0] ?? 'other';
-    const count = arrows.count[at] ?? 1;
-    const name = isTrace ? (arrows.label[at] ?? KIND_NAMES[kind]) : `${KIND_NAMES[kind]} #${id}`;
-    all.push({
+    const step = arrows.endedStep[index] ?? 0;
+    const kind = view.kinds[arrows.kind[index] ?? 0] ?? 'other';
+    const count = arrows.count[index] ?? 1;
+    const name = isTrace ? (arrows.label[index] ?? KIND_NAMES[kind]) : `${KIND_NAMES[kind]} #${id}`;
+    unsorted.push({
       time: sentAt,
       event: step > 0 ? firstEventOf(step) : undefined,
       eventTime: endedAt,
       what: count > 1 ? `${count} × ${KIND_NAMES[kind]}` : name,
       where: `${view.lanes[from]} to ${view.lanes[to]}`,
-      end: `${ENDS[arrows.fate[at] ?? 0]} ${formatTime(endedAt)}`,
+      end: `${FATE_TEXTS[arrows.fate[index] ?? 0]} ${formatTime(endedAt)}`,
     });
   });
-  marks.id.forEach((id, at) => {
-    const time = marks.time[at] ?? 0;
-    const lane = marks.lane[at] ?? -1;
+  marks.id.forEach((id, index) => {
+    const time = marks.time[index] ?? 0;
+    const lane = marks.lane[index] ?? -1;
     if (hidden.has(lane) || time > span.to || time < span.from) return;
-    const count = marks.count[at] ?? 1;
-    const kind = (marks.kind[at] ?? '').replaceAll('-', ' ');
-    all.push({
+    const count = marks.count[index] ?? 1;
+    const kind = (marks.kind[index] ?? '').replaceAll('-', ' ');
+    unsorted.push({
       time,
       event: id,
       eventTime: time,
@@ -72,7 +72,7 @@ const rows = $derived.by(() => {
       end: '',
     });
   });
-  return all.sort((a, b) => a.time - b.time);
+  return unsorted.sort((a, b) => a.time - b.time);
 });
 </script>
 

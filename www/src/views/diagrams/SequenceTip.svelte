@@ -30,18 +30,18 @@ interface Tip {
 const tip: Tip = $derived('arrow' in hovered ? arrowTip(hovered.arrow) : markTip(hovered.mark));
 
 /**
- * Describes the message at index `place`. `arrows` has an array for each field, and `fate` is 0, 1
+ * Describes the message at `index`. `arrows` has an array for each field, and `fate` is 0, 1
  * or 2.
  */
-function arrowTip(place: number): Tip {
+function arrowTip(index: number): Tip {
   const { arrows } = view;
-  const kind = view.kinds[arrows.kind[place] ?? 0] ?? 'other';
-  const from = view.lanes[arrows.from[place] ?? 0];
-  const to = view.lanes[arrows.to[place] ?? 0];
-  const sentAt = arrows.sentAt[place] ?? 0;
-  const endedAt = arrows.endedAt[place] ?? 0;
-  const count = arrows.count[place] ?? 1;
-  const end = ['arrived', 'lost', 'expected'][arrows.fate[place] ?? 0];
+  const kind = view.kinds[arrows.kind[index] ?? 0] ?? 'other';
+  const from = view.lanes[arrows.from[index] ?? 0];
+  const to = view.lanes[arrows.to[index] ?? 0];
+  const sentAt = arrows.sentAt[index] ?? 0;
+  const endedAt = arrows.endedAt[index] ?? 0;
+  const count = arrows.count[index] ?? 1;
+  const end = ['arrived', 'lost', 'expected'][arrows.fate[index] ?? 0];
   const title = `${KIND_NAMES[kind]}, ${from} to ${to}`;
   const lines = [
     `sent ${formatTime(sentAt)}`,
@@ -51,16 +51,16 @@ function arrowTip(place: number): Tip {
   return { title, lines: lines.filter((line) => line !== ''), event: undefined };
 }
 
-function markTip(place: number): Tip {
+function markTip(index: number): Tip {
   const { marks } = view;
-  const count = marks.count[place] ?? 1;
-  const lane = marks.lane[place] ?? -1;
+  const count = marks.count[index] ?? 1;
+  const lane = marks.lane[index] ?? -1;
   const where = lane < 0 ? 'the network' : view.lanes[lane];
   return {
-    title: `${where}, ${formatTime(marks.time[place] ?? 0)}`,
+    title: `${where}, ${formatTime(marks.time[index] ?? 0)}`,
     lines: count > 1 ? [`and ${formatCount(count - 1, 'more event')}`] : [],
-    event: marks.id[place],
-    mark: marks.kind[place],
+    event: marks.id[index],
+    mark: marks.kind[index],
   };
 }
 

@@ -51,10 +51,12 @@ const instruction = $derived.by(() => {
  * The branch that the visitor has just left by changing the past. The notice offers to return to
  * it.
  */
-const left = $derived(session.branches.left);
+const oldBranch = $derived(session.branches.left);
 /** Whether the notice's button replaces "Why?", because a phone has room for only one. */
 const replacesWhy = $derived(
-  phone.current && feedback.notice !== '' && (left !== undefined || feedback.notice === RUN_CLOSED),
+  phone.current &&
+    feedback.notice !== '' &&
+    (oldBranch !== undefined || feedback.notice === RUN_CLOSED),
 );
 
 $effect(() => {
@@ -95,7 +97,7 @@ $effect(() => {
  * Returns the event that "Why?" is about. A click just after the sentence has changed means the one
  * before.
  */
-const asked = (): EventView | undefined =>
+const eventToExplain = (): EventView | undefined =>
   session.playback.moving && performance.now() - shownAt < REACTION_TIME
     ? (former ?? event)
     : event;
@@ -124,14 +126,14 @@ const summary = $derived.by(() => {
  * one that recovered in the current event, or else one that may have lost data and so can't vote
  * yet.
  */
-const offered = $derived.by(() => {
+const offeredRecovery = $derived.by(() => {
   if (page.telling.actionWalkthrough && recovery.view) return undefined;
-  const all = shown.nodes.flatMap((node) => {
+  const recoveries = shown.nodes.flatMap((node) => {
     const steps = recovery.of(node.id);
     return steps ? [{ node, steps }] : [];
   });
-  const told = all.find(({ steps }) => steps.step === event?.step);
-  return told ?? all.find(({ node }) => node.standing === 'voteOnHold');
+  const told = recoveries.find(({ steps }) => steps.step === event?.step);
+  return told ?? recoveries.find(({ node }) => node.standing === 'voteOnHold');
 });
 /**
  * The text to show. A notable recovery wins over the usual events of a restart, which would hide
@@ -139,7 +141,8 @@ const offered = $derived.by(() => {
  */
 const sentence = $derived.by(() => {
   const isUsual = hasKind(event, 'recovered', 'restarted');
-  const hidden = isUsual && offered?.steps.step === event?.step ? offered?.steps : undefined;
+  const hidden =
+    isUsual && offeredRecovery?.steps.step === event?.step ? offeredRecovery?.steps : undefined;
   // A recovery's phases are read, compare, decide and catch up. The second says what was wrong with
   // the disk.
   const phase = recovery.phase ?? (hidden?.isKeyEvent ? hidden.phases[1] : undefined);
@@ -168,8 +171,8 @@ function compare(id: number): void {
 </script>
 
 {#snippet recoveryButton()}
-  {#if offered && !replacesWhy}
-    {@const { node, steps } = offered}
+  {#if offeredRecovery && !replacesWhy}
+    {@const { node, steps } = offeredRecovery}
     <button
       class="quiet"
       data-tip="What n{node.id} found on its disk, and what it did"
@@ -186,10 +189,12 @@ function compare(id: number): void {
     {@const Text = shown.trace && feedback.notice === shown.scenario?.notice ? TraceWarning : Words}
     <div class="notice" class:only={isToldByPanel}>
       <p role="status" data-notice><Text text={feedback.notice} /></p>
-      {#if left}
-        <button class="quiet" onclick={() => void session.branches.show(left.id)}>Go back</button>
+      {#if oldBranch}
+        <button class="quiet" onclick={() => void session.branches.show(oldBranch.id)}>
+          Go back
+        </button>
         {#if !phone.current}
-          <button class="quiet" onclick={() => compare(left.id)}>Compare</button>
+          <button class="quiet" onclick={() => compare(oldBranch.id)}>Compare</button>
         {/if}
       {:else if feedback.notice === RUN_CLOSED}
         <button
@@ -273,13 +278,13 @@ function compare(id: number): void {
   {#if !summary &&
     !story.ending &&
     !replacesWhy &&
-    !(offered && phone.current) &&
+    !(offeredRecovery && phone.current) &&
     (panel.shown !== 'why' || event.id !== focus.askedEvent)}
     <button
       class="quiet"
       data-tip="What led to this (W)"
       data-tip-side="bottom"
-      onclick={() => page.why(asked()?.id)}
+      onclick={() => page.why(eventToExplain()?.id)}
     >
       Why?
     </button>

@@ -16,11 +16,11 @@ interface Props {
 let { catchUp, server, at, stage }: Props = $props();
 
 const { what, text, percent } = $derived(catchUp);
-const whole = $derived(what ? `${what}: ${text}` : text);
+const fullText = $derived(what ? `${what}: ${text}` : text);
 /** The text takes two lines at small servers, which stand close together. */
-const lines = $derived(what && stage.radius <= 40 ? [what, text] : [whole]);
-const half = $derived(Math.max(...lines.map((line) => widthOf(line, 12))) / 2 + 2);
-const x = $derived(Math.max(stage.left + half, Math.min(stage.right - half, at.x)));
+const lines = $derived(what && stage.radius <= 40 ? [what, text] : [fullText]);
+const halfWidth = $derived(Math.max(...lines.map((line) => widthOf(line, 12))) / 2 + 2);
+const x = $derived(Math.max(stage.left + halfWidth, Math.min(stage.right - halfWidth, at.x)));
 const isCacheAbove = $derived((stage.caches[server - 1]?.bottom ?? at.y) < at.y - stage.radius);
 const y = $derived(
   isCacheAbove ? at.y + stage.radius + 19 + 13 * lines.length : at.y - stage.radius - 13,

@@ -1,8 +1,8 @@
 <script lang="ts">
 import { changeText, leaderOf, serverNames } from '../../drawing/membership';
 /**
- * A note on the stage about a membership change, handover or shutdown in progress. A story tells
- * these itself.
+ * A note on the stage about a membership change, leadership transfer or shutdown in progress. A
+ * story tells these itself.
  */
 import { getPage } from '../../state/context';
 

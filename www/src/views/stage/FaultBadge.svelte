@@ -18,21 +18,21 @@ let { part, word, radius }: Props = $props();
 
 const Icon = $derived({ disk: HardDrive, clock: Clock, messages: Funnel }[part]);
 /** Whether the word is shown. A small server has room for the icon alone. */
-const worded = $derived(radius > 40 && part !== 'messages');
-const half = $derived(word.length > 4 ? 22 : 18);
+const showsWord = $derived(radius > 40 && part !== 'messages');
+const halfWidth = $derived(word.length > 4 ? 22 : 18);
 /**
  * The badge ends before the cache beside its server begins, and stays above the word for the role.
  */
-const x = $derived((part === 'disk' ? -1 : 1) * (radius + (worded ? 18 - half : 2)));
+const x = $derived((part === 'disk' ? -1 : 1) * (radius + (showsWord ? 18 - halfWidth : 2)));
 const place = $derived(
-  part === 'messages' ? `${-radius * 0.6} ${-radius * 0.9}` : `${x} ${worded ? -12 : 0}`,
+  part === 'messages' ? `${-radius * 0.6} ${-radius * 0.9}` : `${x} ${showsWord ? -12 : 0}`,
 );
 </script>
 
 <g transform="translate({place})" data-fault-badge="{part} {word}">
   <title>{capitalize(part)}: {word}</title>
-  {#if worded}
-    <rect x={-half} y="-19" width={2 * half} height="38" rx="9" />
+  {#if showsWord}
+    <rect x={-halfWidth} y="-19" width={2 * halfWidth} height="38" rx="9" />
     <Icon x="-9" y="-16.5" size={18} />
     <text y="13">{word}</text>
   {:else}

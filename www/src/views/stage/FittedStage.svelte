@@ -41,15 +41,21 @@ const hasLock = $derived(shown.stage?.clients.some(({ lock }) => lock));
 /** The sites as JSON, so that only a real change causes a new layout. */
 const groups = $derived(JSON.stringify(groupsOf(shown.stage?.network, servers)));
 
-function insetAt(by: number): Props['inset'] {
+function insetAt(factor: number): Props['inset'] {
   const { left, right, top, bottom } = inset;
-  return { left: left / by, right: right / by, top: top / by, bottom: bottom / by };
+  return { left: left / factor, right: right / factor, top: top / factor, bottom: bottom / factor };
 }
 
-function fitsAt(by: number, needs: Props['fits']): boolean {
+function fitsAt(factor: number, needs: Props['fits']): boolean {
   const { additions } = page.figure;
   const notes = page.lessons.picture.hasNotes;
-  const area = { width: width / by, height: height / by, narrow: true, notes, ...insetAt(by) };
+  const area = {
+    width: width / factor,
+    height: height / factor,
+    narrow: true,
+    notes,
+    ...insetAt(factor),
+  };
   const { layout, place } = arrangeWith(additions, area, servers, clients, JSON.parse(groups));
   if (additions.figure && place === undefined) return false;
   if (servers > 3 && area.height - area.top - area.bottom < MIN_HEIGHT) return false;
@@ -63,8 +69,8 @@ function fitsAt(by: number, needs: Props['fits']): boolean {
 const scale = $derived.by(() => {
   if (fits === undefined || width === 0) return 1;
   return (
-    SCALES.find((by) => fitsAt(by, fits)) ??
-    SCALES.find((by) => fitsAt(by, 'ring')) ??
+    SCALES.find((factor) => fitsAt(factor, fits)) ??
+    SCALES.find((factor) => fitsAt(factor, 'ring')) ??
     Math.min(...SCALES)
   );
 });

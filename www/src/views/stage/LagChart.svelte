@@ -22,14 +22,14 @@ const LINE_HEIGHT = 14;
 const past = $derived(lag.points.filter(({ time }) => time <= now));
 const last = $derived(past.at(-1));
 const end = $derived(Math.max(1, lag.points.at(-1)?.time ?? 0));
-const most = $derived(
+const maxIndex = $derived(
   Math.max(1, ...lag.points.flatMap((point) => [point.committed, point.stored])),
 );
 const floor = $derived(height - MARGIN.bottom);
 const x = (time: number): number =>
   MARGIN.left + ((width - MARGIN.left - MARGIN.right) * time) / end;
-const y = (index: number): number => floor - ((floor - MARGIN.top) * index) / most;
-const along = (points: readonly LagPoint[], line: Line): string =>
+const y = (index: number): number => floor - ((floor - MARGIN.top) * index) / maxIndex;
+const polyline = (points: readonly LagPoint[], line: Line): string =>
   points.map((point) => `${x(point.time)},${y(point[line])}`).join(' ');
 </script>
 
@@ -47,13 +47,13 @@ const along = (points: readonly LagPoint[], line: Line): string =>
     <path d="M{x(0)} {floor}H{x(end)}" />
     <text x={x(0)} y={height - 5}>0</text>
     <text x={x(last.time)} y={height - 5} text-anchor="middle">{formatDuration(last.time)}</text>
-    <polygon points="{along(past, 'committed')} {along(past.toReversed(), 'stored')}" />
+    <polygon points="{polyline(past, 'committed')} {polyline(past.toReversed(), 'stored')}" />
     <g>
-      <polyline points={along(past, 'committed')} />
+      <polyline points={polyline(past, 'committed')} />
       <text x={x(last.time) + 6} y={upper}>{last.committed} committed</text>
     </g>
     <g class="behind">
-      <polyline points={along(past, 'stored')} />
+      <polyline points={polyline(past, 'stored')} />
       <text x={x(last.time) + 6} y={lower}>{last.stored} on n{lag.server}</text>
     </g>
   </svg>

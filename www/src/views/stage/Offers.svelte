@@ -10,18 +10,18 @@ const { session, story, telling, ownWrites } = getPage();
 /** The moment of the cut whose offer was closed. */
 let closed: number | undefined = $state();
 
-const last = (kind: 'network' | 'request'): number =>
+const lastMarkerTime = (kind: 'network' | 'request'): number =>
   session.shown.markers.findLast(
     (marker) => marker.kind === kind && marker.time <= session.shown.time,
   )?.time ?? 0;
-const cutAt = $derived(last('network'));
+const cutAt = $derived(lastMarkerTime('network'));
 /** The client to write with, if no request has shown yet what a cut means for clients. */
 const client = $derived(
   session.shown.cuts.length > 0 &&
     !story.isShown &&
     session.shown.exercise === undefined &&
     closed !== cutAt &&
-    last('request') < cutAt &&
+    lastMarkerTime('request') < cutAt &&
     ownWrites.isIdle
     ? session.shown.clients[0]
     : undefined,

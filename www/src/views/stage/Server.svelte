@@ -79,7 +79,7 @@ const crown = $derived(crownScale(radius));
 const badge = $derived(badgeOf(radius));
 /** The badges of a tiny server stand off its edge, so that they don't cover its name. */
 const rim = $derived(Math.max(radius, 26));
-const thick = $derived(votes ? 9 : 6);
+const ringWidth = $derived(votes ? 9 : 6);
 /** The word for the server's state. It is empty if a trace doesn't report roles. */
 const role = $derived.by(() => {
   if (recovering) return 'recovering';
@@ -115,7 +115,7 @@ const timer = $derived(up && voter && !leads ? node.timer : undefined);
  * in each frame. Without a timer, the ring is full in a trace or while timers are held, and
  * otherwise empty.
  */
-const left = $derived(
+const timerLeft = $derived(
   timer
     ? Math.round(share(timer.firesAt - time, timer.firesAt - timer.setAt) * 300) / 300
     : Number(reported !== undefined || stage?.areTimersHeld === true),
@@ -130,15 +130,15 @@ const lease = $derived(
 const dots = $derived.by(() => {
   if (!votes) return [];
   const { voters, outgoing } = node.membership;
-  const asked = [...new Set([...voters, ...outgoing])].sort((a, b) => a - b);
-  const distance = Math.min(big ? 15 : 11, (radius * 1.3) / asked.length);
+  const allVoters = [...new Set([...voters, ...outgoing])].sort((a, b) => a - b);
+  const distance = Math.min(big ? 15 : 11, (radius * 1.3) / allVoters.length);
   const voteOf = (id: number): 'yes' | 'no' | 'open' => {
     if (votes.granted.includes(id)) return 'yes';
     return votes.refused.includes(id) ? 'no' : 'open';
   };
-  return asked.map((id, place) => ({
+  return allVoters.map((id, index) => ({
     id,
-    x: (place - (asked.length - 1) / 2) * distance,
+    x: (index - (allVoters.length - 1) / 2) * distance,
     vote: voteOf(id),
   }));
 });
@@ -215,13 +215,13 @@ const alert = $derived(up && showsAlerts ? node.alerts[0] : undefined);
     <circle class="non-voter" r={radius} />
   {:else}
     <circle class="body" class:candidate={votes} r={radius} />
-    <circle class="track" r={radius} stroke-width={thick} />
+    <circle class="track" r={radius} stroke-width={ringWidth} />
     <circle
       class="timer"
       r={radius}
-      stroke-width={thick}
+      stroke-width={ringWidth}
       pathLength="100"
-      stroke-dasharray="{left * 100} 100"
+      stroke-dasharray="{timerLeft * 100} 100"
       transform="rotate(-90)"
     />
   {/if}

@@ -27,8 +27,8 @@ const width = $derived(Math.round(room.right - room.left));
 const hasTitle = $derived(room.bottom - room.top > cacheHeight(maxRows, false) + 1);
 const [size, inset] = $derived(hasTitle ? [14, 10] : [12, 7]);
 const rows = $derived(
-  keys.flatMap(({ key, rank }, at) => {
-    const value = cache.values[at];
+  keys.flatMap(({ key, rank }, index) => {
+    const value = cache.values[index];
     if (value === undefined || rank >= maxRows) return [];
     const text = withoutPadding(value.text);
     const name = keyText(key);
@@ -41,7 +41,7 @@ const rows = $derived(
       value.timeLeft &&
       value.state !== 'uncommitted' &&
       [`TTL ${value.timeLeft}`, 'TTL'].find((text) => widthOf(text, 12) <= ttlRoom);
-    return [{ ...value, place: at, key, name, short, shown, ttl, ttlAt }];
+    return [{ ...value, place: index, key, name, short, shown, ttl, ttlAt }];
   }),
 );
 /** Whether the server has applied a value that is not committed. */
@@ -51,7 +51,7 @@ const hasFooter = $derived(hidden > 0 && maxRows > 1);
 const height = $derived(cacheHeight(Math.max(1, rows.length), hasTitle, hasFooter));
 /** During a walkthrough, the cache grows downward, so that its rows stay where they are. */
 const { top } = $derived(story.isOpen ? room : cacheBox(room, height, server));
-const first = $derived(CACHE.padding + (hasTitle ? CACHE.title : 0));
+const firstRowY = $derived(CACHE.padding + (hasTitle ? CACHE.title : 0));
 const cell = $derived({
   x: CACHE.padding,
   width: width - 2 * CACHE.padding,
@@ -72,7 +72,7 @@ const cell = $derived({
       class:written={writer}
       class:muted={!writer && subject.mutesKey(cache.server, row.key)}
       data-cache-row={row.place}
-      transform="translate(0 {first + at * CACHE.row})"
+      transform="translate(0 {firstRowY + at * CACHE.row})"
       role="button"
       tabindex="-1"
       aria-label="{row.name} on n{cache.server}: {row.text}, {row.state}"
@@ -93,7 +93,7 @@ const cell = $derived({
       {/if}
     </g>
   {:else}
-    <text x={inset} y={first + 15.5}>no writes yet</text>
+    <text x={inset} y={firstRowY + 15.5}>no writes yet</text>
   {/each}
   {#if isEarly && !hasTitle}
     <text class="early over" x={inset} y={height + 5}>not committed</text>

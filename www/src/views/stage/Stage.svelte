@@ -121,10 +121,10 @@ const clients = $derived.by(() => {
   if (isWithoutClients) return [];
   const explainsLogs = isAboutLogs && page.panel.has('table');
   const hides = !story.isOpen && (explainsLogs || lessons.lesson?.hidesClients === true);
-  const asks =
+  const hasRequest =
     shown.clients.some(({ current }) => current != null) ||
     Boolean(shown.connections?.prompts.some(({ open }) => open));
-  hadRequest = hides && (hadRequest || asks);
+  hadRequest = hides && (hadRequest || hasRequest);
   return hides && !hadRequest ? [] : shown.clients.slice(0, MAX_CLIENTS);
 });
 const clientCount = $derived(clients.length);
@@ -199,18 +199,18 @@ const { layout, groupLabels } = $derived.by(() => {
   return { layout: plain, groupLabels: placeGroupLabels(sides, plain, room, narrow) };
 });
 // The servers make room for a panel at the same pace as it opens.
-const moving = new Tween(
+const layoutTween = new Tween(
   untrack(() => layout),
   { easing: cubicInOut, interpolate: (from, to) => (share) => between(from, to, share) },
 );
-let drawnFor = '';
+let layoutKey = '';
 $effect.pre(() => {
-  const before = drawnFor;
-  drawnFor = [width, height, serverCount, clientCount, layout.caches.length, groupsText].join();
-  const jumps = drawnFor !== before || prefersReducedMotion.current;
-  void moving.set(layout, { duration: jumps ? 0 : 240 });
+  const before = layoutKey;
+  layoutKey = [width, height, serverCount, clientCount, layout.caches.length, groupsText].join();
+  const jumps = layoutKey !== before || prefersReducedMotion.current;
+  void layoutTween.set(layout, { duration: jumps ? 0 : 240 });
 });
-const stage = $derived(moving.current);
+const stage = $derived(layoutTween.current);
 $effect(() => {
   keys.drawnRows = Math.max(1, layout.cacheRows);
 });
@@ -219,7 +219,7 @@ const showsNotes = $derived(notes.some((note) => note !== undefined));
 const noteRooms = $derived(noteBoxes(stage, service ? [around(stage.model, 46, 30, 60)] : []));
 const majorities = $derived(placeMajorities(lessons.picture.majorities, stage));
 /** What the clients were told. An answer at which a check has failed is marked as bad. */
-const told = $derived(
+const clientReplies = $derived(
   shown.stage?.clients.map((client): StageClient => {
     const isAnswer = ({ kind, place }: EventView): boolean =>
       kind === 'answered' && place === `c${client.id}`;
@@ -241,10 +241,10 @@ const explanation = $derived.by(() => {
     const node = shown.nodes[at];
     return node?.status === 'up' && node.role === 'follower';
   });
-  const [here] = followers.toSorted((a, b) => b.x - a.x);
-  if (here === undefined) return undefined;
-  const x = here.x + stage.radius * 0.45;
-  const y = here.y - stage.radius * 0.98;
+  const [rightmost] = followers.toSorted((a, b) => b.x - a.x);
+  if (rightmost === undefined) return undefined;
+  const x = rightmost.x + stage.radius * 0.45;
+  const y = rightmost.y - stage.radius * 0.98;
   return { x: Math.min(x + 4, width - 98), y: y - 15, pointer: `M${x} ${y}l6-10` };
 });
 const cutNames = $derived(shown.cuts.map(({ from, to }) => `n${from}>n${to}`).join());
@@ -345,24 +345,27 @@ function onEscape(event: KeyboardEvent): void {
 }
 
 // The selectors of what the arrow keys move between. The whole stage is one stop for the Tab key.
-const stops = $derived([
+const focusTargets = $derived([
   ...session.shown.nodes.map(({ id }) => `[data-node="${id}"]`),
   ...clients.map(({ id }) => `[data-client="${id}"]`),
   ...pipes.map((_, at) => `[data-pipe="${at}"]`),
   ...(service ? ['[data-model]'] : []),
 ]);
-let stop = $state('[data-node="1"]');
+let focusTarget = $state('[data-node="1"]');
 const tabindex = (selector: string): 0 | -1 =>
-  selector === (stops.includes(stop) ? stop : stops[0]) ? 0 : -1;
+  selector === (focusTargets.includes(focusTarget) ? focusTarget : focusTargets[0]) ? 0 : -1;
 
 function onkeydown(event: KeyboardEvent): void {
   const by = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];
   if (by === undefined || event.shiftKey) return;
   event.preventDefault();
   event.stopPropagation();
-  const next = stops[(stops.indexOf(stop) + by + stops.length) % stops.length];
+  const next =
+    focusTargets[
+      (focusTargets.indexOf(focusTarget) + by + focusTargets.length) % focusTargets.length
+    ];
   if (next === undefined) return;
-  stop = next;
+  focusTarget = next;
   drawing?.querySelector<SVGGElement>(next)?.focus();
 }
 </script>
@@ -469,7 +472,7 @@ function onkeydown(event: KeyboardEvent): void {
           {/if}
         {/if}
       {/each}
-      <ClientLines clients={told.slice(0, fitted.clientLines)} {stage} />
+      <ClientLines clients={clientReplies.slice(0, fitted.clientLines)} {stage} />
       {#if stage.caches.length === 0 &&
         !shown.trace &&
         !figure.lag &&
@@ -491,7 +494,7 @@ function onkeydown(event: KeyboardEvent): void {
             at={here}
             size={stage.clientSize}
             showsReply={hasSites}
-            says={told[at]}
+            says={clientReplies[at]}
             conflict={holders.includes(client.id) ? conflict : undefined}
             marked={subject.marks.includes(`c${client.id}`)}
             muted={subject.mutesClient(client.id)}

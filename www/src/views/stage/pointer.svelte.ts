@@ -52,10 +52,10 @@ export function pointerHandlers(
   $effect(() => {
     const drawing = drawn.element();
     if (!drawing) return undefined;
-    const stay = (event: Event): void => {
+    const preventScroll = (event: Event): void => {
       if (gesture.pressed) event.preventDefault();
     };
-    return on(drawing, 'touchmove', stay, { passive: false });
+    return on(drawing, 'touchmove', preventScroll, { passive: false });
   });
 
   const pointOf = (event: MouseEvent): Point => pointIn(drawn.element(), event);

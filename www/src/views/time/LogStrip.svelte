@@ -88,10 +88,10 @@ function stateOf(node: NodeView): { text: string; tone: string } {
 function withTerm(row: Row): Row {
   const { logs, leader } = session.shown;
   const end = row.entries.at(-1);
-  const theirs = logs?.servers.find(({ id }) => id === leader?.id)?.rows[0]?.entries ?? [];
+  const leaderEntries = logs?.servers.find(({ id }) => id === leader?.id)?.rows[0]?.entries ?? [];
   const differs =
     end?.term &&
-    theirs.some(
+    leaderEntries.some(
       ({ first, last, term }) => first <= end.last && end.last <= last && term !== end.term,
     );
   return differs ? { ...row, note: `${row.note}, ${end.last} is from term ${end.term}` } : row;
@@ -122,8 +122,8 @@ interface LabeledRow {
 
 function rowsOf(node: NodeView): LabeledRow[] {
   const state = stateOf(node);
-  const all = recovery.rowsOf(node) ?? session.shown.logs?.servers[node.id - 1]?.rows ?? [];
-  const rows = all.map((given): LabeledRow => {
+  const sourceRows = recovery.rowsOf(node) ?? session.shown.logs?.servers[node.id - 1]?.rows ?? [];
+  const rows = sourceRows.map((given): LabeledRow => {
     const namesTerm = story.isTold && node.status !== 'up';
     let row = given;
     if (table) row = ofTable(given, node);
@@ -131,7 +131,8 @@ function rowsOf(node: NodeView): LabeledRow[] {
     const name = row.kind === 'own' ? state.text : ROW_NAMES[row.kind];
     // Without a column for notes, those that matter stand below their row.
     const differs = story.isTold && row.entries.some((entry) => entry.differs);
-    const matters = differs || all.length > 1 || row.tone !== 'plain' || state.tone !== 'plain';
+    const matters =
+      differs || sourceRows.length > 1 || row.tone !== 'plain' || state.tone !== 'plain';
     const below =
       hasNotes || table || !matters ? [] : [narrow ? name : '', row.note].filter(Boolean);
     return { row, name, below: below.join(': '), isRemoved: false };
@@ -167,16 +168,16 @@ const pitch = $derived.by(() => {
   return Math.max(MIN_PITCH, Math.min(usualPitch, Math.floor(room / Math.max(1, rows.length))));
 });
 const compact = $derived(pitch < COMPACT_PITCH);
-const cell = $derived(pitch - (compact ? 2 : 5));
+const cellHeight = $derived(pitch - (compact ? 2 : 5));
 
 const servers = $derived.by(() => {
   let y = RULER;
   return labeled.map(({ node, rows }) => {
     const top = y;
     const placed = rows.map((row) => {
-      const own = y;
+      const rowY = y;
       y += pitch + textHeight(row);
-      return { ...row, y: own };
+      return { ...row, y: rowY };
     });
     return { node, state: stateOf(node), rows: placed, top, height: y - top };
   });
@@ -197,10 +198,12 @@ const isForeign = (row: Row): boolean => row.bars.some(({ look }) => look === 'f
 const isInUse = (row: Row): boolean => !isForeign(row) && row.kind !== 'setAside';
 const allRows = $derived(servers.flatMap(({ rows }) => rows.map(({ row }) => row)));
 /** The own rows of running servers; if there are none, those of all. */
-const current = $derived.by(() => {
+const currentRows = $derived.by(() => {
   const running = servers.filter(({ node }) => node.status === 'up' && !recovery.checks(node));
-  const own = (running.length > 0 ? running : servers).flatMap(({ rows }) => rows[0]?.row ?? []);
-  return own.filter((row) => !isForeign(row));
+  const ownRows = (running.length > 0 ? running : servers).flatMap(
+    ({ rows }) => rows[0]?.row ?? [],
+  );
+  return ownRows.filter((row) => !isForeign(row));
 });
 /**
  * The indexes at which the bars of snapshots and files end. `last || []` skips those without an
@@ -208,7 +211,7 @@ const current = $derived.by(() => {
  */
 const barEnds = $derived(allRows.flatMap(({ bars }) => bars.flatMap(({ last }) => last || [])));
 const extent: Extent = $derived({
-  head: Math.max(0, ...current.map(lastOf)),
+  head: Math.max(0, ...currentRows.map(lastOf)),
   maxIndex: Math.max(0, ...allRows.map(lastOf)),
   focus: recovery.focus,
   shortestBar: barEnds.length > 0 ? Math.min(...barEnds) : undefined,
@@ -230,7 +233,9 @@ const marked = $derived.by((): number[] => {
   const lastHeld = (subject.named?.needed ?? []).flatMap(({ index }) => index - 1 || []);
   const ofStep = [...subject.entries, ...lastHeld, ...lessons.picture.markedEntries];
   if (ofStep.length > 0) return ofStep;
-  const conflicts = current.flatMap(({ entries }) => entries.find((entry) => entry.differs) ?? []);
+  const conflicts = currentRows.flatMap(
+    ({ entries }) => entries.find((entry) => entry.differs) ?? [],
+  );
   return conflicts.map(({ first }) => first).filter((first) => first > extent.head - RECENT);
 });
 /**
@@ -241,15 +246,15 @@ const wideAxis = $derived.by((): LogAxis | undefined => {
   const hasForeignLog = allRows.some((row) => isForeign(row) && row.entries.length > 0);
   if (table || recovery.view || hasForeignLog) return undefined;
 
-  const own = allRows.filter(isInUse);
-  const ends = own.flatMap(({ bars }) => bars.flatMap(({ last }) => last || []));
-  const ofOwn: Extent = {
+  const usedRows = allRows.filter(isInUse);
+  const ends = usedRows.flatMap(({ bars }) => bars.flatMap(({ last }) => last || []));
+  const usedExtent: Extent = {
     ...extent,
-    head: Math.max(0, ...own.map(lastOf)),
+    head: Math.max(0, ...usedRows.map(lastOf)),
     shortestBar: ends.length > 0 ? Math.min(...ends) : undefined,
   };
   const room = width - left - (hasNotes ? NOTES.short : 0);
-  return commandAxis(left, room, ofOwn, marked, housekeeping);
+  return commandAxis(left, room, usedExtent, marked, housekeeping);
 });
 const notesWidth = $derived.by(() => {
   if (!hasNotes) return 0;
@@ -301,10 +306,10 @@ function heldIn(server: number, { isSnapshot, last, look }: BarView): string[] {
     return value == null ? [] : [{ rank, text: `${key.name} = ${withoutPadding(value)}` }];
   });
   if (snapshot === undefined || !isSnapshot || look === 'unusable') return [];
-  const [one] = held.toSorted((a, b) => a.rank - b.rank);
-  const all = formatCount(snapshot.keys, 'key');
-  if (one === undefined) return [all];
-  return [snapshot.keys > 1 ? `${all}, among them ${one.text}` : one.text, all];
+  const [mainKey] = held.toSorted((a, b) => a.rank - b.rank);
+  const keyCount = formatCount(snapshot.keys, 'key');
+  if (mainKey === undefined) return [keyCount];
+  return [snapshot.keys > 1 ? `${keyCount}, among them ${mainKey.text}` : mainKey.text, keyCount];
 }
 
 /** The known leaders, by term. */
@@ -321,7 +326,7 @@ const leaders = $derived(
  */
 const ruler = $derived.by(() => {
   const leader = servers.find(({ node }) => node.id === session.shown.leader?.id)?.rows[0]?.row;
-  const log = leader ?? current.toSorted((a, b) => lastOf(b) - lastOf(a))[0];
+  const log = leader ?? currentRows.toSorted((a, b) => lastOf(b) - lastOf(a))[0];
   const shown = (log?.entries ?? []).filter(
     ({ first, last, term }) => term > 0 && last > axis.lastFolded && first <= axis.lastCell,
   );
@@ -338,8 +343,8 @@ const ruler = $derived.by(() => {
     first && first.x < left + textWidth(cluster) + 8
       ? [{ x: left, text: `${cluster}, ${first.text}` }, ...later]
       : [{ x: left, text: cluster }, ...terms];
-  const all = allRows.some(isForeign) || page.isAboutRecovery ? named : terms;
-  return all.filter(({ x, text }, at) => x + textWidth(text) < (all[at + 1]?.x ?? width));
+  const labels = allRows.some(isForeign) || page.isAboutRecovery ? named : terms;
+  return labels.filter(({ x, text }, at) => x + textWidth(text) < (labels[at + 1]?.x ?? width));
 });
 
 const LEGEND = 'Narrow entries are housekeeping.';
@@ -351,7 +356,7 @@ const legendAt = $derived.by(() => {
 });
 
 /** The SVG path of the line that marks each row's commit index. */
-const line = $derived.by(() => {
+const commitLine = $derived.by(() => {
   let path = '';
   let bottom: number | undefined;
   for (const { row, y } of servers.flatMap(({ rows }) => rows)) {
@@ -365,9 +370,9 @@ const line = $derived.by(() => {
 
 /** Clicks the server, or opens its log at an entry. */
 function open(node: NodeView, entry: number | undefined): void {
-  const aims = tool.fault !== undefined;
+  const hasFaultTool = tool.fault !== undefined;
   page.clickServer(node);
-  if (aims || entry === undefined) return;
+  if (hasFaultTool || entry === undefined) return;
   panel.entry = entry;
   panel.section = 'log';
 }
@@ -386,18 +391,21 @@ function label({ node, rows }: (typeof servers)[number]): string {
 function entryText(id: number, index: number): string {
   const entry = session.shown.details
     .find((detail) => detail.id === id)
-    ?.log.find((known) => known.index === index);
+    ?.log.find((candidate) => candidate.index === index);
   return entry ? `Entry ${index}, term ${entry.term}: ${entry.text}` : `Entry ${index}`;
 }
 function onkeydown(event: KeyboardEvent): void {
   const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
   if (by === undefined || !(event.currentTarget instanceof Element)) return;
   event.preventDefault();
-  const all: (Element | null)[] = [...event.currentTarget.querySelectorAll('[data-log]')];
-  const next = all[(all.indexOf(document.activeElement) + by + all.length) % all.length];
+  const logElements: (Element | null)[] = [...event.currentTarget.querySelectorAll('[data-log]')];
+  const next =
+    logElements[
+      (logElements.indexOf(document.activeElement) + by + logElements.length) % logElements.length
+    ];
   if (next instanceof SVGElement) next.focus();
 }
-/** What is set aside or removed slides down from the row above. */
+/** What is quarantined or removed slides down from the row above. */
 const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: number } => ({
   y: -pitch,
   opacity: 1,
@@ -440,7 +448,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
     {/if}
     {#each width > 0 ? servers : [] as server, at (server.node.id)}
       {@const { node, state, top } = server}
-      {@const baseline = cell / 2 + 4.5}
+      {@const baseline = cellHeight / 2 + 4.5}
       <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->
       <!-- biome-ignore lint/a11y/noInteractiveElementToNoninteractiveRole: Enter opens the log -->
       <g
@@ -465,7 +473,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
                 {/if}
               </text>
             {:else}
-              <path class="belongs" d="M7 -3V{cell / 2}h10" />
+              <path class="belongs" d="M7 -3V{cellHeight / 2}h10" />
               {#if !narrow}
                 <text class="soft note" class:small={compact} x="24" y={baseline}>{name}</text>
               {/if}
@@ -480,7 +488,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
                 holds={(bar) => heldIn(node.id, bar)}
                 isMarked={(index, term) => !isRemoved && isMarked(node.id, index, term)}
                 aside={subject.mutesServer(node.id)}
-                height={cell}
+                height={cellHeight}
                 pale={node.status !== 'up' || row.kind === 'setAside'}
                 muted={subject.mutesLog(node.id) && !isRemoved}
                 removed={isRemoved}
@@ -502,10 +510,10 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
                 </text>
               {/each}
             {:else if below && row.applied == null}
-              <text class="soft small {row.tone}" x={left} y={cell + 13}>{below}</text>
+              <text class="soft small {row.tone}" x={left} y={cellHeight + 13}>{below}</text>
             {:else if below}
               {@const { tone } = place === 0 ? state : row}
-              <text class="soft small {tone}" x={left} y={cell + 13}>{name}</text>
+              <text class="soft small {tone}" x={left} y={cellHeight + 13}>{name}</text>
             {/if}
           </g>
         {/each}
@@ -528,7 +536,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
         {/if}
       {/each}
     {/if}
-    <path class="line" d={line} />
+    <path class="line" d={commitLine} />
   </svg>
 </div>
 

@@ -89,15 +89,15 @@ const marks = $derived.by((): Mark[] => {
   const events = session.shown.markers.flatMap((marker): Omit<Mark, 'more'>[] => {
     if (marker.kind === 'request' || (marker.kind === 'alert' && !session.shown.recording))
       return [];
-    const own = actions.filter((action) => leadsTo(action, marker));
+    const causes = actions.filter((action) => leadsTo(action, marker));
     const failed = marker.kind === 'violation';
     const name = failed ? 'check failed' : marker.label;
-    return [{ time: marker.time, name, failed, weight: weightOf(marker, own), actions: own }];
+    return [{ time: marker.time, name, failed, weight: weightOf(marker, causes), actions: causes }];
   });
 
-  const known = new Set(events.flatMap(({ actions }) => actions));
+  const markedActions = new Set(events.flatMap(({ actions }) => actions));
   const others = actions
-    .filter((action) => !known.has(action))
+    .filter((action) => !markedActions.has(action))
     .map((action) => ({
       time: action.time,
       name: action.label,
@@ -113,10 +113,10 @@ const marks = $derived.by((): Mark[] => {
     return { time: from, name, failed: true, weight: WEIGHT.failure, actions: [] };
   });
 
-  const seen: Mark[] = [];
+  const merged: Mark[] = [];
   for (const mark of [...events, ...others, ...failures].sort((a, b) => a.time - b.time)) {
     if (!within(mark.time)) continue;
-    const before = seen.at(-1);
+    const before = merged.at(-1);
     if (before && (share(mark.time) - share(before.time)) * width < MIN_DISTANCE) {
       const { name, weight, time } = mark;
       const isOwn = weight === before.weight && mark.actions.some(({ byHand }) => byHand);
@@ -124,21 +124,21 @@ const marks = $derived.by((): Mark[] => {
       before.failed ||= mark.failed;
       before.actions = [...new Set([...before.actions, ...mark.actions])];
       before.more += 1;
-    } else seen.push({ ...mark, more: 0 });
+    } else merged.push({ ...mark, more: 0 });
   }
-  return seen;
+  return merged;
 });
 /** The visitor's next action after the moment shown. Its name and a button stand above its mark. */
-const again = $derived(
+const upcoming = $derived(
   session.actions.comesAgain && within(session.actions.comesAgain.time)
     ? session.actions.comesAgain
     : undefined,
 );
-let againWidth = $state(0);
-const againRoom = $derived(zoom.zoomed ? width - SHOW_ALL_WIDTH : width);
-const againFrom = $derived.by(() => {
-  const middle = again ? pixelAt(again.time) : 0;
-  return Math.max(0, Math.min(middle - againWidth / 2, againRoom - againWidth));
+let upcomingWidth = $state(0);
+const upcomingRoom = $derived(zoom.zoomed ? width - SHOW_ALL_WIDTH : width);
+const upcomingFrom = $derived.by(() => {
+  const middle = upcoming ? pixelAt(upcoming.time) : 0;
+  return Math.max(0, Math.min(middle - upcomingWidth / 2, upcomingRoom - upcomingWidth));
 });
 /**
  * The marks whose names have room, each with its name's offset. The most important go first, then
@@ -147,10 +147,12 @@ const againFrom = $derived.by(() => {
 const names = $derived.by(() => {
   const shown = new Map<Mark, number>();
   const end = zoom.zoomed ? width - SHOW_ALL_WIDTH : width + NAME_OVERHANG;
-  const placed: { at: number; from: number; to: number }[] = again
-    ? [{ at: pixelAt(again.time), from: againFrom, to: againFrom + againWidth }]
+  const placed: { at: number; from: number; to: number }[] = upcoming
+    ? [{ at: pixelAt(upcoming.time), from: upcomingFrom, to: upcomingFrom + upcomingWidth }]
     : [];
-  const newest = marks.filter(({ actions }) => !again || !actions.includes(again)).toReversed();
+  const newest = marks
+    .filter(({ actions }) => !upcoming || !actions.includes(upcoming))
+    .toReversed();
 
   for (const mark of newest.sort((a, b) => b.weight - a.weight)) {
     const at = pixelAt(mark.time);
@@ -284,8 +286,8 @@ function tipText(event: PointerEvent): string {
   const [mark] = marksAt(event);
   if (mark === undefined) {
     const time = timeAt(at);
-    const far = time < (session.shown.thinnedBefore ?? 0);
-    return `${formatTime(time)}${far ? ': takes longer, because less is kept to save memory' : ''}`;
+    const isThinned = time < (session.shown.thinnedBefore ?? 0);
+    return `${formatTime(time)}${isThinned ? ': takes longer, because less is kept to save memory' : ''}`;
   }
   return `${formatTime(mark.time)}: ${mark.name}${mark.more > 0 ? `, and ${mark.more} more` : ''}`;
 }
@@ -372,13 +374,13 @@ $effect(() => {
       if (drag === undefined) tip = undefined;
     }}
   ></div>
-  {#if again}
-    {@const { id, label } = again}
+  {#if upcoming}
+    {@const { id, label } = upcoming}
     <p
       class="again"
-      style:left="{againFrom}px"
-      style:max-width="{againRoom}px"
-      bind:clientWidth={againWidth}
+      style:left="{upcomingFrom}px"
+      style:max-width="{upcomingRoom}px"
+      bind:clientWidth={upcomingWidth}
     >
       <span class="wide">If you change nothing:</span>
       <span class="name">{label}</span>

@@ -16,7 +16,7 @@ const GAP = 16;
 const MIN_WIDTH = 150;
 const MAX_WIDTH = 340;
 
-function place(server: number): string | undefined {
+function positionStyle(server: number): string | undefined {
   const at = stage.nodes[server - 1];
   if (at === undefined) return undefined;
   const isRight = at.x >= stage.middle - 1;
@@ -34,7 +34,7 @@ function place(server: number): string | undefined {
 
 <Printed step={session.shown.step}>
   {#snippet frame(server: number, notes: Snippet)}
-    {@const style = place(server)}
+    {@const style = positionStyle(server)}
     {#if style}
       <div {style}>{@render notes()}</div>
     {/if}
