@@ -84,13 +84,19 @@ impl Cluster<'_> {
             self.inputs.push_back((node, Input::Deadline));
             return Ok(());
         };
+
         let node = *node;
         let all = std::mem::take(&mut self.inputs).into_iter();
         let (own, others): (Vec<_>, _) = all.partition(|(to, _)| *to == node);
         self.inputs = others.into();
-        let Some((replica, _)) = self.servers.iter_mut().find(|(one, _)| one.id() == node) else {
+        let Some((replica, _)) = self
+            .servers
+            .iter_mut()
+            .find(|(replica, _)| replica.id() == node)
+        else {
             return Ok(());
         };
+
         let own = own.into_iter().map(|(_, input)| input);
         let now = self.now;
         let mut effects = Effects::default();
@@ -99,6 +105,7 @@ impl Cluster<'_> {
         if replica.raft().leader() == Some(node) {
             self.allocations += work.count_total;
         }
+
         let incoming = replica.raft().incoming();
         let held = incoming.map_or(0, |incoming| incoming.data.pieces().map(Bytes::len).sum());
         ensure!(held == 0, "{held} bytes of a snapshot are in memory");
@@ -106,12 +113,16 @@ impl Cluster<'_> {
     }
 
     fn carry_out(&mut self, node: NodeId, effects: Effects) -> Result<()> {
-        let server = self.servers.iter_mut().find(|(one, _)| one.id() == node);
+        let server = self
+            .servers
+            .iter_mut()
+            .find(|(replica, _)| replica.id() == node);
         let (_, disk) = server.expect("it has just taken a step");
         for write in effects.writes {
             write.ops.iter().try_for_each(|op| op.execute(disk))?;
             self.inputs.push_back((node, Input::Durable(write.id)));
         }
+
         for mut envelope in effects.messages {
             if let Message::SnapshotRequest(piece) = &mut envelope.message
                 && piece.to_read > 0
@@ -127,6 +138,7 @@ impl Cluster<'_> {
             self.inputs
                 .push_back((envelope.to, Input::Message(envelope)));
         }
+
         for response in effects.answers {
             self.answers += 1;
             if let Outcome::Applied { answer, .. } = response.outcome

@@ -68,7 +68,7 @@ fn a_backup_founds_a_new_cluster_that_the_former_servers_cannot_join() -> Result
         .and(former.wait())
         .map_err(anyhow::Error::from)
         .and(refusal)?;
-    // An empty folder gets the data as any that was lost.
+    // An empty directory gets the data as any that was lost.
     cluster
         .start(3)
         .and(cluster.wait_until_whole())

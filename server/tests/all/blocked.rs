@@ -9,7 +9,7 @@ use std::time::Duration;
 use std::{fs, thread};
 use tempfile::TempDir;
 
-/// Starts servers with these flags, in a temporary folder.
+/// Starts servers with these flags, in a temporary directory.
 fn started(count: u16, flags: &str) -> Result<(Cluster, TempDir)> {
     let (mut cluster, place) = unstarted(count, &["request_timeout=30s"])?;
     let mock = mock(place.path())?;
@@ -37,6 +37,7 @@ fn unblock(place: &TempDir) -> Result<()> {
 #[test]
 fn a_loop_that_was_blocked_applies_no_write_that_its_client_has_given_up() -> Result<()> {
     let (cluster, place) = started(1, "")?;
+
     // The loop reads this file for INFO.
     block(&place, "/proc/self/status")?;
     let mut asking = cluster.client(1)?;
@@ -47,6 +48,7 @@ fn a_loop_that_was_blocked_applies_no_write_that_its_client_has_given_up() -> Re
     cluster.client(1)?.send(&["SET", "order", "paid"])?;
     // A shorter standstill does not count.
     thread::sleep(Duration::from_secs(1));
+
     unblock(&place)?;
     cluster.wait_for_log(1, "rejected writes")?;
     assert_eq!(ask(&cluster, 1, "GET order")?, "(nil)");
@@ -92,7 +94,7 @@ fn a_server_whose_file_of_inputs_blocks_serves_and_completes_it_before_it_ends()
 const RECORDED: &str = "--set record_size=16mb --set storage.segment_bytes=200000 \
     --set snapshot.log_bytes=600000 --set raft.trailing_entries=0";
 
-/// Returns what `flotilla replay` says of the recording, which must pass the checks of the page.
+/// Returns what `flotilla replay` says of the recording, which must pass the playground's invariants.
 fn save_and_replay(cluster: &Cluster, place: &TempDir) -> Result<String> {
     let file = place.path().join("saved.flotilla");
     operate(cluster, 1, &format!("record save {}", file.display()))?;
@@ -107,6 +109,7 @@ fn a_server_whose_recorder_blocks_serves_and_its_recording_continues_after_a_gap
     block(&place, "/recording/")?;
     write_megabytes(&cluster, 1, 70)?;
     cluster.wait_for_log(1, "reason=\"its disk is blocked")?;
+
     unblock(&place)?;
     cluster.wait_for_log(1, "recording resumed dropped_bytes=")?;
     write(&cluster, 1, "later", 2)?;
@@ -114,10 +117,11 @@ fn a_server_whose_recorder_blocks_serves_and_its_recording_continues_after_a_gap
         let files = ask(&cluster, 1, "FLOTILLA RECORD").ok()?;
         let newest = files
             .split(' ')
-            .filter_map(|it| it.strip_suffix(".steps"))
+            .filter_map(|name| name.strip_suffix(".steps"))
             .max()?;
         files.contains(&format!("{newest}.begin ")).then_some(())
     })?;
+
     let said = save_and_replay(&cluster, &place)?;
     ensure!(
         said.contains("n1's recording has a gap") && said.contains("has 3 keys"),
@@ -130,6 +134,7 @@ fn a_server_whose_recorder_blocks_serves_and_its_recording_continues_after_a_gap
 fn a_leader_that_is_killed_while_its_recorder_blocks_has_a_gap() -> Result<()> {
     let (mut cluster, place) = started(3, RECORDED)?;
     let leader = cluster.wait_for_leader()?;
+
     block(&place, &format!("n{leader}/recording/"))?;
     write(&cluster, leader, "early", 10)?;
     // A shorter loss is shown as a kill.
@@ -138,6 +143,7 @@ fn a_leader_that_is_killed_while_its_recorder_blocks_has_a_gap() -> Result<()> {
     cluster.kill(leader)?;
     cluster.start_with(leader, &Vec::from_iter(RECORDED.split_whitespace()))?;
     wait_for_keys(&cluster, 20)?;
+
     let said = save_and_replay(&cluster, &place)?;
     ensure!(
         said.contains(&format!("n{leader}'s recording has a gap")),

@@ -12,7 +12,7 @@ use std::thread;
 
 const MB: u64 = 1 << 20;
 
-fn overwrite(mut client: Client, keys: u32, (times, bytes): (u32, usize)) -> Result<()> {
+fn overwrite(mut client: Client, keys: u32, times: u32, bytes: usize) -> Result<()> {
     let value = "x".repeat(bytes);
     for number in 0..times {
         let reply = client.ask(&["SET", &(number % keys).to_string(), &value])?;
@@ -26,13 +26,13 @@ fn overwrite(mut client: Client, keys: u32, (times, bytes): (u32, usize)) -> Res
 }
 
 /// Returns the most that any server used while several clients wrote.
-fn most_under_load(cluster: &mut Cluster, keys: u32, each: (u32, usize)) -> Result<Usage> {
+fn peak_under_load(cluster: &mut Cluster, keys: u32, times: u32, bytes: usize) -> Result<Usage> {
     let clients = (0..4)
         .map(|_| cluster.client(1))
         .collect::<Result<Vec<_>>>()?;
     let writers = clients
         .into_iter()
-        .map(|client| thread::spawn(move || overwrite(client, keys, each)));
+        .map(|client| thread::spawn(move || overwrite(client, keys, times, bytes)));
     let writers = writers.collect::<Vec<_>>();
     let mut most = Usage::default();
     while !writers.iter().all(|writer| writer.is_finished()) {
@@ -50,7 +50,7 @@ fn writers_are_slowed_so_that_the_folder_stays_small() -> Result<()> {
     let slow_snapshots = ["snapshot.piece_bytes=16384", "snapshot.sync_bytes=0"];
     let small_log = ["snapshot.log_bytes=1000000", "storage.segment_bytes=400000"];
     let (mut cluster, _place) = three(&[slow_snapshots, small_log].concat())?;
-    let most = most_under_load(&mut cluster, 40, (100, 100_000))?;
+    let most = peak_under_load(&mut cluster, 40, 100, 100_000)?;
     ensure!(
         most.largest_snapshot > MB && most.folder < 5 * most.largest_snapshot + 8 * MB,
         "{most:?}"
@@ -67,10 +67,12 @@ fn a_start_reads_a_long_log_in_parts() -> Result<()> {
             "storage.segment_bytes=4000000",
         ],
     )?;
-    overwrite(cluster.client(1)?, 2, (150, 1_000_000))?;
+    overwrite(cluster.client(1)?, 2, 150, 1_000_000)?;
     write(&cluster, 1, "small", 3)?;
+
     cluster.kill(1)?;
     cluster.start(1)?;
+
     assert_eq!(ask(&cluster, 1, "DBSIZE")?, "5");
     assert_eq!(ask(&cluster, 1, "STRLEN 1")?, "1000000");
     let usage = Usage::of(&mut cluster, 1)?;
@@ -109,6 +111,7 @@ fn last_words(mut socket: TcpStream) -> Result<String> {
 #[test]
 fn the_client_that_needs_most_memory_is_closed_first() -> Result<()> {
     let (cluster, _place) = servers(1, &["maxmemory-clients=32mb"])?;
+
     let mut sockets = Vec::new();
     for megabytes in [8, 20, 9] {
         let mut socket = connect(&cluster)?;
@@ -119,6 +122,7 @@ fn the_client_that_needs_most_memory_is_closed_first() -> Result<()> {
         )?;
         sockets.push(socket);
     }
+
     let said = last_words(sockets.remove(1))?;
     ensure!(
         said.starts_with("-ERR") && said.contains("`maxmemory-clients` allows (33554432 bytes)"),
@@ -137,7 +141,7 @@ fn the_client_that_needs_most_memory_is_closed_first() -> Result<()> {
 fn clients_that_read_no_replies_share_the_budget() -> Result<()> {
     let (mut cluster, _place) =
         servers(1, &["maxmemory-clients=32mb", "cache.found_bytes=4000000"])?;
-    overwrite(cluster.client(1)?, 1, (1, 1_000_000))?;
+    overwrite(cluster.client(1)?, 1, 1, 1_000_000)?;
     let mut sockets = Vec::new();
     for _ in 0..100 {
         let mut socket = connect(&cluster)?;
@@ -161,6 +165,7 @@ fn replies_count_before_more_are_built() -> Result<()> {
     let sockets = (0..80).map(|_| cluster.client(1));
     let mut sockets = sockets.collect::<Result<Vec<_>>>()?;
     let before = Usage::of(&mut cluster, 1)?.peak_memory;
+
     // So that all arrive at once.
     cluster.signal(1, "STOP")?;
     for socket in &mut sockets {
@@ -171,6 +176,7 @@ fn replies_count_before_more_are_built() -> Result<()> {
         let counts = ask(&cluster, 1, "INFO commandstats").ok()?;
         counts.contains("lrange:calls=80,").then_some(())
     })?;
+
     let after = Usage::of(&mut cluster, 1)?.peak_memory;
     ensure!(after < before + 150 * MB, "from {before} to {after} bytes");
     Ok(())
@@ -183,6 +189,7 @@ fn clients_leave_open_files_for_snapshots() -> Result<()> {
     // A process can raise the second limit up to the first.
     cluster.start_after(1, "ulimit -n 100; ulimit -S -n 30")?;
     let mut client = wait_for("the server", || cluster.client(1).ok())?;
+
     let mut idle = (0..120)
         .map(|_| connect(&cluster))
         .collect::<Result<Vec<_>>>()?;
@@ -191,12 +198,14 @@ fn clients_leave_open_files_for_snapshots() -> Result<()> {
         "-ERR max number of clients reached\r\n"
     );
     assert_eq!(client.info("connected_clients")?, "37");
+
     fill(&mut client, 0..2_000, "1")?;
     wait_for("a snapshot", || {
         Usage::of(&mut cluster, 1)
             .ok()
             .filter(|usage| usage.largest_snapshot > 0)
     })?;
+
     drop(idle);
     wait_for("room for clients", || {
         ask(&cluster, 1, "DBSIZE")
@@ -216,6 +225,7 @@ fn what_a_transaction_replaces_is_freed_before_its_end() -> Result<()> {
             .into_iter()
             .chain(members.iter().map(String::as_str)),
     ))?;
+
     let before = Usage::of_all(&mut cluster)?.peak_memory;
     client.ask(&["MULTI"])?;
     for _ in 0..40 {
@@ -225,6 +235,7 @@ fn what_a_transaction_replaces_is_freed_before_its_end() -> Result<()> {
         client.ask(&["EXEC"])?,
         Reply::Array(vec![Reply::Integer(10_000); 40])
     );
+
     let after = Usage::of_all(&mut cluster)?.peak_memory;
     ensure!(after < before + 80 * MB, "from {before} to {after} bytes");
     Ok(())

@@ -19,6 +19,7 @@ fn the_cases_get_their_replies() -> Result<()> {
             let (connection, command) = command
                 .strip_prefix("B: ")
                 .map_or((0, command), |rest| (1, rest));
+
             let reply = match command.strip_prefix("inline ") {
                 Some(text) => {
                     connections[connection].ask_bytes(format!("{}\r\n", text.trim()).as_bytes())
@@ -34,6 +35,7 @@ fn the_cases_get_their_replies() -> Result<()> {
                 Ok(value) => value.to_string(),
                 Err(_) => "closed".into(),
             };
+
             ensure!(reply == expected, "{line}, and got {reply}");
         }
     }

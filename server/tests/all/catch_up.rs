@@ -76,11 +76,13 @@ fn a_replacement_whose_new_server_dies_is_cancelled_by_removing_it() -> Result<(
     set(&cluster, "large", 1_000_000)?;
     cluster.grow();
     let _relay = Relay::start(&mut cluster, 4, CRAWLING)?;
+
     wait_for("the order", || {
         let reply = ask(&cluster, 1, "FLOTILLA CHANGE ADD 4 REMOVE 3").ok()?;
         (reply == "OK").then_some(())
     })?;
     cluster.wait_for_log(1, "learners=n4")?;
+
     cluster.kill(4)?;
     let text = wait_for("the removal", || {
         operate(&cluster, 1, "member remove 4").ok()
@@ -96,16 +98,18 @@ fn a_leader_that_once_lost_its_data_counts_its_own_vote() -> Result<()> {
     cluster.wait_until_whole()?;
     cluster.wipe(3).and(cluster.start(3))?;
     cluster.wait_until_whole().and(transfer(&cluster, 3))?;
+
     cluster.wipe(1)?;
     let _relay = Relay::start(&mut cluster, 1, CRAWLING)?;
     wait_for_status(&cluster, 2, "vote-on-hold")?;
     // By then, each server has looked for alerts.
     let status = wait_for_status(&cluster, 3, "n1 is catching up")?;
     set(&cluster, "small", 1)?;
+
     let logs = String::from_iter(cluster.nodes().flat_map(|node| cluster.log(node)));
     for text in [status, logs] {
         let alarms = ["no leader can be elected", "too-many-votes-on-hold"];
-        ensure!(!alarms.iter().any(|it| text.contains(it)), "{text}");
+        ensure!(!alarms.iter().any(|alarm| text.contains(alarm)), "{text}");
     }
     Ok(())
 }

@@ -11,6 +11,7 @@ fn check_and_the_start_refuse_the_same_settings() -> Result<()> {
     let file = place.path().join("file");
     let peer = cluster.peer_port(1);
     fs::write(&file, "")?;
+
     for (setting, why) in [
         (format!("dir={}", file.display()), "is not a directory"),
         (
@@ -62,10 +63,11 @@ fn check_warns_of_probable_mistakes() -> Result<()> {
                 .command("check", 1)
                 // It warns of variables like FLOTILLA_REDIS, which is for the tests.
                 .env_clear()
-                .args(settings.iter().flat_map(|one| ["--set", one])),
+                .args(settings.iter().flat_map(|setting| ["--set", setting])),
         )
     };
     ensure!(!check(&[])?.contains("Warning"));
+
     let file = place.path().join("password");
     let taken = TcpListener::bind("127.0.0.1:0")?;
     fs::write(&file, "old\nnew\n")?;

@@ -154,6 +154,7 @@ fn wrong_options_get_an_error_that_says_what_is_right() -> Result<()> {
         ensure!(!output.status.success(), "{more:?} is accepted");
         Ok(String::from_utf8(output.stderr)?)
     };
+
     let cases: [(&[&str], &str); 5] = [
         (
             &["--servers", "0"],
@@ -174,6 +175,7 @@ fn wrong_options_get_an_error_that_says_what_is_right() -> Result<()> {
 #[test]
 fn only_its_own_page_reads_and_steers_the_live_view() -> Result<()> {
     use std::io::Write;
+
     let place = tempfile::tempdir()?;
     let page = place.path().join("page");
     fs::create_dir(&page)?;
@@ -185,6 +187,7 @@ fn only_its_own_page_reads_and_steers_the_live_view() -> Result<()> {
         page.to_str().context("it is text")?,
     ];
     let (mut child, lines) = start_with(&place.path().join("data"), &flags)?;
+
     let address = lines
         .iter()
         .find_map(|line| line.strip_prefix("Watch them at http://"));
@@ -192,6 +195,7 @@ fn only_its_own_page_reads_and_steers_the_live_view() -> Result<()> {
         .and_then(|address| address.split_once("/#live="))
         .context("it prints the address")?;
     assert!(host.starts_with("127.0.0.1:"));
+
     let ask = |request: &str, headers: &str| {
         let mut socket = std::net::TcpStream::connect(host)?;
         let mut answer = Vec::new();
@@ -202,11 +206,13 @@ fn only_its_own_page_reads_and_steers_the_live_view() -> Result<()> {
         socket.read_to_end(&mut answer)?;
         anyhow::Ok(String::from_utf8_lossy(&answer).into_owned())
     };
+
     let own = format!("Host: {host}\r\nOrigin: http://{host}");
     assert!(ask("GET /", &own)?.ends_with("the page"));
     assert!(ask(&format!("GET /live/{token}/frames/1"), &own)?.contains("FLOTCLU"));
     assert!(ask("GET /../data/n1.toml", &own)?.starts_with("HTTP/1.1 404"));
     assert!(ask(&format!("GET /live/{token}/crash/1"), &own)?.starts_with("HTTP/1.1 404"));
+
     let strangers = [
         ("0".repeat(32), own.clone()),
         (token.into(), "Host: other.example".into()),
@@ -226,6 +232,7 @@ fn only_its_own_page_reads_and_steers_the_live_view() -> Result<()> {
             );
         }
     }
+
     // A paused server must not keep the cluster from stopping.
     assert!(ask(&format!("POST /live/{token}/pause/3"), &own)?.starts_with("HTTP/1.1 200"));
     signal(child.0.id(), "INT")?;

@@ -22,7 +22,7 @@ fn the_help_is_in_the_reference() {
 fn with_units(sizes: &str) -> String {
     let words = sizes
         .split(' ')
-        .map(|it| units::typed(SettingKind::Bytes, it));
+        .map(|word| units::typed(SettingKind::Bytes, word));
     Vec::from_iter(words).join(" ")
 }
 
@@ -30,12 +30,13 @@ fn with_units(sizes: &str) -> String {
 #[test]
 fn every_setting_is_documented() -> Result<()> {
     let listed = output(program().arg("settings"))?;
+
     let mut text = String::from("## General\n\n| setting | meaning |\n|---|---|\n");
     let mut table = "";
     for paragraph in listed.trim_end().split("\n\n").skip(1) {
         let lines = paragraph
             .lines()
-            .map(|it| it.trim_start_matches(['#', ' ']));
+            .map(|line| line.trim_start_matches(['#', ' ']));
         text += &match Vec::from_iter(lines)[..] {
             [about, header] if header.starts_with('[') => {
                 table = header.trim_matches(['[', ']']);
@@ -58,6 +59,7 @@ fn every_setting_is_documented() -> Result<()> {
             _ => panic!("this is neither a table nor a setting: {paragraph}"),
         };
     }
+
     check("reference/settings.md", "the settings", &text);
     Ok(())
 }
@@ -70,6 +72,7 @@ fn every_metric_is_documented() -> Result<()> {
         let text = get(port, "/metrics").ok()?;
         text.contains("\nflotilla_ready 1").then_some(text)
     })?;
+
     let described = |prefix: &'static str| {
         let lines = metrics.lines();
         lines.filter_map(move |line| line.strip_prefix(prefix)?.split_once(' '))

@@ -29,10 +29,12 @@ fn the_server_with_the_last_copy_says_to_keep_it() -> Result<()> {
     let (mut cluster, place) = three(&[])?;
     write(&cluster, 1, "k", 3).and(wait_for_keys(&cluster, 3))?;
     wait_for("a leader", || operate(&cluster, 1, "status --check").ok())?;
+
     stop_all(&mut cluster)?;
     fs::remove_dir_all(cluster.folder(2)).and(fs::remove_dir_all(cluster.folder(3)))?;
     cluster.start_with(1, &["--set", "request_timeout=200ms"])?;
     cluster.start(2).and(cluster.start(3))?;
+
     advises(
         &cluster,
         1,
@@ -48,6 +50,7 @@ fn the_server_with_the_last_copy_says_to_keep_it() -> Result<()> {
         2,
         &["data directory is empty", "Never use `init`"],
     )?;
+
     operate(&cluster, 1, "status")?;
     refused(operate(&cluster, 1, "status --check"), "n1 has no leader");
     for command in [
@@ -68,6 +71,7 @@ fn the_only_server_that_was_restored_says_to_restore_the_others() -> Result<()> 
     let file = place.path().join("all.backup");
     write(&cluster, 1, "k", 3)?;
     operate(&cluster, 1, &format!("backup {}", file.display()))?;
+
     stop_all(&mut cluster)?;
     cluster.rename("00000000000000d0", &place.path().join("new"))?;
     output(cluster.command("restore", 1).arg(&file))?;
@@ -77,6 +81,7 @@ fn the_only_server_that_was_restored_says_to_restore_the_others() -> Result<()> 
         1,
         &["no leader can be elected", "flotilla restore"],
     )?;
+
     stop_all(&mut cluster)?;
     for node in [2, 3] {
         fs::remove_dir_all(cluster.folder(node))?;
@@ -98,6 +103,7 @@ fn grown() -> Result<(Cluster, tempfile::TempDir, String)> {
             .ok()
             .filter(|text| text.matches("non-member").count() == 2)
     })?;
+
     let text = operate(&cluster, 1, "member add 2 3")?;
     ensure!(
         text.contains("Restart n1 with all members in `servers`")
@@ -109,6 +115,7 @@ fn grown() -> Result<(Cluster, tempfile::TempDir, String)> {
         2,
         "n1, n2 and n3, warning: n1 has --bootstrap, and its `servers` lacks n2 and n3",
     )?;
+
     let list = format!("servers=:{}", cluster.peer_port(1));
     Ok((cluster, place, list))
 }
@@ -118,6 +125,7 @@ fn an_alert_stands_while_a_member_could_found_a_second_cluster() -> Result<()> {
     let (mut cluster, _place, list_of_one) = grown()?;
     cluster.stop(1)?;
     ensure!(wait_for_status(&cluster, 2, "unreachable")?.contains("bootstrap-unsafe"));
+
     for (flags, is_unsafe) in [
         (
             &["--set", &list_of_one, "--set", "bootstrap=false"][..],
@@ -134,6 +142,7 @@ fn an_alert_stands_while_a_member_could_found_a_second_cluster() -> Result<()> {
         })?;
         cluster.stop(1)?;
     }
+
     cluster.stop(2).and(cluster.stop(3))?;
     fs::remove_dir_all(cluster.folder(1))?;
     cluster
@@ -152,6 +161,7 @@ fn a_second_founding_is_described_beside_the_first() -> Result<()> {
     for node in [2, 3] {
         fs::File::open(cluster.folder(node).join("servers"))?.set_modified(long_ago)?;
     }
+
     cluster.start_with(1, &["--set", &list_of_one])?;
     write(&cluster, 1, "new", 1)?;
     cluster.start(2)?;
@@ -160,6 +170,7 @@ fn a_second_founding_is_described_beside_the_first() -> Result<()> {
         2,
         "n2, critical: n1 has the same cluster id but was bootstrapped separately",
     )?;
+
     cluster.start(3)?;
     let parts = [
         "This server keeps its data",
@@ -172,6 +183,7 @@ fn a_second_founding_is_described_beside_the_first() -> Result<()> {
     ];
     advises(&cluster, 1, &parts)?;
     ensure!(!cluster.process(1)?.wait()?.success());
+
     cluster.start_with(
         1,
         &["--set", &format!("dir={}-new", cluster.folder(1).display())],
@@ -190,6 +202,7 @@ fn a_server_of_another_backup_names_that_cause() -> Result<()> {
             &format!("backup {}/{name}", place.path().display()),
         )?;
     }
+
     cluster.stop(1)?;
     (0..2).for_each(|_| cluster.grow());
     cluster.rename("00000000000000f0", &place.path().join("new"))?;
@@ -201,6 +214,7 @@ fn a_server_of_another_backup_names_that_cause() -> Result<()> {
         )?;
         cluster.start(node)?;
     }
+
     advises(
         &cluster,
         1,

@@ -16,14 +16,17 @@ fn with_noeviction_a_lock_stays_and_a_write_gets_oom() -> Result<()> {
         "snapshot.entries=3",
     ])?;
     assert_eq!(ask(&cluster, 1, "SET lock a EX 600")?, "OK");
+
     let refusal = fill(&mut cluster.client(2)?, 0..1_000, "1").expect_err("they don't fit");
     ensure!(refusal.to_string().starts_with("OOM "), "{refusal}");
     // Nothing of the last MSET stays.
     assert_eq!(ask(&cluster, 3, "DBSIZE")?, "401");
+
     assert_eq!(ask(&cluster, 1, "CONFIG SET maxmemory 10kb")?, "OK");
     restart(&mut cluster, 3, &[])?;
     ensure!(ask(&cluster, 3, "SET more 1")?.starts_with("OOM "));
     assert_eq!(ask(&cluster, 3, "SET lock b XX GET KEEPTTL")?, "a");
+
     assert_eq!(
         ask(&cluster, 1, "CONFIG SET maxmemory-policy allkeys-lru")?,
         "OK"
@@ -49,6 +52,7 @@ fn volatile_ttl_evicts_the_key_that_expires_first_and_none_without_an_expiry() -
             &format!("SET {key} {}{options}", "x".repeat(300)),
         )
     };
+
     for (key, options) in [
         ("stays", ""),
         ("late", " EX 900"),
@@ -57,6 +61,7 @@ fn volatile_ttl_evicts_the_key_that_expires_first_and_none_without_an_expiry() -
     ] {
         assert_eq!(set(key, options)?, "OK");
     }
+
     assert_eq!(ask(&cluster, 1, "EXISTS soon")?, "0");
     assert_eq!(ask(&cluster, 1, "EXISTS stays late fourth")?, "3");
     assert_eq!(set("fifth", "")?, "OK");
@@ -88,6 +93,7 @@ fn write_until_more(cluster: &Cluster, next: &mut u32, name: &str) -> Result<()>
 #[test]
 fn without_a_service_it_holds_as_many_keys_as_s3_fifo_and_can_still_score_them() -> Result<()> {
     let (cluster, _place) = servers(1, &LEARNED)?;
+
     let mut held = Vec::new();
     for (policy, parameters) in [("s3-fifo", None), ("learned", Some("plain S3-FIFO"))] {
         assert_eq!(
@@ -107,6 +113,7 @@ fn without_a_service_it_holds_as_many_keys_as_s3_fifo_and_can_still_score_them()
         held.push(number(&cluster, 1, "cache_keys")?);
     }
     ensure!(held[0] > 500 && held[1] >= held[0] * 95 / 100, "{held:?}");
+
     assert_eq!(
         ask(&cluster, 1, "CONFIG SET cache.model_scores true")?,
         "OK"
@@ -195,6 +202,7 @@ fn a_policy_that_runs_as_another_is_named_by_check_and_in_the_log() -> Result<()
         let in_force = || ask(&cluster, 1, "CONFIG GET maxmemory-policy");
         assert_eq!(in_force()?, format!("maxmemory-policy {running}"));
         cluster.wait_for_log(1, &format!("the policy {running}"))?;
+
         let empty = format!("dir={}", place.path().join("empty").display());
         let checked = output(cluster.command("check", 1).args(["--set", &empty]))?;
         match said {
@@ -204,6 +212,7 @@ fn a_policy_that_runs_as_another_is_named_by_check_and_in_the_log() -> Result<()
             }
             None => ensure!(!(checked + &cluster.log(1)?).contains("runs as")),
         }
+
         if level == 3 {
             ensure!(output(&mut cluster.command("check", 1))?.contains("below level 4"));
             for (line, running) in [

@@ -20,6 +20,7 @@ fn downtime_counts_for_the_first_read_after_it() -> Result<()> {
         )?,
         "OK"
     );
+
     cluster.nodes().try_for_each(|node| cluster.kill(node))?;
     sleep(LIFETIME);
     cluster.start_all()?;
@@ -33,6 +34,7 @@ fn restarts_and_a_paused_leader_do_not_stop_time() -> Result<()> {
     let before = Instant::now();
     assert_eq!(ask(&cluster, 1, "SET lock a PX 600000")?, "OK");
     let after = Instant::now();
+
     sleep(LIFETIME);
     for node in cluster.nodes() {
         restart(&mut cluster, node, &[])?;
@@ -43,6 +45,7 @@ fn restarts_and_a_paused_leader_do_not_stop_time() -> Result<()> {
             .try_for_each(|node| cluster.signal(node, signal))?;
         sleep(LIFETIME / 2);
     }
+
     let least = after.elapsed().as_millis();
     let passed = 600_000 - ask(&cluster, 3, "PTTL lock")?.parse::<u128>()?;
     let most = before.elapsed().as_millis();
@@ -58,6 +61,7 @@ fn restarts_and_a_paused_leader_do_not_stop_time() -> Result<()> {
 fn a_calendar_time_comes_back_as_it_was_given() -> Result<()> {
     let (mut cluster, _place) = three(&[])?;
     let at = SystemTime::UNIX_EPOCH.elapsed()?.as_millis() + 3_600_000;
+
     for number in 0..20 {
         let at = at + number;
         assert_eq!(
@@ -71,6 +75,7 @@ fn a_calendar_time_comes_back_as_it_was_given() -> Result<()> {
     }
     assert_eq!(ask(&cluster, 3, &format!("PEXPIREAT k0 {}", at + 7))?, "1");
     assert_eq!(ask(&cluster, 3, "PEXPIREAT k1 1000")?, "1");
+
     stop_all(&mut cluster)?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;

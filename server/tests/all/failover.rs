@@ -10,6 +10,7 @@ fn servers_are_named_as_they_announce_themselves_also_at_level_one() -> Result<(
     let (mut cluster, _place) = three(&["level=1", "sentinel.name=jobs", "announce=localhost"])?;
     restart(&mut cluster, 2, &["announce=[::1]:7"])?;
     let mut client = Connection::to(cluster.port(1))?;
+
     wait_for("n2 to be the master", || {
         client.ask("FLOTILLA TRANSFER 2").ok()?;
         let master = client.text("sentinel get-master-addr-by-name jobs").ok()?;
@@ -20,10 +21,12 @@ fn servers_are_named_as_they_announce_themselves_also_at_level_one() -> Result<(
         let others = client.text("SENTINEL SENTINELS jobs").ok()?;
         others.contains(&third).then_some(())
     })?;
+
     for words in ["primaries", "PRIMARY jobs", "GET-PRIMARY-ADDR-BY-NAME jobs"] {
         let reply = client.ask(&format!("SENTINEL {words}"))?;
         ensure!(matches!(reply, Value::Array(_)), "{reply}");
     }
+
     client.ask("HELLO 3")?;
     wait_for("a map", || {
         matches!(client.ask("SENTINEL MASTER jobs"), Ok(Value::Map(_))).then_some(())
@@ -50,9 +53,11 @@ fn a_server_without_a_leader_closes_its_clients_and_names_another_member() -> Re
         let status = operator.text("FLOTILLA STATUS").ok()?;
         (status.matches(r#""has_clients":true"#).count() == 3).then_some(())
     })?;
+
     cluster.kill(2).and(cluster.kill(3))?;
     ensure!(client.ask("GET k").is_err());
     cluster.wait_for_log(1, "must find another one")?;
+
     // Predis and Lettuce ask no further server.
     let master = operator.text("SENTINEL GET-MASTER-ADDR-BY-NAME flotilla")?;
     let others = [2, 3].map(|node| format!(r#"["127.0.0.1" "{}"]"#, cluster.port(node)));

@@ -28,7 +28,7 @@ fn nothing_acknowledged_is_lost() -> Result<()> {
 /// `FLOTILLA_FLIPS` sets how many flipped bits the servers must notice.
 #[test]
 fn bits_that_flip_between_servers_change_no_answer_and_stop_no_server() -> Result<()> {
-    let flips = std::env::var("FLOTILLA_FLIPS").map_or(Ok(40), |it| it.parse())?;
+    let flips = std::env::var("FLOTILLA_FLIPS").map_or(Ok(40), |count| count.parse())?;
     let (mut cluster, _place) = unstarted(3, &[])?;
     let mut relays = Vec::new();
     for node in cluster.nodes() {
@@ -40,7 +40,7 @@ fn bits_that_flip_between_servers_change_no_answer_and_stop_no_server() -> Resul
     let damage = |one_in| {
         relays
             .iter()
-            .for_each(|it| it.route_from(1).set_damage(one_in))
+            .for_each(|relay| relay.route_from(1).set_damage(one_in))
     };
 
     let load = Load::start(cluster.ports(), 6, "flips", Clock::start());

@@ -1,4 +1,4 @@
-//! The flight recorder, `flotilla record save`, and what the page makes of that file.
+//! The flight recorder, `flotilla record save`, and what the playground makes of that file.
 
 use crate::common::{
     Connection, ask, number, operate, output, program, refused, servers, three, wait_for_keys,
@@ -256,6 +256,7 @@ fn it_needs_the_setting_enough_room_and_the_operators_password() -> Result<()> {
         place.path().join("incident.flotilla").display()
     );
     refused(operate(&cluster, 1, &save), "set `record_size`");
+
     let value = "v".repeat(1_000_000);
     (0..9).try_for_each(|key| ask(&cluster, 1, &format!("SET {key} {value}")).map(drop))?;
     cluster.stop(1)?;
@@ -271,20 +272,24 @@ fn it_needs_the_setting_enough_room_and_the_operators_password() -> Result<()> {
         ],
     )?;
     cluster.wait_for_log(1, "more than half of `record_size`: set record_size=")?;
+
     let mut connection = wait_for("the server", || Connection::to(cluster.port(1)).ok())?;
     connection.ask("AUTH some")?;
     assert!(connection.text("FLOTILLA RECORD")?.contains("NOPERM"));
     connection.ask("AUTH all")?;
+
     // Each of these leads to another checkpoint.
     for _ in 0..4 {
         connection.ask(&format!("SET 0 {value}"))?;
     }
     assert_eq!(cluster.log(1)?.matches("set record_size=").count(), 1);
+
     assert!(
         connection
             .text("FLOTILLA RECORD ../servers 0 9")?
             .contains("can't read")
     );
+
     let address = format!("127.0.0.1:{}", cluster.port(1));
     refused(
         output(

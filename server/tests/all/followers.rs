@@ -15,6 +15,7 @@ fn a_stale_read_sees_the_writes_of_its_connection_and_needs_no_leader() -> Resul
     let (mut cluster, _place) = three(&["reads=stale"])?;
     let follower = cluster.wait_for_leader()? % 3 + 1;
     let mut client = cluster.client(follower)?;
+
     for number in 1..=50 {
         assert_eq!(client.ask(&["INCR", "counter"])?, Reply::Integer(number));
         assert_eq!(
@@ -24,6 +25,7 @@ fn a_stale_read_sees_the_writes_of_its_connection_and_needs_no_leader() -> Resul
     }
     cluster.wait_until_whole()?;
     assert_eq!(ask(&cluster, follower, "GET counter")?, "50");
+
     cluster
         .nodes()
         .filter(|node| *node != follower)
@@ -70,10 +72,12 @@ fn a_key_that_only_a_follower_reads_is_not_evicted() -> Result<()> {
     let follower = cluster.wait_for_leader()? % 3 + 1;
     assert_eq!(ask(&cluster, follower, "MSET hot 1 cold 1")?, "OK");
     cluster.wait_until_whole()?;
+
     for number in 0..150 {
         assert_eq!(ask(&cluster, follower, "GET hot")?, "1");
         write(&cluster, follower, &format!("other-{number}-"), 1)?;
     }
+
     cluster.wait_until_whole()?;
     assert_eq!(ask(&cluster, follower, "MGET hot cold")?, "1 (nil)");
     Ok(())
@@ -83,7 +87,8 @@ fn a_key_that_only_a_follower_reads_is_not_evicted() -> Result<()> {
 /// nothing more.
 fn proxy(listener: TcpListener, to: u16, epoch: Arc<AtomicU32>) -> io::Result<()> {
     for client in listener.incoming() {
-        let (client, Ok(server)) = (client?, TcpStream::connect((Ipv4Addr::LOCALHOST, to))) else {
+        let client = client?;
+        let Ok(server) = TcpStream::connect((Ipv4Addr::LOCALHOST, to)) else {
             continue;
         };
         let own = epoch.load(Ordering::Relaxed);
@@ -112,6 +117,7 @@ fn a_silent_connection_is_replaced() -> Result<()> {
     let to = cluster.peer_port(3);
     let shared = Arc::clone(&epoch);
     thread::spawn(move || proxy(listener, to, shared));
+
     let servers = format!(
         "servers=127.0.0.1:{},127.0.0.1:{},127.0.0.1:{port}",
         cluster.peer_port(1),
@@ -120,6 +126,7 @@ fn a_silent_connection_is_replaced() -> Result<()> {
     for node in [1, 2] {
         restart(&mut cluster, node, &[&servers])?;
     }
+
     epoch.fetch_add(1, Ordering::Relaxed);
     ensure!(ask(&cluster, 1, "SET after 1")? == "OK");
     wait_for_keys(&cluster, 1)

@@ -44,6 +44,7 @@ fn stops_before(payload: Bytes) -> Result<()> {
         incarnation: Incarnation::FIRST,
     };
     let mut log = recover(&disk, identity, &Config::default())?.wal;
+
     let position = Position::new(Term(1), Index(1));
     let entry = Record::Entry(LogEntry {
         position,
@@ -58,12 +59,14 @@ fn stops_before(payload: Bytes) -> Result<()> {
         op.execute(&mut disk)?;
     }
     drop(disk);
+
     let [port, peer_port] = free_ports(2)[..] else {
         unreachable!("two were wanted");
     };
     let mut server = serve(place.path(), port, peer_port)
         .stderr(Stdio::piped())
         .spawn()?;
+
     let status = wait_for("the server to stop", || server.try_wait().ok().flatten())?;
     ensure!(!status.success());
     let said = String::from_utf8(server.wait_with_output()?.stderr)?;
@@ -79,6 +82,7 @@ fn servers_of_other_versions_learn_which_one_to_upgrade() -> Result<()> {
         unreachable!("two were wanted");
     };
     let mut server = serve(place.path(), port, peer_port).spawn()?;
+
     let cases = [
         (READABLE.start() - 1, "upgrade the other server"),
         (READABLE.end() + 1, "upgrade n1 first"),
@@ -94,6 +98,7 @@ fn servers_of_other_versions_learn_which_one_to_upgrade() -> Result<()> {
         let said = matches!(&refused, Some(Frame::Refused(why)) if why.ends_with(advice));
         ensure!(said, "{refused:?}");
     }
+
     drop(server.stdin.take());
     ensure!(server.wait()?.success());
     Ok(())

@@ -13,6 +13,7 @@ fn nothing_is_taken_from_a_damaged_file() -> Result<()> {
     let damaged = place.path().join("damaged.rdb");
     let mut flipped = bytes.clone();
     flipped[bytes.len() - 1] ^= 0x10;
+
     for (bytes, words) in [
         (&flipped[..], "checksum mismatch"),
         (&bytes[..bytes.len() / 2], "truncated"),
@@ -38,6 +39,7 @@ fn nothing_is_taken_from_a_damaged_file() -> Result<()> {
             words,
         );
     }
+
     assert_eq!(Connection::to(cluster.port(1))?.text("DBSIZE")?, "0");
     Ok(())
 }
@@ -45,20 +47,19 @@ fn nothing_is_taken_from_a_damaged_file() -> Result<()> {
 #[test]
 fn a_stream_with_a_wrong_count_or_a_low_last_id_is_imported() -> Result<()> {
     let (cluster, place) = servers(1, &[])?;
-    let (file, parts): (PathBuf, [&[u8]; 5]) = (
-        place.path().join("stream.rdb"),
-        [
-            b"REDIS0010\x13\x01s\x01\x10\0\0\0\0\0\0\0\x01\0\0\0\0\0\0\0\x01",
-            // One node with the entry 1-1.
-            b"\x1d\x1d\0\0\0\x0a\0\x01\x01\0\x01\x01\x01\x81f\x02\0\x01",
-            b"\x02\x01\0\x01\0\x01\x81v\x02\x04\x01\xff",
-            // The count 2, the last id 1-1, the first id, the deleted id 2-1, two added entries,
-            // and no group.
-            b"\x02\x01\x01\x01\x01\x02\x01\x02\0",
-            b"\0\x01k\x01v\xff\0\0\0\0\0\0\0\0",
-        ],
-    );
+    let file = place.path().join("stream.rdb");
+    let parts: [&[u8]; 5] = [
+        b"REDIS0010\x13\x01s\x01\x10\0\0\0\0\0\0\0\x01\0\0\0\0\0\0\0\x01",
+        // One node with the entry 1-1.
+        b"\x1d\x1d\0\0\0\x0a\0\x01\x01\0\x01\x01\x01\x81f\x02\0\x01",
+        b"\x02\x01\0\x01\0\x01\x81v\x02\x04\x01\xff",
+        // The count 2, the last id 1-1, the first id, the deleted id 2-1, two added entries,
+        // and no group.
+        b"\x02\x01\x01\x01\x01\x02\x01\x02\0",
+        b"\0\x01k\x01v\xff\0\0\0\0\0\0\0\0",
+    ];
     fs::write(&file, parts.concat())?;
+
     let said = import(&cluster, &file.display().to_string())?;
     assert!(
         said.contains("\"s\" of database 0 counts 2 entries, but holds 1"),

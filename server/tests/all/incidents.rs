@@ -31,7 +31,7 @@ fn titles(session: &mut Session) -> String {
             .summary()
             .incidents
             .into_iter()
-            .map(|it| it.title + "\n"),
+            .map(|incident| incident.title + "\n"),
     )
 }
 
@@ -59,21 +59,23 @@ fn commands_are_listed_as_they_were_sent_and_without_credentials() -> Result<()>
         worker.ask(line)?;
     }
     write(&cluster, 1, "later", 1)?;
+
     let (mut session, file) = saved(&cluster, 1)?;
-    assert!(!file.windows(6).any(|it| it == b"sesame"));
+    assert!(!file.windows(6).any(|window| window == b"sesame"));
     assert_eq!(find(&mut session, "exists"), []);
+
     let rows = find(&mut session, "job:1");
-    let told = rows.iter().map(|it| {
+    let summaries = rows.iter().map(|row| {
         format!(
             "{} {} {} {:?}",
-            it.sender,
-            &it.command[..4],
-            it.reply,
-            it.calls
+            row.sender,
+            &row.command[..4],
+            row.reply,
+            row.calls
         )
     });
     assert_eq!(
-        Vec::from_iter(told),
+        Vec::from_iter(summaries),
         [
             "worker RPUS 2 []",
             r#"worker BLPO "jobs", "job:1" []"#,
@@ -82,7 +84,7 @@ fn commands_are_listed_as_they_were_sent_and_without_credentials() -> Result<()>
         ]
     );
     assert!(
-        rows.iter().all(|it| it.outcome.starts_with("entry ")),
+        rows.iter().all(|row| row.outcome.starts_with("entry ")),
         "{rows:?}"
     );
     assert_eq!(session.key_history(&KeyName::new(0, b"last")).rows.len(), 1);
@@ -100,7 +102,7 @@ fn the_first_command_of_a_server_is_listed_once() -> Result<()> {
     )?;
     ask(&cluster, 1, "GET color")?;
     let rows = find(&mut saved(&cluster, 1)?.0, "color");
-    let hosts = rows.iter().map(|it| it.sender.split(':').next());
+    let hosts = rows.iter().map(|row| row.sender.split(':').next());
     assert_eq!(Vec::from_iter(hosts), [Some("127.0.0.1")]);
     Ok(())
 }
@@ -150,13 +152,13 @@ fn a_paused_leader_and_a_killed_one_are_told_apart_with_the_fate_of_an_open_writ
     assert!(
         titles
             .lines()
-            .any(|it| it.ends_with(&format!("n{killed} was killed"))),
+            .any(|title| title.ends_with(&format!("n{killed} was killed"))),
         "{titles}"
     );
     assert!(
         titles
             .lines()
-            .any(|it| it.contains(&format!("n{paused}")) && it.ends_with("stood still")),
+            .any(|title| title.contains(&format!("n{paused}")) && title.ends_with("stood still")),
         "{titles}"
     );
     let pop = find(&mut session, "lpop").pop().context("it was read")?;
@@ -177,17 +179,19 @@ fn a_paused_leader_and_a_killed_one_are_told_apart_with_the_fate_of_an_open_writ
 fn each_of_two_equal_pops_has_the_entry_that_gave_its_reply() -> Result<()> {
     let (cluster, _place) = servers(1, &["record_size=16mb"])?;
     ask(&cluster, 1, "RPUSH jobs job:1")?;
+
     // The older pop stands behind a command that blocks.
     let mut older = Connection::to(cluster.port(1))?;
     older.ask_bytes(b"PING\r\nBLPOP none 0\r\nLPOP jobs\r\n")?;
     ask(&cluster, 1, "LPOP jobs")?;
     write(&cluster, 1, "later", 1)?;
+
     let pops = find(&mut saved(&cluster, 1)?.0, "lpop");
-    let told = pops
+    let summaries = pops
         .iter()
-        .map(|it| (&*it.reply, it.outcome.starts_with("entry")));
+        .map(|pop| (&*pop.reply, pop.outcome.starts_with("entry")));
     assert_eq!(
-        Vec::from_iter(told),
+        Vec::from_iter(summaries),
         [("waits", false), ("\"job:1\"", true)]
     );
     Ok(())

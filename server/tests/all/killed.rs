@@ -153,13 +153,16 @@ fn every_acknowledged_write_survives_every_kill() -> Result<()> {
     let mut keys = [Key::default(); KEYS as usize];
     let mut seen = Seen::default();
     let mut term = 0;
+
     // That is the rarest: a kill must come while a file is written.
-    let set_aside = |seen: &Seen, cluster: &Cluster| {
+    let count_quarantined = |seen: &Seen, cluster: &Cluster| {
         let log = cluster.log(1).unwrap_or_default();
         log.matches("moved_to=").count() + seen.count(".quarantine")
     };
+
     while seen.kills < MIN_KILLS
-        || (seen.kills < KILLS && (begin.elapsed() < MAX_TIME || set_aside(&seen, &cluster) == 0))
+        || (seen.kills < KILLS
+            && (begin.elapsed() < MAX_TIME || count_quarantined(&seen, &cluster) == 0))
     {
         cluster.start_with(1, &["--verbose"])?;
         if rng.chance(300_000) {
@@ -174,6 +177,7 @@ fn every_acknowledged_write_survives_every_kill() -> Result<()> {
             let now: u64 = client.info("raft_term")?.parse()?;
             ensure!(now > term, "it led term {term}, and now term {now}");
             term = now;
+
             let writes = rng.between(1, 150);
             let until_kill = rng.below(writes) as usize;
             let (sender, acknowledged) = mpsc::channel();
@@ -186,6 +190,7 @@ fn every_acknowledged_write_survives_every_kill() -> Result<()> {
             })?;
             seen.acknowledged += before_kill + acknowledged.iter().count();
         }
+
         if cluster.process(1).is_ok() {
             cluster.kill(1)?;
         }
@@ -198,19 +203,20 @@ fn every_acknowledged_write_survives_every_kill() -> Result<()> {
                 .insert(file?.file_name().to_string_lossy().into());
         }
     }
+
     let segments = seen.count("wal-");
     let snapshots = seen.count(".snap");
     let torn = cluster.log(1)?.matches("case=torn-tail").count();
-    let aside = set_aside(&seen, &cluster);
+    let quarantined = count_quarantined(&seen, &cluster);
     println!(
         "{} kills in {} ms, {} before the server was ready; {} writes acknowledged; {segments} \
-         segments, {snapshots} snapshots, {torn} torn tails, {aside} files set aside",
+         segments, {snapshots} snapshots, {torn} torn tails, {quarantined} files set aside",
         seen.kills,
         begin.elapsed().as_millis(),
         seen.killed_before_ready,
         seen.acknowledged,
     );
-    let counts = [segments, snapshots, torn, aside, seen.acknowledged];
+    let counts = [segments, snapshots, torn, quarantined, seen.acknowledged];
     ensure!(
         counts.iter().all(|count| *count > 0),
         "something never happened"

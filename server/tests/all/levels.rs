@@ -104,6 +104,7 @@ fn a_worker_loses_no_job_in_a_full_cache() -> Result<()> {
         return redis.call('zadd', 'done', 1, job .. string.rep('x', 200))\" 0";
     const FLOOD: &str = "EVAL \"redis.call('lpop', 'jobs') \
         for n = 1, 100 do pcall(redis.call, 'setrange', 'large' .. n, 1e6, 'x') end\" 0";
+
     let (mut cluster, _place) = three(&["cache.policy=noeviction", "cache.maxmemory=100000"])?;
     let mut client = Connection::to(cluster.port(1))?;
     for job in 0..100 {
@@ -113,17 +114,20 @@ fn a_worker_loses_no_job_in_a_full_cache() -> Result<()> {
     while client.text(&format!("SET filler{keys} {}", "x".repeat(100)))? == "OK" {
         keys += 1;
     }
+
     let undone = client.text(FLOOD)?;
     ensure!(
         undone.contains("OOM the script was stopped and undone"),
         "{undone}"
     );
+
     for _ in 0..100 {
         assert_eq!(client.text(TAKE)?, "1");
     }
     let add = "redis.call('set', 'new', 1)";
     ensure!(client.text(&format!("EVAL \"{add}\" 0"))?.contains("OOM"));
     client.ask(&format!("EVAL \"#!lua flags=allow-oom\\n{add}\" 0"))?;
+
     for node in cluster.nodes() {
         restart(&mut cluster, node, &[])?;
         assert_eq!(ask(&cluster, node, "ZCARD done")?, "100");

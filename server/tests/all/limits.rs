@@ -66,6 +66,7 @@ fn a_pipeline_gets_all_its_large_answers() -> Result<()> {
     let mut cluster = Cluster::new(program, place.path(), 1, &["cache.found_bytes=16mb"])?;
     cluster.start(1)?;
     cluster.wait_for_leader()?;
+
     let mut client = cluster.client(1)?;
     let ok = Reply::Status("OK".into());
     let keys: Vec<String> = (0..20).map(|number| format!("k{number}")).collect();
@@ -73,6 +74,7 @@ fn a_pipeline_gets_all_its_large_answers() -> Result<()> {
     for key in &keys {
         assert_eq!(client.ask(&["SET", key, &value(key)])?, ok);
     }
+
     // Reads alone, and between writes, with which they go through the log.
     for writes in [false, true] {
         if writes {
@@ -95,6 +97,7 @@ fn a_pipeline_gets_all_its_large_answers() -> Result<()> {
             assert_eq!(client.receive()?, ok);
         }
     }
+
     let mut all = vec!["MGET"];
     all.extend(keys.iter().map(String::as_str));
     let Reply::Error(error) = client.ask(&all)? else {
@@ -111,15 +114,17 @@ fn a_client_that_is_closed_before_its_reply_is_not_told_that_nothing_happened() 
     let mut writer = cluster.client(1)?;
     let mut other = cluster.client(1)?;
     cluster.kill(2).and(cluster.kill(3))?;
+
     let element = "x".repeat(10 << 20);
     writer.send(&["RPUSH", "list", &element, &element])?;
     wait_for("the command to begin", || {
         let list = ask(&cluster, 1, "CLIENT LIST").ok()?;
         let bytes = list
             .split("tot-mem=")
-            .filter_map(|it| it.split(' ').next()?.parse().ok());
+            .filter_map(|rest| rest.split(' ').next()?.parse().ok());
         bytes.max().filter(|bytes: &u64| *bytes > 20 << 20)
     })?;
+
     other.send(&["ECHO", &"x".repeat(15 << 20)])?;
     ensure_error(writer.receive()?, "UNCERTAIN", "maxmemory-clients")
 }
@@ -137,6 +142,7 @@ fn a_reply_that_is_too_large_to_pass_on_names_the_limit() -> Result<()> {
     let follower = cluster.wait_for_leader()? % 3 + 1;
     let mut client = Client::connect(cluster.port(follower), Duration::from_secs(120))?;
     client.ask(&["SET", "k", &"x".repeat(1 << 20)])?;
+
     let mget = [&["MGET"][..], &["k"; 81]].concat();
     for command in [&["MULTI"][..], &["INCR", "n"], &mget] {
         client.ask(command)?;

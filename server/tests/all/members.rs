@@ -46,12 +46,14 @@ fn members_change_from_one_to_five_and_back_under_load() -> Result<()> {
         cluster.grow();
         cluster.start(node)?;
     }
+
     let load = Load::start(&cluster.ports()[..5], 5, "members", Clock::start());
     wait_for("all to connect", || {
         operate(&cluster, 1, "status")
             .ok()
             .filter(|text| text.matches("non-member").count() == 5)
     })?;
+
     for (asked, change, members) in [
         (1, "add 2 3", "n1, n2, n3."),
         (2, "add n4 n5", "n1, n2, n3, n4, n5."),
@@ -66,11 +68,13 @@ fn members_change_from_one_to_five_and_back_under_load() -> Result<()> {
         ask(&cluster, asked, "INCR changes")?.parse::<u8>()?;
     }
     cluster.wait_for_log(4, "alert resolved node=n4 alert=vote-on-hold")?;
+
     refused(
         operate(&cluster, 3, "member add 1"),
         "a new server needs a new id",
     );
     assert_eq!(operate(&cluster, 3, "transfer 5")?, "n5 leads.\n");
+
     cluster.kill(3)?;
     wait_for("n3 to be missed", || {
         operate(&cluster, 4, "status")
@@ -83,6 +87,7 @@ fn members_change_from_one_to_five_and_back_under_load() -> Result<()> {
     );
     operate(&cluster, 4, "member remove 3").and(operate(&cluster, 4, "member remove 5"))?;
     judge(&load.finish()).ensure_linearizable()?;
+
     // Its settings list four servers, and its first entries know one.
     [1, 2, 5, 6, 4]
         .into_iter()
@@ -111,6 +116,7 @@ fn check_reads_the_environment_and_starts_nothing() -> Result<()> {
                 .envs(more.iter().copied()),
         )
     };
+
     let text = check(&[("FLOTILLA_MAXMEMORY", "1gb"), ("FLOTILLA_MAXMEMROY", "1gb")])?;
     ensure!(
         text.contains("This is n2 of 2")

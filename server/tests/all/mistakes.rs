@@ -142,8 +142,9 @@ fn a_second_server_with_the_same_number_is_reported_with_both_addresses() -> Res
         format!("dir={}", place.path().join("second").display()),
         "node=3".into(),
     ];
-    let flags = Vec::from_iter(settings.iter().flat_map(|it| ["--set", it]));
+    let flags = Vec::from_iter(settings.iter().flat_map(|setting| ["--set", setting]));
     cluster.start_with(4, &flags)?;
+
     let mut both = [3, 4].map(|node| format!("127.0.0.1:{}", cluster.peer_port(node)));
     both.sort();
     cluster.wait_for_log(

@@ -47,6 +47,7 @@ fn names_with_only_ipv6_addresses_work_and_an_unknown_name_is_reported() -> Resu
     if !has_ipv6 {
         eprintln!("this machine has no IPv6, so the names get IPv4 addresses");
     }
+
     let (mut cluster, place) = unstarted(3, &["open_to_anyone=true"])?;
     let mock = format!("{} MOCK_IPV6={}", mock(place.path())?, u8::from(has_ipv6));
     for node in [1, 2] {
@@ -58,6 +59,7 @@ fn names_with_only_ipv6_addresses_work_and_an_unknown_name_is_reported() -> Resu
         )?;
     }
     cluster.wait_for_leader()?;
+
     let why = "can't be reached: DNS lookup failed";
     wait_for_status(&cluster, 1, why)?;
     cluster.kill(2)?;
@@ -92,12 +94,14 @@ fn a_new_member_whose_name_the_certificate_lacks_is_refused_with_the_cause() -> 
                 .args(hosts),
         )
     };
+
     let hosts = ["db1.test", "db2.test"];
     certs(&hosts[..1])?;
     let tls = format!("tls.dir={}", dir.path().display());
     let (mut cluster, place) = unstarted(1, &[&tls, "tls.clients=false"])?;
     let mock = mock(place.path())?;
     start_named(&mut cluster, 1, &hosts[..1], &mock).and(cluster.wait_until_whole())?;
+
     cluster.grow();
     start_named(&mut cluster, 2, &hosts, &mock)?;
     let why = "the certificate lacks the name db2.test";
@@ -105,6 +109,7 @@ fn a_new_member_whose_name_the_certificate_lacks_is_refused_with_the_cause() -> 
         .wait_for_log(2, why)
         .and(wait_for_status(&cluster, 1, why))?;
     refused(operate(&cluster, 1, "member add 2"), why);
+
     certs(&hosts)?;
     wait_for("the renewal", || {
         operate(&cluster, 1, "status")
@@ -145,15 +150,17 @@ fn a_leader_whose_syncs_never_return_hands_over() -> Result<()> {
         )?;
     }
     cluster.wait_until_whole()?;
+
     let leader = cluster.wait_for_leader()?;
     let other = leader % 3 + 1;
     let switch = place.path().join(format!("hangs-{leader}"));
     fs::write(&switch, "")?;
     assert_eq!(ask(&cluster, other, "INCR writes")?, "1");
     wait_for("another leader", || {
-        cluster.leader().filter(|it| *it != leader)
+        cluster.leader().filter(|node| *node != leader)
     })?;
     assert_eq!(ask(&cluster, other, "INCR writes")?, "2");
+
     let is_reported = |row: &str| {
         let cells = Vec::from_iter(row.split_whitespace());
         row.starts_with(&format!("n{leader} ")) && cells[3] == "no" && row.contains("disk-stalled")
@@ -163,6 +170,7 @@ fn a_leader_whose_syncs_never_return_hands_over() -> Result<()> {
         status.lines().any(is_reported).then_some(())
     })?;
     cluster.wait_for_log(leader, "a disk write has been stalled for")?;
+
     fs::remove_file(switch)?;
     cluster.wait_until_whole()
 }

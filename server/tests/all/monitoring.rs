@@ -92,7 +92,8 @@ fn all_servers_stay_ready_during_a_long_script_and_beside_idle_connections() -> 
     for (node, port) in cluster.nodes().zip(&ports) {
         cluster.start_with(node, &["--set", &format!("http=127.0.0.1:{port}")])?;
     }
-    let is_ready = |port: &u16| get(*port, "/readyz").is_ok_and(|it| it.contains("200 OK"));
+    let is_ready =
+        |port: &u16| get(*port, "/readyz").is_ok_and(|response| response.contains("200 OK"));
     wait_for("readiness", || ports.iter().all(is_ready).then_some(()))?;
     let leader = cluster.wait_for_leader()?;
     let idle = (0..40).map(|_| TcpStream::connect(("127.0.0.1", ports[leader - 1])));

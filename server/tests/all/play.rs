@@ -23,12 +23,14 @@ fn it_serves_the_page_on_a_free_port_and_starts_nothing() -> Result<()> {
     fs::write(place.path().join("page/assets/core.wasm"), "the core")?;
     fs::create_dir(place.path().join("page/docs"))?;
     fs::write(place.path().join("page/docs/index.html"), "the manual")?;
+
     let play = || {
         let mut command = program();
         command.args(["play", "--no-open", "--page", "page"]);
         command.current_dir(&place);
         command
     };
+
     // If this fails, another program has taken the port.
     let _taken = TcpListener::bind("127.0.0.1:7878");
     let mut child = Play(play().stdout(Stdio::piped()).spawn()?);
@@ -36,6 +38,7 @@ fn it_serves_the_page_on_a_free_port_and_starts_nothing() -> Result<()> {
     BufReader::new(child.0.stdout.as_mut().context("it is piped")?).read_line(&mut said)?;
     let port = said.strip_prefix("The page is at http://127.0.0.1:");
     let port = port.context(said.clone())?.trim_end_matches(['/', '\n']);
+
     let get = |path: &str| {
         let mut socket = TcpStream::connect(format!("127.0.0.1:{port}"))?;
         write!(socket, "GET {path} HTTP/1.0\r\n\r\n")?;
@@ -43,6 +46,7 @@ fn it_serves_the_page_on_a_free_port_and_starts_nothing() -> Result<()> {
         socket.read_to_string(&mut answer)?;
         anyhow::Ok(answer)
     };
+
     assert!(get("/?embed")?.ends_with("the page"));
     let manual = get("/docs/")?;
     assert!(manual.contains("text/html") && manual.ends_with("the manual"));
@@ -52,6 +56,7 @@ fn it_serves_the_page_on_a_free_port_and_starts_nothing() -> Result<()> {
     assert!(get("/assets/missing.js")?.contains("no-store"));
     assert!(get("/../page/index.html")?.starts_with("HTTP/1.0 404"));
     assert_eq!(fs::read_dir(&place)?.count(), 1);
+
     refused(
         output(play().args(["--port", port])),
         &format!("can't serve on port {port}; choose another with --port"),

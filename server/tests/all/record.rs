@@ -23,7 +23,7 @@ const WRITES: usize = 500;
 /// Where a recording has the version of its format.
 const FORMAT: usize = 8;
 
-/// Reads a folder's files, without the zeros of unused space.
+/// Reads a directory's files, without the zeros of unused space.
 fn files(folder: &Path) -> Result<BTreeMap<String, bytes::Bytes>> {
     let disk = Directory::open(folder)?;
     // The host writes this file, and the replica does not.
@@ -44,6 +44,7 @@ fn record(cluster: &mut Cluster, file: &Path) -> Result<()> {
     cluster.start(2)?;
     cluster.start(3)?;
     cluster.wait_until_whole()?;
+
     for number in 0..WRITES {
         let mut leads = number != WRITES / 2;
         while !leads {
@@ -55,6 +56,7 @@ fn record(cluster: &mut Cluster, file: &Path) -> Result<()> {
             cluster.signal(paused, "CONT")?;
             leads = next == 1;
         }
+
         let key = number % 300;
         let older = number / 2;
         let value = "x".repeat(number % 40);
@@ -65,6 +67,7 @@ fn record(cluster: &mut Cluster, file: &Path) -> Result<()> {
             3 => format!("MSET key-{older} a key-{key} b"),
             _ => "INCR counter".into(),
         };
+
         let mut client = cluster.client(number % 3 + 1)?;
         client.send(&["SET", &format!("key-{key}"), &value])?;
         client.send(&other.split(' ').collect::<Vec<_>>())?;
@@ -186,7 +189,7 @@ fn after_a_difference_the_release_that_recorded_is_named() -> Result<()> {
     let own = env!("CARGO_PKG_VERSION");
     let mut places = written.windows(own.len());
     let at = places
-        .rposition(|it| it == own.as_bytes())
+        .rposition(|window| window == own.as_bytes())
         .context("no release")?;
     let other = own.replace(char::is_numeric, "7");
     let steps = &first[frames[0].end..];
@@ -215,6 +218,7 @@ fn a_recording_that_cannot_be_read_whole_is_refused() -> Result<()> {
         changed[place].fill(byte);
         changed
     };
+
     let cases = [
         (Vec::new(), ReadError::NoRecording),
         (changed(0..1, 0), ReadError::NoRecording),
@@ -232,6 +236,7 @@ fn a_recording_that_cannot_be_read_whole_is_refused() -> Result<()> {
             ReadError::DamagedStep { number: 900 },
         ),
     ];
+
     for (file, error) in cases {
         assert_eq!(Recording::read(&file).err(), Some(error));
     }

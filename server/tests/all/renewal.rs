@@ -71,11 +71,11 @@ fn the_end_of_a_certificate_is_announced_and_a_failed_renewal_is_tried_again() -
     cluster.wait_for_log(1, "a retry succeeds: can't read")?;
     issue(dir, "other.test", |_| {})?;
     cluster.wait_for_log(1, "lacks the name 127.0.0.1")?;
-    issue(dir, "127.0.0.1", |it| it.not_before += DAY)?;
+    issue(dir, "127.0.0.1", |params| params.not_before += DAY)?;
     cluster.wait_for_log(1, "not valid yet")?;
     ensure!(status()?.contains("renewal-failed"));
-    issue(dir, "127.0.0.1", |it| {
-        it.not_before += Duration::from_secs(3)
+    issue(dir, "127.0.0.1", |params| {
+        params.not_before += Duration::from_secs(3)
     })?;
     says(
         "/metrics",
@@ -88,8 +88,8 @@ fn the_end_of_a_certificate_is_announced_and_a_failed_renewal_is_tried_again() -
     says("/metrics", "\"renewal-failed\",severity=\"warning\"} 0")?;
     ensure!(status()?.contains("The certificate of n1 expires on 2040-02-29 00:00 UTC."));
 
-    issue(dir, "127.0.0.1", |it| {
-        it.not_after = it.not_before + Duration::from_secs(6)
+    issue(dir, "127.0.0.1", |params| {
+        params.not_after = params.not_before + Duration::from_secs(6)
     })?;
     says("/readyz", "its certificate has ended")?;
     says("/metrics", "\"certificate-ended\",severity=\"critical\"} 1")?;
@@ -104,34 +104,42 @@ fn check_tests_the_names_the_uses_and_the_key_of_a_certificate() -> Result<()> {
     certs(dir, "*.example.org")?;
     let (cluster, _data) = unstarted(2, &[&format!("tls.dir={}", dir.display())])?;
     let check = || output(&mut cluster.command("check", 1));
+
     let text = check()?;
     ensure!(
         text.contains("valid for *.example.org, localhost, 127.0.0.1, ::1.")
             && !text.contains("Warning: the cert"),
         "{text}"
     );
+
     let other = format!("servers=:{},127.0.0.2:1", cluster.peer_port(1));
     let text = output(cluster.command("check", 1).args(["--set", &other]))?;
     ensure!(text.contains("lacks the name 127.0.0.2, so n2"), "{text}");
-    issue(dir, "127.0.0.1", |it| {
-        it.not_after = date_time_ymd(9999, 1, 1)
+
+    issue(dir, "127.0.0.1", |params| {
+        params.not_after = date_time_ymd(9999, 1, 1)
     })?;
     ensure!(
         !check()?.contains("expires on 9999"),
         "its authority ends earlier"
     );
+
     issue(dir, "other.test", |_| {})?;
     refused(check(), "lacks the name 127.0.0.1");
     for (only, lacking) in [(ClientAuth, "server"), (ServerAuth, "client")] {
-        issue(dir, "127.0.0.1", |it| it.extended_key_usages = vec![only])?;
+        issue(dir, "127.0.0.1", |params| {
+            params.extended_key_usages = vec![only]
+        })?;
         refused(
             check(),
             &format!("may not be used for {lacking} authentication"),
         );
     }
+
     issue(dir, "127.0.0.1", |_| {})?;
     fs::write(dir.join("tls.key"), KeyPair::generate()?.serialize_pem())?;
     refused(check(), "tls.key does not match");
+
     // The key 1 on the curve P-521 (RFC 5915).
     let label = "EC PRIVATE KEY";
     let key = format!("MFACAQEEQg{}AaAHBgUrgQQAIw==", "A".repeat(86));
@@ -151,7 +159,7 @@ fn certs_makes_825_days_and_replaces_a_pair_only_by_a_verified_one() -> Result<(
     let der = CertificateDer::from_pem_file(dir.join("tls.crt"))?;
     let times = Vec::from_iter(
         der.windows(15)
-            .filter_map(|bytes| yasna::parse_der(bytes, |it| it.read_utctime()).ok()),
+            .filter_map(|bytes| yasna::parse_der(bytes, |reader| reader.read_utctime()).ok()),
     );
     assert_eq!(
         *times[1].datetime() + Duration::from_secs(1),
@@ -181,7 +189,7 @@ fn an_old_and_a_new_password_are_valid_together_as_people_save_them() -> Result<
     cluster.start_after(1, &variables)?;
     let accepts = |password: &str| {
         let reply = Connection::to(cluster.port(1))
-            .and_then(|mut it| it.text(&format!("AUTH \"{password}\"")));
+            .and_then(|mut connection| connection.text(&format!("AUTH \"{password}\"")));
         reply.is_ok_and(|reply| reply == "OK")
     };
     wait_for("the server", || accepts("old").then_some(()))?;

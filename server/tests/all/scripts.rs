@@ -51,6 +51,7 @@ fn an_error_keeps_a_scripts_writes_and_a_limit_undoes_them() -> Result<()> {
     let mut run = |key: &str, rest: &str| {
         client.text(&format!("EVAL \"redis.call('set', '{key}', 1) {rest}\" 0"))
     };
+
     ensure!(run("kept", "error('on purpose')")?.contains("on purpose"));
     for (rest, limit) in [
         (
@@ -68,6 +69,7 @@ fn an_error_keeps_a_scripts_writes_and_a_limit_undoes_them() -> Result<()> {
             "{reply}"
         );
     }
+
     assert_eq!(local(&cluster, "KEYS *")?, ["[\"kept\"]"; 3]);
     assert_eq!(number(&cluster, 1, "raft_term")?, term);
     Ok(())
@@ -82,6 +84,7 @@ fn loaded_scripts_survive_a_new_leader_a_restart_and_a_lost_disk() -> Result<()>
     for runs in 1..=20 {
         assert_eq!(client.text(&format!("EVALSHA {sha1} 0"))?, runs.to_string());
     }
+
     let leader = cluster.wait_for_leader()?;
     cluster.kill(leader)?;
     std::fs::remove_dir_all(cluster.folder(leader))?;
@@ -90,6 +93,7 @@ fn loaded_scripts_survive_a_new_leader_a_restart_and_a_lost_disk() -> Result<()>
     for node in cluster.nodes().filter(|node| *node != leader) {
         restart(&mut cluster, node, &[])?;
     }
+
     for node in cluster.nodes() {
         let reply = Connection::to(cluster.port(node))?.text(&format!("EVALSHA {sha1} 0"))?;
         assert_eq!(reply, (20 + node).to_string());
@@ -103,6 +107,7 @@ fn loaded_scripts_survive_a_new_leader_a_restart_and_a_lost_disk() -> Result<()>
 fn the_patterns_in_the_documents_work() -> Result<()> {
     let (cluster, _place) = three(&[])?;
     let mut client = Connection::to(cluster.port(2))?;
+
     let mut count = 0;
     let mut lines = include_str!("../../../docs/use/patterns.md").lines();
     while let Some(line) = lines.next() {
@@ -130,6 +135,7 @@ fn a_script_takes_only_the_memory_that_it_uses_and_never_sees_a_lack_of_it() -> 
     cluster.wait_until_whole()?;
     cluster.wait_for_log(1, "`ulimit -d`, or LimitDATA")?;
     ensure!(!cluster.log(1)?.contains("ulimit -v"));
+
     let mut client = Connection::to(cluster.port(1))?;
     // It makes strings of this many MiB in all.
     let mut run = |mib: u32| {
@@ -138,6 +144,7 @@ fn a_script_takes_only_the_memory_that_it_uses_and_never_sees_a_lack_of_it() -> 
              return tostring(pcall(function() for n = 1, {mib} do local _ = n .. s end end))\" 0"
         ))
     };
+
     assert_eq!(run(10)?, "true");
     let reply = run(450);
     ensure!(reply.is_err(), "{reply:?}");

@@ -46,6 +46,7 @@ fn the_crate_redis_goes_on_when_its_master_and_first_sentinel_is_killed() -> Res
         SentinelServerType::Master,
     )?;
     client.get_connection()?.set("color", "blue")?;
+
     cluster.kill(1)?;
     let color = wait_for("another master", || {
         client.get_connection().ok()?.get("color").ok()
@@ -59,6 +60,7 @@ fn it_says_that_it_is_a_sentinel_and_carries_no_data_also_at_level_one() -> Resu
     let (cluster, ports, _place) = start(2, &["level=1"])?;
     make_master(&cluster, 3, ports[0])?;
     let mut client = Connection::to(ports[0])?;
+
     // n3 has no such port, as a server of an earlier release.
     let others = format!(
         r#"[["name" "n2" "ip" "127.0.0.1" "port" "{}" "flags" "sentinel"]]"#,
@@ -67,6 +69,7 @@ fn it_says_that_it_is_a_sentinel_and_carries_no_data_also_at_level_one() -> Resu
     wait_for("n2 to be the other Sentinel", || {
         (client.text("SENTINEL SENTINELS flotilla").ok()? == others).then_some(())
     })?;
+
     ensure!(!client.text("INFO everything")?.contains("keys"));
     let own_port = format!("tcp_port:{}\r", ports[0]);
     for (line, part) in [
@@ -86,6 +89,7 @@ fn it_says_that_it_is_a_sentinel_and_carries_no_data_also_at_level_one() -> Resu
         let reply = client.text(line)?;
         ensure!(reply.contains(part), "{line} got {reply}");
     }
+
     let refused = "GET k|SET k v|MULTI|SELECT 1|EVAL x 0|BLPOP k 0|PUBLISH a b|SSUBSCRIBE a|MONITOR|FLOTILLA BACKUP|CONFIG GET *";
     for line in refused.split('|') {
         let reply = client.text(line)?;
@@ -105,11 +109,13 @@ fn any_pattern_gets_its_messages_and_none_of_the_cluster() -> Result<()> {
         client.ask("PSUBSCRIBE *")?;
         client.ask("SUBSCRIBE news")?;
     }
+
     assert_eq!(
         Connection::to(cluster.port(1))?.text("PUBLISH news hello")?,
         "2"
     );
     ensure!(application.receive()?.contains("hello"));
+
     make_master(&cluster, 2, ports[0])?;
     for channel in ["+sdown", "+switch-master"] {
         let message = lettuce.receive()?;
@@ -125,11 +131,13 @@ fn it_has_the_password_and_the_limit_of_the_clients_port() -> Result<()> {
     cluster.start_with(1, &[&format!("--set=sentinel.listen=:{port}")])?;
     let mut client = Client::to(port)?;
     let mut other = Client::to(cluster.port(1))?;
+
     for line in ["ROLE", "SENTINEL MASTERS", "PSUBSCRIBE *"] {
         ensure!(client.ask(line)?.contains("NOAUTH"));
     }
     client.ask("AUTH secret")?;
     ensure!(client.ask("ROLE")?.contains("sentinel"));
+
     other.ask("AUTH secret")?;
     ensure!(
         Client::to(port)?

@@ -97,6 +97,7 @@ fn the_capacity_of_a_new_cluster_follows_maxmemory_and_a_new_disk_undoes_no_sett
         )?,
         "OK"
     );
+
     cluster.stop(3)?;
     std::fs::remove_dir_all(cluster.folder(3))?;
     cluster.start(3)?;
@@ -106,6 +107,7 @@ fn the_capacity_of_a_new_cluster_follows_maxmemory_and_a_new_disk_undoes_no_sett
         .nodes()
         .try_for_each(|node| restart(&mut cluster, node, &[SMALL]))?;
     wait_for_limit(&cluster, "20")?;
+
     assert_eq!(setting(&cluster, "capacity_bytes")?, "4294967296");
     assert_eq!(setting(&cluster, "script_bytes")?, "2097152");
     Ok(())
@@ -122,6 +124,7 @@ fn a_cluster_that_rises_keeps_its_limits_and_gets_the_settings_of_its_files() ->
         .nodes()
         .try_for_each(|node| restart(&mut cluster, node, &["level=3"]))?;
     assert_eq!(setting(&cluster, "work_units")?, "");
+
     // The leader must reach n3 again, which has restarted last.
     write(&cluster, 3, "key", 2)?;
     wait_for_keys(&cluster, 2)?;
@@ -131,8 +134,9 @@ fn a_cluster_that_rises_keeps_its_limits_and_gets_the_settings_of_its_files() ->
     wait_for("the setting of level 3", || {
         setting(&cluster, "work_units")
             .ok()
-            .filter(|it| it == "5000000")
+            .filter(|value| value == "5000000")
     })?;
+
     for (name, value) in [
         ("value_bytes", "1048576"),
         ("capacity_bytes", "1073741824"),
@@ -189,21 +193,24 @@ fn without_a_majority_that_agrees_the_servers_stop() -> Result<()> {
 fn the_level_rises_only_if_all_members_can_use_it() -> Result<()> {
     let (mut cluster, _place) = three(&["level=1"])?;
     assert_eq!(ask(&cluster, 1, "SET token 1 EX 3600")?, "OK");
+
     cluster.stop(3)?;
     ensure!(ask(&cluster, 1, "CONFIG SET level 2")?.contains("n3 has not said"));
     assert_eq!(ask(&cluster, 1, "CONFIG GET level")?, "level 1");
+
     cluster.start(3)?;
     cluster.wait_until_whole()?;
     assert_eq!(ask(&cluster, 1, "CONFIG SET level 2")?, "OK");
     let left: u32 = ask(&cluster, 1, "TTL token")?.parse()?;
     ensure!((3_000..=3_600).contains(&left), "{left} s are left");
+
     cluster.wait_until_whole()?;
-    let founding = |node| {
+    let bootstrap_id = |node| {
         cluster
             .info(node, "raft_founding")
-            .filter(|it| it != "none")
+            .filter(|id| id != "none")
     };
-    ensure!(founding(1).is_some() && founding(1) == founding(3));
+    ensure!(bootstrap_id(1).is_some() && bootstrap_id(1) == bootstrap_id(3));
     Ok(())
 }
 

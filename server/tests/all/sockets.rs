@@ -18,12 +18,14 @@ fn timeout_closes_an_idle_client_and_none_that_waits() -> Result<()> {
         client.send(words)?;
         waiting.push(client);
     }
+
     let has = |words: &[&str]| {
         let list = ask(&cluster, 1, "CLIENT LIST").ok()?;
         Some(words.iter().all(|word| list.contains(word)))
     };
     let all_wait = || has(&["flags=b", "flags=P", "flags=O"])?.then_some(());
     wait_for("three that wait", all_wait)?;
+
     let mut idle = Connection::to(cluster.port(1))?;
     let refusal = idle.text("CONFIG SET timeout 5 tcp-keepalive -1")?;
     ensure!(
@@ -34,6 +36,7 @@ fn timeout_closes_an_idle_client_and_none_that_waits() -> Result<()> {
         idle.text("CONFIG GET timeout tcp-*")?,
         r#"["timeout" "900" "tcp-keepalive" "300"]"#
     );
+
     idle.ask("CLIENT SETNAME unused")?;
     assert_eq!(
         ask(&cluster, 1, "CONFIG SET TIMEOUT 1 slowlog-max-len 5")?,
@@ -86,6 +89,7 @@ fn a_full_server_tells_its_status_for_a_password_and_does_nothing_else() -> Resu
                 .env("FLOTILLA_PASSWORD", password),
         )
     };
+
     ensure!(run("secret")?.contains("n1"));
     refused(run(""), "needs a password");
     refused(run("wrong"), "WRONGPASS");
@@ -107,6 +111,7 @@ fn commands_without_replies_run_and_are_counted_until_resetstat() -> Result<()> 
         Reply::Status("OK".into())
     );
     assert_eq!(client.ask(&["GET", "n"])?, Reply::Bulk("1500".into()));
+
     let counts = || -> Result<_> {
         let has_calls = ask(&cluster, 1, "INFO commandstats")?.contains("incr:calls=1500");
         Ok((has_calls, number(&cluster, 1, "keyspace_hits")?))
@@ -128,6 +133,7 @@ fn with_no_touch_only_touch_keeps_a_key_from_eviction() -> Result<()> {
     ] {
         assert_eq!(client.text(line)?, "OK");
     }
+
     for number in 0..30 {
         let write = format!("SET {number:0100} 1");
         for line in [
@@ -141,6 +147,7 @@ fn with_no_touch_only_touch_keeps_a_key_from_eviction() -> Result<()> {
             client.ask(line)?;
         }
     }
+
     ensure!(client.text("CLIENT INFO")?.contains("flags=eT"));
     client.ask("RESET")?;
     ensure!(client.text("CLIENT INFO")?.contains("flags=N"));
@@ -159,6 +166,7 @@ fn a_hello_that_fails_changes_nothing() -> Result<()> {
         .stop(1)
         .and(cluster.start_with(1, &["--set=password=right"]))?;
     let mut client = wait_for("the server", || Connection::to(cluster.port(1)).ok())?;
+
     for options in [
         "SETNAME a",
         "SETNAME a AUTH default wrong",

@@ -85,14 +85,16 @@ fn servers_that_run_only_now_and_then_elect_a_leader() -> Result<()> {
     let signal = |signal| {
         processes
             .iter()
-            .try_for_each(|it| kill_process(*it, signal))
+            .try_for_each(|process| kill_process(*process, signal))
     };
+
     signal(Signal::STOP)?;
     cluster.kill(leader)?;
     let elections = || {
         let logs = others.iter().flat_map(|node| cluster.log(*node));
         String::from_iter(logs).matches("became leader").count()
     };
+
     let before = elections();
     wait_for("an election", || {
         thread::sleep(Duration::from_millis(240));
@@ -110,6 +112,7 @@ fn clients_that_write_the_largest_values_without_a_pause_depose_no_leader() -> R
     let term = number(&cluster, leader, "raft_term")?;
     let value = "x".repeat(16 << 20);
     let port = cluster.port(leader);
+
     let write = || -> Result<()> {
         let mut client = Client::connect(port, 4 * PATIENCE)?;
         for _ in 0..2 {
@@ -118,10 +121,14 @@ fn clients_that_write_the_largest_values_without_a_pause_depose_no_leader() -> R
         }
         Ok(())
     };
+
     thread::scope(|scope| {
         let writers = Vec::from_iter((0..12).map(|_| scope.spawn(write)));
-        (writers.into_iter()).try_for_each(|it| it.join().expect("it does not panic"))
+        writers
+            .into_iter()
+            .try_for_each(|writer| writer.join().expect("it does not panic"))
     })?;
+
     let logs = String::from_iter(cluster.nodes().flat_map(|node| cluster.log(node)));
     ensure!(number(&cluster, leader, "raft_term")? == term, "{logs}");
     Ok(())

@@ -11,6 +11,7 @@ fn connections_are_listed_monitored_and_killed() -> Result<()> {
     let mut worker = Connection::to(cluster.port(1))?;
     let mut monitor = Connection::to(cluster.port(1))?;
     let mut operator = Connection::to(cluster.port(1))?;
+
     monitor.ask("MONITOR")?;
     for line in [
         "HELLO 3 AUTH default secret SETNAME worker",
@@ -27,11 +28,13 @@ fn connections_are_listed_monitored_and_killed() -> Result<()> {
             && shown[3].ends_with(r#""SET" "k" "a\nb""#),
         "{shown:?}"
     );
+
     let slow = operator.text("SLOWLOG GET 1")?;
     ensure!(
         slow.contains("[\"SET\" \"k\" ") && slow.ends_with("\"worker\"]]"),
         "{slow}"
     );
+
     worker.ask("CONFIG SET requirepass secret")?;
     let shown = String::from_iter((0..2).filter_map(|_| monitor.text("").ok()));
     for text in [shown, operator.text("SLOWLOG GET 1")?] {
@@ -40,6 +43,7 @@ fn connections_are_listed_monitored_and_killed() -> Result<()> {
             "{text}"
         );
     }
+
     let id = worker.text("CLIENT ID")?;
     let line = operator.text(&format!("CLIENT LIST ID {id}"))?;
     ensure!(
@@ -48,6 +52,7 @@ fn connections_are_listed_monitored_and_killed() -> Result<()> {
             .all(|field| line.contains(field)),
         "{line}"
     );
+
     assert_eq!(
         operator.ask(&format!("CLIENT KILL ID {id}"))?,
         Value::Integer(1)
@@ -63,6 +68,7 @@ fn wait_counts_the_disks_that_have_the_write() -> Result<()> {
     let asked = leader % 3 + 1;
     let absent = (leader + 1) % 3 + 1;
     let mut client = Connection::to(cluster.port(asked))?;
+
     client.ask("SET k 1")?;
     assert_eq!(client.text("WAIT 2 0")?, "2");
     cluster.kill(absent)?;
@@ -71,6 +77,7 @@ fn wait_counts_the_disks_that_have_the_write() -> Result<()> {
         (client.text("WAIT 2 50")?, client.text("WAITAOF 1 1 0")?),
         ("1".into(), "[1 1]".into())
     );
+
     let clients = number(&cluster, asked, "connected_clients")?;
     cluster.client(asked)?.send(&["WAIT", "5", "0"])?;
     wait_for("the client that has left to be forgotten", || {
@@ -88,6 +95,7 @@ fn keys_and_flushall_on_a_million_keys_cause_no_election() -> Result<()> {
         ))?;
     }
     wait_for_keys(&cluster, 1_000_000)?;
+
     let term = number(&cluster, 1, "raft_term")?;
     for node in [
         cluster.wait_for_leader()?,
@@ -95,6 +103,7 @@ fn keys_and_flushall_on_a_million_keys_cause_no_election() -> Result<()> {
     ] {
         assert_eq!(ask(&cluster, node, "KEYS *")?.split(' ').count(), 1_000_000);
     }
+
     assert_eq!(client.ask("FLUSHALL")?, Value::OK);
     wait_for_keys(&cluster, 0)?;
     assert_eq!(
@@ -112,10 +121,12 @@ fn at_level_1_a_new_command_says_how_to_raise_the_level() -> Result<()> {
         (client.text("INCR k")?, client.text("SELECT 1")?),
         ("1".into(), "OK".into())
     );
+
     for line in ["INCR k", "KEYS *", "EVAL 'return 1' 0"] {
         let reply = client.text(line)?;
         ensure!(reply.ends_with("CONFIG SET level 2"), "{reply}");
     }
+
     assert_eq!(
         (client.text("CONFIG SET level 2")?, client.text("MOVE k 0")?),
         ("OK".into(), "0".into())

@@ -57,14 +57,16 @@ fn the_commands_of_the_tutorial_print_what_it_shows() -> Result<()> {
     let page = with_free_ports(include_str!("../../../docs/start/servers.md"));
     let blocks = |kind: &'static str| {
         page.split("```")
-            .filter_map(move |it| it.strip_prefix(kind))
+            .filter_map(move |block| block.strip_prefix(kind))
     };
+
     let place = tempfile::tempdir()?;
     let settings = blocks("toml").next().context("the page has no settings")?;
     std::fs::write(
         place.path().join("cluster.toml"),
         [PATIENT, settings].concat(),
     )?;
+
     let unused = format!("127.0.0.1:{}", free_ports(1)[0]);
     let mut servers = Vec::new();
     for step in blocks("console").flat_map(|block| block.split("\n$ ").skip(1)) {
@@ -74,6 +76,7 @@ fn the_commands_of_the_tutorial_print_what_it_shows() -> Result<()> {
         command.args(&words[1..]).current_dir(place.path());
         // Without `--address`, a command would reach whatever runs at the default port.
         command.env("FLOTILLA_ADDRESS", &unused);
+
         let mut printed = String::new();
         match words[..] {
             ["flotilla", "serve", ..] => {
@@ -99,6 +102,7 @@ fn the_commands_of_the_tutorial_print_what_it_shows() -> Result<()> {
         }
         ensure!(has_lines(&printed, shown), "`{line}` prints:\n{printed}");
     }
+
     assert_eq!(servers.len(), 4);
     Ok(())
 }

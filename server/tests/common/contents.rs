@@ -40,6 +40,7 @@ pub fn contents(port: u16) -> Result<Contents> {
                     [name.into(), key.clone()].into_iter().chain(rest),
                 ))
             };
+
             let kind = ask("TYPE", &[])?.to_string();
             let expiry = ask("PEXPIRETIME", &[])?.to_string().parse::<i64>()?;
             let mut members = match (&kind[..], &mut ask) {
@@ -61,6 +62,7 @@ pub fn contents(port: u16) -> Result<Contents> {
             if kind == "stream" {
                 members.extend(consumer_groups(&mut server, &key)?);
             }
+
             all.insert((database, key), (kind, expiry / EXPIRY_STEP_MS, members));
         }
     }

@@ -62,7 +62,7 @@ pub fn write(cluster: &Cluster, node: usize, prefix: &str, count: u32) -> Result
 
 pub fn restart(cluster: &mut Cluster, node: usize, set: &[&str]) -> Result<()> {
     cluster.stop(node)?;
-    let flags: Vec<&str> = set.iter().flat_map(|one| ["--set", one]).collect();
+    let flags: Vec<&str> = set.iter().flat_map(|setting| ["--set", setting]).collect();
     cluster.start_with(node, &flags)?;
     cluster.wait_until_whole()
 }

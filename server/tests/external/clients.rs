@@ -134,12 +134,14 @@ fn redis_cli() -> Result<()> {
         cli.args(["-p", &cluster.port(node).to_string()]);
         run(cli.args(line.split(' ')))
     };
+
     assert_eq!(ask(1, "set color blue")?, "OK\n");
     assert_eq!(ask(2, "get color")?, "blue\n");
     assert_eq!(ask(3, "-3 get color")?, "blue\n");
     assert_eq!(ask(3, "-3 get missing")?, "\n");
     ensure!(ask(1, "geopos a b")?.starts_with("ERR unknown command 'geopos'"));
     ensure!(ask(1, "info")?.contains("raft_leader:n"));
+
     let help = ask(1, "help set")?;
     ensure!(
         help.contains("key value [NX|XX] [GET] [EX seconds|") && help.contains("Sets a value"),
@@ -184,6 +186,7 @@ fn redis_cli_finds_the_largest_key_and_counts_all() -> Result<()> {
     ] {
         client.ask(line)?;
     }
+
     let cli = |flag: &str| {
         let mut cli = Command::new("redis-cli");
         cli.args(["-p", &cluster.port(1).to_string(), flag])
@@ -195,6 +198,7 @@ fn redis_cli_finds_the_largest_key_and_counts_all() -> Result<()> {
             .stdout(Stdio::piped())
             .spawn()
     };
+
     for (flag, bytes) in [("--bigkeys", 1_000), ("--memkeys", 200 + 1_005 * 9 / 8)] {
         let text = String::from_utf8(cli(flag)?.wait_with_output()?.stdout)?;
         ensure!(
@@ -202,6 +206,7 @@ fn redis_cli_finds_the_largest_key_and_counts_all() -> Result<()> {
             "{text}"
         );
     }
+
     let mut stat = cli("--stat")?;
     let row = BufReader::new(stat.stdout.take().context("piped")?)
         .lines()
@@ -217,6 +222,7 @@ fn redis_cli_finds_the_largest_key_and_counts_all() -> Result<()> {
             && columns[4].parse::<u32>()? > 6,
         "{row}"
     );
+
     let info = client.text("INFO keyspace STATS")?;
     for field in [
         "db0:keys=3,expires=0",

@@ -64,12 +64,14 @@ fn every_type_goes_to_redis_and_back() -> Result<()> {
     add_collections(&mut client, 250)?;
     let expected = contents(port)?;
     let counts = stream_counts(port)?;
+
     let export = format!("export {}", file.display());
     refused(
         operate(&cluster, 1, &export),
         "\"stream:long\" of database 0: it is a stream with a string of exactly 16378 bytes",
     );
     assert!(!file.exists());
+
     for server in real_servers() {
         let said = operate(
             &cluster,
@@ -80,6 +82,7 @@ fn every_type_goes_to_redis_and_back() -> Result<()> {
             said.contains(&format!("has {} keys", expected.len())),
             "{said}"
         );
+
         let redis = loading(&server, place.path())?;
         assert_same(&contents(redis.1)?, &expected);
         assert_eq!(stream_counts(redis.1)?, counts, "{server:?}");
@@ -89,6 +92,7 @@ fn every_type_goes_to_redis_and_back() -> Result<()> {
             assert_same(&contents(port)?, &expected);
             assert_eq!(stream_counts(port)?, counts, "{server:?}, {source}");
         }
+
         // Reading backwards uses other bytes of a node.
         for line in [
             "XREVRANGE stream + -",
@@ -151,12 +155,14 @@ fn a_backup_of_each_level_is_exported_without_a_server() -> Result<()> {
             &["SET lasting 1", "SET expiring 2 EX 100000"],
         )?;
         let expires = UNIX_EPOCH.elapsed()?.as_secs() + 100_000;
+
         operate(&cluster, 1, &format!("backup {}", backup.display()))?;
         refused(
             operate(&cluster, 1, &format!("export {}", backup.display())),
             "not an RDB file",
         );
         cluster.stop(1)?;
+
         let export = || {
             output(
                 program()
@@ -170,6 +176,7 @@ fn a_backup_of_each_level_is_exported_without_a_server() -> Result<()> {
         // A failure leaves the former file.
         fs::write(&backup, &fs::read(&backup)?[..40])?;
         refused(export(), "truncated");
+
         let redis = loading(Path::new("redis-server"), place.path())?;
         let mut loaded = Connection::to(redis.1)?;
         assert_eq!(loaded.text("MGET lasting expiring")?, r#"["1" "2"]"#);

@@ -59,6 +59,7 @@ fn every_encoding_of_redis_and_valkey_is_imported() -> Result<()> {
         "valkey-9.1",
     ]
     .map(dump);
+
     for source in sources(&redis, place.path())?.into_iter().chain(saved) {
         run_all(
             &mut client,
@@ -69,6 +70,7 @@ fn every_encoding_of_redis_and_valkey_is_imported() -> Result<()> {
             ],
         )?;
         import(&cluster, &source)?;
+
         let counts = if source == dump("redis-6") {
             r#"[6 "0-0" "210000-0" nil nil]"#
         } else {
@@ -107,6 +109,7 @@ fn a_large_value_arrives_in_bounded_requests() -> Result<()> {
         ],
     )?;
     let expected = contents(redis.1)?;
+
     for source in sources(&redis, place.path())? {
         run_all(
             &mut Connection::to(cluster.port(1))?,
@@ -134,6 +137,7 @@ fn what_cannot_be_taken_is_listed_and_replaces_nothing() -> Result<()> {
     )?;
     let mut client = Connection::to(cluster.port(1))?;
     run_all(&mut client, &["SET late former"])?;
+
     for source in sources(&redis, place.path())? {
         refused_with_all(
             import(&cluster, &source),
@@ -170,6 +174,7 @@ fn a_full_cluster_fails_the_import() -> Result<()> {
     let mut client = Connection::to(cluster.port(1))?;
     add_strings(&redis)?;
     let [file, running] = sources(&redis, place.path())?;
+
     for source in [&file, &running] {
         run_all(&mut client, &["FLUSHALL"])?;
         refused_with_all(
@@ -177,6 +182,7 @@ fn a_full_cluster_fails_the_import() -> Result<()> {
             &["stopped after 1000 keys", "has evicted"],
         );
     }
+
     let said = import(&cluster, &format!("{file} --allow-eviction"))?;
     let left: u32 = client.text("DBSIZE")?.parse()?;
     let counts = format!(
@@ -184,6 +190,7 @@ fn a_full_cluster_fails_the_import() -> Result<()> {
         1_500 - left
     );
     assert!(said.contains(&counts), "{said}");
+
     run_all(
         &mut client,
         &["FLUSHALL", "CONFIG SET maxmemory-policy noeviction"],
@@ -209,6 +216,7 @@ fn one_shard_of_a_redis_cluster_is_imported_only_on_request() -> Result<()> {
     })?;
     add_strings(&redis)?;
     let [file, running] = sources(&redis, place.path())?;
+
     // Each of the saved files is of a server with `cluster-enabled yes`, after `SET a 1`.
     for source in [
         &file,
@@ -223,11 +231,13 @@ fn one_shard_of_a_redis_cluster_is_imported_only_on_request() -> Result<()> {
     }
     refused(import(&cluster, &running), &format!(":{})", redis.1));
     assert_eq!(client.text("DBSIZE")?, "0");
+
     for source in [&file, &running] {
         run_all(&mut client, &["FLUSHALL"])?;
         import(&cluster, &format!("{source} --partial"))?;
         assert_eq!(client.text("DBSIZE")?, shard.text("DBSIZE")?);
     }
+
     run_all(&mut shard, &["CLUSTER ADDSLOTSRANGE 8192 16383"])?;
     import(&cluster, &running).map(drop)
 }
@@ -248,11 +258,13 @@ fn a_source_that_shows_only_a_part_fails_the_import() -> Result<()> {
         import(&cluster, &running),
         "\"jobs\" of database 0: the source replied NOPERM",
     );
+
     let base = format!(
         "{}/appendonlydir/appendonly.aof.1.base.rdb",
         place.path().display()
     );
     refused(import(&cluster, &base), "lacks the later writes");
+
     let silent_master = std::net::TcpListener::bind("127.0.0.1:0")?;
     run_all(
         &mut source,
@@ -276,6 +288,7 @@ fn a_source_with_tls_is_verified_and_gets_a_certificate_and_a_password() -> Resu
         &mut Connection::to(redis.1)?,
         &["SET a 1", "CONFIG SET requirepass secret"],
     )?;
+
     let command = |source: &str, flags: &[&str]| {
         let line = format!(
             "import {source}:{port} --address :{} {}",
@@ -289,11 +302,10 @@ fn a_source_with_tls_is_verified_and_gets_a_certificate_and_a_password() -> Resu
             .args(line.split_whitespace());
         command
     };
-    let (secure, authority, own) = (
-        "rediss://127.0.0.1",
-        "--source-ca certs/ca.crt",
-        "--source-cert certs/tls.crt --source-key certs/tls.key",
-    );
+    let secure = "rediss://127.0.0.1";
+    let authority = "--source-ca certs/ca.crt";
+    let own = "--source-cert certs/tls.crt --source-key certs/tls.key";
+
     for (source, flags, words) in [
         (secure, &[own][..], "is not signed by"),
         (
@@ -311,8 +323,9 @@ fn a_source_with_tls_is_verified_and_gets_a_certificate_and_a_password() -> Resu
     ] {
         refused(output(&mut command(source, flags)), words);
     }
+
     output(&mut command(secure, &[authority, own]))?;
-    // This variable replaces the system's authorities.
+    // This variable replaces the system's CAs.
     output(command(secure, &[own]).env("SSL_CERT_FILE", "certs/ca.crt"))?;
     assert_eq!(Connection::to(cluster.port(1))?.text("GET a")?, "1");
     Ok(())
@@ -333,6 +346,7 @@ fn a_certificate_that_only_openssl_accepts_gets_its_reason_and_the_way_around() 
     ] {
         fs::write(place.path().join(name), pem)?;
     }
+
     let first = "--source-cert first.crt --source-key own.key";
     for (certificate, flags, why) in [
         ("authority.crt", "", "(CA:TRUE)"),

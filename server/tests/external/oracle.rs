@@ -59,6 +59,7 @@ fn a_hyperloglog_has_the_bytes_and_the_counts_of_redis() -> Result<()> {
     let mut pair = oracle.pair(1)?;
     let mut numbers = 0_usize..;
     let mut compare = |line: &str| pair.compare(&split_line(line.as_bytes()).context("quotes")?);
+
     let mut lengths = Vec::new();
     for (count, key) in (0..32)
         .map(|round| round * round * 5)
@@ -67,7 +68,7 @@ fn a_hyperloglog_has_the_bytes_and_the_counts_of_redis() -> Result<()> {
         let elements = numbers
             .by_ref()
             .take(count)
-            .map(|it| format!(" {}{it}", "é".repeat(it % 11)));
+            .map(|number| format!(" {}{number}", "é".repeat(number % 11)));
         compare(&format!("PFADD {key}{}", String::from_iter(elements)))?;
         for line in [
             "GET a",
@@ -80,6 +81,7 @@ fn a_hyperloglog_has_the_bytes_and_the_counts_of_redis() -> Result<()> {
         }
         lengths.push(compare("STRLEN a")?.to_string());
     }
+
     // From the shortest sparse value to a dense one.
     assert_eq!([&lengths[0], &lengths[31]], ["18", "12304"]);
     Ok(())

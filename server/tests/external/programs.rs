@@ -32,7 +32,7 @@ pub struct Redis(Child, pub u16);
 
 impl Redis {
     pub fn start() -> Result<Redis> {
-        // SORT compares texts by the locale.
+        // SORT compares strings by the locale.
         Redis::start_with(Command::new(redis_server()).env("LC_ALL", "C"))
     }
 

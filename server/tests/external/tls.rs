@@ -20,7 +20,7 @@ fn tls_admits_only_the_clusters_authority_and_is_renewed_without_a_restart() -> 
         )
     };
     certs(&own).and(certs(&other))?;
-    // It trusts both authorities, so only the others can refuse it.
+    // It trusts both CAs, so only the others can refuse it.
     fs::create_dir(&forged)?;
     fs::write(
         forged.join("ca.crt"),
@@ -64,7 +64,7 @@ fn tls_admits_only_the_clusters_authority_and_is_renewed_without_a_restart() -> 
     assert_eq!(cli(1, &["SETRANGE", "large", "999999", "x"])?, "1000000\n");
     assert_eq!(cli(2, &["GET", "large"])?.len(), 1_000_001);
 
-    // A renewal with the cluster's authority lets the third server in.
+    // A renewal with the cluster's CA lets the third server in.
     ["ca.crt", "ca.key"]
         .iter()
         .try_for_each(|name| fs::copy(own.join(name), forged.join(name)).map(drop))?;

@@ -30,7 +30,7 @@ fn every_entry_has_the_same_answer_work_and_digests() -> Result<()> {
     Ok(())
 }
 
-/// A command for the server whose folder is `n1` in `place`, and that server's port for clients.
+/// A command for the server whose directory is `n1` in `place`, and that server's port for clients.
 fn server(verb: &str, place: &Path, cluster: &str, servers: u16) -> (Command, u16) {
     let ports = free_ports(1 + servers);
     let addresses = Vec::from_iter(ports.iter().map(|port| format!("127.0.0.1:{port}")));
@@ -81,7 +81,7 @@ fn compare_data(verb: &str, from: &Path, flags: &[&str], data: &Path) -> Result<
     })
 }
 
-/// The last entry that a snapshot in the folder covers, or 0.
+/// The last entry that a snapshot in the directory covers, or 0.
 fn newest_snapshot(folder: &Path) -> Result<u64> {
     let covered = |name: &str| {
         let (index, _) = name
@@ -96,7 +96,7 @@ fn newest_snapshot(folder: &Path) -> Result<u64> {
 }
 
 /// A server shows its digests only in a snapshot, so it is made to take one of all that is
-/// committed. It has no leader, so a cluster that is rescued from its folder shows the data.
+/// committed. It has no leader, so a cluster that is rescued from its directory shows the data.
 fn compare_folder(folder: &Path) -> Result<()> {
     let place = tempfile::tempdir()?;
     let dir = place.path().join("n1");
@@ -161,7 +161,7 @@ fn the_recordings_have_the_same_effects() -> Result<()> {
     Ok(())
 }
 
-/// The recording of a cluster at its end, as the page plays it.
+/// The recording of a cluster at its end, as the playground plays it.
 fn played(version: &str) -> Result<Session> {
     let file = fs::read(release(version).join("cluster.flotilla"))?;
     let mut session = Session::recorded(Recording::open(&file.into())?);
@@ -189,6 +189,7 @@ fn the_recorded_commands_of_clients_are_listed() -> Result<()> {
     let mut query = SentQuery::default();
     (query.skip, query.limit) = (Some(0), usize::MAX);
     assert_eq!(session.sent(&query).total, 83);
+
     query.text = "job:3".into();
     let rows = session.sent(&query).rows;
     let [script, pop, add, _read] = &rows[..] else {

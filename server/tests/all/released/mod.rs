@@ -36,7 +36,7 @@ fn copy_folder(from: &Path, to: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Computes a checksum of the names and contents of everything in a folder.
+/// Computes a checksum of the names and contents of everything in a directory.
 fn checksum(path: &Path, mut sum: u32) -> Result<u32> {
     if path.is_file() {
         return Ok(crc32c_append(sum, &fs::read(path)?));
@@ -86,10 +86,11 @@ fn settings_of(path: &Path) -> Result<()> {
     let all = given.all_settings()?;
     assert_eq!(all.reads, Consistency::Lease);
     assert_eq!(all.request_timeout, Duration::secs(30));
+
     let mut found = BTreeMap::new();
     for (table, declared) in all.core.clone().tables() {
         let settings = declared.settings().into_iter();
-        found.extend(settings.map(|one| (format!("{table}.{}", one.name), one.given)));
+        found.extend(settings.map(|setting| (format!("{table}.{}", setting.name), setting.given)));
     }
     let cache = all.cache.of_new_cluster(&all.core.cache).named();
     found.extend(
@@ -97,6 +98,7 @@ fn settings_of(path: &Path) -> Result<()> {
             .into_iter()
             .map(|(name, value)| (format!("cache.{name}"), value)),
     );
+
     let file: toml::Table = fs::read_to_string(path)?.parse()?;
     for (table, values) in &file {
         for (name, value) in values.as_table().into_iter().flatten() {
@@ -113,7 +115,8 @@ fn settings_of(path: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Each folder is named after the formats of its files. The release wrote the newest and read all.
+/// Each directory is named after the formats of its files. The release wrote the newest and read
+/// all.
 #[test]
 fn every_data_folder_opens_whole() -> Result<()> {
     for format in ["log-2-snapshot-3", "log-2-snapshot-4", "log-2-snapshot-5"] {
@@ -129,9 +132,10 @@ fn every_data_folder_opens_whole() -> Result<()> {
 /// `SET later x EX 86400`.
 fn serve(data: &Path) -> Result<()> {
     let place = tempfile::tempdir()?;
-    // `server.toml` names this folder.
+    // `server.toml` names this directory.
     copy_folder(data, &place.path().join("n1"))?;
     fs::copy(released("server.toml"), place.path().join("server.toml"))?;
+
     let [port, peer_port] = free_ports(2)[..] else {
         unreachable!("two were wanted");
     };
@@ -142,11 +146,13 @@ fn serve(data: &Path) -> Result<()> {
         .current_dir(place.path())
         .stdin(Stdio::piped())
         .spawn()?;
+
     let mut client = wait_for("the server to listen", || {
         Client::connect(port, PATIENCE).ok()
     })?;
     let mut ask = |line: &str| client.ask(&line.split(' ').collect::<Vec<_>>());
     let bulk = |text: &str| Reply::Bulk(text.to_owned().into());
+
     let keys = (1..=40).filter(|key| *key != 7);
     for key in keys {
         assert_eq!(
@@ -163,6 +169,7 @@ fn serve(data: &Path) -> Result<()> {
     };
     ensure!((86_000..=86_400).contains(&left), "{left} s are left");
     assert_eq!(ask("DBSIZE")?, Reply::Integer(44));
+
     drop(server.stdin.take());
     ensure!(server.wait()?.success());
     Ok(())

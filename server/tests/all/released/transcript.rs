@@ -1,4 +1,4 @@
-//! What each entry of a log does, as text. Released folders have this text, so its form never
+//! What each entry of a log does, as text. Released directories have this text, so its form never
 //! changes.
 
 use anyhow::{Context, Result};
@@ -27,7 +27,7 @@ fn recovered(folder: &Path) -> Result<Recovered> {
 }
 
 /// The digests of entries and of effects after each committed entry, as a replica that starts from
-/// the folder computes them.
+/// the directory computes them.
 pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
     let mut config = Config::default();
     // One entry in each step.
@@ -40,12 +40,14 @@ pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
         mutants: Mutants::default(),
         snapshots_in_files: false,
     };
+
     let disk = DirectoryReader::open(folder)?;
     let mut effects = Effects::default();
     let lua = Arc::new(Lua);
     let start = (Instant(0), &mut effects);
     let mut replica =
         Replica::start_with_scripts(Some(lua), config.into(), member, 1, &disk, start)?;
+
     let mut digests = BTreeMap::new();
     loop {
         let digest = replica.applied_digest();
@@ -58,8 +60,8 @@ pub fn digests(folder: &Path) -> Result<BTreeMap<Index, String>> {
     }
 }
 
-/// The committed commands of a folder without a snapshot, each with whether servers compare their
-/// contents there.
+/// The committed commands of a directory without a snapshot, each with whether servers compare
+/// their contents there.
 fn commands(folder: &Path) -> Result<Vec<(Index, StampedCommand, bool)>> {
     let log = recovered(folder)?;
     let mut commands = Vec::new();
@@ -82,6 +84,7 @@ pub fn transcript(folder: &Path) -> Result<String> {
     let mut cache = Cache::new(Default::default());
     let digests = digests(folder)?;
     let mut text = String::new();
+
     for (index, stamped, is_comparison) in commands(folder)? {
         let mut notices = Vec::new();
         let (applied, work) =
@@ -94,6 +97,7 @@ pub fn transcript(folder: &Path) -> Result<String> {
         let asked = cut(&asked);
         let answer = cut(&answer(&applied.answer));
         text += &format!("{index} work={work} {digests} {asked} => {answer}");
+
         for removed in &applied.removed {
             text += &format!(" {}:{}", variant(&removed.why), removed.key.escape_ascii());
         }

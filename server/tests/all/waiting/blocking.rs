@@ -17,6 +17,7 @@ fn waiting_writes_nothing_to_the_log_and_one_element_one_attempt() -> Result<()>
     }
     let before = entries()?;
     let term = number(&cluster, leader, "raft_term")?;
+
     let mut idle = Vec::new();
     for _ in 0..50 {
         idle.push(Client::to(cluster.port(follower))?);
@@ -25,6 +26,7 @@ fn waiting_writes_nothing_to_the_log_and_one_element_one_attempt() -> Result<()>
             .send("BLPOP jobs 0")?;
         wait_for_blocked(cluster.port(follower), idle.len())?;
     }
+
     for node in cluster.nodes().flat_map(|node| [node; 5]) {
         assert_eq!(ask(&cluster, node, "BRPOP a b 0.01")?, "(nil)");
         assert_eq!(ask(&cluster, node, "XREAD BLOCK 10 STREAMS s $")?, "(nil)");
@@ -34,6 +36,7 @@ fn waiting_writes_nothing_to_the_log_and_one_element_one_attempt() -> Result<()>
         assert_eq!(oldest.receive()?, format!("[jobs {job}]"));
     }
     wait_for_blocked(cluster.port(follower), 47)?;
+
     // On a busy machine, an election adds its entry and repeats a request.
     let elections = number(&cluster, leader, "raft_term")? - term;
     let written = entries()? - before;
@@ -60,11 +63,13 @@ fn a_wait_ends_with_its_client_and_by_an_operator() -> Result<()> {
         client.send(&format!("BLPOP jobs 0{behind}"))?;
         wait_for_blocked(port, 1).map(|()| (client, id))
     };
+
     let (mut client, _) = blocked(&"; PING".repeat(20_000))?;
     client.socket.shutdown(Shutdown::Write)?;
     assert_eq!(client.receive()?, "closed");
     drop(blocked("")?);
     wait_for_blocked(port, 0)?;
+
     for (command, reply) in [
         ("KILL ID #", "closed"),
         ("UNBLOCK #", "nil"),
@@ -83,12 +88,14 @@ fn a_wait_ends_with_its_client_and_by_an_operator() -> Result<()> {
         assert!(client.receive()?.contains(reply), "{command}");
         assert_eq!(ask(&cluster, 1, &format!("CLIENT UNBLOCK {id}"))?, "0");
     }
+
     for command in ["BLPOP", "UNSUBSCRIBE"] {
         let refused = ask(&cluster, 1, &format!("{command}{} 0", " k".repeat(10_001)))?;
         assert!(refused.contains("at most 10000"), "{refused}");
     }
     assert_eq!(ask(&cluster, 1, "RPUSH jobs 1")?, "1");
     assert_eq!(ask(&cluster, 1, "LPOP jobs")?, "1");
+
     let (mut client, _) = blocked("")?;
     cluster.stop(1)?;
     assert_eq!(client.receive()?, "closed");
@@ -140,6 +147,7 @@ fn each_element_goes_to_one_client_while_leaders_change() -> Result<()> {
             }
         }
     };
+
     let ports = cluster.ports().repeat(2);
     let workers = Vec::from_iter(
         ports
@@ -147,6 +155,7 @@ fn each_element_goes_to_one_client_while_leaders_change() -> Result<()> {
             .copied()
             .map(|port| thread::spawn(move || work(port))),
     );
+
     for round in 0..3 {
         let leader = cluster.wait_for_leader()?;
         let mut producer = Client::to(cluster.port(leader % 3 + 1))?;
@@ -158,14 +167,16 @@ fn each_element_goes_to_one_client_while_leaders_change() -> Result<()> {
         }
         cluster.signal(leader, "CONT")?;
         wait_for("the former leader to follow", || {
-            cluster.leader().filter(|it| *it != leader)
+            cluster.leader().filter(|node| *node != leader)
         })?;
     }
+
     Client::to(ports[0])?.ask(&format!("RPUSH jobs{}", " end".repeat(ports.len())))?;
     let mut taken = Vec::new();
     for worker in workers {
         taken.extend(worker.join().expect("no worker panics")?);
     }
+
     assert_eq!(taken.len(), JOBS);
     let expected = BTreeSet::from_iter((0..JOBS).map(|job| job.to_string()));
     assert_eq!(BTreeSet::from_iter(taken), expected);

@@ -52,6 +52,7 @@ fn what_is_undone_publishes_nothing_and_a_message_passes_a_blocked_command() -> 
     wait_for_blocked(cluster.port(1), 1)?;
     let listed = ask(&cluster, 1, "CLIENT LIST TYPE pubsub")?;
     assert!(listed.contains(" flags=Pb db=0 sub=1 psub=0 ") && listed.lines().count() == 1);
+
     for line in ["MULTI", "PUBLISH news transaction", "INCRBY k x"] {
         other.ask(line)?;
     }
@@ -61,6 +62,7 @@ fn what_is_undone_publishes_nothing_and_a_message_passes_a_blocked_command() -> 
     assert!(other.ask(script)?.contains("are accepted"));
     assert_eq!(other.ask("PUBLISH news kept")?, "1");
     assert_eq!(both.receive()?, "[message news kept]");
+
     other.ask("MULTI")?;
     assert!(
         other
@@ -75,6 +77,7 @@ fn all_subscribers_get_all_messages_in_one_order_while_leaders_change() -> Resul
     let (mut cluster, _place) = three(&["request_timeout=60s"])?;
     let subscribers = cluster.nodes().map(|node| subscriber(&cluster, node));
     let mut subscribers = subscribers.collect::<Result<Vec<_>>>()?;
+
     let mut sent = 0;
     for _ in 0..2 {
         let leader = cluster.wait_for_leader()?;
@@ -91,9 +94,10 @@ fn all_subscribers_get_all_messages_in_one_order_while_leaders_change() -> Resul
         sent += 100;
         cluster.signal(leader, "CONT")?;
         wait_for("the former leader to follow", || {
-            cluster.leader().filter(|it| *it != leader)
+            cluster.leader().filter(|node| *node != leader)
         })?;
     }
+
     for subscriber in &mut subscribers {
         for number in 0..sent {
             assert_eq!(subscriber.receive()?, format!("[message news {number}]"));
@@ -127,12 +131,15 @@ fn subscriptions_end_with_their_client_and_with_their_server() -> Result<()> {
     let _stays = subscriber(&cluster, 1)?;
     drop(subscriber(&cluster, 2)?);
     wait_for_count(&cluster, 1, 1)?;
+
     let _stopped = subscriber(&cluster, 2)?;
     cluster.stop(2).and(wait_for_count(&cluster, 1, 1))?;
     cluster.start(2).and(cluster.wait_until_whole())?;
+
     let _killed = subscriber(&cluster, 2)?;
     cluster.kill(2).and(wait_for_count(&cluster, 1, 2))?;
     cluster.start(2).and(wait_for_count(&cluster, 1, 1))?;
+
     let mut removed = subscriber(&cluster, 3)?;
     cluster.wait_until_whole()?;
     operate(&cluster, 1, "member remove 3")?;
@@ -190,12 +197,14 @@ fn a_leader_announces_a_message_at_once_also_in_a_replay() -> Result<()> {
         ask(&cluster, 1, "FLOTILLA TRANSFER 1").ok()?;
         cluster.leader().filter(|leader| *leader == 1)
     })?;
+
     let mut subscribers = [subscriber(&cluster, 1)?, subscriber(&cluster, 2)?];
     assert_eq!(ask(&cluster, 1, "PUBLISH news hello")?, "2");
     for subscriber in &mut subscribers {
         assert_eq!(subscriber.receive()?, "[message news hello]");
     }
     cluster.stop(1)?;
+
     let mut announced = Vec::new();
     replay(&std::fs::read(&file)?, |effects| {
         for response in &effects.answers {
@@ -206,7 +215,7 @@ fn a_leader_announces_a_message_at_once_also_in_a_replay() -> Result<()> {
             {
                 let mut sent = effects.messages.iter().map(|envelope| &envelope.message);
                 announced.push(sent.any(
-                    |it| matches!(it, Message::AppendRequest(append) if append.commit >= index),
+                    |message| matches!(message, Message::AppendRequest(append) if append.commit >= index),
                 ));
             }
         }

@@ -106,6 +106,7 @@ pub fn draw(row: &Command, step: u64, rng: &mut Rng) -> Vec<Bytes> {
         }
         _ => random_word(name, rng),
     });
+
     let at = rng.between(1, words.len() as u64) as usize;
     match rng.below(16) {
         0 | 1 if at < words.len() => words[at] = pick(WRONG, rng).into(),

@@ -59,6 +59,7 @@ fn collections_outgrow_their_encodings_when_those_of_redis_do() -> Result<()> {
     let oracle = Oracle::start()?;
     let mut pair = oracle.pair(1)?;
     let long = "x".repeat(64);
+
     for (add, item, remove, scan) in [
         ("HSET", " # v", "HDEL k 1 2 3", "HSCAN"),
         ("SADD", " #", "SREM k 1 2 3", "SSCAN"),

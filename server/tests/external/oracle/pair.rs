@@ -61,7 +61,7 @@ impl Pair<'_> {
 
     /// What Flotilla counts for the keys of a command, in a full cache.
     fn memory(&mut self, words: &[Bytes]) -> Result<i64> {
-        let row = find(words).ok().filter(|_| self.is_full);
+        let row = if self.is_full { find(words).ok() } else { None };
         let mut sum = 0;
         for key in std::collections::BTreeSet::from_iter(row.iter().flat_map(|row| row.keys(words)))
         {
@@ -249,7 +249,7 @@ impl Pair<'_> {
         let members = |reply: &Value| match reply {
             Value::Array(all) | Value::Set(all) => all.clone(),
             Value::Nil => Vec::new(),
-            one => vec![one.clone()],
+            item => vec![item.clone()],
         };
         self.theirs
             .ask_words(&["COPY".into(), words[1].clone(), "copy".into()])?;
@@ -310,7 +310,7 @@ impl Pair<'_> {
         let theirs = self.theirs.ask("EXEC")?;
         // Flotilla must publish none of these events.
         self.with_events(Events::take_theirs)?;
-        let has_error = matches!(&theirs, Value::Array(all) if all.iter().any(|one| matches!(one, Value::Error(_))));
+        let has_error = matches!(&theirs, Value::Array(all) if all.iter().any(|reply| matches!(reply, Value::Error(_))));
         // An invalid SELECT ends a transaction before its watched keys are tested.
         ensure!(
             has_error
@@ -345,21 +345,23 @@ fn scan(connection: &mut Connection, words: &[Bytes]) -> Result<Vec<String>> {
         _ if has_word(&words, "NOVALUES") => (2, 1),
         _ => (2, 2),
     };
+
     words[at] = "0".into();
     while let Value::Array(page) = connection.ask_words(&words)?
         && let [Value::Bulk(cursor), Value::Array(found)] = &page[..]
     {
-        keys.extend(found.chunks(width).map(|one| match &one[1..] {
+        keys.extend(found.chunks(width).map(|item| match &item[1..] {
             [second] if float(second).is_some() => {
-                format!("{} {:?}", one[0], float(second).map(|it| it + 0.0))
+                format!("{} {:?}", item[0], float(second).map(|score| score + 0.0))
             }
-            _ => format!("{one:?}"),
+            _ => format!("{item:?}"),
         }));
         if cursor == "0" {
             break;
         }
         words[at] = cursor.clone();
     }
+
     keys.sort();
     keys.dedup();
     Ok(keys)

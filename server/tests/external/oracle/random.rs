@@ -24,6 +24,7 @@ fn compared_rows(oracle: &Oracle) -> Result<Vec<&'static Command>> {
             "xinfo" => "xinfo|stream",
             name => name,
         };
+
         if let Value::Array(ours) = pair.ours.ask(&format!("COMMAND INFO {}", row.name))?
             && let Value::Array(theirs) = pair.theirs.ask(&format!("COMMAND INFO {name}"))?
             && let ([Value::Array(ours)], [Value::Array(theirs)]) = (&ours[..], &theirs[..])
@@ -68,11 +69,12 @@ fn can_compare(pair: &mut Pair<'_>, row: &Command, words: &[Bytes]) -> Result<bo
             && !by_pattern
             && !["spop", "script", "pubsub", "xgroup", "xinfo"].contains(&row.name));
     }
+
     if by_name && let Some(key) = row.keys(words).last() {
         return pair.level_scores(key);
     }
     if by_pattern {
-        // Equal texts have no order, and neither has a set that is not compact.
+        // Equal strings have no order, and neither has a set that is not compact.
         let kind = pair.theirs.ask_words(&["TYPE".into(), words[1].clone()])?;
         let encoding =
             pair.theirs
@@ -81,6 +83,7 @@ fn can_compare(pair: &mut Pair<'_>, row: &Command, words: &[Bytes]) -> Result<bo
             kind != Value::status("set") || is_compact(&encoding) && pair.compares_order();
         return Ok(has_order && !has_word(words, "ALPHA"));
     }
+
     let wait = blocking(words).and_then(Result::ok);
     Ok(wait.is_none_or(|wait| wait.timeout.is_some_and(|time| time <= Duration::millis(5))))
 }
@@ -142,7 +145,9 @@ fn run(
                 _ => {}
             }
             sent.insert(row.name);
-            succeeded.extend((!failed && reply != Value::status("QUEUED")).then_some(row.name));
+            if !failed && reply != Value::status("QUEUED") {
+                succeeded.insert(row.name);
+            }
         }
     }
 

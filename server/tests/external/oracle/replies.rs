@@ -24,10 +24,11 @@ pub fn are_alike(row: Option<&Command>, ours: &Value, theirs: &Value) -> bool {
         } else {
             1
         };
-        let mut all = Vec::from_iter(all.chunks(width).map(|one| format!("{one:?}")));
+        let mut all = Vec::from_iter(all.chunks(width).map(|item| format!("{item:?}")));
         all.sort();
         all
     };
+
     match (ours, theirs) {
         (Value::Error(ours), Value::Error(theirs)) => {
             ours.split(' ').next() == theirs.split(' ').next()
@@ -132,6 +133,7 @@ fn are_alike_in_stream(ours: &Value, theirs: &Value) -> bool {
     let (Value::Array(one), Value::Array(other)) = (flat(ours), flat(theirs)) else {
         return ours == theirs;
     };
+
     // A pending entry ends with its time and its count.
     let time_at = matches!(
         one[..],
@@ -153,6 +155,7 @@ fn are_alike_in_stream(ours: &Value, theirs: &Value) -> bool {
             }
         }
     };
+
     std::mem::discriminant(ours) == std::mem::discriminant(theirs)
         && one.len() == other.len()
         && (0..one.len()).all(is_alike)
@@ -173,7 +176,7 @@ pub fn with_short_floats(reply: &Value) -> Value {
 fn is_same_score(ours: &Value, theirs: &Value) -> bool {
     let digits = theirs
         .to_string()
-        .matches(|it: char| it.is_ascii_digit())
+        .matches(|character: char| character.is_ascii_digit())
         .count();
     let has_same_layout = ours.to_string().contains('e') == theirs.to_string().contains('e');
     float(ours) == float(theirs) && (float(ours) == Some(0.0) || digits > 15 && has_same_layout)

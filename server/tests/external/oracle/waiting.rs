@@ -21,6 +21,7 @@ fn compare(cluster: &Cluster, dialogue: &str) -> Result<()> {
             client.ask(&format!("HELLO {version}"))?;
             client.ask("FLUSHALL")?;
         }
+
         let mut transcript = Vec::new();
         for line in dialogue
             .lines()
@@ -47,6 +48,7 @@ fn compare(cluster: &Cluster, dialogue: &str) -> Result<()> {
         }
         Ok(transcript)
     };
+
     for version in [2, 3] {
         let theirs = run(&[redis.1; 3], version)?;
         let ours = run(cluster.ports(), version)?;
