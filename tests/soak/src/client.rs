@@ -19,13 +19,13 @@ pub enum Reply {
 pub struct Client(BufReader<TcpStream>);
 
 impl Client {
-    /// Connects to a server on this machine. `patience` limits the wait for the connection and for
+    /// Connects to a server on this machine. `timeout` limits the wait for the connection and for
     /// each reply.
-    pub fn connect(port: u16, patience: Duration) -> io::Result<Client> {
+    pub fn connect(port: u16, timeout: Duration) -> io::Result<Client> {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-        let socket = TcpStream::connect_timeout(&address, patience)?;
+        let socket = TcpStream::connect_timeout(&address, timeout)?;
         socket.set_nodelay(true)?;
-        socket.set_read_timeout(Some(patience))?;
+        socket.set_read_timeout(Some(timeout))?;
         Ok(Client(BufReader::new(socket)))
     }
 
@@ -56,6 +56,7 @@ impl Client {
         let Some(line) = line.strip_suffix("\r\n") else {
             return Err(io::ErrorKind::UnexpectedEof.into());
         };
+
         let (kind, text) = line.split_at_checked(1).unwrap_or_default();
         let number = || text.parse::<i64>().map_err(io::Error::other);
         Ok(match kind {
@@ -85,8 +86,8 @@ impl Client {
         };
         let text = String::from_utf8_lossy(&text);
         let mut fields = text.lines().filter_map(|line| line.split_once(':'));
-        let found = fields.find(|(found, _)| *found == name);
-        let found = found.map(|(_, value)| value.to_owned());
-        found.ok_or_else(|| io::Error::other(format!("INFO has no {name}")))
+        let field = fields.find(|(key, _)| *key == name);
+        let value = field.map(|(_, value)| value.to_owned());
+        value.ok_or_else(|| io::Error::other(format!("INFO has no {name}")))
     }
 }

@@ -18,28 +18,31 @@ pub struct Cluster {
     dir: PathBuf,
     id: String,
     /// Settings as `name=value`.
-    set: Vec<String>,
-    clients: Vec<u16>,
-    peers: Vec<u16>,
+    settings: Vec<String>,
+    client_ports: Vec<u16>,
+    peer_ports: Vec<u16>,
     running: Vec<Option<Child>>,
 }
 
-/// Returns the path of the server, which `cargo xtask` builds into the same folder as this program.
+/// Returns the path of the server, which `cargo xtask` builds into the same directory as this
+/// program.
 pub fn built_server() -> Result<PathBuf> {
-    let own = std::env::current_exe()?;
-    Ok(own.with_file_name("flotilla").with_extension(EXE_EXTENSION))
+    let this_program = std::env::current_exe()?;
+    Ok(this_program
+        .with_file_name("flotilla")
+        .with_extension(EXE_EXTENSION))
 }
 
 impl Cluster {
-    /// Prepares the folders of new servers in `dir`.
-    pub fn new(program: &Path, dir: &Path, servers: u16, set: &[&str]) -> Result<Cluster> {
+    /// Prepares the directories of new servers in `dir`.
+    pub fn new(program: &Path, dir: &Path, servers: u16, settings: &[&str]) -> Result<Cluster> {
         let cluster = Cluster {
             program: program.into(),
             dir: dir.into(),
             id: format!("{:016x}", std::process::id()),
-            set: set.iter().map(|one| one.to_string()).collect(),
-            clients: free_ports(servers),
-            peers: free_ports(servers),
+            settings: settings.iter().map(|setting| setting.to_string()).collect(),
+            client_ports: free_ports(servers),
+            peer_ports: free_ports(servers),
             running: (0..servers).map(|_| None).collect(),
         };
         for node in cluster.nodes() {
@@ -54,16 +57,17 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Lists one more server for those that start from now on. It has no folder yet.
+    /// Lists one more server for those that start from now on. It has no directory yet.
     pub fn grow(&mut self) {
-        self.clients.extend(free_ports(1));
-        self.peers.extend(free_ports(1));
+        self.client_ports.extend(free_ports(1));
+        self.peer_ports.extend(free_ports(1));
         self.running.push(None);
     }
 
-    /// Makes all later commands and servers use this cluster id, and the folders in `dir`.
+    /// Makes all later commands and servers use this cluster id, and the directories in `dir`.
     pub fn rename(&mut self, id: &str, dir: &Path) -> Result<()> {
-        (self.id, self.dir) = (id.into(), dir.into());
+        self.id = id.into();
+        self.dir = dir.into();
         Ok(fs::create_dir_all(dir)?)
     }
 
@@ -72,7 +76,7 @@ impl Cluster {
         self.program = program.into();
     }
 
-    /// Runs `init` again for a server that is down, on an empty folder.
+    /// Runs `init` again for a server that is down, on an empty directory.
     pub fn init_again(&self, node: usize) -> Result<()> {
         fs::remove_dir_all(self.folder(node))?;
         ensure!(
@@ -84,8 +88,8 @@ impl Cluster {
 
     /// Waits until a server has logged this.
     pub fn wait_for_log(&self, node: usize, text: &str) -> Result<()> {
-        let has = || self.log(node).ok()?.contains(text).then_some(());
-        wait_for(&format!("n{node} to log \"{text}\""), has)
+        let has_logged = || self.log(node).ok()?.contains(text).then_some(());
+        wait_for(&format!("n{node} to log \"{text}\""), has_logged)
             .with_context(|| self.log(node).unwrap_or_default())
     }
 
@@ -98,16 +102,16 @@ impl Cluster {
     #[must_use]
     pub fn command(&self, name: &str, node: usize) -> Command {
         let address = |port: &u16| format!("127.0.0.1:{port}");
-        let servers: Vec<String> = self.peers.iter().map(address).collect();
+        let servers: Vec<String> = self.peer_ports.iter().map(address).collect();
         let mut command = Command::new(&self.program);
         command
             .args([name, "--cluster", &self.id, "--node", &node.to_string()])
-            .args(["--listen", &address(&self.clients[node - 1])])
+            .args(["--listen", &address(&self.client_ports[node - 1])])
             .args(["--servers", &servers.join(",")])
             .arg("--dir")
             .arg(self.folder(node));
-        for one in &self.set {
-            command.args(["--set", one]);
+        for setting in &self.settings {
+            command.args(["--set", setting]);
         }
         command
     }
@@ -124,17 +128,17 @@ impl Cluster {
 
     #[must_use]
     pub fn port(&self, node: usize) -> u16 {
-        self.clients[node - 1]
+        self.client_ports[node - 1]
     }
 
     #[must_use]
     pub fn ports(&self) -> &[u16] {
-        &self.clients
+        &self.client_ports
     }
 
     #[must_use]
     pub fn peer_port(&self, node: usize) -> u16 {
-        self.peers[node - 1]
+        self.peer_ports[node - 1]
     }
 
     pub fn start(&mut self, node: usize) -> Result<()> {
@@ -192,7 +196,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Kills a server, and deletes its folder.
+    /// Kills a server, and deletes its directory.
     pub fn wipe(&mut self, node: usize) -> Result<()> {
         self.kill(node)?;
         Ok(fs::remove_dir_all(self.folder(node))?)

@@ -64,7 +64,7 @@ pub fn max_silence(servers: u16) -> Micros {
 
 const CLIENTS: u32 = 12;
 /// How long a server stays away.
-const AWAY: Duration = Duration::from_millis(1_500);
+const FAULT_DURATION: Duration = Duration::from_millis(1_500);
 const CALM: Duration = Duration::from_millis(500);
 
 #[derive(Debug)]
@@ -120,7 +120,7 @@ pub fn round(cluster: &mut Cluster, fault: Fault, name: &str) -> Result<Round> {
             fs::remove_dir_all(cluster.folder(node))?;
         }
     }
-    sleep(AWAY);
+    sleep(FAULT_DURATION);
 
     let end = clock.now();
     match fault {

@@ -120,11 +120,23 @@ struct Shared {
     /// Workers take no job for now.
     is_held: AtomicBool,
     /// How many more pushes may be acknowledged for now.
-    allowed: AtomicUsize,
+    permits: AtomicUsize,
     next_job: AtomicUsize,
     acknowledged: Mutex<Vec<usize>>,
     /// How often each job was done.
     done: Mutex<BTreeMap<usize, usize>>,
+}
+
+impl Shared {
+    /// Takes a permit for one push. Fails if none is left, or if another thread interferes.
+    fn take_permit(&self) -> bool {
+        let left = self.permits.load(Relaxed);
+        left > 0
+            && self
+                .permits
+                .compare_exchange(left, left - 1, Relaxed, Relaxed)
+                .is_ok()
+    }
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -136,7 +148,7 @@ pub fn run(store: &mut dyn Store, plan: Plan) -> Result<Outcome> {
         connect: store.connector(TIMEOUT),
         is_over: AtomicBool::new(false),
         is_held: AtomicBool::new(false),
-        allowed: AtomicUsize::new(0),
+        permits: AtomicUsize::new(0),
         next_job: AtomicUsize::new(0),
         acknowledged: Mutex::default(),
         done: Mutex::default(),
@@ -150,7 +162,7 @@ pub fn run(store: &mut dyn Store, plan: Plan) -> Result<Outcome> {
         for number in 0..WORKERS {
             scope.spawn(move || Connection::new(shared, number).work(&list_of(number)));
         }
-        let failovers = direct(store, plan, shared);
+        let failovers = inject_failures(store, plan, shared);
         shared.is_over.store(true, Relaxed);
         failovers
     })?;
@@ -176,7 +188,7 @@ fn list_of(worker: usize) -> String {
 }
 
 /// Lets the leaders fail. After each share of the jobs, it waits until the store has none left.
-fn direct(store: &mut dyn Store, plan: Plan, shared: &Shared) -> Result<Vec<Duration>> {
+fn inject_failures(store: &mut dyn Store, plan: Plan, shared: &Shared) -> Result<Vec<Duration>> {
     let share = plan.jobs / plan.failures;
     let mut failovers = Vec::new();
     let wait_for_jobs = |count: usize| {
@@ -195,8 +207,9 @@ fn direct(store: &mut dyn Store, plan: Plan, shared: &Shared) -> Result<Vec<Dura
         let leader = wait_for("a leader", || store.leader(None))?;
         // Waiting workers do a job at once. Only one that is still in the queue can be lost.
         shared.is_held.store(round % 2 == 1, Relaxed);
-        shared.allowed.fetch_add(share, Relaxed);
+        shared.permits.fetch_add(share, Relaxed);
         wait_for_jobs(round * share + share / 2)?;
+
         let begin = Instant::now();
         match plan.failure {
             Failure::Kill => store.kill(leader)?,
@@ -204,6 +217,7 @@ fn direct(store: &mut dyn Store, plan: Plan, shared: &Shared) -> Result<Vec<Dura
         }
         wait_for("another leader", || store.leader(Some(leader)))?;
         failovers.push(begin.elapsed());
+
         shared.is_held.store(false, Relaxed);
         match plan.failure {
             Failure::Kill => store.start(leader)?,
@@ -268,52 +282,49 @@ impl Connection<'_> {
         let shared = self.shared;
         while !shared.is_over.load(Relaxed) {
             sleep(PAUSE);
-            let take = || {
-                let allowed = &shared.allowed;
-                let left = allowed.load(Relaxed);
-                left > 0
-                    && allowed
-                        .compare_exchange(left, left - 1, Relaxed, Relaxed)
-                        .is_ok()
-            };
-            if self.connected().is_some() && take() {
+            if self.connected().is_none() {
+                continue;
+            }
+
+            let has_permit = shared.take_permit();
+            if has_permit {
                 let job = shared.next_job.fetch_add(1, Relaxed);
                 match self.ask(&["LPUSH", QUEUE, &job.to_string()]) {
                     Some(_) => locked(&shared.acknowledged).push(job),
-                    None => drop(shared.allowed.fetch_add(1, Relaxed)),
+                    None => drop(shared.permits.fetch_add(1, Relaxed)),
                 }
             }
         }
     }
 
-    fn work(mut self, own: &str) {
+    fn work(mut self, worker_list: &str) {
         while !self.shared.is_over.load(Relaxed) {
             if self.shared.is_held.load(Relaxed) {
                 sleep(PAUSE);
                 continue;
             }
             if let Some(Reply::Bulk(job)) =
-                self.ask(&["BLMOVE", QUEUE, own, "RIGHT", "LEFT", "0.5"])
-                && self.finish(own, &job).is_some()
+                self.ask(&["BLMOVE", QUEUE, worker_list, "RIGHT", "LEFT", "0.5"])
+                && self.finish(worker_list, &job).is_some()
             {
                 continue;
             }
             // A move without a reply may have taken place, or may still do so.
-            if let Some(Reply::Array(jobs)) = self.ask(&["LRANGE", own, "0", "-1"]) {
+            if let Some(Reply::Array(jobs)) = self.ask(&["LRANGE", worker_list, "0", "-1"]) {
                 for job in jobs {
                     if let Reply::Bulk(job) = job {
-                        self.finish(own, &job);
+                        self.finish(worker_list, &job);
                     }
                 }
             }
         }
     }
 
-    fn finish(&mut self, own: &str, job: &[u8]) -> Option<Reply> {
+    fn finish(&mut self, worker_list: &str, job: &[u8]) -> Option<Reply> {
         let job = std::str::from_utf8(job).ok()?;
         *locked(&self.shared.done)
             .entry(job.parse().ok()?)
             .or_default() += 1;
-        self.ask(&["LREM", own, "1", job])
+        self.ask(&["LREM", worker_list, "1", job])
     }
 }

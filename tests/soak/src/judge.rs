@@ -61,6 +61,7 @@ pub fn judge(notes: &[Noted]) -> Verdict {
             }
         }
     }
+
     let unknown = |noted: &&Noted| {
         let unknown = OperationResult::GivenUp {
             may_have_been_applied: true,

@@ -49,10 +49,12 @@ pub fn run(plan: &Plan) -> Result<()> {
     ensure!(cfg!(target_os = "linux"), "lasting faults need Linux");
     let rows = Case::rows(plan.only);
     ensure!(!rows.is_empty(), "no round has such a name");
+
     let mut servers = Servers::new(plan.set)?;
     let mut rng = Rng::new(plan.seed);
     let begin = Instant::now();
     let mut outcomes = BTreeMap::<_, Vec<_>>::new();
+
     for (number, row) in rows.iter().cycle().enumerate() {
         if number >= rows.len() && begin.elapsed() >= plan.time {
             break;
@@ -77,14 +79,17 @@ pub fn run(plan: &Plan) -> Result<()> {
 
 fn report(outcomes: &BTreeMap<String, Vec<Outcome>>) -> Result<()> {
     println!("\n{:<40} rounds failed  longest outage", "fault, role");
-    let mut all_failed = 0;
+    let mut total_failed = 0;
     for (row, outcomes) in outcomes {
-        let failed = outcomes.iter().filter(|it| !it.failures.is_empty()).count();
-        let outage = seconds(outcomes.iter().filter_map(|it| it.outage).max());
+        let failed = outcomes
+            .iter()
+            .filter(|outcome| !outcome.failures.is_empty())
+            .count();
+        let outage = seconds(outcomes.iter().filter_map(|outcome| outcome.outage).max());
         println!("{row:<40} {:>6} {failed:>6} {outage:>15}", outcomes.len());
-        all_failed += failed;
+        total_failed += failed;
     }
-    ensure!(all_failed == 0, "{all_failed} of the rounds failed");
+    ensure!(total_failed == 0, "{total_failed} of the rounds failed");
     Ok(())
 }
 
@@ -98,16 +103,16 @@ fn round(servers: &mut Servers, case: Case) -> Result<Outcome> {
     servers.start(case)?;
     let ports = servers.cluster.ports().to_vec();
     let watch = Watch::start(&ports, &servers.http);
-    wait_until_well(&watch, "before the fault")?;
+    wait_until_healthy(&watch, "before the fault")?;
     let leader = servers.cluster.wait_for_leader()?;
     let broken = case.broken(leader);
     let load = Load::start(&ports, 3, "r", Clock::start());
     let overload = case.is_overloaded.then(|| Overload::start(&ports));
     sleep(Duration::from_secs(1));
 
-    let fault = servers.cause(case, &broken);
+    let fault = servers.inject_fault(case, &broken);
     let begin = Instant::now();
-    while fault.is_ok() && goes_on(begin, &watch) {
+    while fault.is_ok() && fault_continues(begin, &watch) {
         sleep(Duration::from_secs(1));
         load.spread();
     }
@@ -117,7 +122,7 @@ fn round(servers: &mut Servers, case: Case) -> Result<Outcome> {
     let ended = fault.and_then(|throttle| servers.end_fault(case, throttle));
 
     let mut outcome = checks::judge(case, &broken, &seen, &during);
-    let recovered = wait_until_well(&watch, "after the fault");
+    let recovered = wait_until_healthy(&watch, "after the fault");
     drop(watch);
     // A client panics at a reply that it can't explain.
     let notes = thread::spawn(|| load.finish()).join();
@@ -126,16 +131,20 @@ fn round(servers: &mut Servers, case: Case) -> Result<Outcome> {
     let answers = verdict.as_ref().map_or(0, |verdict| verdict.answers);
     let linearizable = verdict.and_then(|verdict| verdict.ensure_linearizable());
     let memory = servers.peak_memory();
+
     println!(
         "{:<64} outage {:>6}, {:>3} MB, {answers:>5} answers",
         case.to_string(),
         seconds(outcome.outage),
         memory.as_ref().map_or(0, |bytes| bytes >> 20),
     );
+
     let memory = memory.and_then(checks::memory);
     let results = [ended, recovered, linearizable, memory];
     let errors = results.into_iter().filter_map(Result::err);
-    outcome.failures.extend(errors.map(|it| format!("{it:#}")));
+    outcome
+        .failures
+        .extend(errors.map(|error| format!("{error:#}")));
     if !outcome.failures.is_empty() {
         let health = watch::describe(&seen);
         let context = format!("n{leader} led, and {broken:?} had the fault. At its end:{health}");
@@ -144,19 +153,19 @@ fn round(servers: &mut Servers, case: Case) -> Result<Outcome> {
     Ok(outcome)
 }
 
-fn goes_on(begin: Instant, watch: &Watch) -> bool {
+fn fault_continues(begin: Instant, watch: &Watch) -> bool {
     let undecided = Duration::from_secs(3)..SHORTEST_FAULT;
     let is_undecided = |last: Instant| undecided.contains(&last.elapsed());
     let seen = watch.seen();
-    let mut last_successes = seen.iter().flat_map(watch::Seen::last_successes);
+    let mut last_successes = seen.iter().flat_map(watch::Observations::last_successes);
     begin.elapsed() < SHORTEST_FAULT
         || begin.elapsed() < LONGEST_FAULT && last_successes.any(is_undecided)
 }
 
 /// Waits until each server takes writes, is ready, and has no critical alert.
-fn wait_until_well(watch: &Watch, when: &str) -> Result<()> {
+fn wait_until_healthy(watch: &Watch, when: &str) -> Result<()> {
     let begin = Instant::now();
-    let are_well = || watch.seen().iter().all(|seen| seen.is_well_since(begin));
-    wait_for("all servers to be well", || are_well().then_some(()))
+    let are_healthy = || watch.seen().iter().all(|seen| seen.is_healthy_since(begin));
+    wait_for("all servers to be well", || are_healthy().then_some(()))
         .map_err(|error| anyhow!("{when}: {error}:{}", watch::describe(&watch.seen())))
 }

@@ -17,12 +17,12 @@ use std::thread::{self, JoinHandle};
 use std::time;
 
 /// Keys that all clients use.
-const SHARED: u64 = 12;
+const SHARED_KEYS: u64 = 12;
 
 /// Pairs of keys that they write and read together.
 const PAIRS: u64 = 4;
 /// After this time a client asks the next server.
-const PATIENCE_WITH_SERVER: time::Duration = time::Duration::from_secs(1);
+const SERVER_TIMEOUT: time::Duration = time::Duration::from_secs(1);
 const RECONNECT_PAUSE: time::Duration = time::Duration::from_millis(20);
 /// The pause between a client's requests. It keeps the history small enough to be checked.
 const PAUSE: time::Duration = time::Duration::from_millis(4);
@@ -79,14 +79,14 @@ struct Worker {
     id: ClientId,
     clock: Clock,
     ports: Vec<u16>,
-    /// The place of the server to ask.
+    /// The index of the server to ask.
     server: usize,
     connection: Option<Client>,
     rng: Rng,
     /// Names the keys of this load.
     name: String,
     /// How many keys of its own it has written.
-    own: u64,
+    own_keys: u64,
     notes: Vec<Noted>,
 }
 
@@ -106,18 +106,19 @@ impl Load {
                 connection: None,
                 rng: Rng::new(u64::from(id)),
                 name: name.into(),
-                own: 0,
+                own_keys: 0,
                 notes: Vec::new(),
             };
             let stop = Arc::clone(&stop);
             let spreads = Arc::clone(&spreads);
             thread::spawn(move || {
                 let first = worker.server;
-                let mut seen = 0;
+                let mut spreads_seen = 0;
                 while !stop.load(Ordering::Relaxed) {
-                    if seen < spreads.load(Ordering::Relaxed) {
-                        seen += 1;
-                        (worker.server, worker.connection) = (first, None);
+                    if spreads_seen < spreads.load(Ordering::Relaxed) {
+                        spreads_seen += 1;
+                        worker.server = first;
+                        worker.connection = None;
                     }
                     worker.request_any();
                     thread::sleep(PAUSE);
@@ -155,7 +156,7 @@ impl Load {
         let readers: Vec<_> = readers.collect();
         let notes = readers
             .into_iter()
-            .map(|one| one.join().expect("a client has a bug"));
+            .map(|reader| reader.join().expect("a client has a bug"));
         let mut notes: Vec<Noted> = notes.flatten().collect();
         // If a request and an answer have the same time, the request may have been first.
         notes.sort_by_key(|noted| (noted.at, matches!(noted.what, What::Got(_))));
@@ -223,16 +224,16 @@ impl Worker {
 
     fn draw(&mut self) -> Operation {
         let kind = self.rng.below(20);
-        let place = self.rng.below(SHARED);
-        // Numbers and texts have keys of their own, so that no request fails.
-        let number = format!("{}:number:{place}", self.name);
-        let key = format!("{}:text:{place}", self.name);
+        let index = self.rng.below(SHARED_KEYS);
+        // Numbers and strings have keys of their own, so that no request fails.
+        let number = format!("{}:number:{index}", self.name);
+        let key = format!("{}:text:{index}", self.name);
         let value = self.new_value();
 
         match kind {
             0..10 => {
-                self.own += 1;
-                let key = self.own_key(self.own);
+                self.own_keys += 1;
+                let key = self.own_key(self.own_keys);
                 let ttl = None;
                 Operation::Put { key, value, ttl }
             }
@@ -314,7 +315,7 @@ impl Worker {
 
     fn connection(&mut self) -> io::Result<&mut Client> {
         if self.connection.is_none() {
-            let client = Client::connect(self.ports[self.server], PATIENCE_WITH_SERVER)?;
+            let client = Client::connect(self.ports[self.server], SERVER_TIMEOUT)?;
             self.connection = Some(client);
         }
         self.connection
@@ -326,17 +327,19 @@ impl Worker {
     fn read_back(&mut self) {
         let connection = Client::connect(self.ports[self.server], PATIENCE);
         let mut client = connection.expect("the cluster is whole");
-        let keys: Vec<String> = (1..=self.own).map(|number| self.own_key(number)).collect();
+        let keys: Vec<String> = (1..=self.own_keys)
+            .map(|number| self.own_key(number))
+            .collect();
         for keys in keys.chunks(PIPELINE) {
-            let mut asked = Vec::new();
+            let mut pending = Vec::new();
             for key in keys {
                 let operation = get(key.clone());
                 let at = self.clock.now();
                 self.note(at, What::Asked(operation.clone().into()));
                 client.send(&["GET", key]).expect("the cluster is whole");
-                asked.push((operation, at));
+                pending.push((operation, at));
             }
-            for (operation, at) in asked {
+            for (operation, at) in pending {
                 let reply = client.receive().expect("the cluster is whole");
                 let result = result(&operation, Some(reply));
                 self.answered(operation, at, result);

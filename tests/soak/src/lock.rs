@@ -61,6 +61,7 @@ impl Lockers {
         for client in self.clients {
             written.extend(client.join().expect("a client does not panic")?);
         }
+
         written.sort_unstable();
         let wrong = written
             .iter()
@@ -70,6 +71,7 @@ impl Lockers {
             wrong.is_none(),
             "the holders of the lock wrote {wrong:?} (found, expected)"
         );
+
         let counter = client.ask(&["INCRBY", "lock:counter", "0"])?;
         ensure!(
             counter == Reply::Integer(written.len() as i64),
@@ -91,18 +93,19 @@ impl Locker {
     /// keeps one name, because a request without an answer may still take the lock.
     fn run(mut self, number: usize, is_over: &AtomicBool) -> Result<Vec<i64>> {
         let name = format!("client{number}");
-        let own = format!("lock:written:{number}");
+        let own_key = format!("lock:written:{number}");
         let mut written = Vec::new();
         while !is_over.load(Ordering::Relaxed) {
             thread::sleep(PAUSE);
             let Reply::Integer(counter) = self.ask(&["EVAL", ACQUIRE, "0", &name])? else {
                 continue;
             };
+
             let released = self.ask(&[
                 "EVAL",
                 RELEASE,
                 "1",
-                &own,
+                &own_key,
                 &name,
                 &(counter + 1).to_string(),
             ])?;
@@ -120,7 +123,10 @@ impl Locker {
         for _ in 0..10_000 {
             match self.ask_once(words) {
                 Ok(Reply::Error(error)) if error.starts_with("ERR") => bail!("{error}"),
-                Ok(Reply::Error(_)) | Err(_) => (self.client, self.next) = (None, self.next + 1),
+                Ok(Reply::Error(_)) | Err(_) => {
+                    self.client = None;
+                    self.next += 1;
+                }
                 Ok(reply) => return Ok(reply),
             }
             thread::sleep(PAUSE);

@@ -85,7 +85,7 @@ fn main() -> Result<()> {
     let begin = Instant::now();
     let mut rounds = 0;
     let mut answers = 0;
-    let mut late = Vec::new();
+    let mut late_rounds = Vec::new();
     let mut silence = Micros::ZERO;
     let max_silence = max_silence(cli.servers);
     cluster.wait_until_whole()?;
@@ -113,11 +113,13 @@ fn main() -> Result<()> {
         if fault.is_kill() {
             silence = silence.max(round.silence);
             if round.silence > max_silence {
-                late.push(rounds);
+                late_rounds.push(rounds);
             }
         }
     }
-    periods.extend((usage.files > 0).then_some(usage));
+    if usage.files > 0 {
+        periods.push(usage);
+    }
 
     println!("\n{} MB of values filled the cache.", bulk.finish() >> 20);
     println!(
@@ -137,8 +139,8 @@ fn main() -> Result<()> {
         "nothing failed, and the term went from {term:?} to {last_term:?}"
     );
     ensure!(
-        late.is_empty(),
-        "after the kills in rounds {late:?}, no client got an answer for more than {max_silence}"
+        late_rounds.is_empty(),
+        "after the kills in rounds {late_rounds:?}, no client got an answer for more than {max_silence}"
     );
     Ok(())
 }
@@ -153,6 +155,7 @@ fn run_jobs(cli: &Cli) -> Result<()> {
             Failure::Kill
         },
     };
+
     let dir = tempfile::tempdir()?;
     let mut set = Vec::from_iter(cli.set.iter().map(String::as_str));
     let outcome = if cli.sentinel {
@@ -163,6 +166,7 @@ fn run_jobs(cli: &Cli) -> Result<()> {
         cluster.start_all()?;
         jobs::run(&mut cluster, plan)?
     };
+
     println!("{outcome}\n");
     ensure!(outcome.lost == 0, "acknowledged jobs were lost");
     Ok(())
@@ -183,13 +187,14 @@ fn report(periods: &[Usage]) -> Result<()> {
             usage.files
         );
     }
-    let most = periods.iter().copied().fold(Usage::default(), Usage::max);
+
+    let peak = periods.iter().copied().fold(Usage::default(), Usage::max);
     ensure!(
-        most.peak_memory < 2 * MAXMEMORY + 200_000_000,
+        peak.peak_memory < 2 * MAXMEMORY + 200_000_000,
         "a server used too much memory"
     );
     ensure!(
-        most.folder < 5 * most.largest_snapshot + 600_000_000,
+        peak.folder < 5 * peak.largest_snapshot + 600_000_000,
         "a folder grew too large"
     );
     Ok(())

@@ -39,29 +39,29 @@ pub enum Passes {
 /// Carries the connections that one server opens to another.
 #[derive(Default)]
 pub struct Route {
-    there: Arc<Direction>,
-    back: Arc<Direction>,
+    to_server: Arc<Direction>,
+    to_caller: Arc<Direction>,
 }
 
 impl Route {
     /// Sets the bandwidth and delay. Each direction has the whole bandwidth, and half of the round
     /// trip.
     pub fn set_link(&self, link: Link) {
-        for direction in [&self.there, &self.back] {
+        for direction in [&self.to_server, &self.to_caller] {
             direction.set(link.bits_per_second, link.round_trip / 2);
         }
     }
 
     pub fn set_passes(&self, passes: Passes) {
-        for direction in [&self.there, &self.back] {
+        for direction in [&self.to_server, &self.to_caller] {
             direction.state().passes = passes;
         }
     }
 
     /// Flips a random bit in one of so many writes, in both directions. `None` ends that.
     pub fn set_damage(&self, one_in: Option<u64>) {
-        for direction in [&self.there, &self.back] {
-            direction.state().damages_one_in = one_in;
+        for direction in [&self.to_server, &self.to_caller] {
+            direction.state().corrupts_one_in = one_in;
         }
     }
 }
@@ -76,7 +76,7 @@ struct State {
     bytes_per_second: f64,
     delay: Duration,
     passes: Passes,
-    damages_one_in: Option<u64>,
+    corrupts_one_in: Option<u64>,
     /// When the link has carried all that it has taken.
     free_at: Instant,
 }
@@ -87,7 +87,7 @@ impl Default for State {
             bytes_per_second: f64::INFINITY,
             delay: Duration::ZERO,
             passes: Passes::All,
-            damages_one_in: None,
+            corrupts_one_in: None,
             free_at: Instant::now(),
         }
     }
@@ -100,7 +100,8 @@ impl Direction {
 
     fn set(&self, bits_per_second: u64, delay: Duration) {
         let mut state = self.state();
-        (state.bytes_per_second, state.delay) = (bits_per_second as f64 / 8.0, delay);
+        state.bytes_per_second = bits_per_second as f64 / 8.0;
+        state.delay = delay;
     }
 
     fn passes(&self, bytes: usize) -> bool {
@@ -111,8 +112,8 @@ impl Direction {
         }
     }
 
-    fn damage(&self, bytes: &mut [u8], rng: &mut Rng) {
-        let one_in = self.state().damages_one_in;
+    fn corrupt(&self, bytes: &mut [u8], rng: &mut Rng) {
+        let one_in = self.state().corrupts_one_in;
         if !bytes.is_empty() && one_in.is_some_and(|writes| rng.below(writes) == 0) {
             bytes[rng.below(bytes.len() as u64) as usize] ^= 1 << rng.below(8);
         }
@@ -138,7 +139,7 @@ impl Direction {
 /// A TCP proxy in front of one server. It accepts connections until it is dropped.
 pub struct Relay {
     port: u16,
-    behind: u16,
+    server_port: u16,
     /// The routes from n1, n2 and so on. The first also serves all callers that have none.
     routes: Arc<[Route]>,
     is_dropped: Arc<AtomicBool>,
@@ -150,7 +151,7 @@ impl Relay {
     pub fn start(cluster: &mut Cluster, node: usize, link: Link) -> Result<Relay> {
         let relay = Relay::listen(cluster.peer_port(node), 1)?;
         relay.routes[0]
-            .there
+            .to_server
             .set(link.bits_per_second, link.round_trip);
         cluster.start_with(node, &["--set", &relay.setting()])?;
         Ok(relay)
@@ -160,12 +161,12 @@ impl Relay {
     /// without limits.
     pub fn listen(port: u16, callers: usize) -> Result<Relay> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
-        let behind = free_ports(1)[0];
+        let server_port = free_ports(1)[0];
         let routes: Arc<[Route]> = (0..callers).map(|_| Route::default()).collect();
         let is_dropped = Arc::new(AtomicBool::new(false));
         let relay = Relay {
             port,
-            behind,
+            server_port,
             routes: Arc::clone(&routes),
             is_dropped: Arc::clone(&is_dropped),
         };
@@ -174,7 +175,7 @@ impl Relay {
             for socket in sockets.take_while(|_| !is_dropped.load(Relaxed)) {
                 let routes = Arc::clone(&routes);
                 // It fails while the server is down.
-                thread::spawn(move || connect(socket, behind, &routes));
+                thread::spawn(move || connect(socket, server_port, &routes));
             }
         });
         Ok(relay)
@@ -183,7 +184,7 @@ impl Relay {
     /// Returns the setting with which the server behind the relay must start.
     #[must_use]
     pub fn setting(&self) -> String {
-        format!("peer_listen=127.0.0.1:{}", self.behind)
+        format!("peer_listen=127.0.0.1:{}", self.server_port)
     }
 
     #[must_use]
@@ -194,7 +195,7 @@ impl Relay {
     /// Returns how many bytes the relay has carried to the server.
     #[must_use]
     pub fn bytes(&self) -> u64 {
-        let carried = |route: &Route| route.there.bytes.load(Relaxed);
+        let carried = |route: &Route| route.to_server.bytes.load(Relaxed);
         self.routes.iter().map(carried).sum()
     }
 }
@@ -210,16 +211,23 @@ impl Drop for Relay {
 fn connect(caller: TcpStream, port: u16, routes: &[Route]) -> io::Result<()> {
     let server = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
     caller.set_nodelay(true).and(server.set_nodelay(true))?;
-    let route = place_of(&caller).and_then(|place| routes.get(place));
-    let Route { there, back } = route.unwrap_or(&routes[0]);
-    forward(caller.try_clone()?, server.try_clone()?, Arc::clone(there));
-    forward(server, caller, Arc::clone(back));
+    let route = route_index(&caller).and_then(|index| routes.get(index));
+    let Route {
+        to_server,
+        to_caller,
+    } = route.unwrap_or(&routes[0]);
+    forward(
+        caller.try_clone()?,
+        server.try_clone()?,
+        Arc::clone(to_server),
+    );
+    forward(server, caller, Arc::clone(to_caller));
     Ok(())
 }
 
 /// The caller's number less one, from its greeting (`server/src/cluster/peer`), which it sends in
 /// one write.
-fn place_of(caller: &TcpStream) -> Option<usize> {
+fn route_index(caller: &TcpStream) -> Option<usize> {
     let mut greeting = [0; 40];
     let len = caller.peek(&mut greeting).ok()?;
     // Skips the name with the version, the length of the frame, their checksums, and its kind.
@@ -230,16 +238,18 @@ fn place_of(caller: &TcpStream) -> Option<usize> {
     usize::from(*hello.get(end_of_cluster + 1)?).checked_sub(1)
 }
 
-/// Bytes, and when they arrive.
-type Piece = (Vec<u8>, Instant);
+struct Piece {
+    bytes: Vec<u8>,
+    arrives_at: Instant,
+}
 
 fn forward(from: TcpStream, to: TcpStream, direction: Arc<Direction>) {
-    let (on_the_way, arrivals) = mpsc::channel();
-    thread::spawn(move || take(from, &on_the_way, &direction));
+    let (in_flight, arrivals) = mpsc::channel();
+    thread::spawn(move || take(from, &in_flight, &direction));
     thread::spawn(move || deliver(&arrivals, to));
 }
 
-fn take(mut from: TcpStream, on_the_way: &mpsc::Sender<Piece>, direction: &Direction) {
+fn take(mut from: TcpStream, in_flight: &mpsc::Sender<Piece>, direction: &Direction) {
     let mut buffer = vec![0; 1_000_000];
     let mut rng = Rng::new(direction.bytes.load(Relaxed));
     loop {
@@ -247,17 +257,20 @@ fn take(mut from: TcpStream, on_the_way: &mpsc::Sender<Piece>, direction: &Direc
         let turn = (turn as usize).clamp(1, buffer.len());
         // The end of the connection travels like a piece without bytes.
         let read = from.read(&mut buffer[..turn]).unwrap_or(0);
-        direction.damage(&mut buffer[..read], &mut rng);
-        let piece = (buffer[..read].into(), direction.carry(read));
-        if on_the_way.send(piece).is_err() || read == 0 {
+        direction.corrupt(&mut buffer[..read], &mut rng);
+        let piece = Piece {
+            bytes: buffer[..read].into(),
+            arrives_at: direction.carry(read),
+        };
+        if in_flight.send(piece).is_err() || read == 0 {
             return;
         }
     }
 }
 
 fn deliver(arrivals: &mpsc::Receiver<Piece>, mut to: TcpStream) -> io::Result<()> {
-    for (bytes, at) in arrivals {
-        sleep_until(at);
+    for Piece { bytes, arrives_at } in arrivals {
+        sleep_until(arrives_at);
         to.write_all(&bytes)?;
     }
     to.shutdown(Shutdown::Write)

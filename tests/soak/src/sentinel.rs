@@ -43,8 +43,12 @@ impl Sentinel {
             ports: free_ports(2 * SERVERS as u16),
             running: (0..2 * SERVERS).map(|_| None).collect(),
         };
+
         let master = all.ports[0];
-        let more = String::from_iter(set.iter().map(|one| one.replacen('=', " ", 1) + "\n"));
+        let more = String::from_iter(
+            set.iter()
+                .map(|setting| setting.replacen('=', " ", 1) + "\n"),
+        );
         for (node, port) in all.ports.clone().into_iter().enumerate() {
             let settings = match node {
                 0 => format!("{SERVER_SETTINGS}{more}"),
@@ -55,8 +59,9 @@ impl Sentinel {
                      sentinel failover-timeout {NAME} {FAILOVER_TIMEOUT}\n"
                 ),
             };
-            fs::create_dir(all.folder(node))?;
-            let file = all.folder(node).join("redis.conf");
+
+            fs::create_dir(all.directory(node))?;
+            let file = all.directory(node).join("redis.conf");
             fs::write(file, format!("bind 127.0.0.1\nport {port}\n{settings}"))?;
             Store::start(&mut all, node)?;
             wait_for("Redis to listen; are its settings right?", || {
@@ -66,7 +71,7 @@ impl Sentinel {
         Ok(all)
     }
 
-    fn folder(&self, node: usize) -> PathBuf {
+    fn directory(&self, node: usize) -> PathBuf {
         self.dir.join(node.to_string())
     }
 
@@ -81,25 +86,30 @@ impl Sentinel {
     /// Whether this Sentinel knows the others, and could promote either replica.
     fn is_ready(&self, sentinel: usize) -> Option<()> {
         let mut client = self.client(sentinel)?;
-        for (what, wanted) in [
+        for (subcommand, wanted) in [
             ("SENTINELS", &[("flags", "sentinel")][..]),
             (
                 "REPLICAS",
                 &[("flags", "slave"), ("master-link-status", "ok")],
             ),
         ] {
-            let Reply::Array(others) = client.ask(&["SENTINEL", what, NAME]).ok()? else {
+            let Reply::Array(others) = client.ask(&["SENTINEL", subcommand, NAME]).ok()? else {
                 return None;
             };
-            let is_well =
-                |other: &&Reply| wanted.iter().all(|(name, value)| has(other, name, value));
-            (others.iter().filter(is_well).count() == SERVERS - 1).then_some(())?;
+            let is_healthy = |other: &&Reply| {
+                wanted
+                    .iter()
+                    .all(|(name, value)| has_field(other, name, value))
+            };
+            if others.iter().filter(is_healthy).count() != SERVERS - 1 {
+                return None;
+            }
         }
         Some(())
     }
 }
 
-fn has(fields: &Reply, name: &'static str, value: &'static str) -> bool {
+fn has_field(fields: &Reply, name: &'static str, value: &'static str) -> bool {
     let pair = [name, value].map(|text| Reply::Bulk(text.into()));
     matches!(fields, Reply::Array(fields) if fields.as_chunks().0.contains(&pair))
 }
@@ -149,9 +159,12 @@ impl Store for Sentinel {
                 let master = self.leader(None)?;
                 for replica in (0..SERVERS).filter(|node| *node != master) {
                     let mut client = self.client(replica)?;
-                    (client.info("master_port").ok()? == self.ports[master].to_string())
-                        .then_some(())?;
-                    (client.info("master_link_status").ok()? == "up").then_some(())?;
+                    let follows_master = client.info("master_port").ok()?
+                        == self.ports[master].to_string()
+                        && client.info("master_link_status").ok()? == "up";
+                    if !follows_master {
+                        return None;
+                    }
                 }
                 (SERVERS..2 * SERVERS).try_for_each(|sentinel| self.is_ready(sentinel))
             },
@@ -168,7 +181,9 @@ impl Store for Sentinel {
         command
             .arg("./redis.conf")
             .args((node >= SERVERS).then_some("--sentinel"));
-        command.current_dir(self.folder(node)).stdout(Stdio::null());
+        command
+            .current_dir(self.directory(node))
+            .stdout(Stdio::null());
         self.running[node] = Some(command.spawn().context("can't run redis-server")?);
         Ok(())
     }

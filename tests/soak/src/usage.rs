@@ -10,7 +10,7 @@ pub struct Usage {
     pub memory: u64,
     /// The highest resident memory since the start of the process.
     pub peak_memory: u64,
-    /// The size of the data directory, without files that were set aside.
+    /// The size of the data directory, without files that were quarantined.
     pub folder: u64,
     pub largest_snapshot: u64,
     /// The number of open files.
@@ -26,12 +26,14 @@ impl Usage {
             let line = line.with_context(|| format!("n{node} has ended"))?;
             Ok(line.trim_end_matches("kB").trim().parse::<u64>()? << 10)
         };
+
         let mut usage = Usage {
             memory: bytes("VmRSS:")?,
             peak_memory: bytes("VmHWM:")?,
             files: fs::read_dir(format!("/proc/{process}/fd"))?.count() as u64,
             ..Usage::default()
         };
+
         for file in fs::read_dir(cluster.folder(node))? {
             let file = file?;
             // It may be gone by now.

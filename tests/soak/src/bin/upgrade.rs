@@ -52,9 +52,9 @@ const FIELDS: [&str; 4] = ["last", "tokens", "burst", "rate"];
 
 fn main() -> Result<()> {
     let Cli { old, new, level } = Cli::parse();
-    replace(&old, &new, level)?;
+    rolling_upgrade(&old, &new, level)?;
     if level < Level::NEWEST.number() {
-        go_back_too_late(&old, &new)?;
+        downgrade_too_late(&old, &new)?;
     }
     Ok(())
 }
@@ -77,7 +77,7 @@ fn write_hash(cluster: &Cluster, key: &str) -> Result<Reply> {
     Ok(client.ask(&["HKEYS", key])?)
 }
 
-fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
+fn rolling_upgrade(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     let newest = Level::NEWEST.number();
     let dir = tempfile::tempdir()?;
     let mut cluster = Cluster::new(old, dir.path(), SERVERS, &SETTINGS)?;
@@ -97,11 +97,11 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
         println!("n{node} runs the new program");
         if node < last {
             elect(&mut cluster, node)?;
-            stays_at_its_level(&cluster, node, old_level)?;
+            ensure_level_stays(&cluster, node, old_level)?;
             restart(&mut cluster, &load, last, old)?;
             println!("  n{node} (new) was elected, and n{last} (old) caught up from a snapshot");
             elect(&mut cluster, last)?;
-            stays_at_its_level(&cluster, node, old_level)?;
+            ensure_level_stays(&cluster, node, old_level)?;
             restart(&mut cluster, &load, node, new)?;
             println!("  n{last} (old) was elected, and n{node} (new) caught up from a snapshot");
         }
@@ -153,10 +153,10 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
             "{log}"
         );
     }
-    let left = cluster.client(1)?.ask(&["TTL", "token"])?;
+    let ttl = cluster.client(1)?.ask(&["TTL", "token"])?;
     ensure!(
-        matches!(left, Reply::Integer(3_000..3_600)),
-        "the token has {left:?}"
+        matches!(ttl, Reply::Integer(3_000..3_600)),
+        "the token has {ttl:?}"
     );
     println!("each server caught up from a snapshot at level {newest}");
     println!("small hashes have kept their order: {hashes:?}");
@@ -177,7 +177,7 @@ fn replace(old: &Path, new: &Path, old_level: u8) -> Result<()> {
 
 /// Checks that a cluster of both programs stays at the release's feature level. `node` runs the new
 /// program.
-fn stays_at_its_level(cluster: &Cluster, node: usize, level: u8) -> Result<()> {
+fn ensure_level_stays(cluster: &Cluster, node: usize, level: u8) -> Result<()> {
     let mut client = cluster.client(node)?;
     if level < Level::NEWEST.number() {
         let refusal = raise(cluster, node, Level::NEWEST.number())?;
@@ -199,17 +199,18 @@ fn stays_at_its_level(cluster: &Cluster, node: usize, level: u8) -> Result<()> {
     Ok(())
 }
 
-/// Starts the release on the folder of a single server whose level was raised.
-fn go_back_too_late(old: &Path, new: &Path) -> Result<()> {
+/// Starts the release on the directory of a single server whose level was raised.
+fn downgrade_too_late(old: &Path, new: &Path) -> Result<()> {
     let dir = tempfile::tempdir()?;
     let mut cluster = Cluster::new(old, dir.path(), 1, &[])?;
-    let count = |cluster: &mut Cluster, program: &Path, flags: &[&str]| -> Result<Reply> {
-        cluster.use_program(program);
-        cluster.start_with(1, flags)?;
-        cluster.wait_until_whole()?;
-        Ok(cluster.client(1)?.ask(&["INCR", "starts"])?)
-    };
-    count(&mut cluster, old, &[])?;
+    let start_and_count =
+        |cluster: &mut Cluster, program: &Path, flags: &[&str]| -> Result<Reply> {
+            cluster.use_program(program);
+            cluster.start_with(1, flags)?;
+            cluster.wait_until_whole()?;
+            Ok(cluster.client(1)?.ask(&["INCR", "starts"])?)
+        };
+    start_and_count(&mut cluster, old, &[])?;
     cluster.stop(1)?;
 
     let cases = [
@@ -217,7 +218,7 @@ fn go_back_too_late(old: &Path, new: &Path) -> Result<()> {
         (&["--set", "snapshot.entries=1"], "cannot be restored"),
     ];
     for ((flags, refusal), starts) in cases.into_iter().zip(2..) {
-        ensure!(count(&mut cluster, new, flags)? == Reply::Integer(starts));
+        ensure!(start_and_count(&mut cluster, new, flags)? == Reply::Integer(starts));
         ensure!(raise(&cluster, 1, Level::NEWEST.number())? == ok());
         cluster.stop(1)?;
         let logged_before = cluster.log(1)?.len();
@@ -225,16 +226,16 @@ fn go_back_too_late(old: &Path, new: &Path) -> Result<()> {
         cluster.start(1)?;
         let process = cluster.process(1)?;
         let status = wait_for("the release to stop", || process.try_wait().ok()?)?;
-        let said = cluster.log(1)?.split_off(logged_before);
-        let why = said.lines().last().unwrap_or_default();
-        ensure!(!status.success(), "{said}");
+        let log = cluster.log(1)?.split_off(logged_before);
+        let why = log.lines().last().unwrap_or_default();
+        ensure!(!status.success(), "{log}");
         ensure!(
             why.contains(refusal) || why.contains("cannot be restored"),
-            "{said}"
+            "{log}"
         );
         println!("the release stops: {why}");
     }
-    ensure!(count(&mut cluster, new, &[])? == Reply::Integer(4));
+    ensure!(start_and_count(&mut cluster, new, &[])? == Reply::Integer(4));
     Ok(())
 }
 

@@ -11,7 +11,7 @@
 
 use super::case::{Case, Fault, Role};
 use super::servers::{MAXMEMORY, MAXMEMORY_CLIENTS};
-use super::watch::{Health, SIZES, Sample, Seen};
+use super::watch::{Health, Observations, SIZES, Sample};
 use super::{Outcome, seconds};
 use anyhow::{Result, ensure};
 use std::ops::Range;
@@ -21,7 +21,12 @@ use std::time::{Duration, Instant};
 pub const BOUND: Duration = Duration::from_secs(10);
 
 /// Checks service, readiness and alerts during a fault. `seen` ends with the fault.
-pub fn judge(case: Case, broken: &[usize], seen: &[Seen], during: &Range<Instant>) -> Outcome {
+pub fn judge(
+    case: Case,
+    broken: &[usize],
+    seen: &[Observations],
+    during: &Range<Instant>,
+) -> Outcome {
     let mut outage = None;
     let mut failures = Vec::new();
     for (node, seen) in (1..).zip(seen) {
@@ -55,8 +60,8 @@ pub fn judge(case: Case, broken: &[usize], seen: &[Seen], during: &Range<Instant
 
     let mut warnings = seen
         .iter()
-        .flat_map(Seen::health)
-        .flat_map(|it| &it.warnings);
+        .flat_map(Observations::health)
+        .flat_map(|health| &health.warnings);
     if puts_quorum_at_risk(case) && !warnings.any(|name| name == "quorum-at-risk") {
         failures.push("alerts: no server has quorum-at-risk".into());
     }
@@ -106,14 +111,14 @@ fn longest_gap(successes: &[Instant], during: &Range<Instant>) -> Duration {
 }
 
 /// What a server said whenever no write had succeeded there for [`BOUND`].
-fn health_without_service(seen: &Seen) -> impl Iterator<Item = &Health> {
-    let is_without = |sample: &&Sample| {
+fn health_without_service(seen: &Observations) -> impl Iterator<Item = &Health> {
+    let is_during_outage = |sample: &&Sample| {
         let successes = seen.successes.iter().flatten();
         // A server may know of its progress before the reply has reached the writer.
         let until = sample.answered_at + Duration::from_secs(1);
         let last = successes.filter(|at| **at < until).max();
         last.is_some_and(|last| *last + BOUND < sample.asked_at)
     };
-    let samples = seen.samples.iter().filter(is_without);
+    let samples = seen.samples.iter().filter(is_during_outage);
     samples.filter_map(|sample| sample.health.as_ref())
 }

@@ -28,48 +28,48 @@ pub struct Servers {
     pub cluster: Cluster,
     pub http: Vec<u16>,
     relays: Vec<Relay>,
-    set: Vec<String>,
+    settings: Vec<String>,
     rounds: u64,
     /// The lengths of the logs when the fault began.
-    logged: [usize; 3],
+    log_offsets: [usize; 3],
     mock: PathBuf,
-    place: TempDir,
+    temp_dir: TempDir,
 }
 
 impl Servers {
-    pub fn new(set: &[String]) -> Result<Servers> {
-        let place = tempfile::tempdir()?;
-        let mock = crate::mock_system::compile(place.path())?;
+    pub fn new(settings: &[String]) -> Result<Servers> {
+        let temp_dir = tempfile::tempdir()?;
+        let mock = crate::mock_system::compile(temp_dir.path())?;
         let limits = [
             &*format!("maxmemory={MAXMEMORY}"),
             &*format!("maxmemory-clients={MAXMEMORY_CLIENTS}"),
         ];
-        let cluster = Cluster::new(&built_server()?, place.path(), 3, &limits)?;
+        let cluster = Cluster::new(&built_server()?, temp_dir.path(), 3, &limits)?;
         let relay = |node| Relay::listen(cluster.peer_port(node), 3);
         Ok(Servers {
             relays: cluster.nodes().map(relay).collect::<Result<_>>()?,
             cluster,
             http: free_ports(3),
-            set: set.into(),
+            settings: settings.into(),
             rounds: 0,
-            logged: [0; 3],
+            log_offsets: [0; 3],
             mock,
-            place,
+            temp_dir,
         })
     }
 
     fn dir(&self) -> PathBuf {
-        self.place.path().join(self.rounds.to_string())
+        self.temp_dir.path().join(self.rounds.to_string())
     }
 
     /// Returns the path of a marker file. While it exists, no sync of this server returns.
-    fn hangs(&self, node: usize) -> PathBuf {
+    fn hang_marker(&self, node: usize) -> PathBuf {
         self.dir().join(format!("hangs{node}"))
     }
 
     /// Returns the path of a symbolic link. The server blocks on every path that contains the
     /// link's text.
-    fn blocked(&self, node: usize) -> PathBuf {
+    fn block_link(&self, node: usize) -> PathBuf {
         self.dir().join(format!("blocked{node}"))
     }
 
@@ -87,37 +87,42 @@ impl Servers {
         }
     }
 
-    /// Founds a new cluster.
+    /// Bootstraps a new cluster.
     pub fn start(&mut self, case: Case) -> Result<()> {
-        (self.rounds, self.logged) = (self.rounds + 1, [0; 3]);
+        self.rounds += 1;
+        self.log_offsets = [0; 3];
         let id = format!("{:08x}{:08x}", std::process::id(), self.rounds);
         self.cluster.rename(&id, &self.dir())?;
         self.reset_routes(case);
+
         for node in self.cluster.nodes() {
             fs::create_dir(self.cluster.folder(node))?;
             self.cluster.init_again(node)?;
             let http = format!("http=127.0.0.1:{}", self.http[node - 1]);
-            let mut set = vec![http, self.relays[node - 1].setting()];
-            set.extend(case.settings().into_iter().map(String::from));
-            set.extend(self.set.iter().cloned());
-            let flags = String::from_iter(set.iter().map(|one| format!(" --set '{one}'")));
+            let mut settings = vec![http, self.relays[node - 1].setting()];
+            settings.extend(case.settings().into_iter().map(String::from));
+            settings.extend(self.settings.iter().cloned());
+            let flags =
+                String::from_iter(settings.iter().map(|setting| format!(" --set '{setting}'")));
+
             let commands = format!(
                 "export LD_PRELOAD='{}' MOCK_DISK_HANGS='{}' MOCK_BLOCKED='{}'; set -- \"$@\"{flags}",
                 self.mock.display(),
-                self.hangs(node).display(),
-                self.blocked(node).display(),
+                self.hang_marker(node).display(),
+                self.block_link(node).display(),
             );
             self.cluster.start_after(node, &commands)?;
         }
         self.cluster.wait_until_whole()
     }
 
-    pub fn cause(&mut self, case: Case, broken: &[usize]) -> Result<Option<Throttle>> {
-        self.logged = [1, 2, 3].map(|node| self.cluster.log(node).map_or(0, |log| log.len()));
+    pub fn inject_fault(&mut self, case: Case, broken: &[usize]) -> Result<Option<Throttle>> {
+        self.log_offsets = [1, 2, 3].map(|node| self.cluster.log(node).map_or(0, |log| log.len()));
         let node = broken[0];
         let touches = |from, to| from == node || to == node;
         let pass = |passes, wanted: &dyn Fn(usize, usize) -> bool| {
-            self.routes(wanted).for_each(|it| it.set_passes(passes));
+            self.routes(wanted)
+                .for_each(|route| route.set_passes(passes));
         };
 
         match case.fault {
@@ -125,7 +130,7 @@ impl Servers {
             Fault::WrongMtu => pass(Passes::SmallWrites, &touches),
             Fault::DiskHangs => {
                 for &node in broken {
-                    fs::write(self.hangs(node), "")?;
+                    fs::write(self.hang_marker(node), "")?;
                     self.block(node, &format!("{}/", self.cluster.folder(node).display()))?;
                 }
             }
@@ -138,7 +143,9 @@ impl Servers {
             Fault::CannotConnect => pass(Passes::Nothing, &|from, _| from == node),
             Fault::CutOff => pass(Passes::Nothing, &touches),
             Fault::Paused => self.cluster.signal(node, "STOP")?,
-            Fault::SlowLink => (self.routes(touches)).for_each(|it| it.set_link(case.slow_link())),
+            Fault::SlowLink => self
+                .routes(touches)
+                .for_each(|route| route.set_link(case.slow_link())),
             Fault::Apart => pass(Passes::Nothing, &|from, to| {
                 broken.contains(&from) && broken.contains(&to)
             }),
@@ -149,7 +156,7 @@ impl Servers {
     fn block(&self, node: usize, part: &str) -> Result<()> {
         // The function of the standard library would not compile on every system.
         let mut ln = Command::new("ln");
-        let status = ln.args(["-s", part]).arg(self.blocked(node)).status()?;
+        let status = ln.args(["-s", part]).arg(self.block_link(node)).status()?;
         ensure!(status.success(), "ln failed");
         Ok(())
     }
@@ -159,7 +166,7 @@ impl Servers {
         self.reset_routes(case);
         for node in self.cluster.nodes() {
             // Most faults create neither file.
-            let _ = [self.hangs(node), self.blocked(node)].map(fs::remove_file);
+            let _ = [self.hang_marker(node), self.block_link(node)].map(fs::remove_file);
             self.cluster.signal(node, "CONT")?;
         }
         Ok(())
@@ -175,7 +182,10 @@ impl Servers {
         let mut text = String::new();
         for node in self.cluster.nodes() {
             let log = self.cluster.log(node).unwrap_or_default();
-            let lines = log.get(self.logged[node - 1]..).unwrap_or(&log).lines();
+            let lines = log
+                .get(self.log_offsets[node - 1]..)
+                .unwrap_or(&log)
+                .lines();
             let words = ["WARN", "ERROR", "error", "panicked", "leader", "leads"];
             let relevant = lines.filter(|line| words.iter().any(|word| line.contains(word)));
             let lines = relevant.take(LOG_LINES);

@@ -14,9 +14,9 @@ pub const SIZES: [usize; 2] = [10, 10_000];
 /// The pause between two writes. It is part of each measured outage.
 const WRITE_PAUSE: Duration = Duration::from_millis(100);
 /// How long a writer waits for a reply: longer than `request_timeout`.
-const WRITE_PATIENCE: Duration = Duration::from_secs(5);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 const MONITOR_PAUSE: Duration = Duration::from_millis(400);
-const MONITOR_PATIENCE: Duration = Duration::from_secs(1);
+const MONITOR_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The number of overloading clients at each server.
 const LARGE_WRITERS: usize = 4;
@@ -42,25 +42,32 @@ pub struct Sample {
 
 /// The observations of one server, oldest first.
 #[derive(Clone, Debug, Default)]
-pub struct Seen {
+pub struct Observations {
     /// The times of successful writes, for each of [`SIZES`].
     pub successes: [Vec<Instant>; 2],
     pub samples: Vec<Sample>,
 }
 
-impl Seen {
+impl Observations {
     pub fn last_successes(&self) -> impl Iterator<Item = Instant> {
-        self.successes.iter().filter_map(|it| it.last().copied())
+        self.successes
+            .iter()
+            .filter_map(|times| times.last().copied())
     }
 
     pub fn health(&self) -> Option<&Health> {
         self.samples.last()?.health.as_ref()
     }
 
-    pub fn is_well_since(&self, moment: Instant) -> bool {
+    pub fn is_healthy_since(&self, moment: Instant) -> bool {
         self.last_successes().filter(|at| *at > moment).count() == SIZES.len()
-            && self.samples.last().is_some_and(|it| it.asked_at > moment)
-            && (self.health()).is_some_and(|it| it.is_ready && it.critical.is_empty())
+            && self
+                .samples
+                .last()
+                .is_some_and(|sample| sample.asked_at > moment)
+            && self
+                .health()
+                .is_some_and(|health| health.is_ready && health.critical.is_empty())
     }
 }
 
@@ -77,8 +84,8 @@ impl fmt::Display for Health {
 }
 
 /// A line for each server.
-pub fn describe(seen: &[Seen]) -> String {
-    let line = |(node, seen): (usize, &Seen)| match seen.health() {
+pub fn describe(seen: &[Observations]) -> String {
+    let line = |(node, seen): (usize, &Observations)| match seen.health() {
         Some(health) => format!("\n    n{node}: {health}"),
         None => format!("\n    n{node}: no answer"),
     };
@@ -86,20 +93,20 @@ pub fn describe(seen: &[Seen]) -> String {
 }
 
 /// The writers and monitors of all servers. Their threads end soon after it is dropped.
-pub struct Watch(Vec<Arc<Mutex<Seen>>>);
+pub struct Watch(Vec<Arc<Mutex<Observations>>>);
 
 impl Watch {
     pub fn start(ports: &[u16], http: &[u16]) -> Watch {
         let watch = |(&port, &http): (&u16, &u16)| {
-            let seen = Arc::new(Mutex::new(Seen::default()));
-            for (size, bytes) in SIZES.into_iter().enumerate() {
-                let mut writer = Writer::new(port, size, bytes);
+            let seen = Arc::new(Mutex::new(Observations::default()));
+            for (size_index, bytes) in SIZES.into_iter().enumerate() {
+                let mut writer = Writer::new(port, size_index, bytes);
                 let write = move || writer.write().then(Instant::now);
                 repeat(&seen, WRITE_PAUSE, write, move |seen, success| {
-                    lock(seen).successes[size].extend(success);
+                    lock(seen).successes[size_index].extend(success);
                 });
             }
-            let note = |seen: &Mutex<Seen>, sample| lock(seen).samples.push(sample);
+            let note = |seen: &Mutex<Observations>, sample| lock(seen).samples.push(sample);
             repeat(&seen, MONITOR_PAUSE, move || sample(http), note);
             seen
         };
@@ -107,7 +114,7 @@ impl Watch {
     }
 
     /// Returns the observations of each server, n1 first.
-    pub fn seen(&self) -> Vec<Seen> {
+    pub fn seen(&self) -> Vec<Observations> {
         self.0.iter().map(|seen| lock(seen).clone()).collect()
     }
 }
@@ -128,7 +135,7 @@ impl Overload {
     }
 }
 
-fn lock(seen: &Mutex<Seen>) -> MutexGuard<'_, Seen> {
+fn lock(seen: &Mutex<Observations>) -> MutexGuard<'_, Observations> {
     seen.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -170,7 +177,7 @@ impl Writer {
 
     /// Writes once, and returns whether that succeeded.
     fn write(&mut self) -> bool {
-        let connect = || Client::connect(self.port, WRITE_PATIENCE).ok();
+        let connect = || Client::connect(self.port, WRITE_TIMEOUT).ok();
         let Some(mut client) = self.client.take().or_else(connect) else {
             return false;
         };
@@ -212,10 +219,12 @@ fn health(port: u16) -> io::Result<Health> {
 /// Whether the status is 200, and the body.
 fn get(port: u16, path: &str) -> io::Result<(bool, String)> {
     let mut socket = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
-    socket.set_read_timeout(Some(MONITOR_PATIENCE))?;
+    socket.set_read_timeout(Some(MONITOR_TIMEOUT))?;
     socket.write_all(format!("GET {path} HTTP/1.0\r\n\r\n").as_bytes())?;
     let mut response = String::new();
     socket.read_to_string(&mut response)?;
-    let (head, body) = (response.split_once("\r\n\r\n")).ok_or(io::ErrorKind::UnexpectedEof)?;
+    let (head, body) = response
+        .split_once("\r\n\r\n")
+        .ok_or(io::ErrorKind::UnexpectedEof)?;
     Ok((head.split(' ').nth(1) == Some("200"), body.into()))
 }
