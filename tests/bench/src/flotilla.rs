@@ -82,15 +82,15 @@ impl Cluster {
 
     fn deliver(&mut self) {
         while let Some((from, to, message)) = self.in_flight.pop_front() {
-            let place = to.0 as usize - 1;
-            self.servers[place].handle_message(self.now, from, message, &mut self.out);
-            self.settle(place);
+            let index = to.0 as usize - 1;
+            self.servers[index].handle_message(self.now, from, message, &mut self.out);
+            self.settle(index);
         }
     }
 
-    /// Finishes disk writes at once and passes messages on.
-    fn settle(&mut self, place: usize) {
-        let server = &mut self.servers[place];
+    /// Finishes disk writes at once and forwards messages.
+    fn settle(&mut self, index: usize) {
+        let server = &mut self.servers[index];
         if !self.out.records.is_empty() {
             self.out.records.clear();
             server.handle_durable(self.now, server.records_issued(), &mut self.out);

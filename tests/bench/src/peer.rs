@@ -67,25 +67,25 @@ fn run(servers: u64, window: u64, proposals: u64, best: bool) {
 impl Cluster {
     fn deliver(&mut self) {
         loop {
-            for place in 0..self.servers.len() {
-                self.settle(place);
+            for index in 0..self.servers.len() {
+                self.settle(index);
             }
             if self.in_flight.is_empty() {
                 return;
             }
             while let Some(message) = self.in_flight.pop_front() {
-                let place = message.to as usize - 1;
-                self.servers[place].step(message).expect("members only");
+                let index = message.to as usize - 1;
+                self.servers[index].step(message).expect("members only");
             }
         }
     }
 
-    fn settle(&mut self, place: usize) {
-        while self.servers[place].has_ready() {
-            let mut ready = self.servers[place].ready();
+    fn settle(&mut self, index: usize) {
+        while self.servers[index].has_ready() {
+            let mut ready = self.servers[index].ready();
             self.in_flight.extend(ready.take_messages());
-            self.count(place, &ready.take_committed_entries());
-            let store = self.servers[place].raft.raft_log.store.clone();
+            self.count(index, &ready.take_committed_entries());
+            let store = self.servers[index].raft.raft_log.store.clone();
             if !ready.entries().is_empty() {
                 store.wl().append(ready.entries()).expect("contiguous");
             }
@@ -93,18 +93,18 @@ impl Cluster {
                 store.wl().set_hardstate(state.clone());
             }
             self.in_flight.extend(ready.take_persisted_messages());
-            let mut light = self.servers[place].advance(ready);
+            let mut light = self.servers[index].advance(ready);
             if let Some(commit) = light.commit_index() {
                 store.wl().mut_hard_state().set_commit(commit);
             }
             self.in_flight.extend(light.take_messages());
-            self.count(place, &light.take_committed_entries());
-            self.servers[place].advance_apply();
+            self.count(index, &light.take_committed_entries());
+            self.servers[index].advance_apply();
         }
     }
 
-    fn count(&mut self, place: usize, entries: &[raft::eraftpb::Entry]) {
-        if place == 0 {
+    fn count(&mut self, index: usize, entries: &[raft::eraftpb::Entry]) {
+        if index == 0 {
             self.committed += entries
                 .iter()
                 .filter(|entry| !entry.data.is_empty())

@@ -1,6 +1,6 @@
 //! What a read costs: through the log, by a majority (ReadIndex), by lease, and stale. The
 //! simulation gives messages between servers and latency, with links of 1 and 50 ms. A loop in
-//! memory gives the processor time of all servers together.
+//! memory gives the CPU time of all servers together.
 
 use bytes::Bytes;
 use flotilla_core::cache::{Apply, Command, Operation, Query, Sequence, SessionId};
@@ -25,14 +25,14 @@ pub(crate) fn compare(reads: u64, rounds: usize) {
     );
     for link in [Duration::millis(1), Duration::millis(50)] {
         for path in ReadPath::ALL {
-            let seen = simulate(link, *path);
+            let cost = simulate(link, *path);
             println!(
                 "{:>8} {:<8} {:>16.2} {:>13.2} ms {:>13.2} ms",
                 link.to_string(),
                 path.name(),
-                seen.messages,
-                seen.client_ms,
-                seen.leader_ms
+                cost.messages,
+                cost.client_ms,
+                cost.leader_ms
             );
         }
     }
@@ -50,7 +50,7 @@ pub(crate) fn compare(reads: u64, rounds: usize) {
         .iter()
         .position(|path| *path == ReadPath::Lease);
     for (path, time) in ReadPath::ALL.iter().zip(&medians) {
-        let ratio = lease.map_or(1.0, |place| time / medians[place]);
+        let ratio = lease.map_or(1.0, |index| time / medians[index]);
         println!(
             "  {:<8} {time:>8.0} ns, {ratio:.1} times a lease read",
             path.name()
@@ -86,14 +86,18 @@ fn simulate(link: Duration, path: ReadPath) -> ReadCost {
         path,
     };
     scenario.actions.push(TimedAction { at: start, action });
-    let (sent, waits) = messages(scenario, start, end);
+    let (sent, latencies) = messages(scenario, start, end);
     assert_eq!(
-        waits.len() as u64,
+        latencies.len() as u64,
         SIMULATED_READS,
         "every read is answered"
     );
 
-    let mean = waits.iter().map(|wait| wait.as_micros()).sum::<u64>() as f64 / waits.len() as f64;
+    let mean = latencies
+        .iter()
+        .map(|latency| latency.as_micros())
+        .sum::<u64>() as f64
+        / latencies.len() as f64;
     ReadCost {
         messages: (sent - idle) as f64 / SIMULATED_READS as f64,
         client_ms: mean / 1e3,
@@ -123,14 +127,14 @@ fn leader_of(scenario: &Scenario) -> NodeId {
 /// Messages between servers, and the latency of each read.
 fn messages(scenario: Scenario, start: Instant, end: Instant) -> (u64, Vec<Duration>) {
     let mut sent = 0;
-    let mut waits = Vec::new();
+    let mut latencies = Vec::new();
     let mut timeline = Timeline::new(scenario, ());
     timeline.run_until(end, u64::MAX, &mut |_, step| {
         for event in &step.events {
             if let SimEventKind::Client(ClientEvent::Answered(answered)) = &event.kind
                 && answered.invoked_at >= start
             {
-                waits.push(answered.answered_at.since(answered.invoked_at));
+                latencies.push(answered.answered_at.since(answered.invoked_at));
             }
         }
 
@@ -141,7 +145,7 @@ fn messages(scenario: Scenario, start: Instant, end: Instant) -> (u64, Vec<Durat
             sent += peers.count() as u64;
         }
     });
-    (sent, waits)
+    (sent, latencies)
 }
 
 fn is_sent_to_server(kind: &SimEventKind) -> bool {
@@ -275,13 +279,13 @@ impl Cluster {
     }
 
     /// Gives a server an input and carries out all effects, on all servers.
-    fn feed(&mut self, place: usize, input: Input) {
-        let mut inputs = VecDeque::from([(place, input)]);
+    fn feed(&mut self, index: usize, input: Input) {
+        let mut inputs = VecDeque::from([(index, input)]);
         let mut out = Effects::default();
-        while let Some((place, input)) = inputs.pop_front() {
-            self.servers[place].take_step(self.now, [input], &mut out);
+        while let Some((index, input)) = inputs.pop_front() {
+            self.servers[index].take_step(self.now, [input], &mut out);
             for write in out.writes.drain(..) {
-                inputs.push_back((place, Input::Durable(write.id)));
+                inputs.push_back((index, Input::Durable(write.id)));
             }
             for envelope in out.messages.drain(..) {
                 inputs.push_back((envelope.to.0 as usize - 1, Input::Message(envelope)));

@@ -1,5 +1,5 @@
-//! Steps of the simulation per second, with checks and texts as in the page: native, and in Node.js
-//! if the page's WebAssembly has been built.
+//! Steps of the simulation per second, with invariants and captions as in the playground: native,
+//! and in Node.js if the playground's WebAssembly has been built.
 
 use flotilla_core::sim::internal::Scenario;
 use flotilla_core::types::internal::HEADER;

@@ -21,13 +21,13 @@ struct Cached {
 /// objects have one size.
 pub(super) fn belady(trace: &Trace, capacity: u64) -> Missed {
     let mut missed = Missed::default();
-    let mut held: HashMap<u64, Cached> = HashMap::new();
+    let mut cached: HashMap<u64, Cached> = HashMap::new();
     let mut order: BTreeSet<(u64, u64)> = BTreeSet::new();
     let mut bytes = 0;
 
     for (request, next) in trace.requests.iter().zip(trace.next_requests()) {
         let next = next.unwrap_or(NEVER);
-        let former = held.get(&request.object).copied();
+        let former = cached.get(&request.object).copied();
         missed.count(*request, former.is_some());
 
         let size = match former {
@@ -39,15 +39,15 @@ pub(super) fn belady(trace: &Trace, capacity: u64) -> Missed {
             None => {
                 while bytes + request.size > capacity {
                     let (_, victim) = order.pop_last().expect("bytes belong to objects");
-                    let gone = held.remove(&victim);
-                    bytes -= gone.expect("what is in order is held").size;
+                    let evicted = cached.remove(&victim);
+                    bytes -= evicted.expect("what is in order is held").size;
                 }
                 bytes += request.size;
                 request.size
             }
         };
 
-        held.insert(request.object, Cached { size, next });
+        cached.insert(request.object, Cached { size, next });
         order.insert((next, request.object));
     }
     missed
@@ -57,14 +57,14 @@ pub(super) fn belady(trace: &Trace, capacity: u64) -> Missed {
 /// request. The true optimum for different sizes is too expensive to compute; this comes near.
 pub(super) fn size_aware(trace: &Trace, capacity: u64) -> Missed {
     let mut missed = Missed::default();
-    let mut held: HashMap<u64, Cached> = HashMap::new();
+    let mut cached: HashMap<u64, Cached> = HashMap::new();
     let mut objects: Vec<u64> = Vec::new();
     let mut rng = Rng::new(capacity);
     let mut bytes = 0;
     let requests = trace.requests.iter().zip(trace.next_requests());
 
     for (now, (request, next)) in (0_u64..).zip(requests) {
-        let former = held.get_mut(&request.object);
+        let former = cached.get_mut(&request.object);
         missed.count(*request, former.is_some());
         if let Some(former) = former {
             former.next = next.unwrap_or(NEVER);
@@ -80,18 +80,18 @@ pub(super) fn size_aware(trace: &Trace, capacity: u64) -> Missed {
         while bytes + request.size > capacity {
             let draw = |_| rng.below(objects.len() as u64) as usize;
             let cost = |slot: &usize| {
-                let Cached { size, next } = held[&objects[*slot]];
+                let Cached { size, next } = cached[&objects[*slot]];
                 size * (next - now)
             };
             let drawn: Vec<usize> = (0..SAMPLE_SIZE).map(draw).collect();
             let worst = drawn.into_iter().max_by_key(cost);
             let victim = objects.swap_remove(worst.expect("some were drawn"));
-            bytes -= held.remove(&victim).expect("what is listed is held").size;
+            bytes -= cached.remove(&victim).expect("what is listed is held").size;
         }
 
         bytes += request.size;
         objects.push(request.object);
-        held.insert(
+        cached.insert(
             request.object,
             Cached {
                 size: request.size,

@@ -17,12 +17,12 @@ pub(super) struct Missed {
 }
 
 impl Missed {
-    pub(super) fn count(&mut self, asked: Request, hit: bool) {
+    pub(super) fn count(&mut self, request: Request, hit: bool) {
         self.all_requests += 1;
-        self.all_bytes += asked.size;
+        self.all_bytes += request.size;
         if !hit {
             self.requests += 1;
-            self.bytes += asked.size;
+            self.bytes += request.size;
         }
     }
 
@@ -49,10 +49,10 @@ struct Advice {
     model: Model,
     feedback: Feedback,
     delay: u64,
-    asked: Option<Asked>,
+    pending: Option<PendingScores>,
 }
 
-struct Asked {
+struct PendingScores {
     /// The number of the request at which the answer arrives.
     due: u64,
     /// The tick of the question.
@@ -72,7 +72,7 @@ const WARM_UP: u64 = 4_000;
 const RESERVE_PERCENT: u64 = 2;
 
 #[derive(Clone, Copy)]
-struct Held {
+struct Cached {
     object: u64,
     size: u64,
     position: Position,
@@ -80,12 +80,12 @@ struct Held {
 
 /// The cached objects. Cloning is cheap: the policy looks ahead in a copy.
 #[derive(Clone, Default)]
-struct Objects(Map<EntryId, Held>);
+struct Objects(Map<EntryId, Cached>);
 
 impl Entries for Objects {
     fn known(&self, entry: EntryId) -> (u64, Position) {
-        let held = &self.0[&entry];
-        (held.size, held.position)
+        let cached = &self.0[&entry];
+        (cached.size, cached.position)
     }
 
     fn key_hash(&self, entry: EntryId) -> u64 {
@@ -102,7 +102,7 @@ pub(super) struct Cache {
     capacity: u64,
     bytes: u64,
     eviction: Eviction,
-    held: HashMap<u64, EntryId>,
+    cached: HashMap<u64, EntryId>,
     objects: Objects,
     inserted: u64,
     advice: Option<Advice>,
@@ -117,7 +117,7 @@ impl Cache {
                 model: Model::new(),
                 feedback: Feedback::default(),
                 delay,
-                asked: None,
+                pending: None,
             }),
             _ => None,
         };
@@ -125,7 +125,7 @@ impl Cache {
             capacity,
             bytes: 0,
             eviction: Eviction::new(kind, capacity),
-            held: HashMap::new(),
+            cached: HashMap::new(),
             objects: Objects::default(),
             inserted: 0,
             advice,
@@ -138,17 +138,17 @@ impl Cache {
     /// none if it is 0.
     pub(super) fn run(mut self, trace: &Trace, reported: u64) -> Missed {
         let mut missed = Missed::default();
-        for asked in &trace.requests {
-            let hit = self.request(*asked, reported);
-            missed.count(*asked, hit);
+        for request in &trace.requests {
+            let hit = self.request(*request, reported);
+            missed.count(*request, hit);
         }
         missed
     }
 
-    fn request(&mut self, asked: Request, reported: u64) -> bool {
+    fn request(&mut self, request: Request, reported: u64) -> bool {
         self.requests += 1;
-        self.learn(asked.object);
-        let entry = self.held.get(&asked.object).copied();
+        self.learn(request.object);
+        let entry = self.cached.get(&request.object).copied();
         match entry {
             Some(entry) => {
                 if reported > 0 && self.rng.below(reported) == 0 {
@@ -157,40 +157,40 @@ impl Cache {
                     self.objects.set_position(entry, position);
                 }
             }
-            None => self.insert(asked),
+            None => self.insert(request),
         }
         self.observe();
         self.take_advice();
         entry.is_some()
     }
 
-    fn insert(&mut self, asked: Request) {
-        if asked.size > self.capacity {
+    fn insert(&mut self, request: Request) {
+        if request.size > self.capacity {
             return;
         }
-        while self.bytes + asked.size > self.capacity {
+        while self.bytes + request.size > self.capacity {
             let victim = self.eviction.victim(&mut self.objects);
             self.remove(victim.expect("bytes belong to entries"));
         }
         self.inserted += 1;
         let entry = EntryId(self.inserted);
-        self.bytes += asked.size;
-        self.held.insert(asked.object, entry);
-        let Request { object, size } = asked;
+        self.bytes += request.size;
+        self.cached.insert(request.object, entry);
+        let Request { object, size } = request;
         let position = self.eviction.insert(entry, hash(object), size);
-        let held = Held {
+        let cached = Cached {
             object,
             size,
             position,
         };
-        self.objects.0.insert(entry, held);
+        self.objects.0.insert(entry, cached);
     }
 
     fn remove(&mut self, entry: EntryId) {
         self.eviction.remove(entry, &mut self.objects);
-        let held = self.objects.0.remove(&entry).expect("a victim is held");
-        self.held.remove(&held.object);
-        self.bytes -= held.size;
+        let cached = self.objects.0.remove(&entry).expect("a victim is held");
+        self.cached.remove(&cached.object);
+        self.bytes -= cached.size;
     }
 
     fn learn(&mut self, object: u64) {
@@ -209,7 +209,7 @@ impl Cache {
             return;
         };
         let tick = self.eviction.tick();
-        let live = self.held.len() as u64;
+        let live = self.cached.len() as u64;
         for entry in self.eviction.random_entries(1) {
             if let Some(features) = self.eviction.features(entry, None) {
                 advice
@@ -225,7 +225,7 @@ impl Cache {
         };
         let reserve = self.capacity * RESERVE_PERCENT / 100;
         let warm = self.eviction.tick() >= WARM_UP;
-        if warm && advice.asked.is_none() && self.bytes + reserve > self.capacity {
+        if warm && advice.pending.is_none() && self.bytes + reserve > self.capacity {
             let candidates = self.eviction.candidates(&self.objects, CANDIDATES);
             let scored = candidates.into_iter().filter_map(|entry| {
                 let features = self.eviction.features(entry, None)?;
@@ -233,15 +233,17 @@ impl Cache {
             });
             let mut scored: Vec<_> = scored.collect();
             scored.sort_by_key(|(score, entry)| (std::cmp::Reverse(*score), *entry));
-            advice.asked = Some(Asked {
+            advice.pending = Some(PendingScores {
                 due: self.requests + advice.delay,
                 tick: self.eviction.tick(),
                 scored,
             });
         }
 
-        let answer = advice.asked.take_if(|asked| asked.due <= self.requests);
-        let Some(Asked { tick, scored, .. }) = answer else {
+        let answer = advice
+            .pending
+            .take_if(|pending| pending.due <= self.requests);
+        let Some(PendingScores { tick, scored, .. }) = answer else {
             return;
         };
         for (_, entry) in scored.into_iter().take(MAX_EVICTED) {
@@ -302,8 +304,8 @@ mod tests {
     #[test]
     fn nobody_beats_who_knows_the_future() {
         let mut trace = short(synthetic::all().remove(0));
-        for asked in &mut trace.requests {
-            asked.size = 1;
+        for request in &mut trace.requests {
+            request.size = 1;
         }
         let best = belady::belady(&trace, trace.footprint() / 10).request_ratio();
         for kind in PolicyKind::ALL.iter().copied() {

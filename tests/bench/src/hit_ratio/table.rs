@@ -5,6 +5,7 @@ use super::simulate::Missed;
 use super::trace::Trace;
 use std::fmt;
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
 #[derive(Clone, Debug)]
@@ -22,14 +23,13 @@ pub(super) struct Table {
 impl Table {
     pub(super) fn of(trace: &Trace, contenders: &[Contender], columns: &[Column]) -> Table {
         let cells = contenders.len() * columns.len();
-        let results = Mutex::new((0, vec![Missed::default(); cells]));
+        let results = Mutex::new(vec![Missed::default(); cells]);
+        let next_cell = AtomicUsize::new(0);
         let take = || {
-            let mut results = results
-                .lock()
-                .expect("no run panics while it holds the lock");
-            results.0 += 1;
-            Some(results.0 - 1).filter(|cell| *cell < cells)
+            let cell = next_cell.fetch_add(1, Ordering::Relaxed);
+            (cell < cells).then_some(cell)
         };
+
         let work = || {
             while let Some(cell) = take() {
                 let column = &columns[cell % columns.len()];
@@ -37,8 +37,7 @@ impl Table {
                 let missed = contender.run(trace, column.capacity, column.reported);
                 results
                     .lock()
-                    .expect("no run panics while it holds the lock")
-                    .1[cell] = missed;
+                    .expect("no run panics while it holds the lock")[cell] = missed;
             }
         };
         thread::scope(|scope| {
@@ -47,12 +46,12 @@ impl Table {
             }
         });
 
-        let (_, results) = results.into_inner().expect("all runs are over");
+        let results = results.into_inner().expect("all runs are over");
         let rows = contenders.iter().zip(results.chunks(columns.len()));
         Table {
             columns: columns.iter().map(|column| column.name.clone()).collect(),
             rows: rows
-                .map(|(who, missed)| (who.name(), missed.to_vec()))
+                .map(|(contender, missed)| (contender.name(), missed.to_vec()))
                 .collect(),
         }
     }

@@ -18,17 +18,17 @@ pub(crate) struct Trace {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct TraceError {
     path: PathBuf,
-    place: Option<String>,
-    what: String,
+    location: Option<String>,
+    message: String,
 }
 
 impl fmt::Display for TraceError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.path.display())?;
-        if let Some(place) = &self.place {
-            write!(f, ", {place}")?;
+        if let Some(location) = &self.location {
+            write!(f, ", {location}")?;
         }
-        write!(f, ": {}", self.what)
+        write!(f, ": {}", self.message)
     }
 }
 
@@ -42,24 +42,24 @@ impl Trace {
     /// Reads a trace: CSV if the name ends in `.csv`, that of cache2k if in `.trace`, and
     /// libCacheSim's oracleGeneral otherwise.
     pub(crate) fn read(path: &Path) -> Result<Trace, TraceError> {
-        let wrong = |place: Option<String>, what: String| TraceError {
+        let trace_error = |location: Option<String>, message: String| TraceError {
             path: path.to_path_buf(),
-            place,
-            what,
+            location,
+            message,
         };
-        let bytes =
-            std::fs::read(path).map_err(|error| wrong(None, format!("cannot be read: {error}")))?;
+        let bytes = std::fs::read(path)
+            .map_err(|error| trace_error(None, format!("cannot be read: {error}")))?;
 
-        let ending = path.extension().unwrap_or_default().to_ascii_lowercase();
-        let requests = match ending.to_str() {
+        let extension = path.extension().unwrap_or_default().to_ascii_lowercase();
+        let requests = match extension.to_str() {
             Some("csv") => csv(&bytes),
             Some("trace") => cache2k(&bytes),
             Some("xz" | "gz" | "zst") => Err((None, "is compressed: unpack it first".into())),
             _ => oracle_general(&bytes),
         };
-        let requests = requests.map_err(|(place, what)| wrong(place, what))?;
+        let requests = requests.map_err(|(location, message)| trace_error(location, message))?;
         if requests.is_empty() {
-            return Err(wrong(None, "it holds no request".into()));
+            return Err(trace_error(None, "it holds no request".into()));
         }
 
         let name = path.file_stem().unwrap_or_default().to_string_lossy();
@@ -71,7 +71,10 @@ impl Trace {
 
     /// The total size of all distinct objects.
     pub(crate) fn footprint(&self) -> u64 {
-        let sizes = self.requests.iter().map(|asked| (asked.object, asked.size));
+        let sizes = self
+            .requests
+            .iter()
+            .map(|request| (request.object, request.size));
         let sizes: std::collections::BTreeMap<u64, u64> = sizes.collect();
         sizes.values().sum()
     }
@@ -80,8 +83,8 @@ impl Trace {
     pub(crate) fn next_requests(&self) -> Vec<Option<u64>> {
         let mut seen = std::collections::BTreeMap::new();
         let mut next = vec![None; self.requests.len()];
-        for (number, asked) in self.requests.iter().enumerate().rev() {
-            next[number] = seen.insert(asked.object, number as u64);
+        for (number, request) in self.requests.iter().enumerate().rev() {
+            next[number] = seen.insert(request.object, number as u64);
         }
         next
     }
@@ -108,13 +111,13 @@ fn cache2k(bytes: &[u8]) -> Result<Vec<Request>, ParseError> {
 fn oracle_general(bytes: &[u8]) -> Result<Vec<Request>, ParseError> {
     let (records, rest) = bytes.as_chunks::<RECORD_BYTES>();
     if !rest.is_empty() {
-        let what = format!(
+        let message = format!(
             "ends in the middle of a record: oracleGeneral has {RECORD_BYTES} bytes for each request \
              (time u32, object u64, size u32, next request i64; little-endian), and {} bytes are \
              left over. A CSV file must be named .csv; a compressed one must be unpacked first",
             rest.len()
         );
-        return Err((Some(format!("byte {}", bytes.len() - rest.len())), what));
+        return Err((Some(format!("byte {}", bytes.len() - rest.len())), message));
     }
 
     let mut requests = Vec::with_capacity(records.len());
@@ -126,11 +129,11 @@ fn oracle_general(bytes: &[u8]) -> Result<Vec<Request>, ParseError> {
         };
         let next = field(16, 8) as i64;
         if next < -1 || (next >= 0 && next <= number as i64) {
-            let what = format!(
+            let message = format!(
                 "the next request for the object would be number {next}: it must be a later one, \
                  or -1 if there is none. Is this a file of libCacheSim's oracleGeneral?"
             );
-            return Err((Some(format!("record {}", number + 1)), what));
+            return Err((Some(format!("record {}", number + 1)), message));
         }
         requests.push(Request {
             object: field(4, 8),
@@ -142,28 +145,28 @@ fn oracle_general(bytes: &[u8]) -> Result<Vec<Request>, ParseError> {
 
 fn csv(bytes: &[u8]) -> Result<Vec<Request>, ParseError> {
     let text = std::str::from_utf8(bytes).map_err(|error| {
-        let place = format!("byte {}", error.valid_up_to());
-        (Some(place), "is not text; CSV must be UTF-8".to_owned())
+        let location = format!("byte {}", error.valid_up_to());
+        (Some(location), "is not text; CSV must be UTF-8".to_owned())
     })?;
     let mut requests = Vec::new();
     let text = text.trim_start_matches('\u{feff}');
 
     for (number, line) in text.lines().enumerate() {
         let fields: Vec<&str> = line.split(',').map(str::trim).collect();
-        let place = || Some(format!("line {}", number + 1));
+        let location = || Some(format!("line {}", number + 1));
         let is_heading = number == 0 && fields.iter().all(|name| name.parse::<f64>().is_err());
         let size = fields.iter().position(|name| name.contains("size"));
         if is_heading && size.is_some_and(|size| size + 1 < fields.len()) {
-            let what = format!("the columns are {line:?}: they must be {CSV_COLUMNS}");
-            return Err((place(), what));
+            let message = format!("the columns are {line:?}: they must be {CSV_COLUMNS}");
+            return Err((location(), message));
         }
         if line.trim().is_empty() || line.starts_with('#') || is_heading {
             continue;
         }
         let parse = |field: &str, column: &str| {
             field.parse::<u64>().map_err(|_| {
-                let what = format!("{column} is {field:?}: it must be a whole number");
-                (place(), what)
+                let message = format!("{column} is {field:?}: it must be a whole number");
+                (location(), message)
             })
         };
         let (object, size) = match fields[..] {
@@ -171,12 +174,12 @@ fn csv(bytes: &[u8]) -> Result<Vec<Request>, ParseError> {
             [object, size] => (parse(object, "object")?, parse(size, "size")?),
             [_, object, size] => (parse(object, "object")?, parse(size, "size")?),
             _ => {
-                let what = format!("has {} columns: it must have {CSV_COLUMNS}", fields.len());
-                return Err((place(), what));
+                let message = format!("has {} columns: it must have {CSV_COLUMNS}", fields.len());
+                return Err((location(), message));
             }
         };
         if size == 0 {
-            return Err((place(), "size is 0: it must be 1 or more bytes".into()));
+            return Err((location(), "size is 0: it must be 1 or more bytes".into()));
         }
         requests.push(Request { object, size });
     }
@@ -189,8 +192,8 @@ mod tests {
     use std::io::Write as _;
 
     fn read(name: &str, bytes: &[u8]) -> Result<Trace, String> {
-        let folder = tempfile::tempdir().expect("there is room for a folder");
-        let path = folder.path().join(name);
+        let dir = tempfile::tempdir().expect("there is room for a folder");
+        let path = dir.path().join(name);
         let mut file = std::fs::File::create(&path).expect("the folder is new");
         file.write_all(bytes).expect("there is room for a file");
         let path = path.display().to_string();

@@ -1,9 +1,9 @@
-//! Measures how a follower with an empty folder catches up behind a slow link, while a client
+//! Measures how a follower with an empty directory catches up behind a slow link, while a client
 //! writes. The simulator runs the same case.
 
 mod simulated;
 
-use super::scale::until;
+use super::scale::wait_until;
 use super::work;
 use anyhow::{Result, ensure};
 use clap::Parser;
@@ -15,7 +15,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 /// Bytes of each value.
-const VALUE: u32 = 10_000;
+const VALUE_BYTES: u32 = 10_000;
 
 #[derive(Parser)]
 struct Options {
@@ -52,16 +52,16 @@ pub fn run() -> Result<()> {
 }
 
 fn measure(options: &Options, link: Link) -> Result<()> {
-    let place = super::place()?;
-    let keys = options.megabytes * (1_000_000 / VALUE);
-    let mut cluster = Cluster::new(&built_server()?, place.path(), 3, &["maxmemory=8gb"])?;
+    let dir = super::temp_dir()?;
+    let keys = options.megabytes * (1_000_000 / VALUE_BYTES);
+    let mut cluster = Cluster::new(&built_server()?, dir.path(), 3, &["maxmemory=8gb"])?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
     let mut client = cluster.client(cluster.wait_for_leader()?)?;
     (0..keys).try_for_each(|key| set(&mut client, key))?;
     cluster.wait_until_whole()?;
     let is_idle = |node| cluster.info(node, "rdb_bgsave_in_progress").as_deref() == Some("0");
-    until(|| cluster.nodes().all(is_idle))?;
+    wait_until(|| cluster.nodes().all(is_idle))?;
 
     let leader = cluster.wait_for_leader()?;
     let follower = leader % 3 + 1;
@@ -73,13 +73,14 @@ fn measure(options: &Options, link: Link) -> Result<()> {
     let begin = Instant::now();
     let (took, writes) = thread::scope(|scope| {
         let writer = scope.spawn(|| overwrite(&mut client, keys, options.writes, &is_done));
-        let took = until(|| has_caught_up(&cluster, follower, keys)).map(|()| begin.elapsed());
+        let took = wait_until(|| has_caught_up(&cluster, follower, keys)).map(|()| begin.elapsed());
         is_done.store(true, Relaxed);
         anyhow::Ok((took?, writer.join().expect("it does not panic")?))
     })?;
 
     let (simulated_bytes, simulated_time) = simulated::catch_up(link, keys, options.writes)?;
-    let [data, written] = [keys, writes].map(|count| f64::from(count) * f64::from(VALUE) / 1e6);
+    let [data, written] =
+        [keys, writes].map(|count| f64::from(count) * f64::from(VALUE_BYTES) / 1e6);
     let sent = relay.bytes() as f64 / 1e6;
     let mbits = link.bits_per_second as f64 / 1e6;
     println!(
@@ -103,7 +104,7 @@ fn has_caught_up(cluster: &Cluster, node: usize, keys: u32) -> bool {
 }
 
 fn set(client: &mut Client, key: u32) -> Result<()> {
-    let reply = client.ask(&["SET", &work::key(key), &"x".repeat(VALUE as usize)])?;
+    let reply = client.ask(&["SET", &work::key(key), &"x".repeat(VALUE_BYTES as usize)])?;
     ensure!(matches!(reply, Reply::Status(_)), "SET: {reply:?}");
     Ok(())
 }

@@ -20,8 +20,8 @@ const RUN: Duration = Duration::from_millis(400);
 
 /// Prints the sync rates of one writer and of three. Three servers on one disk can't answer a
 /// single connection faster than one of three writers syncs.
-pub fn compare(place: &Path) -> Result<()> {
-    let files = [1, 2, 3].map(|number| prepared(&place.join(format!("writer-{number}"))));
+pub fn compare(dir: &Path) -> Result<()> {
+    let files = [1, 2, 3].map(|number| preallocate(&dir.join(format!("writer-{number}"))));
     let files = files.into_iter().collect::<Result<Vec<_>>>()?;
     let mut alone = Vec::new();
     let mut shared = Vec::new();
@@ -35,22 +35,22 @@ pub fn compare(place: &Path) -> Result<()> {
     }
     let [_, alone, _] = quartiles(alone);
     let [_, shared, _] = quartiles(shared);
-    let [low, middle, high] = quartiles(ratios);
+    let [low, median, high] = quartiles(ratios);
     println!("| syncs/s of one writer | of each of three writers | ratio | its quartiles |");
     println!("|--:|--:|--:|--:|");
-    println!("| {alone:.0} | {shared:.0} | {middle:.2} | {low:.2} to {high:.2} |");
+    println!("| {alone:.0} | {shared:.0} | {median:.2} | {low:.2} to {high:.2} |");
     Ok(())
 }
 
 /// Measures the 90th percentile of a single writer's sync times.
-pub fn p90(place: &Path) -> Result<Duration> {
-    let mut times = syncs(&prepared(&place.join("writer"))?)?;
+pub fn p90(dir: &Path) -> Result<Duration> {
+    let mut times = syncs(&preallocate(&dir.join("writer"))?)?;
     times.sort_unstable();
     Ok(times[times.len() * 9 / 10])
 }
 
 /// Creates a file whose blocks are already allocated, like a segment of the log.
-fn prepared(path: &Path) -> Result<File> {
+fn preallocate(path: &Path) -> Result<File> {
     let mut file = File::create(path)?;
     file.write_all(&BLOCK.repeat(BLOCKS))?;
     file.sync_all()?;

@@ -4,7 +4,7 @@
 //! them, as `redis-benchmark` does.
 
 use super::process::Child;
-use super::{KEYS, Load, Operation, SECONDS, Seen, VALUE};
+use super::{KEYS, Load, Measurement, Operation, SECONDS, VALUE_BYTES};
 use anyhow::{Context, Result, ensure};
 use bytes::{BufMut, Bytes, BytesMut};
 use flotilla_core::types::Rng;
@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
 /// Starts a cluster. Returns also the port of its leader.
-pub fn start(place: &Path, servers: usize) -> Result<(Vec<Child>, u16)> {
+pub fn start(dir: &Path, servers: usize) -> Result<(Vec<Child>, u16)> {
     let ports = free_ports(servers as u16 * 2);
     let (clients, peers) = ports.split_at(servers);
     let address = |port: &u16| format!("http://127.0.0.1:{port}");
@@ -33,7 +33,7 @@ pub fn start(place: &Path, servers: usize) -> Result<(Vec<Child>, u16)> {
         let peer = address(&peers[index]);
         let name = format!("n{}", index + 1);
         let mut command = Command::new("etcd");
-        command.arg("--data-dir").arg(place.join(&name));
+        command.arg("--data-dir").arg(dir.join(&name));
         command.args(["--name", &name, "--logger", "zap", "--log-level", "error"]);
         command.args([
             "--listen-client-urls",
@@ -70,11 +70,11 @@ fn leads(port: u16) -> Result<bool> {
     Ok(text.contains("\netcd_server_is_leader 1\n"))
 }
 
-pub fn run(port: u16, load: Load) -> Result<Seen> {
+pub fn run(port: u16, load: Load) -> Result<Measurement> {
     super::runtime()?.block_on(run_all(port, load))
 }
 
-async fn run_all(port: u16, load: Load) -> Result<Seen> {
+async fn run_all(port: u16, load: Load) -> Result<Measurement> {
     let mut connections = Vec::new();
     for _ in 0..load.connections {
         connections.push(connect(port).await?);
@@ -90,7 +90,7 @@ async fn run_all(port: u16, load: Load) -> Result<Seen> {
     }
     let times: Vec<Duration> = answers.iter().copied().flatten().collect();
     let refused = (answers.len() - times.len()) as u64;
-    Seen::of(times, refused, begin.elapsed())
+    Measurement::of(times, refused, begin.elapsed())
 }
 
 async fn connect(port: u16) -> Result<SendRequest<Bytes>> {
@@ -130,7 +130,7 @@ async fn ask(
 ) -> Result<Option<Duration>> {
     let begin = Instant::now();
     let (method, message) = match operation {
-        Operation::Set => ("Put", fields(&[key.as_bytes(), &[b'x'; VALUE]])),
+        Operation::Set => ("Put", fields(&[key.as_bytes(), &[b'x'; VALUE_BYTES]])),
         Operation::Get | Operation::LeaseGet | Operation::Script | Operation::Job => {
             ("Range", fields(&[key.as_bytes()]))
         }

@@ -27,7 +27,7 @@ use std::time::Duration;
 const TARGET: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target");
 
 /// Bytes of each value, unless a row names others.
-const VALUE: usize = 100;
+const VALUE_BYTES: usize = 100;
 const LARGE_VALUES: [usize; 2] = [10_000, 500_000];
 const KEYS: u32 = 100_000;
 /// The most bytes of all values together, so loads with large values have fewer keys.
@@ -67,28 +67,28 @@ impl Load {
 
 /// What the clients saw.
 #[derive(Clone, Copy, Debug)]
-struct Seen {
+struct Measurement {
     /// The number of answered requests, including those of the short runs before the measured one.
     requests: u64,
     refused: u64,
     per_second: f64,
     median_ms: f64,
-    /// The 99th percentile of the latency.
-    slow_ms: f64,
+    /// The p99 latency.
+    p99_ms: f64,
 }
 
-impl Seen {
+impl Measurement {
     /// Summarizes a run. `times` has the latency of each answered request.
-    fn of(mut times: Vec<Duration>, refused: u64, lasted: Duration) -> Result<Seen> {
-        ensure!(!times.is_empty(), "no request succeeded in {lasted:?}");
+    fn of(mut times: Vec<Duration>, refused: u64, elapsed: Duration) -> Result<Measurement> {
+        ensure!(!times.is_empty(), "no request succeeded in {elapsed:?}");
         times.sort_unstable();
         let at = |part: f64| times[(times.len() as f64 * part) as usize].as_secs_f64() * 1e3;
-        Ok(Seen {
+        Ok(Measurement {
             requests: times.len() as u64,
             refused,
-            per_second: times.len() as f64 / lasted.as_secs_f64(),
+            per_second: times.len() as f64 / elapsed.as_secs_f64(),
             median_ms: at(0.5),
-            slow_ms: at(0.99),
+            p99_ms: at(0.99),
         })
     }
 }
@@ -101,33 +101,33 @@ struct Subject {
     port: u16,
     /// The servers' process ids. The server at `port` comes first.
     processes: Vec<u32>,
-    run: fn(port: u16, load: Load) -> Result<Seen>,
+    run: fn(port: u16, load: Load) -> Result<Measurement>,
 }
 
 pub fn run() -> Result<()> {
     println!("{}\n", conditions()?);
-    let place = place()?;
+    let dir = temp_dir()?;
     let option = |name| std::env::args().skip_while(|arg| arg != name).nth(1);
-    let place = place.path();
+    let dir = dir.path();
     let only = option("--only").unwrap_or_default();
 
     let replicated = || {
-        disk::compare(place)?;
+        disk::compare(dir)?;
         println!();
-        replicated::compare(place, &only)
+        replicated::compare(dir, &only)
     };
     match option("--against").as_deref() {
         Some("replicated-redis") => {
             ensure!(replicated::is_installed(), replicated::NEEDED);
             replicated()
         }
-        Some("single-redis") => pairs::run_single(place, &only),
-        Some(other) => pairs::run(place, other, &only),
-        None if std::env::args().any(|arg| arg == "--work") => work::run(&place.join("work")),
+        Some("single-redis") => pairs::run_single(dir, &only),
+        Some(other) => pairs::run(dir, other, &only),
+        None if std::env::args().any(|arg| arg == "--work") => work::run(&dir.join("work")),
         None => {
-            compare(place)?;
+            compare(dir)?;
             println!();
-            work::run(&place.join("work"))?;
+            work::run(&dir.join("work"))?;
             println!();
             if replicated::is_installed() {
                 return replicated();
@@ -136,7 +136,7 @@ pub fn run() -> Result<()> {
                 "Valkey with replicas is left out: {}.\n",
                 replicated::NEEDED
             );
-            disk::compare(place)
+            disk::compare(dir)
         }
     }
 }
@@ -146,8 +146,9 @@ fn runtime() -> Result<tokio::runtime::Runtime> {
     Ok(builder.enable_all().build()?)
 }
 
-/// Creates a temporary folder in `target`, because the usual temporary folders may be in memory.
-fn place() -> Result<tempfile::TempDir> {
+/// Creates a temporary directory in `target`, because the usual temporary directories may be in
+/// memory.
+fn temp_dir() -> Result<tempfile::TempDir> {
     Ok(tempfile::tempdir_in(TARGET)?)
 }
 
@@ -155,12 +156,12 @@ fn place() -> Result<tempfile::TempDir> {
 struct Clusters([Cluster; 2]);
 
 impl Clusters {
-    fn start(program: &Path, place: &Path, servers: u16, set: &[&str]) -> Result<Clusters> {
+    fn start(program: &Path, dir: &Path, servers: u16, set: &[&str]) -> Result<Clusters> {
         let start = |reads: &str| -> Result<Cluster> {
-            std::fs::create_dir_all(place.join(reads))?;
+            std::fs::create_dir_all(dir.join(reads))?;
             let mut cluster = Cluster::new(
                 program,
-                &place.join(reads),
+                &dir.join(reads),
                 servers,
                 &[&[&*format!("reads={reads}")], set].concat(),
             )?;
@@ -174,7 +175,7 @@ impl Clusters {
             operation: Operation::Set,
             connections: 50,
             pipeline: 16,
-            value: VALUE,
+            value: VALUE_BYTES,
         };
         redis::run(subjects_of(&clusters[1])?[0].port, fill)?;
         Ok(Clusters(clusters))
@@ -211,7 +212,7 @@ fn subjects_of(cluster: &Cluster) -> Result<[Subject; 2]> {
 /// earlier writes have stored.
 fn loads() -> Vec<(Load, bool)> {
     let mut loads = Vec::new();
-    for value in [VALUE].into_iter().chain(LARGE_VALUES) {
+    for value in [VALUE_BYTES].into_iter().chain(LARGE_VALUES) {
         for operation in [Operation::Set, Operation::Get] {
             for connections in CONNECTIONS {
                 for pipeline in PIPELINES {
@@ -221,8 +222,8 @@ fn loads() -> Vec<(Load, bool)> {
                         pipeline,
                         value,
                     };
-                    if value == VALUE || (connections, pipeline) == (50, 1) {
-                        loads.push((load, value == VALUE && connections == 50));
+                    if value == VALUE_BYTES || (connections, pipeline) == (50, 1) {
+                        loads.push((load, value == VALUE_BYTES && connections == 50));
                     }
                 }
             }
@@ -240,7 +241,7 @@ fn loads() -> Vec<(Load, bool)> {
                 operation,
                 connections,
                 pipeline: 1,
-                value: VALUE,
+                value: VALUE_BYTES,
             },
             false,
         )
@@ -264,11 +265,11 @@ fn cells(load: Load) -> String {
     )
 }
 
-fn compare(place: &Path) -> Result<()> {
+fn compare(dir: &Path) -> Result<()> {
     println!("{}. {SECONDS} s for each line.\n", version("etcd")?);
-    let flotilla = Clusters::start(&built_server()?, place, 3, &[])?;
-    let (etcd, etcd_port) = etcd::start(&place.join("etcd"), 3)?;
-    let redis = redis::start(place)?;
+    let flotilla = Clusters::start(&built_server()?, dir, 3, &[])?;
+    let (etcd, etcd_port) = etcd::start(&dir.join("etcd"), 3)?;
+    let redis = redis::start(dir)?;
     let others = [
         Subject {
             name: "etcd, 3 servers",
@@ -284,12 +285,16 @@ fn compare(place: &Path) -> Result<()> {
     );
     println!("|---|--:|--:|--:|---|--:|--:|--:|--:|--:|--:|");
     for (load, at_follower) in loads() {
-        let own = flotilla.subjects(load)?;
+        let ours = flotilla.subjects(load)?;
         // The client of etcd only writes and reads short values.
         let suits_etcd =
-            load.value == VALUE && matches!(load.operation, Operation::Set | Operation::Get);
-        let others = &others[usize::from(!suits_etcd)..];
-        for subject in own[..=usize::from(at_follower)].iter().chain(others) {
+            load.value == VALUE_BYTES && matches!(load.operation, Operation::Set | Operation::Get);
+        let others = if suits_etcd {
+            &others[..]
+        } else {
+            &others[1..]
+        };
+        for subject in ours[..=usize::from(at_follower)].iter().chain(others) {
             println!("{}", line(subject, load)?);
         }
     }
@@ -298,18 +303,18 @@ fn compare(place: &Path) -> Result<()> {
 
 fn line(subject: &Subject, load: Load) -> Result<String> {
     let before = Usage::of(&subject.processes)?;
-    let seen = (subject.run)(subject.port, load).context(subject.name)?;
+    let measured = (subject.run)(subject.port, load).context(subject.name)?;
     let after = Usage::of(&subject.processes)?;
-    let processor = (after.processor - before.processor).as_micros() as f64;
+    let cpu_time = (after.cpu_time - before.cpu_time).as_micros() as f64;
     Ok(format!(
         "{} {} | {:.0} | {:.2} | {:.2} | {} | {:.0} | {} |",
         cells(load),
         subject.name,
-        seen.per_second,
-        seen.median_ms,
-        seen.slow_ms,
-        seen.refused,
-        processor / seen.requests as f64,
+        measured.per_second,
+        measured.median_ms,
+        measured.p99_ms,
+        measured.refused,
+        cpu_time / measured.requests as f64,
         after.memory >> 20,
     ))
 }

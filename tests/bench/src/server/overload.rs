@@ -99,10 +99,10 @@ fn name_of(value: &impl ValueEnum) -> String {
 
 /// Runs one load on a new cluster, and returns a row of figures for each group of clients.
 fn measure(options: &Options, load: Load, role: Role, clients: u32) -> Result<Vec<String>> {
-    let place = super::place()?;
+    let dir = super::temp_dir()?;
     let program = options.program.clone().map_or_else(built_server, Ok)?;
-    let mut cluster = Cluster::new(&program, place.path(), 3, &[])?;
-    let stall_marker = place.path().join("stalled");
+    let mut cluster = Cluster::new(&program, dir.path(), 3, &[])?;
+    let stall_marker = dir.path().join("stalled");
     let disk = match load {
         Load::DiskStalls => Some(format!("MOCK_DISK_HANGS='{}'", stall_marker.display())),
         Load::SlowDisks => Some(format!(
@@ -110,7 +110,7 @@ fn measure(options: &Options, load: Load, role: Role, clients: u32) -> Result<Ve
         )),
         _ => None,
     };
-    let relays = start_behind_relays(&mut cluster, place.path(), disk)?;
+    let relays = start_behind_relays(&mut cluster, dir.path(), disk)?;
     if load.pops() {
         let carried = options.seconds * BITS_PER_SECOND / 8 / VALUE_BYTES as u64;
         push_jobs(
@@ -127,8 +127,8 @@ fn measure(options: &Options, load: Load, role: Role, clients: u32) -> Result<Ve
     set_links(&relays, load.link());
 
     let groups = load.groups(clients, options.turns);
-    let lasts = Duration::from_secs(options.seconds);
-    let end = Instant::now() + lasts;
+    let duration = Duration::from_secs(options.seconds);
+    let end = Instant::now() + duration;
     let writes = thread::scope(|scope| -> Result<Vec<Vec<Write>>> {
         let threads = groups
             .iter()
@@ -138,7 +138,7 @@ fn measure(options: &Options, load: Load, role: Role, clients: u32) -> Result<Ve
             scope.spawn(|| stall_disks(end, &stall_marker).expect("the directory is writable"));
         }
         if options.kill {
-            thread::sleep(lasts / 2);
+            thread::sleep(duration / 2);
             cluster.kill(leader)?;
         }
         threads
@@ -151,7 +151,7 @@ fn measure(options: &Options, load: Load, role: Role, clients: u32) -> Result<Ve
     let new_terms = term(&cluster)? - first_term;
     let rows = groups.iter().zip(&writes).map(|(group, writes)| {
         let Group { clients, name, .. } = group;
-        let speed = speed(writes, end, lasts);
+        let speed = speed(writes, end, duration);
         let errors = errors(&cluster, writes)?;
         Ok(format!(
             "{clients} {name} | {speed} | {errors} | {new_terms}"
@@ -161,12 +161,12 @@ fn measure(options: &Options, load: Load, role: Role, clients: u32) -> Result<Ve
 }
 
 /// Formats the rate of the successes up to `end`, and the p50 and p99 latency of all successes.
-fn speed(writes: &[Write], end: Instant, lasts: Duration) -> String {
+fn speed(writes: &[Write], end: Instant, duration: Duration) -> String {
     let successes = writes
         .iter()
         .filter(|write| write.outcome == Outcome::Succeeded);
     let in_time = successes.clone().filter(|write| write.ended_at <= end);
-    let rate = in_time.count() as f64 / lasts.as_secs_f64();
+    let rate = in_time.count() as f64 / duration.as_secs_f64();
 
     let mut latencies = Vec::from_iter(successes.map(|write| write.ended_at - write.sent_at));
     latencies.sort();
@@ -180,12 +180,12 @@ fn speed(writes: &[Write], end: Instant, lasts: Duration) -> String {
 /// Starts the servers. With `disk`, a variable of [`mock_system`], they get a mock disk.
 fn start_behind_relays(
     cluster: &mut Cluster,
-    place: &Path,
+    dir: &Path,
     disk: Option<String>,
 ) -> Result<Vec<Relay>> {
     let mut export = None;
     if let Some(variable) = disk {
-        let library = mock_system::compile(place)?;
+        let library = mock_system::compile(dir)?;
         export = Some(format!(
             "export LD_PRELOAD='{}' {variable}",
             library.display()

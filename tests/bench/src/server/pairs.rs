@@ -3,7 +3,8 @@
 
 use super::process::Usage;
 use super::{
-    Clusters, KEYS, Load, Operation, Seen, Subject, VALUE, cells, loads, redis, subjects_of, work,
+    Clusters, KEYS, Load, Measurement, Operation, Subject, VALUE_BYTES, cells, loads, redis,
+    subjects_of, work,
 };
 use anyhow::Result;
 use flotilla_soak::client::Client;
@@ -17,7 +18,7 @@ use std::time::Duration;
 const SMALL: (usize, f64) = (12, 0.6);
 const LARGE: (usize, f64) = (4, 3.0);
 
-/// Linux counts processor time in such steps, so a short time can appear as none.
+/// Linux counts CPU time in such steps, so a short time can appear as none.
 const TICK: Duration = Duration::from_millis(10);
 
 /// The recorder's setting, as in `flotilla dev`.
@@ -26,12 +27,12 @@ const RECORDED: &str = "record_size=256mb";
 /// Compares this build with `other`. `other` is a build of Flotilla, or `redis`, or `unrecorded`:
 /// this build without the recorder, which is then on in the first cluster. Beside Redis, a cluster
 /// of one server runs too. Only the rows that contain `only` are measured.
-pub fn run(place: &Path, other: &str, only: &str) -> Result<()> {
+pub fn run(dir: &Path, other: &str, only: &str) -> Result<()> {
     let program = built_server()?;
     let set = Vec::from_iter((other == "unrecorded").then_some(RECORDED));
-    let own = Clusters::start(&program, &place.join("own"), 3, &set)?;
+    let ours = Clusters::start(&program, &dir.join("own"), 3, &set)?;
     let redis = if other == "redis" {
-        Some(redis::start(place)?)
+        Some(redis::start(dir)?)
     } else {
         None
     };
@@ -40,15 +41,15 @@ pub fn run(place: &Path, other: &str, only: &str) -> Result<()> {
         "unrecorded" => (&*program, 3),
         path => (Path::new(path), 3),
     };
-    let second = Clusters::start(program, &place.join("other"), servers, &[])?;
+    let second = Clusters::start(program, &dir.join("other"), servers, &[])?;
 
-    print_head();
+    print_header();
     let loads = loads().into_iter().map(|(load, _)| load);
     for load in loads.filter(|load| is_paired(*load) && cells(*load).contains(only)) {
-        let [own, _] = own.subjects(load)?;
+        let [ours, _] = ours.subjects(load)?;
         let [second, _] = second.subjects(load)?;
         let sides = Vec::from_iter(
-            [own, second]
+            [ours, second]
                 .into_iter()
                 .chain(redis.as_ref().map(redis::subject)),
         );
@@ -67,20 +68,20 @@ pub fn run(place: &Path, other: &str, only: &str) -> Result<()> {
 
 /// One server beside one Redis, without pipelines: what a request costs where no disk or core is
 /// shared.
-pub fn run_single(place: &Path, only: &str) -> Result<()> {
-    let mut cluster = Cluster::new(&built_server()?, place, 1, &[])?;
+pub fn run_single(dir: &Path, only: &str) -> Result<()> {
+    let mut cluster = Cluster::new(&built_server()?, dir, 1, &[])?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
-    let [own, _] = subjects_of(&cluster)?;
-    let redis = redis::start(place)?;
-    let sides = [own, redis::subject(&redis)];
+    let [ours, _] = subjects_of(&cluster)?;
+    let redis = redis::start(dir)?;
+    let sides = [ours, redis::subject(&redis)];
     for side in &sides {
         work::fill(&mut Client::connect(side.port, PATIENCE)?, KEYS)?;
     }
-    print_head();
+    print_header();
     for (load, _) in loads() {
         let is_plain = matches!(load.operation, Operation::Set | Operation::Get)
-            && (load.value, load.pipeline) == (VALUE, 1);
+            && (load.value, load.pipeline) == (VALUE_BYTES, 1);
         if is_plain && is_paired(load) && cells(load).contains(only) {
             print_rows(load, &sides, &benchmark(&sides, load)?);
         }
@@ -88,7 +89,7 @@ pub fn run_single(place: &Path, only: &str) -> Result<()> {
     Ok(())
 }
 
-pub fn print_head() {
+pub fn print_header() {
     println!(
         "| request | bytes | connections | pipeline | servers | requests/s | the other's | ratio | its quartiles | ratio of 99% ms | leader's processor us/request | its ratio |"
     );
@@ -107,91 +108,89 @@ pub fn print_rows(load: Load, sides: &[Subject], runs: &[Vec<Run>]) {
 
 fn is_paired(load: Load) -> bool {
     matches!((load.connections, load.pipeline), (1, 1) | (50, _))
-        && (load.value == VALUE || load.operation == Operation::Set)
+        && (load.value == VALUE_BYTES || load.operation == Operation::Set)
 }
 
 #[derive(Clone, Copy)]
 pub struct Run {
-    seen: Seen,
-    /// The leader's processor time per request.
-    processor_us: f64,
+    measured: Measurement,
+    /// The leader's CPU time per request.
+    cpu_us: f64,
 }
 
 /// Measures one load on all sides. All runs have the same number of requests.
 fn benchmark(sides: &[Subject], load: Load) -> Result<Vec<Vec<Run>>> {
-    let is_short = load.value == VALUE && load.operation != Operation::Job;
+    let is_short = load.value == VALUE_BYTES && load.operation != Operation::Job;
     let (pairs, seconds) = if is_short { SMALL } else { LARGE };
     let mut requests = u64::MAX;
     for side in sides {
         requests = requests.min(redis::requests_for(side.port, load, seconds)?);
         wait_until_idle(side)?;
     }
-    in_turn(sides, pairs, |side| {
+    interleave(sides, pairs, |side| {
         redis::benchmark(side.port, load, requests)
     })
 }
 
 /// Runs each side `pairs` times, alternating between them, and returns the runs of each side.
-pub fn in_turn(
+pub fn interleave(
     sides: &[Subject],
     pairs: usize,
-    run: impl Fn(&Subject) -> Result<Seen>,
+    run: impl Fn(&Subject) -> Result<Measurement>,
 ) -> Result<Vec<Vec<Run>>> {
     let mut runs = vec![Vec::new(); sides.len()];
     // The sides take turns at going first.
     for at in (0..pairs).flat_map(|first| (first..first + sides.len()).map(|at| at % sides.len())) {
         let side = &sides[at];
         let leader = &sides[at].processes[..1];
-        let before = Usage::of(leader)?.processor;
-        let seen = run(side)?;
+        let before = Usage::of(leader)?.cpu_time;
+        let measured = run(side)?;
         wait_until_idle(side)?;
-        let processor_us = (Usage::of(leader)?.processor - before)
-            .max(TICK)
-            .as_micros() as f64
-            / seen.requests as f64;
-        runs[at].push(Run { seen, processor_us });
+        let cpu_us = (Usage::of(leader)?.cpu_time - before).max(TICK).as_micros() as f64
+            / measured.requests as f64;
+        runs[at].push(Run { measured, cpu_us });
     }
     Ok(runs)
 }
 
 fn compare(ours: &[Run], theirs: &[Run]) -> String {
-    let own = |of: fn(&Run) -> f64| quartiles(ours.iter().map(of).collect())[1];
+    let our_median = |of: fn(&Run) -> f64| quartiles(ours.iter().map(of).collect())[1];
     let ratio = |of: fn(&Run) -> f64| {
         quartiles(
             ours.iter()
                 .zip(theirs)
-                .map(|(own, other)| of(own) / of(other))
+                .map(|(ours, other)| of(ours) / of(other))
                 .collect(),
         )
     };
-    let [low, middle, high] = ratio(|run| run.seen.per_second);
+    let [low, median, high] = ratio(|run| run.measured.per_second);
     format!(
-        "{:.0} | {:.0} | {middle:.2} | {low:.2} to {high:.2} | {:.2} | {:.1} | {:.2}",
-        own(|run| run.seen.per_second),
-        quartiles(theirs.iter().map(|run| run.seen.per_second).collect())[1],
-        ratio(|run| run.seen.slow_ms)[1],
-        own(|run| run.processor_us),
-        ratio(|run| run.processor_us)[1],
+        "{:.0} | {:.0} | {median:.2} | {low:.2} to {high:.2} | {:.2} | {:.1} | {:.2}",
+        our_median(|run| run.measured.per_second),
+        quartiles(theirs.iter().map(|run| run.measured.per_second).collect())[1],
+        ratio(|run| run.measured.p99_ms)[1],
+        our_median(|run| run.cpu_us),
+        ratio(|run| run.cpu_us)[1],
     )
 }
 
-pub fn quartiles(mut all: Vec<f64>) -> [f64; 3] {
-    all.sort_by(f64::total_cmp);
-    let len = all.len();
+pub fn quartiles(mut values: Vec<f64>) -> [f64; 3] {
+    values.sort_by(f64::total_cmp);
+    let len = values.len();
     [
-        all[len / 4],
-        all[(len - 1) / 2].midpoint(all[len / 2]),
-        all[len - 1 - len / 4],
+        values[len / 4],
+        values[(len - 1) / 2].midpoint(values[len / 2]),
+        values[len - 1 - len / 4],
     ]
 }
 
-/// Waits until a side's servers use no more processor time. A snapshot that goes on after one
+/// Waits until a side's servers use no more CPU time. A snapshot that goes on after one
 /// side's run would slow the other side.
 fn wait_until_idle(side: &Subject) -> Result<()> {
-    let mut before = Usage::of(&side.processes)?.processor;
+    let mut before = Usage::of(&side.processes)?.cpu_time;
     loop {
         sleep(Duration::from_millis(100));
-        let now = Usage::of(&side.processes)?.processor;
+        let now = Usage::of(&side.processes)?.cpu_time;
         if now - before <= TICK {
             return Ok(());
         }

@@ -30,31 +30,31 @@ impl Drop for Child {
 /// What some processes use together.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Usage {
-    /// The processor time since their start.
-    pub processor: Duration,
+    /// The CPU time since their start.
+    pub cpu_time: Duration,
     /// Bytes that are in memory now.
     pub memory: u64,
 }
 
 impl Usage {
     pub fn of(processes: &[u32]) -> Result<Usage> {
-        let mut all = Usage::default();
+        let mut total = Usage::default();
         for process in processes {
             let stat = fs::read_to_string(format!("/proc/{process}/stat"))?;
             // The process name before the fields may have spaces. See proc_pid_stat(5).
             let (_, fields) = stat.rsplit_once(") ").context("it has a name")?;
-            let field = |place: usize| -> Result<u64> {
-                let text = fields.split(' ').nth(place - 3);
+            let field = |position: usize| -> Result<u64> {
+                let text = fields.split(' ').nth(position - 3);
                 Ok(text.context("a field is missing")?.parse()?)
             };
             // Linux counts 100 ticks a second and pages of 4 KiB on the usual processors.
             let user = field(14)?;
             let system = field(15)?;
             let pages = field(24)?;
-            all.processor += Duration::from_millis((user + system) * 10);
-            all.memory += pages * 4_096;
+            total.cpu_time += Duration::from_millis((user + system) * 10);
+            total.memory += pages * 4_096;
         }
-        Ok(all)
+        Ok(total)
     }
 }
 

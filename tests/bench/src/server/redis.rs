@@ -1,7 +1,7 @@
 //! Redis, and its own benchmark, which also measures Flotilla.
 
 use super::process::Child;
-use super::{Load, Operation, SECONDS, Seen, Subject, TARGET};
+use super::{Load, Measurement, Operation, SECONDS, Subject, TARGET};
 use anyhow::{Context, Result, ensure};
 use flotilla_soak::client::Client;
 use flotilla_soak::cluster::{PATIENCE, free_ports, wait_for};
@@ -11,16 +11,16 @@ use std::process::Command;
 const SCRIPT: &str = "local n = redis.call('incr', KEYS[1]) if n == 1 then redis.call('expire', KEYS[1], 600) end return n";
 
 /// Starts a Redis that syncs each write before it answers, as the other contenders do.
-pub fn start(place: &Path) -> Result<(Child, u16)> {
-    start_as("redis-server", place, &[])
+pub fn start(dir: &Path) -> Result<(Child, u16)> {
+    start_as("redis-server", dir, &[])
 }
 
-pub fn start_as(program: &str, place: &Path, flags: &[&str]) -> Result<(Child, u16)> {
+pub fn start_as(program: &str, dir: &Path, flags: &[&str]) -> Result<(Child, u16)> {
     let port = free_ports(1)[0];
     let mut command = Command::new(program);
     command.args(["--port", &port.to_string(), "--bind", "127.0.0.1"]);
     command.args(["--appendonly", "yes", "--appendfsync", "always"]);
-    command.args(["--save", "", "--dir"]).arg(place).args(flags);
+    command.args(["--save", "", "--dir"]).arg(dir).args(flags);
     let server = Child::start(&mut command)?;
     wait_for("Redis", || Client::connect(port, PATIENCE).ok())?;
     Ok((server, port))
@@ -35,7 +35,7 @@ pub fn subject((server, port): &(Child, u16)) -> Subject {
     }
 }
 
-pub fn run(port: u16, load: Load) -> Result<Seen> {
+pub fn run(port: u16, load: Load) -> Result<Measurement> {
     run_for(port, load, SECONDS)
 }
 
@@ -46,27 +46,30 @@ pub fn requests_for(port: u16, load: Load, seconds: f64) -> Result<u64> {
     Ok((requests as u64).next_multiple_of(batch))
 }
 
-fn run_for(port: u16, load: Load, wanted: f64) -> Result<Seen> {
+fn run_for(port: u16, load: Load, target_seconds: f64) -> Result<Measurement> {
     // redis-benchmark takes a number of requests instead of a time. It may fail at the end if the
     // last batch is smaller than the others.
     let batch = u64::from(load.connections * load.pipeline);
     let mut batches = 4;
     let mut requests = 0;
     loop {
-        let seen = benchmark(port, load, batches * batch)?;
-        requests += seen.requests;
-        let seconds = seen.requests as f64 / seen.per_second;
-        if seconds > wanted / 2.0 {
-            return Ok(Seen { requests, ..seen });
+        let measured = benchmark(port, load, batches * batch)?;
+        requests += measured.requests;
+        let seconds = measured.requests as f64 / measured.per_second;
+        if seconds > target_seconds / 2.0 {
+            return Ok(Measurement {
+                requests,
+                ..measured
+            });
         }
         // The first estimates are rough.
-        let factor = (wanted / seconds).clamp(2.0, 20.0);
+        let factor = (target_seconds / seconds).clamp(2.0, 20.0);
         batches = (batches as f64 * factor) as u64;
     }
 }
 
-pub fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
-    let what: &[&str] = match load.operation {
+pub fn benchmark(port: u16, load: Load, requests: u64) -> Result<Measurement> {
+    let arguments: &[&str] = match load.operation {
         Operation::Set => &["-t", "set"],
         Operation::Get | Operation::LeaseGet => &["-t", "get"],
         Operation::Job => return jobs(port, load, requests),
@@ -74,7 +77,7 @@ pub fn benchmark(port: u16, load: Load, requests: u64) -> Result<Seen> {
     };
     let mut command = command("redis-benchmark", port, load);
     command.args(["-n", &requests.to_string()]);
-    measure(command.args(what), requests)
+    measure(command.args(arguments), requests)
 }
 
 /// Builds the command line for a load. `program` is `redis-benchmark` or `valkey-benchmark`.
@@ -92,7 +95,7 @@ pub fn command(program: &str, port: u16, load: Load) -> Command {
     command
 }
 
-fn jobs(port: u16, load: Load, jobs: u64) -> Result<Seen> {
+fn jobs(port: u16, load: Load, jobs: u64) -> Result<Measurement> {
     let mut command = Command::new("node");
     command.env("NODE_MODULES", format!("{TARGET}/tools/node/node_modules"));
     command.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/src/server/jobs.mjs"));
@@ -100,7 +103,7 @@ fn jobs(port: u16, load: Load, jobs: u64) -> Result<Seen> {
     measure(&mut command, jobs)
 }
 
-pub fn measure(command: &mut Command, requests: u64) -> Result<Seen> {
+pub fn measure(command: &mut Command, requests: u64) -> Result<Measurement> {
     let output = command.output()?;
     let text = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);
@@ -109,7 +112,7 @@ pub fn measure(command: &mut Command, requests: u64) -> Result<Seen> {
 }
 
 /// Parses the benchmark's CSV output, which has two lines: names, and values in quotes.
-fn read(table: &str, requests: u64) -> Option<Seen> {
+fn read(table: &str, requests: u64) -> Option<Measurement> {
     let mut lines = table
         .lines()
         .map(|line| line.split("\",\"").map(|cell| cell.trim_matches('"')));
@@ -120,11 +123,11 @@ fn read(table: &str, requests: u64) -> Option<Seen> {
         let (_, value) = fields.iter().find(|(found, _)| *found == name)?;
         value.parse().ok()
     };
-    Some(Seen {
+    Some(Measurement {
         requests,
         refused: 0,
         per_second: number("rps")?,
         median_ms: number("p50_latency_ms")?,
-        slow_ms: number("p99_latency_ms")?,
+        p99_ms: number("p99_latency_ms")?,
     })
 }

@@ -7,7 +7,9 @@
 use super::pairs;
 use super::process::Child;
 use super::work::{key, new_cluster};
-use super::{Load, Operation, Seen, Subject, VALUE, cells, redis, subjects_of, version};
+use super::{
+    Load, Measurement, Operation, Subject, VALUE_BYTES, cells, redis, subjects_of, version,
+};
 use anyhow::Result;
 use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{PATIENCE, wait_for};
@@ -36,9 +38,9 @@ pub fn is_installed() -> bool {
 }
 
 /// Measures both sides and prints the table. Only the rows that contain `only` are measured.
-pub fn compare(place: &Path, only: &str) -> Result<()> {
-    let cluster = new_cluster(&place.join("replicated"))?;
-    let servers = start(place)?;
+pub fn compare(dir: &Path, only: &str) -> Result<()> {
+    let cluster = new_cluster(&dir.join("replicated"))?;
+    let servers = start(dir)?;
     let valkey = Subject {
         name: "valkey-server, 3 servers",
         port: servers[0].1,
@@ -48,9 +50,9 @@ pub fn compare(place: &Path, only: &str) -> Result<()> {
 
     println!("Relative to {}, with two replicas:\n", version(SERVER)?);
     println!("Valkey's latency lacks WAITAOF: {BENCHMARK} measures only until the first reply.\n");
-    pairs::print_head();
+    pairs::print_header();
 
-    let loads = [VALUE, 10_000].into_iter().map(|value| Load {
+    let loads = [VALUE_BYTES, 10_000].into_iter().map(|value| Load {
         operation: Operation::Set,
         connections: 50,
         pipeline: 1,
@@ -58,12 +60,12 @@ pub fn compare(place: &Path, only: &str) -> Result<()> {
     });
     for load in loads.filter(|load| cells(*load).contains(only)) {
         let [leader, _] = subjects_of(&cluster)?;
-        let own = Subject {
+        let ours = Subject {
             run: |port, load| run(port, load, &[SET]),
             ..leader
         };
-        let sides = [own, valkey.clone()];
-        let runs = pairs::in_turn(&sides, PAIRS, |side| (side.run)(side.port, load))?;
+        let sides = [ours, valkey.clone()];
+        let runs = pairs::interleave(&sides, PAIRS, |side| (side.run)(side.port, load))?;
         pairs::print_rows(load, &sides, &runs);
     }
     Ok(())
@@ -71,10 +73,10 @@ pub fn compare(place: &Path, only: &str) -> Result<()> {
 
 /// Starts Valkey's primary and two replicas, in that order. Returns when both replicas store the
 /// primary's writes.
-fn start(place: &Path) -> Result<Vec<(Child, u16)>> {
+fn start(dir: &Path) -> Result<Vec<(Child, u16)>> {
     let start = |name: &str, flags: &[&str]| {
-        std::fs::create_dir(place.join(name))?;
-        redis::start_as(SERVER, &place.join(name), flags)
+        std::fs::create_dir(dir.join(name))?;
+        redis::start_as(SERVER, &dir.join(name), flags)
     };
     let primary = start("primary", &["--repl-diskless-sync-delay", "0"])?;
     let mut client = Client::connect(primary.1, PATIENCE)?;
@@ -96,15 +98,15 @@ fn start(place: &Path) -> Result<Vec<(Child, u16)>> {
 
 /// Measures one side. A connection sends the commands of one write together, and waits for all
 /// their replies.
-fn run(port: u16, load: Load, write: &[&[&str]]) -> Result<Seen> {
+fn run(port: u16, load: Load, write: &[&[&str]]) -> Result<Measurement> {
     let mut command = redis::command(BENCHMARK, port, load);
     command.args(["--duration", &SECONDS.to_string(), "--"]);
-    let seen = redis::measure(command.args(write.join(&";")), 0)?;
+    let measured = redis::measure(command.args(write.join(&";")), 0)?;
     // valkey-benchmark counts each command as a request.
-    let per_second = seen.per_second / write.len() as f64;
-    Ok(Seen {
+    let per_second = measured.per_second / write.len() as f64;
+    Ok(Measurement {
         requests: (per_second * f64::from(SECONDS)) as u64,
         per_second,
-        ..seen
+        ..measured
     })
 }

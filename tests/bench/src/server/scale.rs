@@ -2,7 +2,7 @@
 //! keys right afterwards.
 
 use super::process::Usage;
-use super::{VALUE, redis, work};
+use super::{VALUE_BYTES, redis, work};
 use anyhow::{Result, ensure};
 use flotilla_core::types::Rng;
 use flotilla_soak::client::{Client, Reply};
@@ -16,20 +16,20 @@ use std::time::{Duration, Instant};
 const SIZES: [u32; 2] = [1_000_000, 10_000_000];
 /// The number of clients under load. Each overwrites random keys, one at a time.
 const WRITERS: u64 = 8;
-const LONGEST: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 
 pub fn run() -> Result<()> {
     println!("| keys | measure | value |\n|--:|---|---|");
     for keys in SIZES {
-        flotilla(super::place()?.path(), keys)?;
-        redis(super::place()?.path(), keys)?;
+        flotilla(super::temp_dir()?.path(), keys)?;
+        redis(super::temp_dir()?.path(), keys)?;
     }
     Ok(())
 }
 
-fn flotilla(place: &Path, keys: u32) -> Result<()> {
+fn flotilla(dir: &Path, keys: u32) -> Result<()> {
     let row = |what: &str, value: String| println!("| {keys} | {what} | {value} |");
-    let mut cluster = Cluster::new(&built_server()?, place, 3, &["maxmemory=8gb"])?;
+    let mut cluster = Cluster::new(&built_server()?, dir, 3, &["maxmemory=8gb"])?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
     let leader = cluster.wait_for_leader()?;
@@ -52,7 +52,7 @@ fn flotilla(place: &Path, keys: u32) -> Result<()> {
             .info(node, "rdb_bgsave_in_progress")
             .is_some_and(|value| value == "0")
     };
-    until(|| cluster.nodes().all(is_idle))?;
+    wait_until(|| cluster.nodes().all(is_idle))?;
     // The log must grow until a snapshot is due.
     let mut client = cluster.client(leader)?;
     let large = "z".repeat(500_000);
@@ -61,13 +61,13 @@ fn flotilla(place: &Path, keys: u32) -> Result<()> {
     }
     row(
         "a snapshot under load",
-        under_load(port, keys, || until(|| is_idle(leader)))?,
+        under_load(port, keys, || wait_until(|| is_idle(leader)))?,
     );
     row(
         "a backup",
         timed(|| {
             let mut backup = Command::new(built_server()?);
-            backup.arg("backup").arg(place.join("backup"));
+            backup.arg("backup").arg(dir.join("backup"));
             let output = backup.arg(format!("--address=127.0.0.1:{port}")).output()?;
             ensure!(output.status.success(), "{output:?}");
             Ok(())
@@ -92,14 +92,14 @@ fn flotilla(place: &Path, keys: u32) -> Result<()> {
     Ok(())
 }
 
-fn redis(place: &Path, keys: u32) -> Result<()> {
-    let (server, port) = redis::start(place)?;
+fn redis(dir: &Path, keys: u32) -> Result<()> {
+    let (server, port) = redis::start(dir)?;
     let mut client = Client::connect(port, PATIENCE)?;
     work::fill(&mut client, keys)?;
     let memory = Usage::of(&[server.id()])?.memory / u64::from(keys);
     println!("| {keys} | Redis: memory for a key | {memory} bytes |");
 
-    until(|| {
+    wait_until(|| {
         client
             .info("aof_rewrite_in_progress")
             .is_ok_and(|value| value == "0")
@@ -107,9 +107,9 @@ fn redis(place: &Path, keys: u32) -> Result<()> {
     drop(server);
 
     let begin = Instant::now();
-    let (_server, port) = redis::start(place)?;
+    let (_server, port) = redis::start(dir)?;
     let mut client = Client::connect(port, PATIENCE)?;
-    until(|| {
+    wait_until(|| {
         client
             .ask(&["DBSIZE"])
             .is_ok_and(|reply| reply == Reply::Integer(keys.into()))
@@ -121,16 +121,16 @@ fn redis(place: &Path, keys: u32) -> Result<()> {
 /// Starts a server, and waits until it has all keys, has caught up, and votes.
 fn start(cluster: &mut Cluster, node: usize, keys: u32) -> Result<()> {
     cluster.start(node)?;
-    until(|| cluster.info(node, "cache_keys") == Some(keys.to_string()))?;
+    wait_until(|| cluster.info(node, "cache_keys") == Some(keys.to_string()))?;
     cluster.wait_until_whole()
 }
 
-pub(super) fn until(mut is_met: impl FnMut() -> bool) -> Result<()> {
+pub(super) fn wait_until(mut is_met: impl FnMut() -> bool) -> Result<()> {
     let begin = Instant::now();
     while !is_met() {
         ensure!(
-            begin.elapsed() < LONGEST,
-            "a server is not done after {LONGEST:?}"
+            begin.elapsed() < TIMEOUT,
+            "a server is not done after {TIMEOUT:?}"
         );
         thread::sleep(Duration::from_millis(20));
     }
@@ -152,17 +152,17 @@ fn under_load(port: u16, keys: u32, task: impl FnOnce() -> Result<()>) -> Result
         );
         let took = timed(task);
         is_done.store(true, Relaxed);
-        let mut waits = Vec::new();
+        let mut latencies = Vec::new();
         for writer in writers {
-            waits.extend(writer.join().expect("it does not panic")?);
+            latencies.extend(writer.join().expect("it does not panic")?);
         }
-        waits.sort_unstable();
-        let count = waits.len();
-        let slow = waits[waits.len() * 999 / 1_000];
+        latencies.sort_unstable();
+        let count = latencies.len();
+        let p999 = latencies[latencies.len() * 999 / 1_000];
         Ok(format!(
-            "{}; of {count} writes, 99.9% take at most {slow:.1?}, and all {:.1?}",
+            "{}; of {count} writes, 99.9% take at most {p999:.1?}, and all {:.1?}",
             took?,
-            waits[count - 1]
+            latencies[count - 1]
         ))
     })
 }
@@ -170,14 +170,14 @@ fn under_load(port: u16, keys: u32, task: impl FnOnce() -> Result<()>) -> Result
 fn write(port: u16, keys: u32, seed: u64, is_done: &AtomicBool) -> Result<Vec<Duration>> {
     let mut client = Client::connect(port, PATIENCE)?;
     let mut rng = Rng::new(seed);
-    let value = "y".repeat(VALUE);
-    let mut waits = Vec::new();
-    while waits.is_empty() || !is_done.load(Relaxed) {
+    let value = "y".repeat(VALUE_BYTES);
+    let mut latencies = Vec::new();
+    while latencies.is_empty() || !is_done.load(Relaxed) {
         let key = work::key(rng.below(keys.into()) as u32);
         let begin = Instant::now();
         let reply = client.ask(&["SET", &key, &value])?;
         ensure!(matches!(reply, Reply::Status(_)), "SET: {reply:?}");
-        waits.push(begin.elapsed());
+        latencies.push(begin.elapsed());
     }
-    Ok(waits)
+    Ok(latencies)
 }

@@ -40,8 +40,8 @@ pub fn run() -> Result<()> {
         let memory = whole * percent / 100;
         let mut cells = Vec::new();
         for policy in ["s3-fifo", "learned"] {
-            let place = tempfile::tempdir()?;
-            let mut cluster = Cluster::new(&built_server()?, place.path(), 3, &[])?;
+            let dir = tempfile::tempdir()?;
+            let mut cluster = Cluster::new(&built_server()?, dir.path(), 3, &[])?;
             cluster.start_all()?;
             cells.push(replay(
                 cluster.client(cluster.wait_for_leader()?)?,
@@ -51,8 +51,8 @@ pub fn run() -> Result<()> {
             )?);
         }
         for policy in ["allkeys-lru", "allkeys-lfu"] {
-            let place = tempfile::tempdir()?;
-            let (_server, port) = redis::start(place.path())?;
+            let dir = tempfile::tempdir()?;
+            let (_server, port) = redis::start(dir.path())?;
             cells.push(replay(
                 Client::connect(port, PATIENCE)?,
                 &trace,

@@ -20,7 +20,7 @@ const KEY: &str = "large";
 const CONNECTIONS: usize = 50;
 const PIPELINE: usize = 16;
 /// How long each row is measured, on Flotilla and on Redis.
-const MEASURED: Duration = Duration::from_millis(800);
+const ROW_DURATION: Duration = Duration::from_millis(800);
 /// How many members are sent before a reply is read, and how many of them one command adds.
 const FILL: u64 = 10_000;
 const FILL_COMMAND: u64 = 500;
@@ -32,15 +32,17 @@ const FREEING: Duration = Duration::from_millis(500);
 /// there. None changes the number of members for long.
 struct Type {
     name: &'static str,
-    /// The command, and its words for each member.
-    add: (&'static str, &'static str),
+    add_command: &'static str,
+    /// The arguments of `add_command` for each member.
+    member_pattern: &'static str,
     rows: &'static [(&'static str, &'static [&'static str])],
 }
 
 const TYPES: [Type; 5] = [
     Type {
         name: "hash",
-        add: ("HSET", "MEMBER NEW"),
+        add_command: "HSET",
+        member_pattern: "MEMBER NEW",
         rows: &[
             ("HGET", &["HGET KEY MEMBER"]),
             ("HDEL, HSET", &["HDEL KEY MEMBER", "HSET KEY MEMBER NEW"]),
@@ -48,7 +50,8 @@ const TYPES: [Type; 5] = [
     },
     Type {
         name: "list",
-        add: ("RPUSH", "MEMBER"),
+        add_command: "RPUSH",
+        member_pattern: "MEMBER",
         rows: &[
             ("LINDEX anywhere", &["LINDEX KEY N"]),
             ("LSET anywhere", &["LSET KEY N NEW"]),
@@ -57,7 +60,8 @@ const TYPES: [Type; 5] = [
     },
     Type {
         name: "set",
-        add: ("SADD", "MEMBER"),
+        add_command: "SADD",
+        member_pattern: "MEMBER",
         rows: &[
             ("SISMEMBER", &["SISMEMBER KEY MEMBER"]),
             ("SREM, SADD", &["SREM KEY MEMBER", "SADD KEY MEMBER"]),
@@ -65,7 +69,8 @@ const TYPES: [Type; 5] = [
     },
     Type {
         name: "sorted set",
-        add: ("ZADD", "N MEMBER"),
+        add_command: "ZADD",
+        member_pattern: "N MEMBER",
         rows: &[
             ("ZRANK", &["ZRANK KEY MEMBER"]),
             ("ZRANGE of 10 anywhere", &["ZRANGE KEY N N+9"]),
@@ -75,7 +80,8 @@ const TYPES: [Type; 5] = [
     },
     Type {
         name: "stream",
-        add: ("XADD", "ID field MEMBER"),
+        add_command: "XADD",
+        member_pattern: "ID field MEMBER",
         rows: &[
             ("XRANGE of 10 anywhere", &["XRANGE KEY ID + COUNT 10"]),
             ("XADD with MAXLEN", &["XADD KEY MAXLEN SIZE * field NEW"]),
@@ -137,13 +143,13 @@ pub fn run() -> Result<()> {
     for kind in &TYPES {
         for size in &sizes {
             eprintln!("a {} with {size} members", kind.name);
-            measure(kind, *size, super::place()?.path(), &mut tables)?;
+            measure(kind, *size, super::temp_dir()?.path(), &mut tables)?;
         }
     }
 
     println!(
         "{}, {} cores. {}, with `appendfsync always`. Members have 16 bytes, as have the values of a hash.\n\n\
-         Commands per second from {CONNECTIONS} connections to the leader, each with {PIPELINE} at a time, for {MEASURED:?}:\n\n\
+         Commands per second from {CONNECTIONS} connections to the leader, each with {PIPELINE} at a time, for {ROW_DURATION:?}:\n\n\
          | type | members | commands | Flotilla, 3 servers | Redis, 1 server | ratio |\n|---|--:|---|--:|--:|--:|\n{}\n\
          Bytes for each member in one server, right after filling:\n\n\
          | type | members | resident, Flotilla | Redis | ratio | `used_memory`, Flotilla | Redis |\n|---|--:|--:|--:|--:|--:|--:|\n{}\n\
@@ -159,11 +165,11 @@ pub fn run() -> Result<()> {
     Ok(())
 }
 
-fn measure(kind: &Type, size: u64, place: &Path, tables: &mut Tables) -> Result<()> {
-    let mut cluster = Cluster::new(&built_server()?, place, 3, &[])?;
+fn measure(kind: &Type, size: u64, dir: &Path, tables: &mut Tables) -> Result<()> {
+    let mut cluster = Cluster::new(&built_server()?, dir, 3, &[])?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
-    let (redis, redis_port) = redis::start(place)?;
+    let (redis, redis_port) = redis::start(dir)?;
     let port = cluster.port(cluster.wait_for_leader()?);
     let cells = format!("| {} | {size} |", kind.name);
     let words = &mut Words {
@@ -188,12 +194,12 @@ fn measure(kind: &Type, size: u64, place: &Path, tables: &mut Tables) -> Result<
     let filling = phase("filling", &mut || {
         fill(port, kind, words).and(cluster.wait_until_whole())
     })?;
-    let own = memory(port, &processes)?;
+    let ours = memory(port, &processes)?;
     let fill_redis = fill(redis_port, kind, words)?;
     let other = memory(redis_port, &[redis.id()])?;
     let per_member =
         |full: [f64; 2], empty: [f64; 2]| [0, 1].map(|at| (full[at] - empty[at]) / size as f64);
-    let [resident, counted] = per_member(own, empty[0]);
+    let [resident, counted] = per_member(ours, empty[0]);
     let [redis_resident, redis_counted] = per_member(other, empty[1]);
     let ratio = resident / redis_resident;
     tables.memory += &format!(
@@ -201,8 +207,8 @@ fn measure(kind: &Type, size: u64, place: &Path, tables: &mut Tables) -> Result<
     );
 
     let snapshot = phase("a snapshot", &mut || wait_for_snapshots(&cluster, port))?;
-    // Wait for Redis to finish rewriting its log, which would take processor time from Flotilla.
-    let redis_is_idle = || {
+    // Wait for Redis to finish rewriting its log, which would take CPU time from Flotilla.
+    let wait_for_idle_redis = || {
         wait_for("Redis to rewrite its log", || {
             let mut client = Client::connect(redis_port, PATIENCE).ok()?;
             (client.info("aof_rewrite_in_progress").ok()? == "0").then_some(())
@@ -211,13 +217,13 @@ fn measure(kind: &Type, size: u64, place: &Path, tables: &mut Tables) -> Result<
     let mut rows = String::new();
     phase("commands", &mut || {
         kind.rows.iter().try_for_each(|(name, patterns)| {
-            redis_is_idle()?;
-            let own = rate(port, patterns, words)?;
+            wait_for_idle_redis()?;
+            let ours = rate(port, patterns, words)?;
             cluster.wait_until_whole()?;
             let other = rate(redis_port, patterns, words)?;
             rows += &format!(
-                "{cells} {name} | {own:.0} | {other:.0} | {:.2} |\n",
-                own / other
+                "{cells} {name} | {ours:.0} | {other:.0} | {:.2} |\n",
+                ours / other
             );
             Ok(())
         })
@@ -226,9 +232,9 @@ fn measure(kind: &Type, size: u64, place: &Path, tables: &mut Tables) -> Result<
     let delete = |port| ask(port, &["DEL", KEY]).map(|()| sleep(FREEING));
     let deleting = phase("DEL", &mut || delete(port))?;
     let redis_deleting = longest_wait(redis_port, &mut || delete(redis_port))?;
-    let mut fill_own = 0.0;
+    let mut fill_ours = 0.0;
     phase("filling again", &mut || {
-        fill(port, kind, words).map(|rate| fill_own = rate)
+        fill(port, kind, words).map(|rate| fill_ours = rate)
     })?;
     let expiry = phase("expiry", &mut || {
         ask(port, &["PEXPIRE", KEY, "1"])?;
@@ -238,9 +244,9 @@ fn measure(kind: &Type, size: u64, place: &Path, tables: &mut Tables) -> Result<
         })
     })?;
 
-    let ratio = fill_own / fill_redis;
+    let ratio = fill_ours / fill_redis;
     tables.commands += &format!(
-        "{cells} filling, in members from 1 connection | {fill_own:.0} | {fill_redis:.0} | {ratio:.2} |\n{rows}"
+        "{cells} filling, in members from 1 connection | {fill_ours:.0} | {fill_redis:.0} | {ratio:.2} |\n{rows}"
     );
     let elections = if elections.is_empty() {
         "none".into()
@@ -315,7 +321,7 @@ fn longest_wait(port: u16, work: &mut dyn FnMut() -> Result<()>) -> Result<f64> 
 fn fill(port: u16, kind: &Type, words: &mut Words) -> Result<f64> {
     let mut client = Client::connect(port, PATIENCE)?;
     let begin = Instant::now();
-    let together = if kind.add.0 == "XADD" {
+    let members_per_command = if kind.add_command == "XADD" {
         1
     } else {
         FILL_COMMAND
@@ -323,10 +329,16 @@ fn fill(port: u16, kind: &Type, words: &mut Words) -> Result<f64> {
     for first in (0..words.size).step_by(FILL as usize) {
         let ranks = Vec::from_iter(first..words.size.min(first + FILL));
         let command = |ranks: &[u64]| {
-            let members = ranks.iter().flat_map(|rank| words.of(kind.add.1, *rank));
-            Vec::from_iter([kind.add.0.into(), KEY.into()].into_iter().chain(members))
+            let members = ranks
+                .iter()
+                .flat_map(|rank| words.of(kind.member_pattern, *rank));
+            Vec::from_iter(
+                [kind.add_command.into(), KEY.into()]
+                    .into_iter()
+                    .chain(members),
+            )
         };
-        let commands = Vec::from_iter(ranks.chunks(together as usize).map(command));
+        let commands = Vec::from_iter(ranks.chunks(members_per_command as usize).map(command));
         client.send_all(&commands)?;
         receive(&mut client, commands.len())?;
     }
@@ -342,7 +354,7 @@ fn rate(port: u16, patterns: &[&str], words: &mut Words) -> Result<f64> {
         .collect::<Result<Vec<_>, _>>()?;
     let begin = Instant::now();
     let mut rounds = 0;
-    while begin.elapsed() < MEASURED {
+    while begin.elapsed() < ROW_DURATION {
         for client in &mut clients {
             receive(client, if rounds == 0 { 0 } else { PIPELINE })?;
             client.send_all(&words.pipeline(patterns))?;

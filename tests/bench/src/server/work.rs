@@ -22,38 +22,38 @@ const PIPELINED: Load = Load {
     operation: Operation::Set,
     connections: 50,
     pipeline: 16,
-    value: super::VALUE,
+    value: super::VALUE_BYTES,
 };
 
-pub fn run(place: &Path) -> Result<()> {
-    fs::create_dir(place)?;
+pub fn run(dir: &Path) -> Result<()> {
+    fs::create_dir(dir)?;
     println!("| three Flotilla servers | |");
     println!("|---|--:|");
-    under_load(&place.join("load"))?;
+    under_load(&dir.join("load"))?;
     println!("\n| one Redis server | |");
     println!("|---|--:|");
-    redis_under_load(&place.join("redis-load"))
+    redis_under_load(&dir.join("redis-load"))
 }
 
-fn redis_under_load(place: &Path) -> Result<()> {
-    fs::create_dir(place)?;
-    let (server, port) = redis::start(place)?;
+fn redis_under_load(dir: &Path) -> Result<()> {
+    fs::create_dir(dir)?;
+    let (server, port) = redis::start(dir)?;
     let writes = redis::run(port, PIPELINED)?.requests;
-    let used = Usage::of(&[server.id()])?.processor;
+    let used = Usage::of(&[server.id()])?.cpu_time;
     time_of_write_row(PIPELINED, used, writes);
     Ok(())
 }
 
-pub fn new_cluster(place: &Path) -> Result<Cluster> {
-    fs::create_dir(place)?;
-    let mut cluster = Cluster::new(&built_server()?, place, 3, &[])?;
+pub fn new_cluster(dir: &Path) -> Result<Cluster> {
+    fs::create_dir(dir)?;
+    let mut cluster = Cluster::new(&built_server()?, dir, 3, &[])?;
     cluster.start_all()?;
     cluster.wait_until_whole()?;
     Ok(cluster)
 }
 
-fn under_load(place: &Path) -> Result<()> {
-    let mut cluster = new_cluster(place)?;
+fn under_load(dir: &Path) -> Result<()> {
+    let mut cluster = new_cluster(dir)?;
     for pipeline in [1, PIPELINED.pipeline] {
         let load = Load {
             pipeline,
@@ -66,7 +66,7 @@ fn under_load(place: &Path) -> Result<()> {
             &format!("messages between servers for each write, {}", name(load)),
             format!("{:.2}", messages as f64 / writes as f64),
         );
-        time_of_write_row(load, after.processor - before.processor, writes);
+        time_of_write_row(load, after.cpu_time - before.cpu_time, writes);
     }
 
     let leader = cluster.wait_for_leader()?;
@@ -76,7 +76,7 @@ fn under_load(place: &Path) -> Result<()> {
     );
     row(
         "the same of another program that writes 4 KiB and syncs them, without other load",
-        millis(disk::p90(place)?.as_micros() as u64),
+        millis(disk::p90(dir)?.as_micros() as u64),
     );
     row(
         "longest time without answers after `kill -9` of the leader, in the middle and at most",
@@ -141,8 +141,8 @@ fn messages(cluster: &Cluster, load: Load) -> Result<(u64, u64)> {
     };
     let leader = cluster.wait_for_leader()?;
     let before = sent()?;
-    let seen = redis::run(cluster.port(leader), load)?;
-    Ok((sent()? - before, seen.requests))
+    let measured = redis::run(cluster.port(leader), load)?;
+    Ok((sent()? - before, measured.requests))
 }
 
 pub fn key(number: u32) -> String {
@@ -150,7 +150,7 @@ pub fn key(number: u32) -> String {
 }
 
 pub fn fill(client: &mut Client, keys: u32) -> Result<()> {
-    let value = "x".repeat(super::VALUE);
+    let value = "x".repeat(super::VALUE_BYTES);
     for first in (0..keys).step_by((BATCH * PIPELINE) as usize) {
         for batch in 0..PIPELINE {
             let from = first + batch * BATCH;

@@ -1,6 +1,6 @@
 //! Runs the catch-up benchmark in the simulator, with the settings of real servers.
 
-use super::VALUE;
+use super::VALUE_BYTES;
 use anyhow::{Context, Result, bail};
 use flotilla_core::raft::Standing;
 use flotilla_core::replica::Config;
@@ -23,7 +23,7 @@ pub fn catch_up(link: Link, keys: u32, writes: u32) -> Result<(u64, Duration)> {
     let begin = filled + 5_000;
     let bits = link.bits_per_second;
     let values = format!(
-        r#"do = "workload", keys = {keys}, reads_percent = 0, distribution = "scan", gaps = "constant", value_least = {VALUE}, value_most = {VALUE}"#
+        r#"do = "workload", keys = {keys}, reads_percent = 0, distribution = "scan", gaps = "constant", value_least = {VALUE_BYTES}, value_most = {VALUE_BYTES}"#
     );
     let slow = format!(
         r#"at = "{begin}ms", do = "set_link", to = 3, bandwidth = "{bits} bit/s", latency = "{delay}us""#
