@@ -9,18 +9,19 @@ use crate::release::RELEASES;
 
 /// Tests a rolling upgrade from each release. All servers are built with their debug assertions.
 pub(crate) fn run(sh: &Shell) -> Result<()> {
-    // Each release has a target folder of its own, or cargo would take its crates for those of
+    // Each release has a target directory of its own, or cargo would take its crates for those of
     // another.
     let build = ["build", "--locked", "--target-dir=target", "-p", "flotilla"];
     cmd!(sh, "cargo {build...} -p flotilla-soak").run()?;
     let server = "target/debug/flotilla";
     let new = sh.current_dir().join(server);
     let upgrade = new.with_file_name("upgrade");
+
     for release in &RELEASES {
         eprintln!("\n== From release {}", release.name);
-        let inside = release.unpack(sh)?;
-        cmd!(inside, "cargo {build...}").run()?;
-        let old = inside.current_dir().join(server);
+        let release_shell = release.unpack(sh)?;
+        cmd!(release_shell, "cargo {build...}").run()?;
+        let old = release_shell.current_dir().join(server);
         let level = release.level.to_string();
         cmd!(sh, "{upgrade} {old} {new} {level}").run()?;
     }
