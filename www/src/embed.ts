@@ -1,4 +1,4 @@
-/** The small form of the page, for a frame in an article. */
+/** The small form of the playground, for a frame in an article. */
 import { mount } from 'svelte';
 import Embed from './app/embed/Embed.svelte';
 

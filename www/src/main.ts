@@ -1,8 +1,8 @@
 /**
- * The entry point of the page. `www` only draws: every fact about a run comes from `core/view`,
- * which runs as WebAssembly in a worker. The worker sends what has changed as one JSON text for
- * each frame, because copying objects would take longer. Long work is done in parts, between which
- * the page draws, and any other command cancels it.
+ * The entry point of the playground. `www` only draws: every fact about a run comes from
+ * `core/view`, which runs as WebAssembly in a worker. The worker sends what has changed as one JSON
+ * text for each frame, because copying objects would take longer. Long work is done in parts,
+ * between which the page draws, and any other command cancels it.
  *
  * ARCHITECTURE.md shows the layers, which are the directories here. Start reading at
  * `state/session/session.svelte.ts`, which holds the open run. Go on with `app/page.svelte.ts` for
@@ -16,8 +16,8 @@
  *
  * Every component keeps to these rules:
  *
- * - State belongs in the stores of `Page`, and not in a module, because tests show the page many
- *   times without loading it again.
+ * - State belongs in the stores of `Page`, and not in a module, because tests show the playground
+ *   many times without loading it again.
  * - Code that measures the pointer or an element uses `ui/scale.svelte.ts`, because Present scales
  *   the whole page.
  * - A sentence stays in one text or in inline elements, because a browser translates the parts
@@ -50,7 +50,7 @@ leaveKeysToInputMethods();
 
 const target = document.getElementById('page');
 if (target === null) throw new Error('index.html has no element #page');
-// In an unsupported browser, browser.js has already said what the page needs.
+// In an unsupported browser, browser.js has already said what the playground needs.
 if (!('unsupported' in document.documentElement.dataset)) {
   await start(target).catch((error: unknown) => {
     const status = document.getElementById('starting');

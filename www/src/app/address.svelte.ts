@@ -1,10 +1,10 @@
 /**
  * The address and the title in the browser, and its buttons Back and Forward.
  *
- * The address follows the page. Home, and each scenario, lesson and exercise that comes with the
- * page, gets an entry in the browser's history, however it was opened. All other runs have the
- * plain address. Back and Forward open an entry's run as it was left, and after a reload what its
- * address names.
+ * The address follows the playground. Home, and each scenario, lesson and exercise that comes with
+ * the playground, gets an entry in the browser's history, however it was opened. All other runs
+ * have the plain address. Back and Forward open an entry's run as it was left, and after a reload
+ * what its address names.
  */
 import { tick } from 'svelte';
 import { on } from 'svelte/events';
@@ -42,13 +42,13 @@ export class Address {
   readonly #page: Page;
   /** The runs as they were left, by the numbers in their history entries. */
   readonly #leftRuns = new Map<number, Location>();
-  /** What the page showed when the address was written last. */
+  /** What the playground showed when the address was written last. */
   #written = { run: 0, name: '', opened: 0, isHome: false };
   /** `session.shown.opened` of the first screen's run. */
   #firstOpened: number | undefined;
   /**
-   * The number of navigations in progress. Until they end, the page follows the address and does
-   * not write it.
+   * The number of navigations in progress. Until they end, the playground follows the address and
+   * does not write it.
    */
   #pendingNavigations = $state(0);
   #arrived: Promise<void> = Promise.resolve();
@@ -131,7 +131,7 @@ export class Address {
     history.replaceState(run, '', keepsAddress ? location.href : addressOf(name, ''));
   }
 
-  /** Adds a history entry if the page now shows something with another name. */
+  /** Adds a history entry if the playground now shows something with another name. */
   #write(): void {
     const before = this.#written;
     const name = this.#name;

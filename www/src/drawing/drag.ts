@@ -44,7 +44,7 @@ export function dragEffect(
   const half = Math.hypot(route.to.x - route.from.x, route.to.y - route.from.y) / 2 || 1;
   const flight = Math.max(1_000, message.arrivesAt - message.sentAt);
   const delay = flight * (2 ** ((-forward - MIN_DISTANCE) / half) - 1);
-  // The page shows tenths of a millisecond.
+  // The playground shows tenths of a millisecond.
   const by = Math.min(MAX_DELAY, Math.max(100, Math.round(delay / 100) * 100));
   return { do: 'delay', by, at: message.arrivesAt + by };
 }

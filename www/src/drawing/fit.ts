@@ -1,6 +1,6 @@
 /**
- * Cuts texts for SVG, which can't do that itself. Widths are estimates for the page's font, in
- * pixels.
+ * Cuts texts for SVG, which can't do that itself. Widths are estimates for the playground's font,
+ * in pixels.
  */
 
 /**

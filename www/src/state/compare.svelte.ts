@@ -318,7 +318,7 @@ export class Compare {
     const { setup } = this;
     if (setup === undefined) return;
     const pending = this.session.queue.library('compareReport', setup, this.#outcomes);
-    // A failure is ignored here, because the page already reports a core that has stopped.
+    // A failure is ignored here, because the playground already reports a core that has stopped.
     const report = await pending.catch(() => undefined);
     if (setup === this.setup) this.report = report;
   }

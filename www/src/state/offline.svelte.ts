@@ -20,8 +20,8 @@ export class Offline {
    * that.
    */
   async begin(): Promise<void> {
-    // If a part of the page fails to load, assume that a newer version has replaced its file on the
-    // host.
+    // If a part of the playground fails to load, assume that a newer version has replaced its file
+    // on the host.
     addEventListener('vite:preloadError', () => {
       this.newer = true;
     });
@@ -38,7 +38,7 @@ export class Offline {
       this.#checkedAt = Date.now();
       document.addEventListener('visibilitychange', () => this.#checkForUpdate(registration));
     } catch {
-      // The page also works without a service worker, as long as there is a network.
+      // The playground also works without a service worker, as long as there is a network.
     }
   }
 

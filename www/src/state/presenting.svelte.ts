@@ -1,4 +1,4 @@
-/** The mode Present, which scales the page up for a projector. */
+/** The mode Present, which scales the playground up for a projector. */
 import { untrack } from 'svelte';
 import { innerHeight, innerWidth } from 'svelte/reactivity/window';
 import { scale } from '../ui/scale.svelte';
@@ -20,7 +20,7 @@ export class Presenting {
       document.documentElement.style.setProperty('--scale', String(scale.by));
       document.documentElement.toggleAttribute('data-presenting', this.isOn);
     });
-    // Stop presenting when Share opens, because its pictures need the page at its usual size.
+    // Stop presenting when Share opens, because its pictures need the playground at its usual size.
     $effect(() => {
       if (panel.shown === 'share')
         untrack(() => {
@@ -30,7 +30,8 @@ export class Presenting {
   }
 
   /**
-   * Starts or stops presenting. If the browser refuses the full screen, the page fills its window.
+   * Starts or stops presenting. If the browser refuses the full screen, the playground fills its
+   * window.
    */
   toggle(): void {
     this.isOn = !this.isOn;

@@ -1,4 +1,4 @@
-/** Makes the keys of the page and of the manual work with any layout and input method. */
+/** Makes the keys of the playground and of the manual work with any layout and input method. */
 
 /** The signs of an American keyboard that are shortcuts, without and with Shift. */
 const SIGNS: Readonly<Record<string, string>> = {

@@ -1,6 +1,6 @@
 /**
- * The addresses of the manual and the source code. The manual lies beside the page, wherever that
- * is served.
+ * The addresses of the manual and the source code. The manual lies beside the playground, wherever
+ * that is served.
  */
 
 /**

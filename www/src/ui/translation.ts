@@ -1,5 +1,5 @@
 /**
- * Keeps the page true under a browser's translation.
+ * Keeps the playground true under a browser's translation.
  *
  * Chrome and Edge replace each text node by `<font>` elements. Svelte goes on writing to the node
  * that has left, and looks for it when it removes a block. So each such node is put back without

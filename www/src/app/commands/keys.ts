@@ -51,7 +51,7 @@ export function onKey(event: KeyboardEvent, page: Page): void {
     // Home hides the run, so only the key for help works there: the others would change the run
     // unseen.
     if (page.panel.shown === 'home' && keyOf(event) !== '?') return;
-    // A focused control keeps the keys that work it; all others are the page's.
+    // A focused control keeps the keys that work it; all others are the playground's.
     const pressable = target?.closest('button, a, summary, [role="button"], [role="tab"]');
     if (pressable && (event.key === ' ' || event.key === 'Enter')) return;
     if (target?.closest('[data-arrows]') && event.key.startsWith('Arrow')) return;

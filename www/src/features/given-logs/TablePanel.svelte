@@ -18,7 +18,7 @@ let showsHow = $state(false);
 
 const examples = EXAMPLES.map(({ name, text }) => ({ name, run: () => givenLogs.type(text) }));
 const lines = $derived(Math.max(3, Math.min(10, givenLogs.text.split('\n').length)));
-/** The servers whose typed names don't end with their numbers in the page. */
+/** The servers whose typed names don't end with their numbers in the playground. */
 const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row.id}`)) ?? []);
 </script>
 

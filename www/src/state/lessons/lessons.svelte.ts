@@ -1,4 +1,4 @@
-/** The lesson that is open on the page: connects its state with the run. */
+/** The lesson that is open in the playground: connects its state with the run. */
 import { untrack } from 'svelte';
 import { on } from 'svelte/events';
 import { formatTime } from '../../drawing/words';

@@ -35,7 +35,7 @@ export class Prompt {
     private readonly session: Session,
     private readonly hasSteps: () => boolean,
   ) {
-    // Ignore a failure, because the page already reports a core that doesn't load.
+    // Ignore a failure, because the playground already reports a core that doesn't load.
     this.#loaded = this.#load().catch(() => undefined);
     $effect(() => {
       void session.shown.run;

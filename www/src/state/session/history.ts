@@ -1,7 +1,7 @@
-/** The events and markers that the page has received. A frame contains only new ones. */
+/** The events and markers that the playground has received. A frame contains only new ones. */
 import type { EventKind, EventView, Frame, Marker } from '../../engine/core';
 
-/** The most events that the page keeps. The core has them all. */
+/** The most events that the playground keeps. The core has them all. */
 const MAX_EVENTS = 3_000;
 
 export interface History {

@@ -106,7 +106,7 @@ export class Playback {
   speed = $state(DEFAULT_SPEED);
   /** Whether idle time passes faster. */
   hurry = $state(true);
-  /** The events at which a tick ends early, so that the page can pause exactly there. */
+  /** The events at which a tick ends early, so that the playground can pause exactly there. */
   stops: Omit<Stops, 'message'> = { recovery: false };
   /** The client whose replies also end a tick early. */
   awaitedClient: number | undefined;

@@ -1,5 +1,5 @@
 /**
- * The requests that the view Requests shows: the core keeps all, the page reads those of the
+ * The requests that the view Requests shows: the core keeps all, the playground reads those of the
  * visible part.
  */
 

@@ -1,6 +1,6 @@
 /**
- * `Session` is the run that the page shows. This file opens runs and restarts them, also after the
- * core has stopped.
+ * `Session` is the run that the playground shows. This file opens runs and restarts them, also
+ * after the core has stopped.
  *
  * Its first fields have the other jobs: `shown` holds the data on the screen, `queue` talks to the
  * core, `playback` moves through time, and `actions` changes the run. Each depends only on the

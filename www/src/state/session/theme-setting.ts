@@ -1,4 +1,4 @@
-/** The color theme, light or dark. The page and the manual share the reader's choice. */
+/** The color theme, light or dark. The playground and the manual share the reader's choice. */
 import { readSetting, writeSetting } from '../stored-setting';
 
 export type Theme = 'system' | 'light' | 'dark';

@@ -11,7 +11,7 @@ import { tooLargeToSave } from './size';
 /** How often the moment shown is saved, in milliseconds. A change is saved at once. */
 const SAVE_EVERY = 400;
 
-/** `Address` gives a state to each entry of the history that the page has shown. */
+/** `Address` gives a state to each entry of the history that the playground has shown. */
 export const isReloaded = (): boolean => history.state !== null;
 
 export class Autosave {

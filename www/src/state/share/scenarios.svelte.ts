@@ -80,7 +80,7 @@ export class Scenarios {
     return tooLargeToSave(this.#session.toml());
   });
 
-  /** Whether the page still shows the run of the last visit, at the moment where it ended. */
+  /** Whether the playground still shows the run of the last visit, at the moment where it ended. */
   get continued(): boolean {
     return (
       this.#continuedAt !== undefined &&

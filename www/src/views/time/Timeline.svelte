@@ -292,7 +292,7 @@ function tipText(event: PointerEvent): string {
   return `${formatTime(mark.time)}: ${mark.name}${mark.more > 0 ? `, and ${mark.more} more` : ''}`;
 }
 
-// Handles Page Up and Page Down. Arrow keys step by event, as everywhere on the page.
+// Handles Page Up and Page Down. Arrow keys step by event, as everywhere in the playground.
 function onkeydown(event: KeyboardEvent): void {
   if (event.key === 'PageUp') void session.playback.seek(session.shown.time + length / 20);
   else if (event.key === 'PageDown') void session.playback.seek(session.shown.time - length / 20);
