@@ -94,7 +94,8 @@ fn a_server_whose_file_of_inputs_blocks_serves_and_completes_it_before_it_ends()
 const RECORDED: &str = "--set record_size=16mb --set storage.segment_bytes=200000 \
     --set snapshot.log_bytes=600000 --set raft.trailing_entries=0";
 
-/// Returns what `flotilla replay` says of the recording, which must pass the playground's invariants.
+/// Returns what `flotilla replay` says of the recording, which must pass the playground's
+/// invariants.
 fn save_and_replay(cluster: &Cluster, place: &TempDir) -> Result<String> {
     let file = place.path().join("saved.flotilla");
     operate(cluster, 1, &format!("record save {}", file.display()))?;
