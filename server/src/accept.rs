@@ -60,7 +60,9 @@ pub fn backlog(listener: &TcpListener) -> impl Iterator<Item = (TcpStream, Socke
     };
     let attempts = (0..MAX_BACKLOG).map(accept);
     attempts
-        .take_while(|it| !matches!(it, Err(error) if error.kind() == ErrorKind::WouldBlock))
+        .take_while(
+            |attempt| !matches!(attempt, Err(error) if error.kind() == ErrorKind::WouldBlock),
+        )
         .flatten()
 }
 

@@ -105,7 +105,7 @@ pub struct Host {
     sentinel: SentinelReport,
     /// The connections to other servers.
     peers: BTreeMap<(NodeId, Traffic), Link>,
-    /// The newest connection over which another server passes on requests. Their answers go back
+    /// The newest connection over which another server forwards requests. Their answers go back
     /// there. A server that restarts numbers its requests anew, and ignores answers to others.
     askers: BTreeMap<NodeId, (Connection, Link)>,
     /// When the loop last checked whether the process had stood still.
@@ -129,6 +129,7 @@ impl Host {
             connections.announce(NodeId(*node), known.announcement());
         }
         connections.announce(core.replica().id(), sentinel.announcement());
+
         Host {
             cluster,
             node: core.replica().id(),
@@ -242,6 +243,7 @@ impl Host {
         if !replica.has_shut_down() {
             return None;
         }
+
         let now = self.core.now();
         let ends_by = *self.ends_by.get_or_insert(now + LAST_CALLS);
         (self.connections.are_idle() || now >= ends_by).then_some(End::ShutDown)

@@ -4,7 +4,7 @@
 //! crate gives them sockets, a disk and a clock. Start reading at `host.rs`, the main loop, and
 //! then at `clients/connection.rs`.
 //!
-//! | folder | what it does |
+//! | directory | what it does |
 //! |---|---|
 //! | `cli` | the program: its commands, and its settings |
 //! | `host` | the main loop, the disk, and the model that predicts which keys to evict |
@@ -40,7 +40,7 @@ pub use cluster::peer;
 pub use host::model;
 pub use operators::record;
 
-/// Prepares the folder of a server, and runs the server.
+/// Prepares the directory of a server, and runs the server.
 pub mod serve {
     pub use crate::host::serve::ServeError;
     #[allow(deprecated)]

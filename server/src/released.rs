@@ -139,10 +139,10 @@ pub fn core_tables(config: &mut Config) -> [(&'static str, &mut dyn flotilla_typ
     tables
 }
 
-/// Prepares the folder of a new server in a new cluster.
+/// Prepares the directory of a new server in a new cluster.
 ///
 /// # Errors
-/// The folder is not empty, or the disk fails.
+/// The directory is not empty, or the disk fails.
 pub fn init(settings: &Settings) -> Result<(), ServeError> {
     host::init(&join(settings.clone().into()))
 }

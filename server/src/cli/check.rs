@@ -27,7 +27,7 @@ struct Check<'s> {
     settings: &'s ServerSettings,
     facts: Vec<String>,
     warnings: Vec<String>,
-    /// A server runs in the folder.
+    /// A server runs in the directory.
     is_running: bool,
 }
 
@@ -60,7 +60,7 @@ pub fn check(settings: &ServerSettings) -> Result<()> {
         check
             .warnings
             .iter()
-            .map(|one| format!("Warning: {}.\n", one_line(one))),
+            .map(|warning| format!("Warning: {}.\n", one_line(warning))),
     );
     print(&text);
     Ok(())
@@ -106,7 +106,10 @@ impl Check<'_> {
             "{shown} has {}",
             if has_data { "data" } else { "no data yet" }
         ));
-        if let Some(parent) = dir.parent().filter(|_| dir.symlink_metadata().is_err()) {
+
+        if let Some(parent) = dir.parent()
+            && dir.symlink_metadata().is_err()
+        {
             let shown = parent.display();
             ensure!(
                 parent.is_dir(),
@@ -114,6 +117,7 @@ impl Check<'_> {
             );
             return may_write(parent).with_context(|| format!("`dir` can't be created in {shown}"));
         }
+
         let disk = DirectoryReader::open(&dir).context("`dir` can't be used")?;
         may_write(&dir).with_context(|| format!("this user can't write to {shown}"))?;
         self.is_running = disk.holder().is_some();
@@ -121,6 +125,7 @@ impl Check<'_> {
             disk.holder()
                 .map(|holder| format!("It is in use by {holder}")),
         );
+
         if has_data {
             self.data(&disk)
                 .with_context(|| format!("the server can't start in {shown}"))
@@ -138,13 +143,16 @@ impl Check<'_> {
             node: settings.node,
             incarnation: Incarnation(calendar().0 / 1_000),
         };
+
         // The entries are not needed, so allow 0 bytes for committed payloads and ask for none.
         let recovered =
             match recover_in_parts(disk, identity, &settings.core.storage, (0, &|_| false)) {
-                // A running server may remove a file while it is being read, which is no damage.
+                // A running server may remove a file while it is being read, which is not
+                // corruption.
                 Err(RecoveryError::Disk(_)) if self.is_running => return Ok(()),
                 recovered => recovered?.0,
             };
+
         for finding in &recovered.report.steps {
             if let Finding::OtherCluster { cluster } = finding {
                 self.warnings.push(format!(
@@ -154,8 +162,9 @@ impl Check<'_> {
                 ));
                 break;
             }
-            let damage = super::inspect::damage(finding).filter(|_| !self.is_running);
-            self.warnings.extend(damage);
+            if !self.is_running {
+                self.warnings.extend(super::inspect::damage(finding));
+            }
         }
         Ok(())
     }
@@ -175,6 +184,7 @@ impl Check<'_> {
                 _ => {}
             }
         }
+
         let with = |has: bool| if has { "with" } else { "without" };
         self.facts.push(format!(
             "Clients connect to {}, {} TLS and {} a password",
@@ -183,9 +193,10 @@ impl Check<'_> {
             with(settings.passwords.are_set())
         ));
         let sentinel = settings.sentinel_listen;
-        self.facts.extend(
-            sentinel.map(|it| format!("Its Sentinel port is {it}, with the same protection")),
-        );
+        self.facts
+            .extend(sentinel.map(|address| {
+                format!("Its Sentinel port is {address}, with the same protection")
+            }));
         Ok(())
     }
 
@@ -198,6 +209,7 @@ impl Check<'_> {
             Err(why) if settings.servers.len() == 1 => self.warnings.push(why),
             served => served.map_err(Error::msg)?,
         }
+
         let credentials = tls.credentials();
         self.facts.push(format!(
             "The certificate expires on {}, and is valid for {}",
@@ -206,6 +218,7 @@ impl Check<'_> {
         ));
         let alert = Monitor::certificate_alert(credentials.end, calendar());
         self.warnings.extend(alert.as_ref().map(alerts::text));
+
         for node in settings.nodes().filter(|node| *node != settings.node) {
             let address = settings.address_of(node);
             if credentials.serves(host_of(&address)).is_err() {

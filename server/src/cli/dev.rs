@@ -35,7 +35,7 @@ use tokio::time::{sleep, timeout};
 /// The offset from a server's client port to its port for other servers.
 const PEER_PORTS: u16 = 100;
 const MAX_SERVERS: u16 = 9;
-/// The offset from the first server's port to the page's port.
+/// The offset from the first server's port to the playground's port.
 const PAGE_PORT: u16 = 200;
 /// The offset from a server's client port to its Sentinel port.
 const SENTINEL_PORTS: u16 = 300;

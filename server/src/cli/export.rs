@@ -95,6 +95,7 @@ pub fn write(
     let mut writer = rdb::Writer::new(file, trailers, version)?;
     let mut progress = Progress::new();
     let mut keys = 0_usize;
+
     for (_, entry) in cache.iter() {
         let key = Key {
             database: entry.database().into(),

@@ -65,7 +65,10 @@ pub fn check_output(path: &Path, kind: FileKind) -> Result<()> {
     let context = || format!("can't write {}", path.display());
     let head = head(path).with_context(context)?;
     // The final rename would replace a pipe or a device, or a link such as `/dev/stdout`.
-    let is_special = path.symlink_metadata().is_ok_and(|it| !it.is_file()) && head.is_empty();
+    let is_special = path
+        .symlink_metadata()
+        .is_ok_and(|metadata| !metadata.is_file())
+        && head.is_empty();
     ensure!(
         !is_special,
         "{}: it is not a regular file. Choose another path",
@@ -113,7 +116,7 @@ impl Unfinished {
     pub fn finish(self) -> Result<()> {
         let renamed = self.file.sync_all().and_then(|()| self.rename());
         renamed.with_context(|| format!("can't write {}", self.name.display()))?;
-        // Not every system can sync a folder.
+        // Not every system can sync a directory.
         let _ = File::open(self.name.with_file_name(".")).and_then(|folder| folder.sync_all());
         Ok(())
     }

@@ -138,12 +138,14 @@ impl Import {
         writer.finish(read)
     }
 
-    /// Opens the RDB file and validates all of it, so that nothing is imported from a damaged one.
+    /// Opens the RDB file and validates all of it, so that nothing is imported from a corrupted
+    /// one.
     fn checked_file(&self) -> Result<File> {
         const PIPE: &str = "it is read twice, so it can't be a pipe: save it as a file";
         check_input(self.source.as_ref(), &[FileKind::Rdb])?;
         let mut file = File::open(&self.source)?;
         file.rewind().context(PIPE)?;
+
         let mut progress = Progress::new();
         let mut keys = 0_u64;
         let mut slots = Slots::default();
@@ -157,6 +159,7 @@ impl Import {
             }
             Ok(())
         })?;
+
         if let Some((first, last)) = slots.gap() {
             self.accept_part(&format!(
                 "it seems to be one shard of a Redis Cluster, because none of its {keys} keys is in the hash slots {first} to {last}. Import the file of each shard"

@@ -1,4 +1,4 @@
-//! `inspect`: checks a server's folder or a backup, and changes nothing.
+//! `inspect`: checks a server's directory or a backup, and changes nothing.
 
 use super::program::print;
 use super::progress::Progress;
@@ -82,7 +82,7 @@ pub fn owner(disk: &dyn Disk) -> Option<Identity> {
     survey(disk).ok()?.owner()
 }
 
-/// Describes a finding of recovery if it means that data is damaged or may be missing.
+/// Describes a finding of recovery if it means that data is corrupted or may be missing.
 pub fn damage(finding: &Finding) -> Option<String> {
     let row = finding.case().row();
     is_damage(finding).then(|| format!("{} ({})", row.situation.trim_end_matches('.'), row.id))

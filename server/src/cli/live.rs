@@ -1,14 +1,14 @@
-//! The live view of `flotilla dev`: it serves the page, and the recording of the cluster as it
-//! grows.
+//! The live view of `flotilla dev`: it serves the playground, and the recording of the cluster as
+//! it grows.
 //!
 //! | request | answer |
 //! |---|---|
 //! | `GET /live/TOKEN/frames/VIEWER` | a recording's beginning at first, then its new frames |
 //! | `POST /live/TOKEN/crash/2`, also `pause`, `resume` and `restart` | acts on that process |
-//! | any other `GET` | a file of the page |
+//! | any other `GET` | a file of the playground |
 //!
-//! It reads the servers' folders, so they never wait for it. It listens on loopback. No other web
-//! page can use it: that lacks the token, and has another `Host` or `Origin`.
+//! It reads the servers' directories, so they never wait for it. It listens on loopback. No other
+//! web page can use it: that lacks the token, and has another `Host` or `Origin`.
 
 use super::page::{self, Answer, Page};
 use crate::host::timed::calendar;
@@ -68,7 +68,7 @@ pub struct Live {
     page: Page,
     port: u16,
     token: String,
-    /// The folder of each server, and the channel to its supervisor.
+    /// The directory of each server, and the channel to its supervisor.
     servers: Vec<(PathBuf, mpsc::UnboundedSender<Act>)>,
     happenings: Happenings,
     /// The viewers by name, with the one that asked most recently last.
@@ -85,7 +85,8 @@ struct Viewer {
     happenings: usize,
 }
 
-/// Starts the web server on `port`, or on any free port if that is taken. Returns the page's URL.
+/// Starts the web server on `port`, or on any free port if that is taken. Returns the playground's
+/// URL.
 pub async fn start(
     page: Page,
     port: u16,
@@ -96,12 +97,14 @@ pub async fn start(
         Err(_) => TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?,
         Ok(listener) => listener,
     };
+
     let secret: [u8; 16] = ring::rand::generate(&ring::rand::SystemRandom::new())
         .map_err(|_| io::Error::other("can't generate random numbers"))?
         .expose();
     let port = listener.local_addr()?.port();
     let token = format!("{:032x}", u128::from_le_bytes(secret));
     let address = format!("http://127.0.0.1:{port}/#live={token}");
+
     let live = Arc::new(Live {
         page,
         port,

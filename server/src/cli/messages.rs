@@ -22,6 +22,7 @@ pub fn start_log(verbose: u8, is_json: bool) {
         // Otherwise the server panics when its log has no reader any more.
         .log_internal_errors(false);
     LOGS_JSON.store(is_json, Ordering::Relaxed);
+
     let fields = debug_fn(|line, field, value| {
         let value = terminal::one_line(&format!("{value:?}"));
         match field.name() {
@@ -33,7 +34,8 @@ pub fn start_log(verbose: u8, is_json: bool) {
             name => write!(line, "{name}={value}"),
         }
     });
-    let wants_color = std::env::var_os("NO_COLOR").is_none_or(|it| it.is_empty());
+
+    let wants_color = std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
     if is_json {
         log.json().flatten_event(true).init()
     } else {

@@ -52,7 +52,7 @@ fn warn_of_short_lists(status: &Status, add: &[u32], remove: &[u32]) {
     for server in status
         .servers
         .iter()
-        .filter(|it| members.contains(&NodeId(it.node)))
+        .filter(|server| members.contains(&NodeId(server.node)))
     {
         let node = NodeId(server.node);
         if let Some(alert) = server
@@ -156,6 +156,7 @@ pub fn transfer(target: &Target, to: Option<u32>) -> Result<()> {
             ["FLOTILLA", "TRANSFER"].into_iter().chain(node.as_deref()),
         ))?;
     }
+
     loop {
         let status = fetch(&mut remote)?;
         if let Some(leader) = status
@@ -182,6 +183,7 @@ pub(super) fn fetch_backup(
 ) -> Result<(Unfinished, backup::Saved, u64)> {
     let mut remote = target.connect()?;
     let mut new = Unfinished::create(path)?;
+
     // A transaction goes through the log, so the backup has every write that was acknowledged
     // before it.
     for command in ["MULTI", "DBSIZE", "EXEC"] {
@@ -194,6 +196,7 @@ pub(super) fn fetch_backup(
                 _ => error,
             })?;
     }
+
     let Value::Integer(total) = remote.ask(&["FLOTILLA", "BACKUP"])? else {
         bail!("this is not a Flotilla server")
     };
@@ -206,6 +209,7 @@ pub(super) fn fetch_backup(
         bytes += piece.len() as u64;
         progress.show_bytes("fetching", bytes, total as u64);
     }
+
     let saved = backup::read(&new.path, Config::default(), |read| {
         progress.show_bytes("verifying", read, bytes)
     })?;

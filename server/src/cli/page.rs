@@ -1,4 +1,5 @@
-//! The files of the page, and the web server that `flotilla play` and `flotilla dev` have for them.
+//! The files of the playground, and the web server that `flotilla play` and `flotilla dev` have for
+//! them.
 
 use crate::accept;
 use anyhow::{Context, Result};
@@ -25,11 +26,11 @@ const MAX_CONNECTIONS: usize = 64;
 /// The body of a response, or why there is none.
 pub type Answer = Result<Bytes, (StatusCode, String)>;
 
-/// The files of the page, by their paths.
+/// The files of the playground, by their paths.
 pub struct Page(BTreeMap<String, Bytes>);
 
 impl Page {
-    /// Loads the page from the folder of `--page`, or else returns the built-in one.
+    /// Loads the playground from the directory of `--page`, or else returns the built-in one.
     pub fn chosen(dir: Option<&Path>) -> Result<Option<Page>> {
         dir.map_or(Ok(Page::built_in()), |dir| Page::read(dir).map(Some))
     }
@@ -62,8 +63,11 @@ impl Page {
     }
 
     pub fn file<B>(&self, request: &Request<B>) -> Answer {
-        let file = self.0.get(&path_of(request));
-        let file = file.filter(|_| request.method() == Method::GET).cloned();
+        let file = if request.method() == Method::GET {
+            self.0.get(&path_of(request)).cloned()
+        } else {
+            None
+        };
         file.ok_or((StatusCode::NOT_FOUND, "there is no such file".into()))
     }
 }

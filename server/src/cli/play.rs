@@ -1,5 +1,5 @@
-//! `flotilla play`: serves the page on this machine. Its cluster runs in the browser, so no server
-//! starts.
+//! `flotilla play`: serves the playground on this machine. Its cluster runs in the browser, so no
+//! server starts.
 
 use super::page::{self, Page};
 use super::program::print;

@@ -334,7 +334,7 @@ impl From {
     /// form instead.
     fn settings_after_warnings(self) -> Result<ServerSettings, SettingsError> {
         let settings = self.settings()?;
-        settings.warnings.iter().for_each(|it| warn(it));
+        settings.warnings.iter().for_each(|warning| warn(warning));
         Ok(settings)
     }
 
@@ -344,6 +344,7 @@ impl From {
             given.read(path)?;
         }
         given.read_environment();
+
         let switch = |is_on: bool| is_on.then(|| "true".into());
         let flags = [
             ("bootstrap", switch(self.bootstrap)),
@@ -359,6 +360,7 @@ impl From {
                 given.set(name, value);
             }
         }
+
         for (name, value) in self.set {
             given.set(&name, value);
         }
@@ -371,13 +373,16 @@ pub fn main() -> ExitCode {
     // Linux zeroes a huge page all at once, which accounts for half of the longest steps.
     #[cfg(target_os = "linux")]
     let _ = rustix::thread::disable_transparent_huge_pages(true);
+
     let words = Vec::from_iter(std::env::args_os());
     let matches = Cli::command().try_get_matches_from(&words);
     let matches = matches.unwrap_or_else(|error| usage::with_advice(error).exit());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+
     let mut warnings = usage::unused_flags(&matches);
     warnings.extend(usage::doubled_flags(&matches, &words));
-    warnings.iter().for_each(|it| warn(it));
+    warnings.iter().for_each(|warning| warn(warning));
+
     let failure = match cli.command {
         Command::Serve {
             until_input_closes: true,
@@ -404,6 +409,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
     if !matches!(command, Command::Serve { .. }) {
         start_log(verbose, false);
     }
+
     match command {
         Command::Play(play) => play.run()?,
         Command::Dev {
@@ -517,7 +523,9 @@ fn man(command: &clap::Command, dir: &Path) -> Result<()> {
     fs::create_dir_all(dir)
         .and_then(|()| page.generate_to(dir))
         .with_context(|| format!("can't write to {}", dir.display()))?;
-    let mut inner = command.get_subcommands().filter(|it| !it.is_hide_set());
+    let mut inner = command
+        .get_subcommands()
+        .filter(|subcommand| !subcommand.is_hide_set());
     inner.try_for_each(|command| man(command, dir))
 }
 
@@ -541,6 +549,7 @@ fn replay(file: &Path) -> Result<()> {
     let bytes = check_input(file, &[FileKind::Recording, FileKind::ServerRecording])
         .and_then(|()| fs::read(file))
         .map_err(|error| in_file(&error))?;
+
     if !matches!(
         header(&bytes),
         Err(RecordingError::NoRecording | RecordingError::OneServer)
@@ -548,6 +557,7 @@ fn replay(file: &Path) -> Result<()> {
         print(&record::replay(&bytes).with_context(|| file.display().to_string())?);
         return Ok(());
     }
+
     let recording = Recording::read(&bytes).map_err(|error| in_file(&error))?;
     let steps = recording.steps();
     let release = recording.release();
@@ -556,6 +566,7 @@ fn replay(file: &Path) -> Result<()> {
         let error = in_file(&error);
         anyhow!("{error}. Release {release} recorded its {steps} steps, and this is {own}")
     })?;
+
     let end = if replica.has_shut_down() {
         ""
     } else {
@@ -591,7 +602,9 @@ mod tests {
                 .try_get_matches_from(&words)
                 .expect(line);
             let warnings = super::usage::doubled_flags(&matches, &words);
-            let named = warnings.iter().filter_map(|it| it.split(' ').next());
+            let named = warnings
+                .iter()
+                .filter_map(|warning| warning.split(' ').next());
             assert_eq!(String::from_iter(named), flag, "{line}");
         }
     }

@@ -79,6 +79,7 @@ fn ask_cluster(target: &Target) -> Result<Servers> {
     let mut asked = target.connect()?;
     let status = fetch(&mut asked)?;
     let mut asked = Some(asked);
+
     let mut open = |report: &Report| {
         ensure!(!report.listen.is_empty(), "it is not responding");
         let address = client_address(report);
@@ -92,6 +93,7 @@ fn ask_cluster(target: &Target) -> Result<Servers> {
             from: address,
         })
     };
+
     Ok(status
         .servers
         .iter()
@@ -99,7 +101,7 @@ fn ask_cluster(target: &Target) -> Result<Servers> {
         .collect())
 }
 
-/// Opens the recordings in `dir`, which is a server's folder or, as in `flotilla dev`, their
+/// Opens the recordings in `dir`, which is a server's directory or, as in `flotilla dev`, their
 /// parent.
 fn read_folders(dir: &Path) -> Result<Vec<Server>> {
     let inner = std::fs::read_dir(dir)
@@ -115,6 +117,7 @@ fn read_folders(dir: &Path) -> Result<Vec<Server>> {
             from: one_line(&dir.to_string_lossy()),
         })
     };
+
     let found: Vec<Server> = [dir.into()]
         .into_iter()
         .chain(inner)
@@ -182,9 +185,11 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
         .filter_map(|server| server.reader.newest())
         .map(|head| head.calendar)
         .max();
-    let now = newest
-        .filter(|_| !found().any(|server| server.runs))
-        .unwrap_or_else(calendar);
+    let is_any_running = found().any(|server| server.runs);
+    let now = match newest {
+        Some(newest) if !is_any_running => newest,
+        _ => calendar(),
+    };
     let wanted = now - last;
 
     let mut merger = Merger::default();
@@ -303,7 +308,7 @@ fn collect(
 pub(super) const NOT_CHECKED: &str =
     "Not checked: whether the replies of Redis commands were right.\n";
 
-/// Repeats all steps, up to the first difference or damage.
+/// Repeats all steps, up to the first difference or corruption.
 pub fn replay(file: &[u8]) -> Result<String> {
     let (header, mut offset) = recording::header(file)?;
     let mut replicas = BTreeMap::<NodeId, (Replica, String)>::new();
@@ -383,6 +388,7 @@ fn begin_again(begin: &Begin, scripts: &RecordedScripts) -> Option<Replica> {
         (file.len <= MAX_FILE_BYTES.max(file.bytes.len() as u64))
             .then(|| (file.name.clone(), file.content()))
     });
+
     let Begin {
         cluster,
         node,
@@ -403,6 +409,7 @@ fn begin_again(begin: &Begin, scripts: &RecordedScripts) -> Option<Replica> {
         events,
         files,
     };
+
     let mut effects = Effects::default();
     let replica = begin.replica(&disk, scripts, &mut effects).ok()?;
     (begin.checkpoint.is_some() || digest(&effects) == begin.step.digest).then_some(replica)

@@ -85,6 +85,7 @@ impl Target {
         let Some((scheme, rest)) = address.split_once("://") else {
             return Ok(address.into());
         };
+
         match &*scheme.to_ascii_lowercase() {
             "redis" | "valkey" => {}
             "rediss" | "valkeys" => ensure!(
@@ -95,6 +96,7 @@ impl Target {
                 "--address begins with {scheme}://, but must be HOST:PORT, or begin with redis:// or rediss://"
             ),
         }
+
         let (host, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
         ensure!(
             matches!(path, "" | "/" | "/0"),
@@ -106,8 +108,12 @@ impl Target {
     /// Connects to `address` with this target's password and TLS settings.
     pub fn connect_to(&self, address: &str) -> Result<Remote> {
         let passwords = self.passwords()?;
-        let mut remote =
-            Remote::connect(address, self.tls_dir.as_deref().filter(|_| may_use_tls()))?;
+        let tls_dir = match self.tls_dir.as_deref() {
+            Some(dir) if may_use_tls() => Some(dir),
+            _ => None,
+        };
+        let mut remote = Remote::connect(address, tls_dir)?;
+
         // Try each password, because during a rotation the server may know only one of them.
         let mut reply = Ok(Value::OK);
         for password in passwords.iter().take(MAX_PASSWORDS) {

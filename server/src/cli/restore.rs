@@ -46,7 +46,7 @@ pub fn restore(file: &Path, settings: &ServerSettings) -> Result<()> {
     found(&saved.cache, saved.entry, settings)
 }
 
-/// Writes the folder of a founding server of the new cluster, with `cache` as its state.
+/// Writes the directory of a founding server of the new cluster, with `cache` as its state.
 fn found(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
     let mut disk = folder::open_empty(settings)?;
     let count = settings.servers.len() as u32;
@@ -154,7 +154,7 @@ pub fn rescue(dir: &Path, file: Option<&PathBuf>, settings: &ServerSettings) -> 
         );
     };
     check_output(file, FileKind::Backup)?;
-    // Don't even replace a backup, because it may have writes that this folder lacks.
+    // Don't even replace a backup, because it may have writes that this directory lacks.
     ensure!(
         !file.exists(),
         "{} already exists: choose another --backup",

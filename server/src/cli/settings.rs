@@ -1,7 +1,8 @@
 //! The settings of a server, from a TOML file, from the environment and from flags.
 //!
-//! Every value is first a text with a name, wherever it comes from. So a file and a flag accept the
-//! same values and get the same errors. Start with `table.rs`. The core declares its own settings.
+//! Every value is first a string with a name, wherever it comes from. So a file and a flag accept
+//! the same values and get the same errors. Start with `table.rs`. The core declares its own
+//! settings.
 
 mod addresses;
 mod checks;

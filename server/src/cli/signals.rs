@@ -9,6 +9,7 @@ use tokio::sync::watch;
 pub fn stop_on_signal(or_input_closes: bool) -> io::Result<watch::Receiver<bool>> {
     let (stop, stopped) = watch::channel(false);
     let runtime = crate::runtime()?;
+
     if or_input_closes {
         let stop = stop.clone();
         thread::spawn(move || {
@@ -17,6 +18,7 @@ pub fn stop_on_signal(or_input_closes: bool) -> io::Result<watch::Receiver<bool>
             let _ = stop.send(true);
         });
     }
+
     thread::spawn(move || {
         runtime.block_on(async {
             if signal().await.is_ok() {

@@ -33,12 +33,14 @@ pub fn with_advice(mut error: Error) -> Error {
     else {
         return error;
     };
+
     let tip = match &*name {
         "start" | "stop" | "restart" | "shutdown" | "up" | "down" => Some(
             "`flotilla serve` runs one server, and `flotilla dev` a cluster. Ctrl-C or SIGTERM stops them".into(),
         ),
         name => TOOLS.contains(&name).then(|| format!("did you mean `flotilla-tools {name}`?")),
     };
+
     let suggested = error.remove(ContextKind::SuggestedSubcommand);
     if let Some(tip) = tip {
         error.insert(
@@ -63,12 +65,14 @@ pub fn unused_flags(matches: &ArgMatches) -> Vec<String> {
     let Some((command, flags)) = matches.subcommand() else {
         return Vec::new();
     };
+
     let has = |flag: &str| flags.value_source(flag) == Some(ValueSource::CommandLine);
     let mut all = Vec::new();
     let mut unused = |names: &[&str], why: &str| {
         let given = names.iter().filter(|name| has(name));
         all.extend(given.map(|name| format!("--{} has no effect: {why}", name.replace('_', "-"))));
     };
+
     if !matches!(command, "serve" | "dev") {
         unused(&["verbose"], "only `serve` and `dev` log details");
     }

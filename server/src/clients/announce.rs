@@ -73,7 +73,8 @@ pub fn parse(text: &str) -> Result<(String, Option<u16>), String> {
         _ => (text, None),
     };
     let is_name = host.contains(char::is_alphabetic)
-        && (host.chars()).all(|it| it.is_ascii_alphanumeric() || ".-_".contains(it));
+        && (host.chars())
+            .all(|character| character.is_ascii_alphanumeric() || ".-_".contains(character));
     match ip(host) {
         _ if port == Some(0) => Err(accepted.into()),
         Ok(ip) if !ip.is_unspecified() => Ok((ip.to_string(), port)),
@@ -85,7 +86,7 @@ pub fn parse(text: &str) -> Result<(String, Option<u16>), String> {
 /// Checks a master's name, which has no space because Sentinel's messages separate fields by one.
 /// The error says what would be right.
 pub fn master_name(text: &str) -> Result<String, String> {
-    let fits = (1..=200).contains(&text.len()) && text.bytes().all(|it| it.is_ascii_graphic());
+    let fits = (1..=200).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_graphic());
     let accepted = "1 to 200 ASCII characters without a space, like mymaster";
     fits.then(|| text.into()).ok_or_else(|| accepted.into())
 }
@@ -116,7 +117,7 @@ mod tests {
         for (listen, host) in [("0.0.0.0:7", "db1"), ("[::]:7", "db1"), ("[::1]:7", "::1")] {
             let report = format!(r#"{{"address": "db1:7101", "listen": "{listen}"}}"#);
             let found = announcement(&serde_json::from_str(&report).expect("a report"));
-            let found = found.map(|it| (it.host, it.port, it.is_sentinel));
+            let found = found.map(|found| (found.host, found.port, found.is_sentinel));
             assert_eq!(found, Some((host.into(), 7, false)));
         }
     }

@@ -266,7 +266,7 @@ impl Connection {
                 is_stranger.then(|| (known_at + STRANGER_TIME, Timer::Stranger)),
                 is_unread.then(|| (Instant::now() + UNREAD_TIMEOUT, Timer::Unread)),
                 self.idle_until().map(|at| (at, Timer::Idle)),
-                self.read_ahead.map(|it| (it.until, Timer::ReadAhead)),
+                self.read_ahead.map(|ahead| (ahead.until, Timer::ReadAhead)),
             ];
             let first = timers.into_iter().flatten().min_by_key(|(at, _)| *at);
 
@@ -313,7 +313,7 @@ impl Connection {
                 }
                 // This branch comes after the read, because it sees only the socket, and would miss
                 // bytes that TLS has buffered.
-                () = ready(()), if self.read_ahead.is_some_and(|it| it.must_look) => self.look_ahead(input)?,
+                () = ready(()), if self.read_ahead.is_some_and(|ahead| ahead.must_look) => self.look_ahead(input)?,
             }
         }
     }
@@ -339,7 +339,7 @@ impl Connection {
     }
 
     fn end_read_ahead(&mut self) {
-        for _ in 0..self.read_ahead.take().map_or(0, |it| it.requests) {
+        for _ in 0..self.read_ahead.take().map_or(0, |ahead| ahead.requests) {
             self.tell(FromSocket::Read);
         }
     }
@@ -391,7 +391,7 @@ impl Connection {
         }
     }
 
-    /// Passes on the commands in the input, as far as there is room. Returns whether more may be
+    /// Forwards the commands in the input, as far as there is room. Returns whether more may be
     /// there.
     fn pass_commands(&mut self) -> bool {
         let mut commands = Vec::new();

@@ -144,7 +144,10 @@ const COMMANDS: &[Command] = commands! {
 #[must_use]
 pub fn translate(words: &[Bytes]) -> Task {
     let name = words[0].to_ascii_lowercase();
-    let Some(command) = COMMANDS.iter().find(|one| one.name.as_bytes() == name) else {
+    let Some(command) = COMMANDS
+        .iter()
+        .find(|command| command.name.as_bytes() == name)
+    else {
         return Task::Reply(unknown(words));
     };
     let given = words.len() as i64;
@@ -368,6 +371,7 @@ fn hello(words: &[Bytes]) -> Result<Task, Reply> {
             return Err(Reply::error(message));
         }
     };
+
     // Names of connections are accepted and not used.
     while let Some(option) = options.next() {
         let is_name = option.eq_ignore_ascii_case(b"SETNAME") && options.next().is_some();

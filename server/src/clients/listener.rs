@@ -24,22 +24,22 @@ pub async fn accept(
     tls: Option<Arc<Tls>>,
     registry: Arc<Registry>,
 ) {
-    let places = Arc::new(Semaphore::new(registry.maxclients as usize));
-    let spare_places = Arc::new(Semaphore::new(accept::SPARE_CLIENTS));
+    let permits = Arc::new(Semaphore::new(registry.maxclients as usize));
+    let spare_permits = Arc::new(Semaphore::new(accept::SPARE_CLIENTS));
     let mut last_id = 0;
 
     let mut open = |(socket, mut address): (TcpStream, SocketAddr), port: ClientPort| {
         last_id += 1;
-        let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
+        let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else {
             registry.counts.rejected_connections.add(1);
-            match Arc::clone(&spare_places).try_acquire_owned() {
-                Ok(place) if !port.only_sentinel => {
+            match Arc::clone(&spare_permits).try_acquire_owned() {
+                Ok(permit) if !port.only_sentinel => {
                     let tls = tls.clone();
                     let registry = Arc::clone(&registry);
                     tokio::spawn(async move {
                         // An error concerns only this client, which is refused anyway.
                         let _ = spare::serve(socket, tls.as_deref(), &registry).await;
-                        drop(place);
+                        drop(permit);
                     });
                 }
                 _ => refuse(socket),
@@ -57,7 +57,7 @@ pub async fn accept(
             if let Err(error) = serve(connection, socket, tls.as_deref()).await {
                 debug!(client = %address, %error, "client connection lost");
             }
-            drop(place);
+            drop(permit);
         });
     };
 

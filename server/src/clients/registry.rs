@@ -151,7 +151,7 @@ impl Counts {
         let of_commands = self
             .commands
             .iter()
-            .flat_map(|it| [&it.calls, &it.failed, &it.micros]);
+            .flat_map(|command| [&command.calls, &command.failed, &command.micros]);
         of_commands.chain(own).for_each(Counter::reset);
     }
 
@@ -217,6 +217,7 @@ impl Registry {
             socket,
             details,
         });
+
         self.counts.connections.add(1);
         lock(&self.clients).insert(id, Arc::clone(&client));
         client
@@ -255,6 +256,7 @@ impl Registry {
         if !self.has_monitors.load(Relaxed) {
             return;
         }
+
         let now = calendar().0;
         let mut line = format!(
             "{}.{:06} [{} {}]",
@@ -269,6 +271,7 @@ impl Registry {
                 word.escape_ascii().to_string().replace("\\'", "'")
             );
         }
+
         let line = Value::Status(line.into()).encoded(Version::Resp2);
         for monitor in lock(&self.monitors).keys() {
             self.inbox.send(Event::Monitored(*monitor, line.clone()));
@@ -290,6 +293,7 @@ impl Registry {
         if reply.starts_with(b"-") {
             counts.failed.add(1);
         }
+
         if self.slowlog.is_slow(took) {
             self.slowlog.add(
                 shown_words(words),
@@ -409,7 +413,7 @@ impl Registry {
                             });
                         }
                         (b"ADDR", _) => clients.retain(|client| is_at(client.address, value)),
-                        (b"LADDR", _) => clients.retain(|it| is_at(it.port.address, value)),
+                        (b"LADDR", _) => clients.retain(|client| is_at(client.port.address, value)),
                         (b"TYPE", kind) => keep_type(&mut clients, kind)?,
                         (b"USER", b"default") => {}
                         (b"USER", _) => {

@@ -203,6 +203,7 @@ mod tests {
             let error = parser.next(&mut input.into()).expect_err("nonsense");
             parser.explain(&error)
         };
+
         assert_eq!(refused(b"*x\r\n"), "invalid multibulk length");
         assert_eq!(
             refused(b"*1048577\r\n"),

@@ -183,7 +183,8 @@ impl Session {
                     "AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?",
                 ));
             }
-            ([user, _], false) => self.right.filter(|_| user == "default"),
+            ([user, _], false) if user == "default" => self.right,
+            ([_, _], false) => None,
             ([password] | [_, password], true) => self.registry.passwords.right_of(password),
             _ => return Err(Error::syntax()),
         };
@@ -258,7 +259,10 @@ impl Session {
                     credentials = options.split_off(..2);
                 }
                 b"SETNAME" if !options.is_empty() => {
-                    new_name = options.split_off_first().map(|it| name(it)).transpose()?;
+                    new_name = options
+                        .split_off_first()
+                        .map(|word| name(word))
+                        .transpose()?;
                 }
                 _ => {
                     return Err(Error::new(format_args!(
@@ -298,6 +302,7 @@ impl Session {
         self.publish(state);
         let client = &self.client;
         let registry = &self.registry;
+
         match (&args[0].to_ascii_uppercase()[..], &args[1..]) {
             (b"ID", []) => return Ok(client.id.0.into()),
             (b"INFO", []) => return Ok(Value::Verbatim(*b"txt", registry.describe(client).into())),

@@ -59,12 +59,14 @@ impl Entry {
             words.push(Value::Bulk(word.into()));
             rest = later;
         }
+
         if self.left_out > 0 {
             words.push(Value::text(format!(
                 "... ({} more arguments)",
                 self.left_out
             )));
         }
+
         Value::Array(vec![
             self.id.into(),
             self.seconds.into(),
@@ -116,11 +118,13 @@ impl Slowlog {
     /// Logs a slow command. Under load every command is slow, so a full log reuses the buffers of
     /// its oldest entry to save allocations.
     pub fn add(&self, words: &[Bytes], took: Duration, address: SocketAddr, name: &str) {
-        let most = self.settings[1].load(Relaxed).clamp(0, MAX_ENTRIES) as usize;
+        let max_len = self.settings[1].load(Relaxed).clamp(0, MAX_ENTRIES) as usize;
         let mut entries = lock(&self.entries);
-        let oldest = (entries.len() >= most)
-            .then(|| entries.pop_back())
-            .flatten();
+        let oldest = if entries.len() >= max_len {
+            entries.pop_back()
+        } else {
+            None
+        };
         let (mut text, mut lengths) = oldest
             .map(|old| (old.text, old.lengths))
             .unwrap_or_default();
@@ -148,7 +152,7 @@ impl Slowlog {
             lengths,
             left_out: words.len() - shown,
         });
-        entries.truncate(most);
+        entries.truncate(max_len);
     }
 
     pub fn command(&self, args: &[Bytes]) -> Outcome {
@@ -184,9 +188,11 @@ mod tests {
                 .encoded(flotilla_redis::Version::Resp2);
             String::from_utf8_lossy(&reply).replace("\r\n", " ")
         };
+
         let many = newest(&vec![Bytes::from("x".repeat(130)); 40], "first");
         assert_eq!(many.matches("x... (2 more bytes)").count(), 31);
         assert!(many.contains("... (9 more arguments)"), "{many}");
+
         let few = newest(&["GET".into(), "k".into()], "second");
         assert!(
             few.ends_with(" :7 *2 $3 GET $1 k $11 127.0.0.1:9 $6 second "),

@@ -43,7 +43,10 @@ async fn answer((from, to): &mut (Reader, Writer), registry: &Registry) -> Optio
             if let Some(words) = parser.next(&mut input).ok()? {
                 break words;
             }
-            from.read_buf(&mut input).await.ok().filter(|it| *it > 0)?;
+            from.read_buf(&mut input)
+                .await
+                .ok()
+                .filter(|len| *len > 0)?;
         };
         let reply = match &words[..] {
             [name, password] if is(name, "AUTH") && registry.passwords.are_set() => {

@@ -61,6 +61,7 @@ impl Lookup {
         if let Ok(socket) = self.address.parse::<SocketAddr>() {
             return TcpStream::connect(socket).await;
         }
+
         let mut answers = self.answers.subscribe();
         if let Ok(turn) = Arc::clone(&self.turn).try_acquire_owned() {
             let own = Arc::clone(self);
@@ -69,18 +70,20 @@ impl Lookup {
                 drop(turn);
             });
         }
+
         let is_first = answers.borrow().found.is_empty();
         let _ = timeout(
             if is_first { SLOW_LOOKUP } else { PATIENCE },
             answers.changed(),
         )
         .await;
+
         let Answers {
             mut found, failure, ..
         } = answers.borrow().clone();
         let refused = lock(&self.refused).clone();
         // `None` sorts first, so addresses that have never refused are tried first.
-        found.sort_by_key(|address| refused.iter().position(|it| it == address));
+        found.sort_by_key(|address| refused.iter().position(|other| other == address));
         connect_to_any(&found).await.map_err(|error| match failure {
             Some(why) => io::Error::other(format!("DNS lookup failed: {why}")),
             None if found.is_empty() => io::Error::other("DNS lookup is still pending"),
@@ -92,7 +95,7 @@ impl Lookup {
     /// which accepts the connection and refuses the greeting.
     pub fn on_refused(&self, address: SocketAddr) {
         let mut refused = lock(&self.refused);
-        refused.retain(|it| *it != address && self.answers.borrow().found.contains(it));
+        refused.retain(|other| *other != address && self.answers.borrow().found.contains(other));
         refused.push(address);
     }
 
@@ -125,6 +128,7 @@ pub async fn connect_to_any(addresses: &[SocketAddr]) -> io::Result<TcpStream> {
     let mut rest = addresses.iter();
     let mut attempts = JoinSet::new();
     let mut failures = Vec::new();
+
     loop {
         if let Some(&address) = rest.next() {
             attempts.spawn(async move { (address, TcpStream::connect(address).await) });
@@ -139,6 +143,7 @@ pub async fn connect_to_any(addresses: &[SocketAddr]) -> io::Result<TcpStream> {
             None => break,
         }
     }
+
     // Name servers rotate their answers. Sort, so that a repeated failure has the same text and is
     // not logged again.
     failures.sort();

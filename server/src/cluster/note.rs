@@ -80,7 +80,7 @@ pub struct Report {
     pub bootstraps_with: Option<u32>,
     /// An id in hexadecimal, which tells apart clusters that were founded with the same settings.
     pub founding: Option<String>,
-    /// When the oldest known folder of that founding was prepared, in seconds since 1970.
+    /// When the oldest known directory of that founding was prepared, in seconds since 1970.
     pub founded_at: Option<u64>,
     /// The size of keys and values.
     pub data_bytes: Option<u64>,

@@ -1,7 +1,7 @@
 //! The protocol between servers.
 //!
 //! Each server has two connections to each other one. Over the first it sends the messages of its
-//! replica, which never wait behind a large request. Over the second it passes on the requests of
+//! replica, which never wait behind a large request. Over the second it forwards the requests of
 //! its clients, and their answers come back the same way. So when the second connection ends, the
 //! server knows that the outstanding answers will not come.
 //!
@@ -353,9 +353,10 @@ pub(crate) async fn accept(
 ) {
     // The reason for the refusal that was logged last, and when.
     let logged = Arc::new(Mutex::new((String::new(), Instant::now())));
-    let places = Arc::new(Semaphore::new(connections));
+    let permits = Arc::new(Semaphore::new(connections));
+
     for connection in (1..).map(Connection) {
-        let place = Arc::clone(&places).acquire_owned().await;
+        let permit = Arc::clone(&permits).acquire_owned().await;
         let (socket, address) = accept::next(&listener, "a server").await;
         let inbox = inbox.clone();
         let network = Arc::clone(&network);
@@ -368,7 +369,8 @@ pub(crate) async fn accept(
                     // then.
                     let why = error.to_string();
                     let mut logged = lock(&logged);
-                    if logged.0 != why || logged.1.elapsed() > REFUSAL_LOG_PAUSE {
+                    let (last_reason, logged_at) = &*logged;
+                    if *last_reason != why || logged_at.elapsed() > REFUSAL_LOG_PAUSE {
                         warn!(%address, reason = %why, "incoming peer connection closed");
                         *logged = (why, Instant::now());
                     }
@@ -376,7 +378,7 @@ pub(crate) async fn accept(
                 Ok(()) | Err(_) => {}
             }
             inbox.send(Event::Closed { connection });
-            drop(place);
+            drop(permit);
         });
     }
 }

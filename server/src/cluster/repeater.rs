@@ -124,10 +124,11 @@ impl Latest {
 
         let due = versions.into_iter().filter_map(|(to, version)| {
             let mut frames = Vec::new();
-            if let Some((envelope, is_due)) = self.messages.get_mut(&to)
-                && (std::mem::take(is_due) || is_late)
-            {
-                frames.push(Frame::Message(envelope.clone()));
+            if let Some((envelope, is_due)) = self.messages.get_mut(&to) {
+                let was_due = std::mem::take(is_due);
+                if was_due || is_late {
+                    frames.push(Frame::Message(envelope.clone()));
+                }
             }
             frames.extend(is_in_long_step.then(|| Note::LongStep.frame()));
             (version > FIRST_RELEASED && !frames.is_empty()).then_some(Repeated {
@@ -145,7 +146,7 @@ impl Latest {
 async fn run(network: Arc<Network>, interval: Duration, latest: Weak<Mutex<Latest>>) {
     let mut senders = BTreeMap::new();
     while let Some((due, pause)) =
-        (latest.upgrade()).map(|it| lock(&it).take_due(network.versions(), interval))
+        (latest.upgrade()).map(|latest| lock(&latest).take_due(network.versions(), interval))
     {
         for repeated in due {
             // Each server has a task, so that a slow one delays no other.
@@ -239,11 +240,13 @@ mod tests {
         network.set_address(NodeId(1), &other.local_addr()?.to_string());
         network.set_version(NodeId(1), 3);
         let repeater = Repeater::start(network, Duration::from_millis(20))?;
+
         let answer = answer();
         repeater.note(answer.clone(), false);
         let mut socket = other.accept()?.0;
         let mut bytes = [0; 100];
         socket.read_exact(&mut bytes)?;
+
         let mut input = BytesMut::from(&bytes[peer::MAGIC.len()..]);
         assert!(matches!(
             peer::decode(&mut input),
@@ -255,6 +258,7 @@ mod tests {
                 Ok(Some(Frame::Message(answer.clone())))
             );
         }
+
         repeater.follow((Term(2), None));
         assert!(lock(&repeater.0).messages.is_empty());
         Ok(())
@@ -273,7 +277,7 @@ mod tests {
             };
             let (due, _) = latest.take_due([(NodeId(1), 4)].into(), Duration::from_millis(20));
             due.first()
-                .map(|it| it.frames.contains(&Note::LongStep.frame()))
+                .map(|repeat| repeat.frames.contains(&Note::LongStep.frame()))
         };
         let all = [
             repeats(1, false),

@@ -110,7 +110,7 @@ impl DiskThreads {
     #[must_use]
     pub fn have_ended(&self) -> bool {
         let mut all = [&self.log, &self.snapshots, &self.reads].into_iter();
-        all.any(|one| one.thread.is_finished())
+        all.any(|worker| worker.thread.is_finished())
     }
 
     /// Waits for the queued writes, and ends the threads.
@@ -170,6 +170,7 @@ fn work(mut directory: Directory, tasks: &mpsc::Receiver<Task>, inbox: &Inbox) -
                 continue;
             }
         };
+
         let begin = Instant::now();
         let result = freeing.execute(&write.ops, &mut directory);
         inbox.send(Event::Written {
@@ -178,6 +179,7 @@ fn work(mut directory: Directory, tasks: &mpsc::Receiver<Task>, inbox: &Inbox) -
             took: Duration::micros(begin.elapsed().as_micros() as u64),
         });
     }
+
     freeing.finish();
     directory
 }

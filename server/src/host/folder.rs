@@ -1,4 +1,4 @@
-//! Opens and inspects a server's data folder, and stores how many servers founded the cluster.
+//! Opens and inspects a server's data directory, and stores how many servers founded the cluster.
 
 mod watch;
 
@@ -26,7 +26,7 @@ pub fn has_data(dir: &Path) -> bool {
     names(dir).any(|name| Bootstrap::is_data(&name))
 }
 
-/// Opens the folder of a server that has no data yet.
+/// Opens the directory of a server that has no data yet.
 pub fn open_empty(settings: &ServerSettings) -> Result<Directory, ServeError> {
     let disk = Directory::open(&settings.dir)?;
     if has_data(&settings.dir) {
@@ -38,7 +38,7 @@ pub fn open_empty(settings: &ServerSettings) -> Result<Directory, ServeError> {
     }
 }
 
-/// Returns the number of founders. If the folder has none, it stores the length of `servers`.
+/// Returns the number of founders. If the directory has none, it stores the length of `servers`.
 pub fn founders(settings: &ServerSettings, disk: &mut Directory) -> Result<u32, ServeError> {
     if let Some(count) = stored_founders(settings, disk)? {
         return Ok(count);
@@ -48,7 +48,7 @@ pub fn founders(settings: &ServerSettings, disk: &mut Directory) -> Result<u32, 
     Ok(given)
 }
 
-/// Returns when the folder was prepared, in seconds since 1970. A copy may seem younger.
+/// Returns when the directory was prepared, in seconds since 1970. A copy may seem younger.
 pub fn prepared_at(dir: &Path) -> Option<u64> {
     let written = dir.join(FOUNDERS).metadata().ok()?.modified().ok()?;
     Some(
@@ -121,7 +121,7 @@ pub fn make_private(dir: &Path) {
 #[cfg(not(unix))]
 pub fn make_private(_: &Path) {}
 
-/// Returns the usage of the folder's file system, as `df` counts it.
+/// Returns the usage of the directory's file system, as `df` counts it.
 #[cfg(unix)]
 pub fn usage(dir: &Path) -> Option<DiskUsage> {
     let system = rustix::fs::statvfs(dir).ok()?;

@@ -128,7 +128,7 @@ pub enum Event {
         to: NodeId,
         traffic: Traffic,
     },
-    /// Another server has connected to this one, to pass on requests.
+    /// Another server has connected to this one, to forward requests.
     Accepted {
         from: NodeId,
         connection: Connection,
@@ -146,7 +146,7 @@ pub enum Event {
     Closed {
         connection: Connection,
     },
-    /// A connection with another server was closed because its bytes were damaged.
+    /// A connection with another server was closed because its bytes were corrupted.
     ChecksumMismatch,
     ShutDown,
 }

@@ -17,13 +17,14 @@ pub struct KnownMembers {
 }
 
 impl KnownMembers {
-    /// Reads the stored addresses. If the file is missing or damaged, the next reports replace it.
+    /// Reads the stored addresses. If the file is missing or corrupted, the next reports replace
+    /// it.
     pub fn read(dir: &Path) -> KnownMembers {
         let path = dir.join(FILE);
         let stored = fs::read(&path).ok();
         KnownMembers {
             path,
-            all: (stored.and_then(|it| serde_json::from_slice(&it).ok())).unwrap_or_default(),
+            all: (stored.and_then(|json| serde_json::from_slice(&json).ok())).unwrap_or_default(),
             has_changed: false,
             writing: None,
         }

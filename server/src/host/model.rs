@@ -83,7 +83,9 @@ async fn work(url: Option<ModelUrl>, mut requests: mpsc::Receiver<ModelRequest>,
             None => Ok(answer(model.get_or_insert_with(Model::new), &question)),
         };
         let why = answer.as_ref().err().cloned();
-        if let Some(why) = why.as_ref().filter(|_| why != logged) {
+        if why != logged
+            && let Some(why) = &why
+        {
             warn!("{why}");
         }
         logged = why;

@@ -103,23 +103,26 @@ impl Operations {
         facts.renewal_failure = self.renewal.failure();
         facts.is_removed = self.readiness.is_removed(replica);
         facts.duplicates = self.duplicates.found(now);
+
         let seen = &mut facts.connectivity;
         seen.unreachable = self.network.failures().into_keys().map(NodeId).collect();
         seen.working = self.network.take_working();
         seen.round_trips = self.round_trips.measured(now);
         self.monitor
             .update(replica, self.readiness.judged_at(now), facts);
-        // At an earlier level, the folder has only the files of that level's release.
+
+        // At an earlier level, the directory has only the files of that level's release.
         if replica.level() >= Level::FIVE {
             self.known_members.store_if_changed();
         }
+
         alerts::log_changes(replica, &self.logged_alerts, self.monitor.alerts());
         self.logged_alerts = self.monitor.alerts().to_vec();
         self.limits.follow(replica);
         self.catch_ups.follow(now, &replica.metrics(now));
     }
 
-    /// Returns why the server must stop, if its folder is gone.
+    /// Returns why the server must stop, if its directory is gone.
     pub fn lost_folder(&self) -> Option<String> {
         let is_gone = self.folder.seen().is_gone;
         is_gone.then(|| advice::lost_folder(&self.dir))
@@ -261,7 +264,7 @@ impl Host {
         if let Some(times) = &report.times.take() {
             let is_link_full = health
                 .as_ref()
-                .is_some_and(|it| it.working.contains(&self.node))
+                .is_some_and(|health| health.working.contains(&self.node))
                 || operations.facts.connectivity.working.contains(&from);
             (operations.round_trips).on_report(now, self.node, from, times, is_link_full);
         }
@@ -394,7 +397,7 @@ impl Host {
                 .network
                 .failures()
                 .into_iter()
-                .map(|(node, it)| (node, it.why))
+                .map(|(node, failure)| (node, failure.why))
                 .collect(),
             bootstraps_with: facts.bootstraps_with,
             founding: replica.founding().map(|id| id.to_string()),

@@ -68,6 +68,7 @@ impl Host {
         let reported = reported
             .max_by_key(|report| report.term)
             .map(|report| NodeId(report.node));
+
         match self.core.replica().metrics(now).leader.or(reported) {
             Some(leader) if leader == self.node => self.begin_order(order, Origin::Client(asker)),
             Some(leader) if self.tell(leader, &Note::Order(id, order)) => {
@@ -139,6 +140,7 @@ impl Host {
             &self.operations.monitor.health,
         );
         let planned = self.core.replica().plan_change(now, &order);
+
         // A new server with wrong settings or certificates is the most useful error, so it comes
         // first.
         let failures = self.operations.network.failures();

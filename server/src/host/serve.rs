@@ -81,17 +81,17 @@ pub enum ServeError {
     Tls(String),
 }
 
-/// Prepares the folder of a new server in a new cluster: it has never voted and lost nothing. An
-/// empty folder alone does not show that.
+/// Prepares the directory of a new server in a new cluster: it has never voted and lost nothing. An
+/// empty directory alone does not show that.
 ///
 /// # Errors
-/// The folder is not empty, or the disk fails.
+/// The directory is not empty, or the disk fails.
 pub(crate) fn init(settings: &ServerSettings) -> Result<(), ServeError> {
     init_folder(settings, &mut folder::open_empty(settings)?)
         .map_err(|error| in_folder(error, settings))
 }
 
-/// Adds the folder to a disk error, because the core names only the file.
+/// Adds the directory to a disk error, because the core names only the file.
 fn in_folder(error: ServeError, settings: &ServerSettings) -> ServeError {
     match error {
         ServeError::Disk(error) => {
@@ -280,7 +280,9 @@ async fn run(
         &start,
         &settings.cache,
         &disk,
-        (clock, recorder, flight_recorder),
+        clock,
+        recorder,
+        flight_recorder,
     );
     let replica = replica.map_err(ServeError::Start)?;
     warn_of_ignored(settings, replica.replica());
@@ -300,7 +302,7 @@ async fn run(
     tokio::spawn(listener::accept(
         clients,
         sentinel,
-        tls.filter(|_| settings.tls_clients),
+        if settings.tls_clients { tls } else { None },
         Arc::clone(&registry),
     ));
     let interval =
@@ -367,6 +369,7 @@ pub(crate) fn start(settings: &ServerSettings, founders: u32, clock: Clock) -> S
     // all earlier ones. If the clock was set back, the cluster says so.
     let since_1970 = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
     let incarnation = Incarnation(since_1970.as_millis() as u64);
+
     Start {
         config: Config {
             hash_secret: HashSecret([crate::random(), crate::random()]),

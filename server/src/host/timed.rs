@@ -95,21 +95,21 @@ impl TimedReplica {
         start: &Start,
         overrides: &CacheOverrides,
         disk: &dyn Disk,
-        (clock, recorder, mut flight_recorder): (
-            Clock,
-            Option<QueuedRecorder>,
-            Option<FlightRecorder>,
-        ),
+        clock: Clock,
+        recorder: Option<QueuedRecorder>,
+        mut flight_recorder: Option<FlightRecorder>,
     ) -> Result<TimedReplica, StartError> {
         let mut effects = Effects::default();
         let mut setup = start.setup(overrides);
         if let Some(recorder) = &flight_recorder {
             setup.scripts = Some(recorder.scripts());
         }
+
         let replica = start.replica_with(setup, disk, &mut effects)?;
         if let Some(recorder) = &mut flight_recorder {
             recorder.started(&effects);
         }
+
         Ok(TimedReplica {
             replica,
             clock,
@@ -144,11 +144,14 @@ impl TimedReplica {
 
         // Recorders need the effects of this step alone, so set earlier ones aside until after it.
         let records = self.recorder.is_some() || self.flight_recorder.is_some();
-        let mut earlier = (records && self.effects != Effects::default())
-            .then(|| std::mem::take(&mut self.effects));
+        let mut earlier = if records && self.effects != Effects::default() {
+            Some(std::mem::take(&mut self.effects))
+        } else {
+            None
+        };
         let copy = self.recorder.as_ref().map(|_| inputs.clone());
         match &mut self.flight_recorder {
-            Some(recorder) => recorder.step(&mut self.replica, (now, inputs), &mut self.effects),
+            Some(recorder) => recorder.step(&mut self.replica, now, inputs, &mut self.effects),
             None => self.replica.take_step(now, inputs, &mut self.effects),
         }
         if let (Some(recorder), Some(inputs)) = (&mut self.recorder, copy) {
@@ -186,7 +189,9 @@ impl TimedReplica {
     }
 
     pub fn client_notes(&mut self) -> Option<&mut ClientNotes> {
-        self.flight_recorder.as_mut().map(|it| &mut it.clients)
+        self.flight_recorder
+            .as_mut()
+            .map(|recorder| &mut recorder.clients)
     }
 
     /// Flushes the flight recorder. Call it before replies and messages leave.

@@ -1,6 +1,6 @@
 //! What an operator reads when data is at stake. Each text says what is known, what is not, and the
-//! safe step first. None asks to delete anything: a server can't know whether a folder is the last
-//! copy.
+//! safe step first. None asks to delete anything: a server can't know whether a directory is the
+//! last copy.
 
 use super::words::{size, span};
 use crate::cluster::note::Report;
@@ -88,6 +88,7 @@ pub fn stopped<'r>(
          servers' data, start this server with a new `dir`, with all members in `servers`, and \
          without `init`"
     );
+
     match error {
         StopError::Disk(_) => format!(
             "disk error: {error}. Keep all files in {dir}: the cluster may need them. Free up \

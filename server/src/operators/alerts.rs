@@ -183,7 +183,7 @@ fn needs_leadership(kind: AlertKind) -> bool {
 
 pub fn log_changes(replica: &Replica, before: &[Alert], after: &[Alert]) {
     let node = replica.id();
-    let lacks = |all: &[Alert], alert: &Alert| all.iter().all(|it| it.key() != alert.key());
+    let lacks = |all: &[Alert], alert: &Alert| all.iter().all(|other| other.key() != alert.key());
     let is_new = |alert: &&Alert| match alert {
         // Log this alert again when its reason changes, so the operator sees why a repair failed.
         Alert::RenewalFailed { .. } => !before.contains(alert),

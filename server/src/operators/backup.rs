@@ -121,10 +121,8 @@ pub fn decode(
     while left > 0 {
         let piece = &mut piece[..left.min(PIECE_BYTES as u64) as usize];
         file.read_exact(piece)?;
-        (left, checksum) = (
-            left - piece.len() as u64,
-            crc32c::crc32c_append(checksum, piece),
-        );
+        left -= piece.len() as u64;
+        checksum = crc32c::crc32c_append(checksum, piece);
         reader.push(piece).context("it is corrupt")?;
         progress(len - left);
     }

@@ -70,11 +70,20 @@ impl CatchUps {
         // The commit index of `BEHIND` ago, which every follower should have reached.
         let due = self.commits.front().filter(is_old).map(|(_, index)| *index);
         self.current.clear();
-        let is_follower = |node: &NodeId| metrics.followers.iter().any(|it| it.node == *node);
+        let is_follower = |node: &NodeId| {
+            metrics
+                .followers
+                .iter()
+                .any(|follower| follower.node == *node)
+        };
         self.logged.retain(|node, _| is_follower(node));
         // A silent follower gets an alert instead.
-        for follower in metrics.followers.iter().filter(|it| it.silence < BEHIND) {
-            let is_behind = follower.matched.is_some_and(|it| Some(it) < due);
+        for follower in metrics
+            .followers
+            .iter()
+            .filter(|follower| follower.silence < BEHIND)
+        {
+            let is_behind = follower.matched.is_some_and(|matched| Some(matched) < due);
             if is_behind || follower.sending.is_some() {
                 self.note(now, follower);
             } else if follower.matched.is_some() && self.logged.remove(&follower.node).is_some() {

@@ -72,7 +72,7 @@ impl Probes {
     pub fn publish(&self, not_ready: impl FnOnce() -> Option<&'static str>) {
         let at = Instant::now();
         let latest = *self.latest.borrow();
-        if latest.is_none_or(|it| at - it.at >= PUBLISH_PAUSE) {
+        if latest.is_none_or(|published| at - published.at >= PUBLISH_PAUSE) {
             let not_ready = not_ready();
             self.latest.send_replace(Some(Published { at, not_ready }));
         }
@@ -127,10 +127,12 @@ async fn respond(
         Response::builder().header(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8");
     let body = match &*path {
         "/livez" => recent(latest).await.map(|_| "ok\n".into()),
-        "/readyz" => recent(latest).await.and_then(|it| match it.not_ready {
-            None => Ok("ok\n".into()),
-            Some(why) => Err(format!("not ready: {why}")),
-        }),
+        "/readyz" => recent(latest)
+            .await
+            .and_then(|published| match published.not_ready {
+                None => Ok("ok\n".into()),
+                Some(why) => Err(format!("not ready: {why}")),
+            }),
         "/metrics" => {
             let (answer, metrics) = oneshot::channel();
             inbox.send(Event::Metrics(answer));
@@ -153,7 +155,7 @@ async fn respond(
 /// Returns what the loop has last published, or why it does not count as alive.
 async fn recent(mut latest: Latest) -> Result<Published, String> {
     let published = latest.wait_for(Option::is_some).await.ok();
-    let published = published.and_then(|it| *it).ok_or(STOPS)?;
+    let published = published.and_then(|guard| *guard).ok_or(STOPS)?;
     match published.at.elapsed() {
         age if age < LONGEST_STEP => Ok(published),
         age => Err(format!("the server has been stuck for {} s", age.as_secs())),

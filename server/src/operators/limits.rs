@@ -123,6 +123,7 @@ pub fn of_process() -> Vec<String> {
              LimitAS=infinity in systemd"
         )
     };
+
     let reservation = match flotilla_lua::Lua::check() {
         Ok(()) => is_space_limited.then(|| space("may")),
         Err(_) if is_space_limited => Some(space("will")),
@@ -131,6 +132,7 @@ pub fn of_process() -> Vec<String> {
              server: {error}"
         )),
     };
+
     let data = data_bytes.map(|bytes| {
         format!(
             "`ulimit -d`, or LimitDATA in systemd, allows {} of memory. This server stops if it needs more, and a script \
@@ -145,7 +147,7 @@ pub fn of_process() -> Vec<String> {
 #[cfg(target_os = "linux")]
 fn process_limits() -> (bool, Option<u64>) {
     use rustix::process::{Resource, getrlimit};
-    let [space, data] = [Resource::As, Resource::Data].map(|it| getrlimit(it).current);
+    let [space, data] = [Resource::As, Resource::Data].map(|resource| getrlimit(resource).current);
     (space.is_some(), data)
 }
 

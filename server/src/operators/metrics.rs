@@ -107,7 +107,7 @@ impl Text {
                     Value::Text(text) if metric.unit.is_empty() => {
                         Some((format!("{word}=\"{text}\""), 1.0))
                     }
-                    // The first number of a text like "5 of 9".
+                    // The first number of a string like "5 of 9".
                     Value::Text(text) => {
                         Some((labels.clone(), text.split(' ').next()?.parse().ok()?))
                     }

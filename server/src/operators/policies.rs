@@ -38,7 +38,11 @@ pub fn substitutions(name: &str) -> Vec<String> {
     let Ok(meant) = EvictionPolicy::from_typed(name) else {
         return Vec::new();
     };
-    let below = substitution(name, meant.nearest().into()).filter(|_| meant.is_later());
+    let below = if meant.is_later() {
+        substitution(name, meant.nearest().into())
+    } else {
+        None
+    };
     let below = below.map(|text| format!("below level 4, {text}"));
     substitution(name, meant).into_iter().chain(below).collect()
 }

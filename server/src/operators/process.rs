@@ -12,16 +12,9 @@ pub static RUN_ID: LazyLock<String> =
 pub fn resident_bytes() -> Option<(u64, u64)> {
     let status = fs::read_to_string("/proc/self/status").ok()?;
     let bytes = |name| {
-        Some(
-            status
-                .split_once(name)?
-                .1
-                .split_whitespace()
-                .next()?
-                .parse::<u64>()
-                .ok()?
-                << 10,
-        )
+        let (_, rest) = status.split_once(name)?;
+        let kibibytes: u64 = rest.split_whitespace().next()?.parse().ok()?;
+        Some(kibibytes << 10)
     };
     bytes("VmRSS:").zip(bytes("VmHWM:"))
 }

@@ -41,6 +41,7 @@ impl<T: Send + 'static> Queue<T> {
         let (tasks, waiting) = mpsc::channel();
         let bytes = Arc::new(AtomicUsize::new(0));
         let queued = Arc::clone(&bytes);
+
         thread::Builder::new().name(name.into()).spawn(move || {
             for task in waiting {
                 match task {
@@ -52,6 +53,7 @@ impl<T: Send + 'static> Queue<T> {
                 }
             }
         })?;
+
         Ok(Queue {
             tasks,
             bytes,

@@ -317,14 +317,17 @@ impl<'a> Recording<'a> {
             Some([format, ..]) if format > own => return Err(ReadError::Newer),
             _ => return Err(ReadError::NoRecording),
         };
+
         let first = next_frame(&mut frames).and_then(decode_start);
         let first = first.filter(|(start, ..)| start.config.validate().is_ok());
         let (start, overrides, release) = first.ok_or(ReadError::DamagedStart)?;
+
         let mut number = 0;
         for step in decode_steps(frames) {
             number += 1;
             step.ok_or(ReadError::DamagedStep { number })?;
         }
+
         Ok(Recording {
             release,
             start,
@@ -364,6 +367,7 @@ impl<'a> Recording<'a> {
         let replica = self.start.replica_with(setup, &self.start, &mut effects);
         let mut replica = replica.map_err(ReplayError::Start)?;
         watch(&mut effects);
+
         for (step, number) in decode_steps(self.frames).zip(1..) {
             let step = step.expect("`read` has decoded every step");
             effects.clear();
@@ -380,8 +384,8 @@ impl<'a> Recording<'a> {
 }
 
 /// Runs `step`, and returns `None` if it panics. A replica trusts its host and the other servers,
-/// and asserts what Raft guarantees. A damaged recording can have a step that breaks this, which is
-/// a difference like any other. The replica must not be used afterwards.
+/// and asserts what Raft guarantees. A corrupted recording can have a step that breaks this, which
+/// is a difference like any other. The replica must not be used afterwards.
 pub(crate) fn unless_impossible<T>(step: impl FnOnce() -> T) -> Option<T> {
     std::panic::catch_unwind(std::panic::AssertUnwindSafe(step)).ok()
 }
@@ -415,7 +419,7 @@ fn decode_start(frame: &[u8]) -> Option<(Start, CacheOverrides, &str)> {
     Some((start, overrides, release))
 }
 
-/// Decodes each step, and yields `None` for a damaged one.
+/// Decodes each step, and yields `None` for a corrupted one.
 fn decode_steps(mut frames: &[u8]) -> impl Iterator<Item = Option<Step<Vec<Input>>>> {
     std::iter::from_fn(move || next_frame(&mut frames)).map(decode_all)
 }

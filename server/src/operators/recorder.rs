@@ -1,5 +1,5 @@
-//! The flight recorder: a server keeps the recent steps of its replica in the folder `recording`,
-//! within a size.
+//! The flight recorder: a server keeps the recent steps of its replica in the directory
+//! `recording`, within a size.
 //!
 //! The recording is divided into numbered parts. A part usually has a beginning from which a replay
 //! can start, so older parts can be removed. That is either the server's start or a checkpoint, a
@@ -10,7 +10,7 @@
 //! fails, the recording has a gap until the next checkpoint. A missing number between two parts
 //! shows it.
 //!
-//! `parts.rs` has the folder, `reader.rs` reads it, and `merge.rs` makes one recording of all
+//! `parts.rs` has the directory, `reader.rs` reads it, and `merge.rs` makes one recording of all
 //! servers. `clients.rs` and `scripts.rs` make the notes.
 
 mod clients;
@@ -132,7 +132,7 @@ impl State {
 /// Writes beginnings, and removes old parts.
 #[derive(Clone)]
 struct Keeper {
-    /// The server's folder.
+    /// The server's directory.
     dir: PathBuf,
     folder: Folder,
     size: u64,
@@ -241,10 +241,12 @@ impl FlightRecorder {
     pub fn step(
         &mut self,
         replica: &mut Replica,
-        (at, inputs): (Instant, Vec<Input>),
+        at: Instant,
+        inputs: Vec<Input>,
         effects: &mut Effects,
     ) {
         self.frame_notes(at, replica);
+
         // Encode a `Step` field by field, so that the replica can consume the inputs without a
         // copy.
         frame(&mut self.buffer, |out| {
@@ -256,6 +258,7 @@ impl FlightRecorder {
             );
             encode(&sent(effects), out);
         });
+
         self.frame_notes(at, replica);
         if !effects.writes.is_empty() {
             self.write(at);
@@ -298,11 +301,13 @@ impl FlightRecorder {
         if self.buffer.is_empty() {
             return;
         }
+
         if let Ok(error) = self.failures.try_recv() {
             self.begin_gap(now + RETRY_PAUSE, &error.to_string());
         } else if self.queue.is_full() {
             self.begin_gap(now, "its disk is blocked or too slow");
         }
+
         let len = self.buffer.len();
         if let Some(gap) = &mut self.gap {
             gap.dropped_bytes += len;
@@ -317,6 +322,7 @@ impl FlightRecorder {
             };
             self.queue.push(frames.capacity(), Piece::Frames(frames));
         }
+
         self.buffer.clear();
         self.buffer.shrink_to(MIN_PART as usize);
     }
@@ -372,6 +378,7 @@ impl FlightRecorder {
         if !is_due {
             return;
         }
+
         if let Some(Gap { dropped_bytes, .. }) = self.gap.take() {
             warn!(dropped_bytes, "recording resumed");
             self.number += 1;
@@ -502,6 +509,7 @@ impl Keeper {
         let len = checkpoint.as_ref().map(|state| state.len);
         let state = len.unwrap_or(0);
         let [too_small, too_large, failed] = &*self.warnings;
+
         let written = files.and_then(|files| {
             let bytes = state + bytes_of(&files);
             if !self.fits(bytes) {
@@ -512,17 +520,21 @@ impl Keeper {
             if bytes * self.begin.voters.len() as u64 > MAX_PAGE_BYTES {
                 too_large.call_once(|| warn!("{TOO_LARGE}"));
             }
+
             self.make_room(state);
             let begin = Begin {
                 step,
                 files,
                 ..self.begin.clone()
             };
-            let [before, after] = begin.around_checkpoint(len).map(|it| [Bytes::from(it)]);
+            let [before, after] = begin
+                .around_checkpoint(len)
+                .map(|bytes| [Bytes::from(bytes)]);
             let pieces = checkpoint.into_iter().flat_map(|state| state.pieces);
             self.folder
                 .write_begin(number, before.into_iter().chain(pieces).chain(after))
         });
+
         if let Err(error) = written {
             failed.call_once(
                 || warn!(dir = %self.folder, %error, "can't write a checkpoint of the recording"),
@@ -536,7 +548,7 @@ impl Keeper {
         let log = self
             .begin
             .config()
-            .map_or(0, |it| it.snapshot.log_bytes.saturating_mul(8));
+            .map_or(0, |config| config.snapshot.log_bytes.saturating_mul(8));
         // Double the estimate, since a beginning may take half, and round up to a multiple of 64
         // MiB.
         let enough = log.saturating_add(2 * bytes).div_ceil(32 << 20) * 64;
@@ -580,13 +592,16 @@ mod tests {
             },
             warnings: Arc::new([const { Once::new() }; 3]),
         };
+
         keeper.folder.create()?;
         for number in 1..=12 {
             fs::write(keeper.folder.steps(number), [1; 1_000])?;
         }
         let oldest = || (1..=12).find(|number| keeper.folder.steps(*number).exists());
+
         keeper.keep_files(11, disk.list())?;
         assert_eq!(oldest(), Some(6));
+
         // The same file needs no further room.
         keeper.keep_files(12, disk.list())?;
         assert_eq!(oldest(), Some(6));

@@ -9,7 +9,7 @@ use flotilla_types::{Duration, Instant};
 pub struct Stats {
     /// Messages that consensus has sent to other servers.
     pub messages: u64,
-    /// Connections with other servers that were closed because their bytes were damaged.
+    /// Connections with other servers that were closed because their bytes were corrupted.
     pub checksum_mismatches: u64,
     /// The durations of writes to the log, each with its sync, for INFO.
     pub log_writes: Times,

@@ -71,7 +71,7 @@ impl Status {
             .leader()
             .into_iter()
             .chain(self.own())
-            .find_map(|it| it.limits.as_ref())
+            .find_map(|report| report.limits.as_ref())
         {
             lines.push(sentence(limits));
             lines.extend(limits.warning().map(|text| format!("Warning: {text}.")));
@@ -86,9 +86,13 @@ impl Status {
         lines.extend(
             ends.map(|(end, nodes)| format!("The certificate of {nodes} expires on {end}.")),
         );
-        let known = self.servers.iter().filter(|it| !it.listen.is_empty());
-        let known =
-            Vec::from_iter(known.map(|it| format!("n{} at {}", it.node, client_address(it))));
+        let known = self
+            .servers
+            .iter()
+            .filter(|server| !server.listen.is_empty());
+        let known = Vec::from_iter(
+            known.map(|server| format!("n{} at {}", server.node, client_address(server))),
+        );
         if !known.is_empty() {
             lines.push(format!(
                 "Client addresses, also for --address: {}. The table shows peer addresses.",
@@ -99,12 +103,15 @@ impl Status {
     }
 
     fn catch_ups(&self) -> Vec<String> {
-        let all = self.leader().into_iter().flat_map(|it| &it.catching_up);
-        Vec::from_iter(all.map(|(node, it)| it.text(NodeId(*node)) + "."))
+        let all = self
+            .leader()
+            .into_iter()
+            .flat_map(|leader| &leader.catching_up);
+        Vec::from_iter(all.map(|(node, catch_up)| catch_up.text(NodeId(*node)) + "."))
     }
 
     fn problems(&self) -> Vec<String> {
-        let is_shown = |node: &u32| self.servers.iter().any(|it| it.node == *node);
+        let is_shown = |node: &u32| self.servers.iter().any(|server| server.node == *node);
         let all = self.grouped(|server| {
             let alerts = server
                 .alerts
@@ -146,6 +153,7 @@ impl Status {
                 .or((leader.node == server.node).then_some(&0))
         });
         let disk = (server.disk_used_bytes * 100).checked_div(server.disk_capacity_bytes);
+
         // `member_as` is empty if the server has sent no report. Its role is then a placeholder
         // such as "unreachable", it is not ready, and its lag is not shown.
         let role = match &*server.member_as {
@@ -155,20 +163,16 @@ impl Status {
         };
         let mut alerts = Vec::from_iter(server.alerts.iter().map(|alert| &*alert.name));
         alerts.dedup();
+        let has_report = !server.member_as.is_empty();
+        let is_ready = has_report && server.not_ready.is_none();
+        let lag = if has_report { lag } else { None };
+
         [
             format!("n{}", server.node),
             or_dash(Some(server.address.clone())),
             role.into(),
-            if server.not_ready.is_none() && !server.member_as.is_empty() {
-                "yes"
-            } else {
-                "no"
-            }
-            .into(),
-            or_dash(
-                lag.filter(|_| !server.member_as.is_empty())
-                    .map(u64::to_string),
-            ),
+            if is_ready { "yes" } else { "no" }.into(),
+            or_dash(lag.map(u64::to_string)),
             or_dash(disk.map(|percent| format!("{percent}%"))),
             or_dash(Some(server.version.clone())),
             or_dash(Some(alerts.join(","))),

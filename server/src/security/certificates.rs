@@ -1,4 +1,4 @@
-//! `flotilla certs`: an authority for one cluster, and one certificate for all its servers.
+//! `flotilla certs`: a CA for one cluster, and one certificate for all its servers.
 
 use super::credentials::{AUTHORITY, CERTIFICATE, Credentials, Files, KEY, certificates, read};
 use super::x509;
@@ -41,7 +41,7 @@ struct Authority {
 }
 
 impl Authority {
-    /// Loads the folder's authority. It creates one only if the folder has no certificates and
+    /// Loads the directory's CA. It creates one only if the directory has no certificates and
     /// keys, because running servers would not trust it.
     fn of(dir: &Path) -> Result<Authority> {
         let mut own = parameters("Flotilla authority", Vec::new(), AUTHORITY_DAYS)?;

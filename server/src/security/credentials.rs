@@ -61,7 +61,7 @@ pub fn roots(authorities: &[CertificateDer<'static>]) -> Result<Arc<RootCertStor
     let mut roots = RootCertStore::empty();
     authorities
         .iter()
-        .try_for_each(|one| roots.add(one.clone()))?;
+        .try_for_each(|certificate| roots.add(certificate.clone()))?;
     Ok(Arc::new(roots))
 }
 
@@ -73,6 +73,7 @@ pub fn reason(error: &Error) -> String {
     let Error::InvalidCertificate(error) = error else {
         return error.to_string();
     };
+
     let what = match error {
         Is::ExpiredContext { not_after, .. } => format!("expired on {}", when(not_after)),
         Is::NotValidYetContext { not_before, .. } => {
@@ -144,19 +145,21 @@ fn verify_as_server(chain: &[CertificateDer<'_>], roots: &RootCertStore) -> Resu
     )
 }
 
-/// Returns the earliest expiry in the chain. That of its authority counts too, because OpenSSL
+/// Returns the earliest expiry in the chain. That of its CA counts too, because OpenSSL
 /// checks it, although rustls does not.
 fn end_of(
     chain: &[CertificateDer<'_>],
     authorities: &[CertificateDer<'static>],
 ) -> Option<CalendarTime> {
-    let signers = authorities
-        .chunks(1)
-        .filter(|one| roots(one).is_ok_and(|roots| verify_as_server(chain, &roots).is_ok()));
-    let of_authority = signers.filter_map(|one| x509::end(&one[0])).max();
+    let signers = authorities.chunks(1).filter(|certificate| {
+        roots(certificate).is_ok_and(|roots| verify_as_server(chain, &roots).is_ok())
+    });
+    let of_authority = signers
+        .filter_map(|certificate| x509::end(&certificate[0]))
+        .max();
     chain
         .iter()
-        .filter_map(|one| x509::end(one))
+        .filter_map(|certificate| x509::end(certificate))
         .chain(of_authority)
         .min()
 }
@@ -165,7 +168,7 @@ pub struct Credentials {
     pub files: Files,
     pub for_clients: Arc<ServerConfig>,
     /// The configuration for accepting other servers, which must show a certificate of the
-    /// authority.
+    /// CA.
     pub for_servers: Arc<ServerConfig>,
     pub to_servers: Arc<ClientConfig>,
     pub end: CalendarTime,

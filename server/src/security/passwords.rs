@@ -119,7 +119,7 @@ impl Accepted {
         let passwords = parts
             .iter()
             .map(|part| part.trim())
-            .filter(|it| !it.is_empty());
+            .filter(|part| !part.is_empty());
         Accepted::new(
             &Vec::from_iter(passwords),
             text.trim_end_matches(['\r', '\n']),
@@ -130,11 +130,16 @@ impl Accepted {
         if passwords.is_empty()
             || passwords
                 .iter()
-                .any(|one| !(1..=MAX_BYTES).contains(&one.len()))
+                .any(|password| !(1..=MAX_BYTES).contains(&password.len()))
         {
             return Err(format!("a password must have 1 to {MAX_BYTES} bytes"));
         }
-        let mut texts = Vec::from_iter(passwords.iter().chain([&whole]).map(|one| one.to_string()));
+        let mut texts = Vec::from_iter(
+            passwords
+                .iter()
+                .chain([&whole])
+                .map(|password| password.to_string()),
+        );
         texts.dedup();
         Ok(Accepted {
             texts,
@@ -186,7 +191,7 @@ impl Passwords {
                 .texts
                 .iter()
                 .take(accepted.count)
-                .any(|it| it.contains('\n')),
+                .any(|text| text.contains('\n')),
             digests: Mutex::new(accepted.digests()),
         }));
     }
@@ -227,7 +232,7 @@ impl Passwords {
             #[cfg(unix)]
             if file
                 .metadata()
-                .is_ok_and(|it| std::os::unix::fs::MetadataExt::mode(&it) & 0o004 != 0)
+                .is_ok_and(|metadata| std::os::unix::fs::MetadataExt::mode(&metadata) & 0o004 != 0)
             {
                 all.push(format!(
                     "the password file {name} is world-readable: run `chmod o-r` on it"
@@ -241,7 +246,9 @@ impl Passwords {
     pub(crate) fn granted_by(&self, right: Right) -> Option<Right> {
         let sources = self.0.iter().filter(|source| source.right == right);
         let digests = sources.flat_map(|source| lock(&source.digests).clone());
-        digests.filter_map(|it| self.right_of_digest(&it)).max()
+        digests
+            .filter_map(|digest| self.right_of_digest(&digest))
+            .max()
     }
 
     pub(crate) fn are_set(&self) -> bool {
@@ -260,7 +267,7 @@ impl Passwords {
     fn right_of_digest(&self, given: &[u8]) -> Option<Right> {
         self.0
             .iter()
-            .filter(|source| lock(&source.digests).iter().any(|it| it == given))
+            .filter(|source| lock(&source.digests).iter().any(|digest| digest == given))
             .map(|source| source.right)
             .max()
     }

@@ -122,7 +122,7 @@ fn explained(error: io::Error) -> io::Error {
     }
 }
 
-/// Returns the TLS configuration for a Redis client, which needs only the authority's certificate.
+/// Returns the TLS configuration for a Redis client, which needs only the CA's certificate.
 pub fn of_client(dir: &Path) -> Result<Arc<ClientConfig>, Failure> {
     Ok(client()?
         .with_root_certificates(roots(&certificates(AUTHORITY, &read(dir, AUTHORITY)?)?)?)

@@ -12,7 +12,7 @@ const SUBJECT_ALT_NAME: &[u8] = &[0x55, 0x1d, 0x11];
 
 fn sequence(der: &[u8]) -> Option<Vec<TaggedDerValue>> {
     parse_der(der, |all| {
-        all.collect_sequence_of(|one| one.read_tagged_der())
+        all.collect_sequence_of(|element| element.read_tagged_der())
     })
     .ok()
 }
@@ -32,7 +32,7 @@ pub fn end(certificate: &[u8]) -> Option<CalendarTime> {
     // The validity is the third sequence, after the signature's algorithm and the issuer.
     let validity = fields
         .iter()
-        .filter(|one| one.tag() == TAG_SEQUENCE)
+        .filter(|element| element.tag() == TAG_SEQUENCE)
         .nth(2)?;
     let end = parts(validity)?.pop()?;
     let time = if end.tag() == TAG_UTCTIME {

@@ -77,8 +77,8 @@ impl Supervisor {
         })
     }
 
-    /// Starts a server again after it was killed, unless the page did that. Fails if it ended with
-    /// an error.
+    /// Starts a server again after it was killed, unless the playground did that. Fails if it ended
+    /// with an error.
     pub(super) async fn keep_running(
         self,
         mut server: Server,
@@ -100,6 +100,7 @@ impl Supervisor {
                     }
                 }
             };
+
             self.happenings.note(node, Record::Killed);
             if !stays_down && how.code().is_some_and(is_failure) {
                 let last = server.last.await.unwrap_or_default();
@@ -114,6 +115,7 @@ impl Supervisor {
                     "starts again in a second"
                 }
             );
+
             loop {
                 tokio::select! {
                     () = sleep(RESTART_PAUSE), if !stays_down => break,
@@ -125,7 +127,7 @@ impl Supervisor {
         }
     }
 
-    /// Carries out an action from the page. Returns whether it killed the process.
+    /// Carries out an action from the playground. Returns whether it killed the process.
     fn act(&self, server: &mut Server, act: Act) -> bool {
         let process = &mut server.process;
         match act {

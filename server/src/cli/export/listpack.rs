@@ -70,6 +70,7 @@ impl Listpack {
             !words.is_empty() && words.len().is_multiple_of(2),
             "its entry {id} is corrupt"
         );
+
         let milliseconds = id.milliseconds.wrapping_sub(first.milliseconds) as i64;
         let sequence = id.sequence.wrapping_sub(first.sequence) as i64;
         if words.iter().step_by(2).eq(names) {
@@ -112,6 +113,7 @@ impl Listpack {
                 .extend([0xf0].into_iter().chain((len as u32).to_le_bytes())),
         }
         self.bytes.extend(string);
+
         let len = self.bytes.len() - before;
         let mut width = len.ilog2() / 7 + 1;
         // The releases disagree about lengths that fill all bits of the trailer, such as 16,383.

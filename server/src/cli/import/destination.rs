@@ -63,21 +63,23 @@ impl Destination {
     pub fn missing(&mut self, keys: &[Key], progress: &mut Progress) -> Result<u64> {
         let mut missing = 0_u64;
         let mut checked = 0_usize;
-        let databases = keys.chunk_by(|one, next| one.database == next.database);
-        for some in databases.flat_map(|keys| keys.chunks(TOGETHER)) {
+        let databases = keys.chunk_by(|key, next| key.database == next.database);
+        for batch in databases.flat_map(|keys| keys.chunks(TOGETHER)) {
             let soon = now_ms() + SOON_MS;
-            let lasting = some
+            let not_expiring = batch
                 .iter()
                 .filter(|key| key.expires.is_none_or(|at| at > soon));
-            let names = Vec::from_iter(lasting.map(|key| key.name.clone()));
+            let names = Vec::from_iter(not_expiring.map(|key| key.name.clone()));
+
             let longest = names
                 .iter()
                 .fold(1, |longest, name| name.len().max(longest));
             let commands = names
                 .chunks((EXISTS_BYTES / longest).clamp(1, EXISTS_KEYS))
                 .flat_map(|names| transaction([[&command("EXISTS", []), names].concat()]));
+
             let mut present = 0_u64;
-            for reply in self.ask(some[0].database, &Vec::from_iter(commands))? {
+            for reply in self.ask(batch[0].database, &Vec::from_iter(commands))? {
                 match &reply {
                     Value::Status(_) => {}
                     Value::Array(counts) => match counts[..] {
@@ -87,8 +89,9 @@ impl Destination {
                     _ => bail!("the keys were written, but can't be verified: {reply}"),
                 }
             }
+
             missing += (names.len() as u64).saturating_sub(present);
-            checked += some.len();
+            checked += batch.len();
             progress.show(|| format!("verifying: {checked} of {} keys", keys.len()));
         }
         Ok(missing)

@@ -1,7 +1,7 @@
 //! Reads the keys of an RDB file. `rdb.h` and `rdb.c` of Redis describe the format.
 //!
 //! It refuses a file only where Redis and Valkey would. They don't look into a listpack while they
-//! load it, so damage in there costs only its key.
+//! load it, so corruption in there costs only its key.
 //!
 //! The crate `rdb` is not used, because it stops at the first stream.
 
@@ -168,7 +168,8 @@ impl Reader<'_> {
                     name,
                     expires,
                 };
-                (self.key, self.is_in_value) = (Some(key.clone()), true);
+                self.key = Some(key.clone());
+                self.is_in_value = true;
                 (self.each)(Found::Key(key))?;
                 self.value(kind)?;
                 self.is_in_value = false;
@@ -243,7 +244,7 @@ impl Reader<'_> {
         self.array().map(i64::from_le_bytes)
     }
 
-    /// Reads `len` bytes in pieces, so that a damaged length can't cause a huge allocation.
+    /// Reads `len` bytes in pieces, so that a corrupted length can't cause a huge allocation.
     fn bytes(&mut self, len: u64) -> Result<Bytes> {
         if len > MAX_STRING_BYTES {
             return self.pass_long_string(len, len);

@@ -109,7 +109,11 @@ impl Builder {
         let first_entry = self.first_entry;
         // Raise the last id to the highest deleted one. Redis 6 and 7.0 allowed a lower one, but
         // today's XSETID refuses it.
-        let deleted = self.placeholders.last().filter(|_| first_entry.is_some());
+        let deleted = if first_entry.is_some() {
+            self.placeholders.last()
+        } else {
+            None
+        };
         let last_id = (self.stream.last_id)
             .max(self.stream.max_deleted_id)
             .max(deleted.copied().unwrap_or_default());
@@ -150,10 +154,12 @@ impl Group {
         if let Some(count) = self.entries_read {
             create.extend([word("ENTRIESREAD"), word(count)]);
         }
+
         let mut first: Vec<Addition> = vec![("XGROUP CREATE", create)];
         for consumer in self.consumers {
             first.push(("XGROUP CREATECONSUMER", vec![name.clone(), consumer]));
         }
+
         first
             .into_iter()
             .chain(self.pending.into_iter().map(move |pending| {

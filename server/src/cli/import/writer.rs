@@ -154,6 +154,7 @@ impl Writer {
             Err(error) => return self.stop(error),
         };
         drop(self.progress);
+
         let present = self.taken.len() as u64 - missing;
         let left_out = self.left_out;
         print(&format!(
@@ -167,6 +168,7 @@ impl Writer {
             ensure!(self.allows_eviction, gone);
             print(&format!("{gone}.\n"));
         }
+
         ensure!(
             left_out == 0,
             "{left_out} keys were not imported; they are listed above"
@@ -306,15 +308,18 @@ impl Writer {
 
     /// Adds the piece to the temporary key, in one transaction with `then`.
     fn send_piece(&mut self, then: Vec<Command>) -> Result<()> {
-        let (Some(open), name) = (&mut self.open, &self.temporary) else {
+        let Some(open) = &mut self.open else {
             return Ok(());
         };
+        let name = &self.temporary;
+
         // Renaming the key to itself fails if the earlier pieces have been evicted.
         let mut commands = Vec::from_iter((open.sent > 0).then(|| command("RENAME", [name, name])));
         open.sent += open.piece_members;
         commands.extend(open.take_piece(name));
         commands.push(command("EXPIRE", [name, &TEMPORARY_SECONDS.into()]));
         commands.extend(then);
+
         let taken = self.taken.len();
         let database = open.key.database;
         self.progress.show(|| {
@@ -323,6 +328,7 @@ impl Writer {
                 open.sent
             )
         });
+
         let replies = self.destination.ask(database, &transaction(commands))?;
         self.check_evictions()?;
         match refusal(&replies)? {
@@ -369,22 +375,26 @@ impl Writer {
     fn send(&mut self) -> Result<()> {
         self.waiting_bytes = 0;
         let mut waiting = std::mem::take(&mut self.waiting);
-        while let Some(database) = waiting.first().map(|one| one.key.database) {
-            let keys: Vec<Whole> = waiting
-                .extract_if(.., |one| one.key.database == database)
+        while let Some(database) = waiting.first().map(|write| write.key.database) {
+            let writes: Vec<Whole> = waiting
+                .extract_if(.., |write| write.key.database == database)
                 .collect();
-            let commands = keys.iter().flat_map(|one| one.commands.iter().cloned());
+            let commands = writes
+                .iter()
+                .flat_map(|write| write.commands.iter().cloned());
             let replies = self.destination.ask(database, &Vec::from_iter(commands))?;
+
             let mut rest = &replies[..];
-            for one in keys {
-                let own;
-                (own, rest) = rest.split_at(one.commands.len());
-                match refusal(own)? {
-                    Some(why) => self.leave_out(&one.key, why),
-                    None => self.taken.push(one.key),
+            for write in writes {
+                let key_replies;
+                (key_replies, rest) = rest.split_at(write.commands.len());
+                match refusal(key_replies)? {
+                    Some(why) => self.leave_out(&write.key, why),
+                    None => self.taken.push(write.key),
                 }
             }
         }
+
         self.progress
             .show(|| format!("imported {} keys", self.taken.len()));
         self.check_evictions()
@@ -403,7 +413,9 @@ impl Writer {
 
 /// Returns why the cluster refused a key, if it did. Fails if the error would hit every key.
 fn refusal(replies: &[Value]) -> Result<Option<&str>> {
-    let Some(Value::Error(error)) = replies.iter().find(|one| matches!(one, Value::Error(_)))
+    let Some(Value::Error(error)) = replies
+        .iter()
+        .find(|reply| matches!(reply, Value::Error(_)))
     else {
         return Ok(None);
     };

@@ -30,6 +30,7 @@ impl Address {
         if let Ok(socket) = text.parse() {
             return Ok(Address { name: None, socket });
         }
+
         let (host, port) = text.rsplit_once(':').ok_or(FORMAT)?;
         let host = host.to_ascii_lowercase();
         let port = port.parse().map_err(|_| FORMAT)?;
@@ -37,6 +38,7 @@ impl Address {
             .chars()
             .all(|letter| letter.is_ascii_alphanumeric() || ".-_".contains(letter))
             && host.contains(char::is_alphabetic);
+
         match &*host {
             "" | "localhost" => Ok(Address {
                 name: None,
@@ -90,26 +92,27 @@ fn host_name() -> String {
 /// there is none.
 pub(super) fn own_place(all: &[Address]) -> Result<NodeId, String> {
     let own = host_name();
-    let places = |is_own: &dyn Fn(&Address) -> bool| {
+    let nodes_where = |is_own: &dyn Fn(&Address) -> bool| {
         Vec::from_iter(
             (1..)
                 .zip(all)
-                .filter(|(_, one)| is_own(one))
+                .filter(|(_, address)| is_own(address))
                 .map(|(node, _)| NodeId(node)),
         )
     };
-    let named = places(&|address| {
+    let named = nodes_where(&|address| {
         address
             .name
             .as_ref()
             .is_some_and(|name| name.split('.').next() == own.split('.').next())
     });
-    match (if named.len() == 1 {
+    let candidates = if named.len() == 1 {
         named
     } else {
-        places(&Address::is_of_this_machine)
-    })[..]
-    {
+        nodes_where(&Address::is_of_this_machine)
+    };
+
+    match candidates[..] {
         [node] => Ok(node),
         [] => Err(format!(
             "`servers` has neither the name {own} nor an address of this machine"
@@ -121,11 +124,13 @@ pub(super) fn own_place(all: &[Address]) -> Result<NodeId, String> {
 /// Parses a loopback address. The error says what would be right.
 pub fn loopback(text: &str) -> Result<SocketAddr, String> {
     let address = listening(text, true)?;
-    address
-        .ip()
-        .is_loopback()
-        .then_some(address)
-        .ok_or_else(|| format!("a loopback address, like 127.0.0.1:{}", address.port()))
+    if !address.ip().is_loopback() {
+        return Err(format!(
+            "a loopback address, like 127.0.0.1:{}",
+            address.port()
+        ));
+    }
+    Ok(address)
 }
 
 /// Parses an address to listen on. `is_safe` says that other machines may connect. Without it, only

@@ -130,8 +130,8 @@ impl Given {
             return Ok(dir);
         };
 
-        // `dir` may begin with the file's own folder, as `data/n1` in `data/n1.toml` does. So try
-        // each split of `dir` into a start that names this folder and an end inside it.
+        // `dir` may begin with the file's own directory, as `data/n1` in `data/n1.toml` does. So
+        // try each split of `dir` into a start that names this directory and an end inside it.
         let mut ends = (0..dir.iter().count()).map(|skipped| {
             (
                 dir.iter().take(skipped).collect::<PathBuf>(),

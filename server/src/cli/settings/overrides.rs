@@ -36,10 +36,11 @@ impl Given {
             })?;
             // `Config` gets the nearest policy of levels 1 to 3. A newer one becomes an override.
             *name = policy.nearest().to_string();
-            let later = policy
-                .is_later()
-                .then(|| ("policy".into(), policy.to_string()));
-            overrides.from_level_three.extend(later);
+            if policy.is_later() {
+                overrides
+                    .from_level_three
+                    .push(("policy".into(), policy.to_string()));
+            }
         }
 
         for (name, _) in ClusterSettings::default().named() {

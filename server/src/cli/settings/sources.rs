@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Default)]
 pub struct Given {
     pub(super) texts: BTreeMap<String, (String, String)>,
-    /// The name of the file that was read, and its folder.
+    /// The name of the file that was read, and its directory.
     pub(super) file_folder: Option<(String, PathBuf)>,
     /// The name under which each of `texts` was given.
     written: BTreeMap<String, String>,
@@ -56,7 +56,7 @@ fn variable(name: &str) -> String {
 pub(crate) fn names() -> Vec<String> {
     let core = described_tables().map(|(table, _, all)| {
         all.into_iter()
-            .map(move |one| format!("{table}.{}", one.name))
+            .map(move |setting| format!("{table}.{}", setting.name))
     });
     OWN.iter()
         .map(|(name, _)| name.to_string())
@@ -81,10 +81,10 @@ impl Given {
     /// counts as absent.
     pub fn read_environment(&mut self) {
         let mut unknown = variables();
-        unknown.retain(|it| *it != variable("config"));
+        unknown.retain(|name| *name != variable("config"));
         for name in names() {
             let variable = variable(&name);
-            unknown.retain(|it| *it != variable);
+            unknown.retain(|other| *other != variable);
             match std::env::var_os(&variable) {
                 Some(text) if text.is_empty() => self.warnings.push(format!(
                     "the environment variable {variable} is empty, and is ignored"
@@ -95,7 +95,7 @@ impl Given {
         }
         for name in unknown {
             let advice = redis_names::advice(&name[PREFIX.len()..]);
-            let advice = advice.map_or(String::new(), |it| format!(". {it}"));
+            let advice = advice.map_or(String::new(), |advice| format!(". {advice}"));
             self.warnings.push(format!(
                 "the environment variable {name} is not a setting, and is ignored{advice}"
             ));
@@ -109,7 +109,11 @@ impl Given {
                 return SettingsError::new(name, explanation);
             }
             let start = error.span().map_or(0, |span| span.start);
-            let line = 1 + text.bytes().take(start).filter(|it| *it == b'\n').count();
+            let line = 1 + text
+                .bytes()
+                .take(start)
+                .filter(|byte| *byte == b'\n')
+                .count();
             let cause = cause_of_syntax_error(text, start);
             let cause = cause.as_deref().unwrap_or(error.message().trim_end());
             SettingsError::new(name, format_args!("line {line}: {cause}"))
@@ -196,7 +200,7 @@ fn is_password(name: &str) -> bool {
     name.starts_with("password") && !name.ends_with("_file")
 }
 
-/// Returns a warning if a text from any source has another meaning than it seems to have.
+/// Returns a warning if a string from any source has another meaning than it seems to have.
 fn other_meaning(name: &str, text: &str) -> Option<String> {
     if !is_password(name) {
         return rounded_to_zero(text).map(String::from);
@@ -204,7 +208,7 @@ fn other_meaning(name: &str, text: &str) -> Option<String> {
 
     let is_name = |name: &str| {
         name.chars()
-            .all(|it| matches!(it, 'A'..='Z' | '0'..='9' | '_'))
+            .all(|character| matches!(character, 'A'..='Z' | '0'..='9' | '_'))
     };
     let is_variable = text
         .strip_prefix('$')
@@ -215,7 +219,7 @@ fn other_meaning(name: &str, text: &str) -> Option<String> {
             || path
                 .ancestors()
                 .skip(1)
-                .any(|it| it.parent().is_some() && it.is_dir())
+                .any(|ancestor| ancestor.parent().is_some() && ancestor.is_dir())
     });
     let (looks_like, instead) = match (is_variable, is_path) {
         (true, _) => (
@@ -235,7 +239,11 @@ fn other_meaning(name: &str, text: &str) -> Option<String> {
 fn doubt(name: &str, value: &toml::Value) -> Option<&'static str> {
     use toml::Value::{Array, Float, Integer, String, Table};
     let is_password = is_password(name);
-    let is_table = || names().iter().any(|it| it.starts_with(&format!("{name}.")));
+    let is_table = || {
+        names()
+            .iter()
+            .any(|setting| setting.starts_with(&format!("{name}.")))
+    };
     match value {
         Table(table) if table.is_empty() && !is_table() => {
             Some("is not a table of settings, and is ignored")

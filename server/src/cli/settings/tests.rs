@@ -32,6 +32,7 @@ fn flags_replace_the_settings_of_the_file() {
         ("reads", "lease"),
     ];
     let settings = parsed(FILE, &flags).expect("all are possible");
+
     assert_eq!(settings.cluster, ClusterId(255));
     assert_eq!(settings.node, NodeId(2));
     assert_eq!(settings.listen.to_string(), "[::1]:9");
@@ -122,6 +123,7 @@ fn an_error_names_the_setting_its_source_and_what_is_right() {
         ("model.url", "ftp://host", "an http URL"),
         ("maxmemory-clients", "5", "at least 1mb"),
     ];
+
     for (name, value, expected) in cases {
         let error = refused(name, value);
         assert!(error.starts_with("the command line: "), "{error}");
@@ -161,6 +163,7 @@ fn settings_are_read_as_people_type_them() {
         dir,
         ..
     } = parsed(FILE, &typed).expect("all are possible");
+
     assert_eq!(
         (
             core.cache.maxmemory,
@@ -185,6 +188,7 @@ fn settings_are_read_as_people_type_them() {
         Some(dir),
         std::env::home_dir().map(|home| home.join("data"))
     );
+
     for (given, policy) in [
         ("LRU", "lru"),
         ("allkeys-lfu", "s3-fifo"),
@@ -192,7 +196,11 @@ fn settings_are_read_as_people_type_them() {
         ("noeviction", "noeviction"),
     ] {
         assert_eq!(
-            parsed(FILE, &[("maxmemory-policy", given)]).map(|it| it.core.cache.policy.name()),
+            parsed(FILE, &[("maxmemory-policy", given)]).map(|settings| settings
+                .core
+                .cache
+                .policy
+                .name()),
             Ok(policy)
         );
     }
@@ -229,6 +237,7 @@ fn beyond_loopback_a_server_needs_tls_and_a_password_or_the_flag() {
         assert_eq!(settings.is_ok(), is_accepted, "{flags:?}");
         assert!(!format!("{settings:?}").contains("secret\""));
     }
+
     let error = parsed("\npassword = secret", &[])
         .expect_err("no quotes")
         .to_string();
@@ -252,6 +261,7 @@ fn a_relative_folder_is_found_beside_its_file() -> std::io::Result<()> {
             .expect("it is valid")
             .dir
     };
+
     assert_eq!(dir(FILE), std::path::Path::new("data/n2"));
     std::fs::write(folder.join("n2/wal-00000001.log"), "")?;
     for text in [
@@ -280,6 +290,7 @@ fn a_file_of_redis_is_translated_without_its_password() {
     );
     let parts = Vec::from_iter(error.split("\n\n"));
     assert!(parts[0].contains("a Redis configuration file") && !error.contains("cret"));
+
     let file = format!(
         "cluster = '00000000000000ff'\nnode = 1\ndir = 'n1'\nservers = ':1'\n{}",
         parts[1]
@@ -289,6 +300,7 @@ fn a_file_of_redis_is_translated_without_its_password() {
     assert_eq!(settings.listen.to_string(), "0.0.0.0:6380");
     assert_eq!((cache.maxmemory, cache.value_bytes), (300 << 20, 2 << 20));
     assert_eq!(cache.policy.name(), "noeviction");
+
     for other in [
         "maxmemory-clients: Flotilla has it, but",
         "requirepass: use `password`",
@@ -297,6 +309,7 @@ fn a_file_of_redis_is_translated_without_its_password() {
     ] {
         assert!(parts[3].contains(other), "no {other} in {error}");
     }
+
     // In a file of Flotilla, it is one wrong line.
     assert!(refusal("node = 1\nmaxmemory 300mb").contains("line 2"));
 }
@@ -379,6 +392,7 @@ fn what_has_no_effect_is_named() {
         );
         assert!(!said.contains("secret"));
     }
+
     assert!(
         warnings("", &[("dir", "a"), ("dir", "b")])
             .starts_with("the command line: `dir` is given twice")

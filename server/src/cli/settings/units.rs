@@ -19,7 +19,7 @@ pub(crate) const REDIS_NAMES: [(&str, &str); 3] = [
 static KINDS: LazyLock<BTreeMap<String, SettingKind>> = LazyLock::new(|| {
     let tables = described_tables().map(|(table, _, all)| {
         all.into_iter()
-            .map(move |one| (format!("{table}.{}", one.name), one.kind))
+            .map(move |setting| (format!("{table}.{}", setting.name), setting.kind))
     });
     tables.into_iter().flatten().collect()
 });

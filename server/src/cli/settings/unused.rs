@@ -66,8 +66,11 @@ impl Given {
             let granted = settings
                 .passwords
                 .granted_by(right)
-                .filter(|it| *it > right);
-            if let Some((_, other)) = Right::ALL.iter().find(|(it, _)| Some(*it) == granted) {
+                .filter(|granted| *granted > right);
+            if let Some((_, other)) = Right::ALL
+                .iter()
+                .find(|(candidate, _)| Some(*candidate) == granted)
+            {
                 unused(
                     &as_given(name),
                     &format!("while it is the same as `{}`", as_given(other)),

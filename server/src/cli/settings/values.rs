@@ -32,9 +32,11 @@ pub(super) fn path(text: &str) -> Result<PathBuf, String> {
 }
 
 pub(super) fn cluster(text: &str) -> Result<ClusterId, String> {
-    let digits = text.len() == 16 && text.bytes().all(|b| b.is_ascii_hexdigit());
-    let number = u64::from_str_radix(text, 16).ok().filter(|_| digits);
-    number.map(ClusterId).ok_or_else(cluster_format)
+    let is_valid = text.len() == 16 && text.bytes().all(|b| b.is_ascii_hexdigit());
+    match u64::from_str_radix(text, 16) {
+        Ok(number) if is_valid => Ok(ClusterId(number)),
+        _ => Err(cluster_format()),
+    }
 }
 
 /// Describes a valid cluster id, and suggests a random one, because a new cluster needs its own.

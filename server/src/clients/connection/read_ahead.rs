@@ -63,7 +63,7 @@ pub struct ReadAhead {
 impl ReadAhead {
     pub fn after(earlier: Option<ReadAhead>) -> ReadAhead {
         ReadAhead {
-            requests: earlier.map_or(0, |it| it.requests) + 1,
+            requests: earlier.map_or(0, |earlier| earlier.requests) + 1,
             until: Instant::now() + WAIT_FOR_REST,
             must_look: true,
         }

@@ -31,6 +31,7 @@ impl Client {
         let config = Config::for_servers();
         let node = NodeId(1);
         let connections = ConnectionsConfig::new(node, 1, config.cache.clone());
+
         let folder = tempfile::tempdir().expect("a folder");
         let disk = flotilla_storage::Directory::open(folder.path()).expect("it is empty");
         let member = Member {
@@ -41,11 +42,12 @@ impl Client {
             mutants: Default::default(),
             snapshots_in_files: true,
         };
+
         let port = ClientPort {
             address,
             only_sentinel: false,
         };
-        let start = (Instant::ZERO, &mut Effects::default());
+
         Client {
             connection: Connection::new(ID, address, port, &registry),
             events,
@@ -53,8 +55,8 @@ impl Client {
             replica: Replica::start_from(
                 Setup::new(config.into(), member, 1),
                 &disk,
-                start.0,
-                start.1,
+                Instant::ZERO,
+                &mut Effects::default(),
             )
             .expect("it starts"),
             _folder: folder,
@@ -65,6 +67,7 @@ impl Client {
         let input = input.replace('\n', "\r\n");
         self.connection.input.extend_from_slice(input.as_bytes());
         self.connection.pass_commands();
+
         let runtime = crate::runtime().expect("a runtime");
         for event in runtime.block_on(self.events.next()) {
             match event {
@@ -75,6 +78,7 @@ impl Client {
                 other => panic!("{other:?}"),
             }
         }
+
         self.connections
             .advance(Instant::ZERO, CalendarTime(0), &self.replica);
         for output in self.connections.take_output() {
@@ -109,6 +113,7 @@ fn replies_wait_until_the_client_reads() {
     let mut client = Client::new();
     let first = client.send(&line.repeat(100)).replies().len();
     assert!((MAX_UNSENT..MAX_UNSENT + 30_000).contains(&first));
+
     let mut all = first;
     while !client.connection.replies.is_empty() {
         all += client.replies().len();

@@ -117,15 +117,17 @@ impl WriteOptions {
         let mut words = words.iter();
         while let Some(word) = words.next() {
             // Only one option may set the expiry.
-            let free = parsed.expiry == Expiry::Never;
+            let has_expiry = parsed.expiry != Expiry::Never;
             match &word.to_ascii_uppercase()[..] {
                 b"NX" if parsed.when != Condition::IfPresent => parsed.when = Condition::IfAbsent,
                 b"XX" if parsed.when != Condition::IfAbsent => parsed.when = Condition::IfPresent,
                 b"GET" => parsed.get = true,
-                b"KEEPTTL" if free => parsed.expiry = Expiry::Kept,
+                b"KEEPTTL" if !has_expiry => parsed.expiry = Expiry::Kept,
                 option => {
-                    let kind = Unit::of_option(option).filter(|_| free);
-                    let (unit, clock) = kind.ok_or_else(syntax_error)?;
+                    if has_expiry {
+                        return Err(syntax_error());
+                    }
+                    let (unit, clock) = Unit::of_option(option).ok_or_else(syntax_error)?;
                     let time = words.next().ok_or_else(syntax_error)?;
                     parsed.expiry = match clock {
                         Clock::FromNow => Expiry::After(time_to_live(time, unit, b"set")?),
@@ -163,6 +165,7 @@ pub fn scan_options(words: &[Bytes]) -> Result<(Filter, u32), Reply> {
     if !rest.is_empty() {
         return Err(syntax_error());
     }
+
     for [name, value] in pairs {
         match &name.to_ascii_uppercase()[..] {
             b"MATCH" => filter.pattern = Some(value.clone()),

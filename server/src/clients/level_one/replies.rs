@@ -179,7 +179,9 @@ fn transaction(watched: usize, commands: &[(Part, Then)], answer: Answer) -> Rep
     };
     let replies = commands.iter().map(|(part, then)| match part {
         Part::Ready(reply) => reply.clone(),
-        Part::One => answers.next().map_or(Reply::Nil, |one| then.reply(one)),
+        Part::One => answers
+            .next()
+            .map_or(Reply::Nil, |answer| then.reply(answer)),
         Part::Batch(count) => then.reply(Answer::Batch(answers.by_ref().take(*count).collect())),
     });
     Reply::Array(replies.collect())

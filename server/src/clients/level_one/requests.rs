@@ -197,6 +197,7 @@ mod tests {
                 Answer::Found(Found::Watched(vec![seen]))
             )
         );
+
         let unchanged = Operation::Unchanged {
             database,
             key,
@@ -212,11 +213,12 @@ mod tests {
                 "batch: expect version 7 of k; delete a; delete b".into(),
                 Answer::Batch(
                     ["+PONG\r\n", ":2\r\n"]
-                        .map(|it| Answer::Reply(it.into()))
+                        .map(|reply| Answer::Reply(reply.into()))
                         .into()
                 )
             )
         );
+
         for invalid in [
             "GETEX k EX 0",
             "SET k v EXAT 0",
@@ -225,7 +227,7 @@ mod tests {
             let (asked, answer) = exchange(&redis(invalid), Answer::Advanced);
             assert!(
                 asked == "nothing"
-                    && matches!(&answer, Answer::Reply(it) if it.starts_with(b"-ERR invalid expire time")),
+                    && matches!(&answer, Answer::Reply(reply) if reply.starts_with(b"-ERR invalid expire time")),
                 "{invalid}: {answer:?}"
             );
         }

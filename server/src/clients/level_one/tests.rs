@@ -70,6 +70,7 @@ fn set_takes_its_options_in_any_order() {
     };
     let second = Expiry::After(TimeToLive(1_000_000));
     let get = || Operation::Read(Query::Get { key: key.clone() });
+
     let cases = [
         ("SET k v", put(None)),
         ("set k v ex 2", put(Some(2_000_000))),
@@ -90,6 +91,7 @@ fn set_takes_its_options_in_any_order() {
     for (line, expected) in cases {
         assert_eq!(operation(line), expected, "{line}");
     }
+
     for line in [
         "SET k v NX XX",
         "SET k v EX",
@@ -103,6 +105,7 @@ fn set_takes_its_options_in_any_order() {
     ] {
         assert_eq!(error(line), "ERR syntax error", "{line}");
     }
+
     for line in [
         "SET k v EX 0",
         "SET k v EX -1",
@@ -125,8 +128,10 @@ fn a_calendar_time_counts_from_1970() {
     let expected = Operation::ExpireAt { key, at };
     assert_eq!(operation(&format!("EXPIREAT k {soon}")), expected);
     assert_eq!(operation(&format!("PEXPIREAT k {soon}000")), expected);
+
     let past = Operation::Delete { key: "k".into() };
     assert_eq!(operation("EXPIRE k -1"), past);
+
     let reply = question("EXPIRETIME k")
         .then
         .reply(described(Some(Some(100_000_000))));
@@ -195,6 +200,7 @@ fn answers_become_replies_of_redis() {
         let keys = Reply::Array(vec![Reply::text("user:1")]);
         Reply::Array(vec![Reply::text(cursor.to_owned()), keys])
     };
+
     let cases = [
         ("SET k v", written(), ok.clone()),
         ("SET k v NX", written(), ok.clone()),
@@ -258,9 +264,11 @@ fn answers_become_replies_of_redis() {
             Reply::error("the time to live is 5 seconds, and at most 3 are accepted"),
         ),
     ];
+
     for (line, answer, expected) in cases {
         assert_eq!(question(line).then.reply(answer), expected, "{line}");
     }
+
     let late = CallError::DeadlineExceeded {
         may_have_been_applied: false,
     };
@@ -280,7 +288,7 @@ fn the_table_is_sorted_and_describes_itself() {
     let mut described = Vec::new();
     let get = all
         .iter()
-        .find(|one| matches!(one, Reply::Array(parts) if parts[0] == Reply::text("get")));
+        .find(|reply| matches!(reply, Reply::Array(parts) if parts[0] == Reply::text("get")));
     get.expect("GET is there")
         .encode(Version::Resp2, &mut described);
     let expected = "*7\r\n$3\r\nget\r\n:2\r\n*1\r\n+readonly\r\n:1\r\n:1\r\n:1\r\n*0\r\n";

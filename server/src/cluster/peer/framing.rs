@@ -92,7 +92,7 @@ pub(super) fn decode_version(input: &mut BytesMut) -> io::Result<Option<u8>> {
     let version = found[8];
 
     // Compare the greeting and its checksum separately with those of version 4. If just one
-    // matches, the other was damaged. If neither does, this is another version or program.
+    // matches, the other was corrupted. If neither does, this is another version or program.
     let checksummed = magic(CHECKSUMMED);
     let (expected, checksum) = checksummed.split_at(MAGIC.len());
     match (found == expected, rest.starts_with(checksum)) {
@@ -136,7 +136,7 @@ fn verify(bytes: &[u8]) -> io::Result<&[u8]> {
 fn length(bytes: &[u8]) -> Result<Option<usize>, FrameError> {
     match bytes
         .first_chunk()
-        .map(|it| u32::from_le_bytes(*it) as usize)
+        .map(|prefix| u32::from_le_bytes(*prefix) as usize)
     {
         Some(len) if len > MAX_FRAME => Err(FrameError::TooLong(len)),
         len => Ok(len),
@@ -197,7 +197,7 @@ mod tests {
             let mut bytes = bytes.clone();
             bytes[bit / 8] ^= 1 << (bit % 8);
             assert!(
-                read(&bytes).is_err_and(|it| Damaged::is_cause_of(&it)),
+                read(&bytes).is_err_and(|error| Damaged::is_cause_of(&error)),
                 "bit {bit}"
             );
         }

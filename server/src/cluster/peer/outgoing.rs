@@ -37,7 +37,7 @@ enum Failure {
 
 impl Failure {
     /// Tells whether the other server is too old for the version that was sent. If it names another
-    /// one, the greeting was damaged, and that is no reason to give up checksums.
+    /// one, the greeting was corrupted, and that is no reason to give up checksums.
     fn refuses_version(&self, sent: u8) -> bool {
         matches!(self, Failure::Refused(why) if why.contains(&too_old_for(sent)))
     }
@@ -51,6 +51,7 @@ pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
     let mut logged = Vec::new();
     let mut failures = 0_u64;
     let mut since = Instant::now();
+
     loop {
         let opened = open_newest(hello, &network).await;
         failures += 1;
@@ -71,11 +72,13 @@ pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
                 if !matches!(failure, Failure::Refused(_)) {
                     logged.clear();
                 }
-                (failures, since) = (0, Instant::now());
+                failures = 0;
+                since = Instant::now();
                 failure
             }
             Err(failure) => failure,
         };
+
         let what = match &failure {
             Failure::Refused(why) => Some(format!("refused the connection: {why}")),
             Failure::Unreachable(why) if since.elapsed() >= SHORT_ABSENCE => {
@@ -87,7 +90,7 @@ pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
                 None
             }
         };
-        if let Some(what) = what.filter(|_| reports) {
+        if reports && let Some(what) = what {
             let text = format!("{to} at {} {what}", network.address(to));
             if !logged.contains(&text) {
                 warn!(peer = %to, address = %network.address(to), "peer {what}");
@@ -103,6 +106,7 @@ pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
                 }),
             );
         }
+
         let pause = match failure {
             Failure::Refused(_) => REFUSED_PAUSE,
             _ if failures < 100 => RECONNECT_PAUSE,
@@ -171,8 +175,8 @@ async fn open(hello: Hello, network: &Network, version: u8) -> Result<(Link, Rea
     Err(failure)
 }
 
-/// Reads the answer to a greeting. An older server's refusal has no checksums and so looks damaged.
-/// Such bytes are read again in the old format.
+/// Reads the answer to a greeting. An older server's refusal has no checksums and so looks
+/// corrupted. Such bytes are read again in the old format.
 async fn read_answer(reader: &mut Reader) -> io::Result<Option<Frame>> {
     let answer = reader.next().await;
     if answer.as_ref().is_err_and(Damaged::is_cause_of) {
@@ -185,7 +189,7 @@ async fn read_answer(reader: &mut Reader) -> io::Result<Option<Frame>> {
     answer
 }
 
-/// Passes on responses until the connection ends, and returns why it did.
+/// Forwards responses until the connection ends, and returns why it did.
 async fn take_responses(to: NodeId, mut reader: Reader, inbox: &Inbox) -> Failure {
     loop {
         match reader.next().await {

@@ -80,13 +80,17 @@ mod tests {
             files.push(File::open(dir.path().join(name))?);
         }
         std::fs::hard_link(dir.path().join("linked"), dir.path().join("kept"))?;
+
         let mut freeing = Freeing::default();
         let ops = names.map(|name| DiskOp::Remove { file: name.into() });
         freeing.execute(&ops, &mut directory)?;
         freeing.finish();
+
         assert!(directory.list().is_empty());
         // The last segment waits to be used again.
-        let lengths = files.iter().map(|file| file.metadata().map(|it| it.len()));
+        let lengths = files
+            .iter()
+            .map(|file| file.metadata().map(|metadata| metadata.len()));
         assert_eq!(lengths.collect::<Result<Vec<_>, _>>()?, [0, 5, 0, 5]);
         Ok(())
     }

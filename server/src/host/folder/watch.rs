@@ -1,7 +1,7 @@
-//! Looks at the folder of a running server. It has a thread of its own, because a disk may hang.
+//! Looks at the directory of a running server. It has a thread of its own, because a disk may hang.
 //!
-//! Open files outlive their names. So a server whose folder is deleted could go on to acknowledge
-//! writes, all of which its next start would lack.
+//! Open files outlive their names. So a server whose directory is deleted could go on to
+//! acknowledge writes, all of which its next start would lack.
 
 use super::usage;
 use crate::clients::registry::lock;
@@ -15,7 +15,7 @@ use std::time::Duration;
 
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// The file that identifies the folder, because it is the only one that a server never replaces.
+/// The file that identifies the directory, because it is the only one that a server never replaces.
 const LOCK: &str = "LOCK";
 
 /// A handle to the watching thread, which ends when this is dropped.
@@ -24,23 +24,24 @@ pub struct FolderWatch(Arc<Mutex<Seen>>);
 #[derive(Clone, Copy)]
 pub struct Seen {
     pub usage: Option<DiskUsage>,
-    /// Its path no longer leads to the folder that this server has opened.
+    /// Its path no longer leads to the directory that this server has opened.
     pub is_gone: bool,
 }
 
 impl FolderWatch {
     pub fn start(dir: &Path) -> io::Result<FolderWatch> {
-        let (dir, own) = (dir.to_owned(), lock_file(dir)?);
+        let original = lock_file(dir)?;
+        let dir = dir.to_owned();
         let seen = Arc::new(Mutex::new(Seen {
             usage: usage(&dir),
-            is_gone: own.is_none(),
+            is_gone: original.is_none(),
         }));
         let shared = Arc::downgrade(&seen);
         let watch = move || {
             while let Some(seen) = shared.upgrade().filter(|seen| !lock(seen).is_gone) {
-                // An error says nothing about the folder: this process may have too many open
+                // An error says nothing about the directory: this process may have too many open
                 // files.
-                let is_gone = lock_file(&dir).is_ok_and(|found| found != own);
+                let is_gone = lock_file(&dir).is_ok_and(|found| found != original);
                 let usage = usage(&dir);
                 *lock(&seen) = Seen { usage, is_gone };
                 thread::sleep(PAUSE);
@@ -55,7 +56,7 @@ impl FolderWatch {
     }
 }
 
-/// Returns the identity of the folder's lock file, or `None` if that does not exist.
+/// Returns the identity of the directory's lock file, or `None` if that does not exist.
 fn lock_file(dir: &Path) -> io::Result<Option<Handle>> {
     use ErrorKind::{NotADirectory, NotFound, StaleNetworkFileHandle};
     match Handle::from_path(dir.join(LOCK)) {

@@ -73,15 +73,18 @@ impl Service {
     async fn post(&mut self, question: &Question) -> Result<Answer, Failure> {
         let host = self.url.host().unwrap_or_default();
         let address = format!("{host}:{}", self.url.port_u16().unwrap_or(80));
-        let mut known = self.connection.take();
+        let mut cached = self.connection.take();
         // A service may close the connection after each answer.
-        let is_open = match &mut known {
-            Some(known) => known.ready().await.is_ok(),
+        let is_open = match &mut cached {
+            Some(cached) => cached.ready().await.is_ok(),
             None => false,
         };
-        let mut connection = match known.filter(|_| is_open) {
-            Some(known) => known,
-            None => connect(&address).await?,
+        let mut connection = match cached {
+            Some(cached) if is_open => cached,
+            closed => {
+                drop(closed);
+                connect(&address).await?
+            }
         };
         let path = self.url.path_and_query().map_or("/", |path| path.as_str());
         let request = Request::post(path)

@@ -102,25 +102,30 @@ impl ClientNotes {
     }
 
     pub fn on_output(&mut self, client: &Client, output: &[Sent]) {
-        let Some(own) = self.connections.get_mut(&client.id) else {
+        let Some(connection) = self.connections.get_mut(&client.id) else {
             return;
         };
+
         for sent in output {
-            match (sent, own.unanswered.front().copied()) {
-                (Sent::Piece(piece), _) => own.add_piece(piece),
+            match (sent, connection.unanswered.front().copied()) {
+                (Sent::Piece(piece), _) => connection.add_piece(piece),
                 (Sent::Reply(last), Some(is_private)) => {
                     // A private command may have renamed the connection, so describe it again.
-                    own.described.take_if(|_| is_private);
-                    own.describe(client, self.beginning, &mut self.notes);
-                    own.unanswered.pop_front();
+                    if is_private {
+                        connection.described = None;
+                    }
+                    connection.describe(client, self.beginning, &mut self.notes);
+                    connection.unanswered.pop_front();
+
                     let mut reply = Cow::Borrowed(last);
-                    if !own.pieces.is_empty() || last.len() > MAX_REPLY_BYTES {
-                        own.add_piece(last);
-                        reply = Cow::Owned(std::mem::take(&mut own.pieces).into());
+                    if !connection.pieces.is_empty() || last.len() > MAX_REPLY_BYTES {
+                        connection.add_piece(last);
+                        reply = Cow::Owned(std::mem::take(&mut connection.pieces).into());
                     }
                     if is_private {
                         reply = Cow::Owned(without_content(&reply));
                     }
+
                     encode(
                         &Note::Reply {
                             connection: client.id.0 as u64,
@@ -129,7 +134,7 @@ impl ClientNotes {
                         &mut self.notes,
                     );
                 }
-                _ => own.pieces.clear(),
+                _ => connection.pieces.clear(),
             }
         }
     }

@@ -348,8 +348,10 @@ mod tests {
                 }),
             );
         }
+
         merger.align();
         merger.order(CalendarTime(u64::MAX));
+
         let mut file = Vec::new();
         let mut offset = 0;
         let mut all = Vec::new();
@@ -402,6 +404,7 @@ mod tests {
                 ..Step::default()
             }),
         );
+
         let inputs = vec![Input::Message(message)];
         merger.push(
             NodeId(1),
@@ -411,6 +414,7 @@ mod tests {
                 ..Step::default()
             }),
         );
+
         merger.order(CalendarTime(u64::MAX));
         let order = Vec::from_iter(merger.ordered.iter().map(|item| item.node.0));
         assert_eq!(order, [2, 1]);
@@ -478,6 +482,7 @@ mod tests {
         ] {
             merger.push(NodeId(node), CalendarTime(time), &record);
         }
+
         merger.order_to_end();
         let all = Vec::from_iter(merger.ordered.iter().map(|item| (item.time, item.is_end)));
         assert_eq!(all, [(100, false), (200, false), (300, false), (300, true)]);

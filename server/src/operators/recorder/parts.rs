@@ -1,4 +1,4 @@
-//! The folder of the flight recorder. Part 17 is these files:
+//! The directory of the flight recorder. Part 17 is these files:
 //!
 //! | name | content |
 //! |---|---|
@@ -6,7 +6,7 @@
 //! | `00000017.begin` | one frame: a `Begin`, whose files have only names and lengths |
 //! | `00000017.file.NAME` | each of those files |
 //!
-//! A kill may leave the last step unfinished. The `Begin` may be missing, or damaged by a power
+//! A kill may leave the last step unfinished. The `Begin` may be missing, or corrupted by a power
 //! failure.
 
 use crate::cli::files::Unfinished;
@@ -58,11 +58,14 @@ pub fn split(name: &str) -> Option<(u64, &str)> {
     let is_plain = ending
         .bytes()
         .all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
-    Some((number.parse().ok().filter(|_| is_plain)?, ending))
+    if !is_plain {
+        return None;
+    }
+    Some((number.parse().ok()?, ending))
 }
 
 impl Folder {
-    /// Returns the recording's folder within the server's folder `dir`.
+    /// Returns the recording's directory within the server's directory `dir`.
     pub fn of(dir: &Path) -> Folder {
         Folder(dir.join("recording"))
     }
@@ -71,7 +74,7 @@ impl Folder {
         self.0.is_dir()
     }
 
-    /// Creates the folder if needed, and returns the number of the last part.
+    /// Creates the directory if needed, and returns the number of the last part.
     pub(super) fn create(&self) -> io::Result<u64> {
         let mut builder = DirBuilder::new();
         #[cfg(unix)]
@@ -127,6 +130,7 @@ impl Folder {
     pub(super) fn shrink_to(&self, max: u64, to_keep: &[FileInfo]) {
         let mut files = self.list().unwrap_or_default();
         files.sort_by_key(|(name, _)| split(name).map(|(number, _)| std::cmp::Reverse(number)));
+
         let mut kept = BTreeSet::from_iter(to_keep.iter().map(|file| &*file.name));
         let mut bytes: u64 = to_keep.iter().map(|file| file.len).sum();
         let mut newest = None;
@@ -135,17 +139,19 @@ impl Folder {
             let Some((number, ending)) = split(name) else {
                 continue;
             };
-            if ending
+            let is_uncounted = ending
                 .strip_prefix("file.")
-                .is_none_or(|file| kept.insert(file))
-            {
+                .is_none_or(|file| kept.insert(file));
+            if is_uncounted {
                 bytes += len;
             }
-            if *newest.get_or_insert(number) != number && bytes > max {
+            let is_newest = *newest.get_or_insert(number) == number;
+            if !is_newest && bytes > max {
                 too_old = Some(number);
                 break;
             }
         }
+
         for (name, _) in files
             .iter()
             .filter(|(name, _)| split(name).map(|(number, _)| number) <= too_old)

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 /// An upper bound on the size of an encoded [`Head`].
 const HEAD_BYTES: u64 = 128;
 
-/// The files of a recording, in a local folder or at a running server.
+/// The files of a recording, in a local directory or at a running server.
 pub trait Source: Send {
     fn list(&mut self) -> Result<Vec<(String, u64)>>;
 
@@ -217,6 +217,7 @@ impl Reader {
             }
             _ => self.end_run(merger, &Record::Missing),
         }
+
         let Some(len) = part.begin_len else {
             return Ok(());
         };
@@ -227,16 +228,18 @@ impl Reader {
         else {
             return Ok(());
         };
+
         for file in &mut begin.files {
             let content = self.whole(&name(number, &format!("file.{}", file.name)), 0, file.len)?;
             *file = File::new(std::mem::take(&mut file.name), content);
         }
+
         self.run = Some((part.head, number));
         self.push(merger, begin.step.at, &Record::Begin(begin.into()));
         Ok(())
     }
 
-    /// Passes on a record with its calendar time. That is derived from the run's first head,
+    /// Forwards a record with its calendar time. That is derived from the run's first head,
     /// because the wall clock may be set later.
     fn push(&mut self, merger: &mut Merger, at: Instant, record: &Record) {
         if let Some((head, _)) = self.run {

@@ -51,6 +51,8 @@ impl Writer {
     }
 
     fn append(&mut self, frames: &[u8]) -> io::Result<()> {
-        self.file.as_mut().map_or(Ok(()), |it| it.write_all(frames))
+        self.file
+            .as_mut()
+            .map_or(Ok(()), |file| file.write_all(frames))
     }
 }

@@ -17,6 +17,7 @@ impl Database<'_> {
             .as_ref()
             .map_or(StreamId::MAX, |stream| stream.last_id);
         (self.each)(Found::Stream(stream.unwrap_or_default()))?;
+
         let mut next = Some(StreamId::MIN);
         let mut count = FIRST_PAGE;
         while let Some(from) = next.take().filter(|from| *from <= last) {
@@ -47,7 +48,7 @@ impl Database<'_> {
                 entries_read: count(&group, "entries-read"),
                 consumers: consumers
                     .iter()
-                    .map(|one| string(field(one, "name")?))
+                    .map(|consumer| string(field(consumer, "name")?))
                     .collect::<Result<_>>()?,
                 pending: self.pending(key, &name)?,
                 name,
@@ -71,6 +72,7 @@ impl Database<'_> {
                 "XPENDING",
                 [key, group, &word(from), &word("+"), &word(MAX_PAGE)],
             ))?;
+
             let now = now_ms();
             for entry in &page {
                 let [
@@ -91,10 +93,11 @@ impl Database<'_> {
                     deliveries: *deliveries as u64,
                 });
             }
-            next = all
-                .last()
-                .filter(|_| page.len() == MAX_PAGE)
-                .and_then(|last| last.id.next());
+
+            if page.len() != MAX_PAGE {
+                break;
+            }
+            next = all.last().and_then(|last| last.id.next());
         }
         Ok(all)
     }

@@ -2,7 +2,7 @@
 //! the ziplist (up to Redis 6), the listpack, the intset, and the nodes of a stream. Redis
 //! describes each in the C file of its name.
 //!
-//! `None` means damage. Nothing is allocated by a length that the input states.
+//! `None` means corruption. Nothing is allocated by a length that the input states.
 
 use bytes::Bytes;
 use flotilla_cache::StreamId;
@@ -34,7 +34,7 @@ pub struct Packed {
 
 impl Packed {
     pub fn new(form: Form, bytes: Bytes) -> Option<Packed> {
-        let whole = bytes.len() as u64;
+        let total_bytes = bytes.len() as u64;
         let mut packed = Packed {
             form,
             rest: bytes,
@@ -42,23 +42,30 @@ impl Packed {
             left: None,
             is_at_value: false,
         };
+
         if let Form::Zipmap = form {
             // Skip the count of fields, which is right only up to 253.
             packed.take(1)?;
             return packed.without_end();
         }
+
         // An intset begins with the width of its integers, and the other forms with their size.
         let first = packed.unsigned(4)?;
         if let Form::Intset = form {
-            (packed.width, packed.left) = (first as usize, Some(packed.unsigned(4)?));
+            packed.left = Some(packed.unsigned(4)?);
+            packed.width = first as usize;
             return matches!(first, 2 | 4 | 8).then_some(packed);
         }
+
         if let Form::Ziplist = form {
             // Skip the offset of the last element.
             packed.take(4)?;
         }
         packed.left = Some(packed.unsigned(2)?).filter(|count| *count != MANY);
-        packed.without_end().filter(|_| first == whole)
+        if first != total_bytes {
+            return None;
+        }
+        packed.without_end()
     }
 
     fn without_end(mut self) -> Option<Packed> {
@@ -133,6 +140,7 @@ impl Packed {
             0xf4 => self.signed(8)?,
             _ => return None,
         };
+
         // Its length again, seven bits to a byte. Before https://github.com/redis/redis/pull/15151,
         // a length that fills two or more bytes exactly, such as 16,383, has a 0 in front.
         let len = before - self.rest.len();
@@ -189,7 +197,7 @@ pub fn stream_id(big_endian: [u8; 16]) -> StreamId {
     }
 }
 
-/// The most fields in one entry of a stream. It bounds the memory for a damaged one.
+/// The most fields in one entry of a stream. It bounds the memory for a corrupted one.
 const MAX_FIELDS: i64 = 1 << 19;
 
 /// The flags of an entry.
@@ -230,6 +238,7 @@ impl Node {
             .milliseconds
             .wrapping_add_signed(self.packed.integer()?);
         let sequence = self.id.sequence.wrapping_add_signed(self.packed.integer()?);
+
         let mut fields = Vec::new();
         if flags & SAME_FIELDS == 0 {
             fields.extend(self.packed.counted(2)?);
@@ -238,6 +247,7 @@ impl Node {
                 fields.extend([field.clone(), self.packed.element()?]);
             }
         }
+
         // Skip the entry's count of elements, which is only for reading backwards.
         self.packed.integer()?;
         Some(Entry {

@@ -38,6 +38,7 @@ impl Reader<'_> {
         let mut entries = 0_u64;
         let stream = self.after_entries(format)?;
         (self.each)(Found::Stream(stream))?;
+
         for (id, packed) in nodes {
             let Some(mut node) = Node::new(id, packed) else {
                 return self.leave_out("", UNPACKING);
@@ -52,9 +53,12 @@ impl Reader<'_> {
                 }
             }
         }
-        // A wrong count is no damage: Redis 7.0.0 could miscount, and later releases keep the count
-        // that they load.
-        if let Some(key) = self.key.as_ref().filter(|_| entries != counted) {
+
+        // A wrong count is not corruption: Redis 7.0.0 could miscount, and later releases keep the
+        // count that they load.
+        if let Some(key) = self.key.as_ref()
+            && entries != counted
+        {
             (self.each)(Found::Remark(format!(
                 "the stream {key} counts {counted} entries, but holds {entries}. Its length here is {entries}"
             )))?;
@@ -88,9 +92,11 @@ impl Reader<'_> {
     fn group(&mut self, format: Format) -> Result<Group> {
         let name = self.string()?;
         let last_delivered = self.id()?;
-        let entries_read = (format >= Format::Counts)
-            .then(|| self.length())
-            .transpose()?;
+        let entries_read = if format >= Format::Counts {
+            Some(self.length()?)
+        } else {
+            None
+        };
         let mut pending = BTreeMap::<StreamId, Pending>::new();
         for _ in 0..self.length()? {
             let entry = Pending {

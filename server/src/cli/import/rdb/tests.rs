@@ -77,6 +77,7 @@ fn what_the_source_loads_does_not_stop_the_other_keys() -> Result<()> {
         ),
         ("REDIS0011", b"", b"REDIS0011", "z; partial: another file"),
     ];
+
     for (head, items, tail, expected) in cases {
         let found = found(head, items, tail)?;
         assert!(found.contains(expected), "no {expected} in {found}");
@@ -84,7 +85,7 @@ fn what_the_source_loads_does_not_stop_the_other_keys() -> Result<()> {
     Ok(())
 }
 
-/// Without a checksum, only the decoding stands between damage and the cluster.
+/// Without a checksum, only the decoding stands between corruption and the cluster.
 #[test]
 fn a_changed_byte_gives_members_or_an_error_that_names_a_key() {
     for file in [
@@ -101,6 +102,7 @@ fn a_changed_byte_gives_members_or_an_error_that_names_a_key() {
         };
         let unchecked = [&file[..file.len() - 8], &[0; 8]].concat();
         decode(&unchecked).expect("it is sound");
+
         let mut unpacking = 0;
         for at in 9..file.len() {
             let mut changed = unchecked.clone();

@@ -173,10 +173,10 @@ impl Reader<'_> {
         let mut packed = self.packed(Form::Listpack)?;
         let template = packed.integer().ok_or_else(|| self.damage(UNPACKING))?;
         self.hash_of_template(template as u64, |reader| reader.element(&mut packed))?;
-        packed
-            .is_at_end()
-            .then_some(())
-            .ok_or_else(|| self.damage(UNPACKING))
+        if !packed.is_at_end() {
+            return Err(self.damage(UNPACKING));
+        }
+        Ok(())
     }
 
     /// Reads a hash that stores only values. Its field names are in a template, which hashes share

@@ -67,6 +67,10 @@ impl Merger {
     pub(super) fn awaits_unwritten(&self, node: NodeId) -> bool {
         let next = self.servers.get(&node).and_then(|own| own.items.front());
         let mut unsent = next.into_iter().flat_map(|item| self.unsent(item));
-        unsent.any(|(from, ..)| self.servers.get(from).is_some_and(|it| it.items.is_empty()))
+        unsent.any(|(from, ..)| {
+            self.servers
+                .get(from)
+                .is_some_and(|sender| sender.items.is_empty())
+        })
     }
 }
