@@ -100,7 +100,7 @@ pub fn text(alert: &Alert) -> String {
         ),
         Alert::CertificateEnded { end } => format!(
             "the certificate expired on {}, so new connections fail. Renew it (see `flotilla \
-             certs`) before you restart any server",
+             certs`) before you restart any server. The new files take effect at once",
             date(*end)
         ),
         Alert::RenewalFailed { why } => {

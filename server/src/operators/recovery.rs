@@ -66,7 +66,7 @@ pub fn log(finding: &Finding, own_cluster: ClusterId, node: NodeId) {
             let action = if *covered {
                 "a snapshot covers it, so nothing is lost"
             } else {
-                "discarded the log from this offset on"
+                "truncated the log at this offset"
             };
             warn!(
                 %node, %case, %file, offset, error = fault.to_string(), advice = CHECK_DISK,

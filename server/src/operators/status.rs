@@ -2,7 +2,7 @@
 
 use super::words::date;
 use crate::cluster::note::Report;
-use flotilla_types::words::{list, sentence};
+use flotilla_types::words::{count_in_digits, list, sentence};
 use flotilla_types::{CalendarTime, NodeId};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -83,9 +83,7 @@ impl Status {
                     .map(|end| date(CalendarTime(end.saturating_mul(1_000_000)))),
             )
         });
-        lines.extend(
-            ends.map(|(end, nodes)| format!("The certificate of {nodes} expires on {end}.")),
-        );
+        lines.extend(ends.map(|(end, nodes)| format!("Certificate expiry of {nodes}: {end}.")));
         let known = self
             .servers
             .iter()
@@ -95,7 +93,7 @@ impl Status {
         );
         if !known.is_empty() {
             lines.push(format!(
-                "Client addresses, also for --address: {}. The table shows peer addresses.",
+                "Client addresses (use them with --address): {}. The table shows peer addresses.",
                 list(&known)
             ));
         }
@@ -191,8 +189,9 @@ impl fmt::Display for Status {
                 ..
             }) => writeln!(
                 f,
-                "Cluster {}: n{node} leads in term {term}, at level {level}, with {keys} keys.\n",
-                self.cluster
+                "Cluster {}: n{node} leads in term {term}, at feature level {level}, with {}.\n",
+                self.cluster,
+                count_in_digits(*keys, "key")
             )?,
             None => writeln!(
                 f,

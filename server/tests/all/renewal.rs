@@ -86,7 +86,7 @@ fn the_end_of_a_certificate_is_announced_and_a_failed_renewal_is_tried_again() -
         "\"certificate-ends-soon\",severity=\"warning\"} 0",
     )?;
     says("/metrics", "\"renewal-failed\",severity=\"warning\"} 0")?;
-    ensure!(status()?.contains("The certificate of n1 expires on 2040-02-29 00:00 UTC."));
+    ensure!(status()?.contains("Certificate expiry of n1: 2040-02-29 00:00 UTC."));
 
     issue(dir, "127.0.0.1", |params| {
         params.not_after = params.not_before + Duration::from_secs(6)
