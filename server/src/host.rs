@@ -75,7 +75,7 @@ pub(crate) const LONGEST_STEP: time::Duration = time::Duration::from_secs(10);
 const LONGEST_SLEEP: Duration = Duration::millis(50);
 
 /// How long a server that has shut down waits for the other ones to answer its clients.
-const LAST_CALLS: Duration = Duration::secs(1);
+const SHUTDOWN_GRACE: Duration = Duration::secs(1);
 /// How long the connections get to write their last replies.
 const LAST_REPLIES: time::Duration = time::Duration::from_millis(10);
 
@@ -107,7 +107,7 @@ pub struct Host {
     peers: BTreeMap<(NodeId, Traffic), Link>,
     /// The newest connection over which another server forwards requests. Their answers go back
     /// there. A server that restarts numbers its requests anew, and ignores answers to others.
-    askers: BTreeMap<NodeId, (Connection, Link)>,
+    forwarders: BTreeMap<NodeId, (Connection, Link)>,
     /// When the loop last checked whether the process had stood still.
     ran_at: Instant,
     /// Once the replica has shut down: when this server ends at the latest.
@@ -143,7 +143,7 @@ impl Host {
             connections,
             sentinel,
             peers: BTreeMap::new(),
-            askers: BTreeMap::new(),
+            forwarders: BTreeMap::new(),
             ran_at: clock.now(),
             ends_by: None,
         }
@@ -225,7 +225,7 @@ impl Host {
     /// Returns why the loop must end, if it must.
     fn end(&mut self) -> Option<End> {
         let replica = self.core.replica();
-        if let Some(why) = self.operations.lost_folder() {
+        if let Some(why) = self.operations.lost_directory() {
             return Some(End::Failed(why));
         }
         if let Some(by) = replica.superseded() {
@@ -245,7 +245,7 @@ impl Host {
         }
 
         let now = self.core.now();
-        let ends_by = *self.ends_by.get_or_insert(now + LAST_CALLS);
+        let ends_by = *self.ends_by.get_or_insert(now + SHUTDOWN_GRACE);
         (self.connections.are_idle() || now >= ends_by).then_some(End::ShutDown)
     }
 
@@ -295,7 +295,7 @@ impl Host {
                 connection,
                 link,
             } => {
-                self.askers.insert(from, (connection, link));
+                self.forwarders.insert(from, (connection, link));
             }
             Event::Message(_) if self.operations.other_founders.is_some() => {}
             Event::Message(envelope) => self.inputs.push(Input::Message(envelope)),
@@ -307,7 +307,7 @@ impl Host {
             Event::ReadFailed(failed) => self.inputs.push(Input::ReadFailed(failed)),
             Event::Request(request) => self.inputs.push(Input::Request(request)),
             Event::Closed { connection } => {
-                self.askers.retain(|_, (known, _)| *known != connection);
+                self.forwarders.retain(|_, (known, _)| *known != connection);
             }
             Event::ChecksumMismatch => self.core.stats.checksum_mismatches += 1,
             Event::ShutDown => {
@@ -343,27 +343,30 @@ impl Host {
         let mut busy_for = Duration::ZERO;
         loop {
             let mut now = self.core.now();
-            self.note_standstill(now);
+            self.detect_stall(now);
             self.connections
                 .advance(now, calendar(), self.core.replica());
             let requests = self.connections.take_requests();
-            let has_asked = !requests.is_empty();
+            let had_requests = !requests.is_empty();
             for (to, request) in requests {
-                self.pass_on(to, request);
+                self.forward(to, request);
             }
+
             if busy_for < TURN_TIME && !self.inputs.is_empty(self.core.replica()) {
                 self.threads.repeater.begin_step();
-                let began = std::mem::replace(&mut now, self.core.step(&mut self.inputs));
+                let began = now;
+                now = self.core.step(&mut self.inputs);
                 busy_for = busy_for + now.since(began);
                 self.operations.note_step(began, now);
                 self.follow_replica(now);
             } else if self.core.effects == Effects::default() {
-                if has_asked {
+                if had_requests {
                     continue;
                 } else {
                     break;
                 }
             }
+
             let mut effects = std::mem::take(&mut self.core.effects);
             for write in effects.writes.drain(..) {
                 self.disk.write(write);
@@ -402,11 +405,12 @@ impl Host {
             // Put the emptied lists back, to reuse their memory.
             self.core.effects = effects;
         }
+
         if self.connections.has_sentinel_clients() && !self.sentinel.has_clients {
             self.sentinel.has_clients = true;
             self.send_reports();
         }
-        self.pass_output();
+        self.forward_output();
         // An operator's order, such as a change of members, arrives between calls of this function.
         // So the first step above has handled it, and it can be answered.
         self.answer_order();
@@ -415,8 +419,12 @@ impl Host {
             .take_events()
             .iter()
             .for_each(log::client_event);
-        let askers = self.askers.values_mut().map(|(_, link)| link);
-        self.peers.values_mut().chain(askers).for_each(Link::flush);
+
+        let forwarders = self.forwarders.values_mut().map(|(_, link)| link);
+        self.peers
+            .values_mut()
+            .chain(forwarders)
+            .for_each(Link::flush);
         self.core.flush_recording();
         self.core.continue_recording(&self.disk);
     }
@@ -460,7 +468,7 @@ impl Host {
     }
 
     /// Sends a request of this server's clients.
-    fn pass_on(&mut self, to: NodeId, request: Request) {
+    fn forward(&mut self, to: NodeId, request: Request) {
         if to == self.node && !self.core.replica().has_shut_down() {
             return self.inputs.push(Input::Request(request));
         }
@@ -484,7 +492,7 @@ impl Host {
         let asker = NodeId(response.client.0);
         if asker == self.node {
             self.connections.on_response(now, self.node, response);
-        } else if let Some((_, link)) = self.askers.get_mut(&asker) {
+        } else if let Some((_, link)) = self.forwarders.get_mut(&asker) {
             fit_response(&mut response, MAX_FRAME as u64);
             link.answer(response);
         }

@@ -1,6 +1,6 @@
 //! The program `flotilla`. See `flotilla --help`.
 
-/// With mimalloc, a write takes a sixth less processor time than with the allocator of glibc.
+/// With mimalloc, a write takes a sixth less CPU time than with the allocator of glibc.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -182,7 +182,8 @@ mod tests {
         given.parse("n1.toml", file).expect("it is TOML");
         let mut expected = given.clone().check().expect("it is valid");
         let mut all = given.all_settings().expect("it is valid");
-        (all.released.maxclients, expected.maxclients) = (7, 7);
+        all.released.maxclients = 7;
+        expected.maxclients = 7;
         assert_eq!(join(all.clone()), expected);
 
         (expected.master_name, expected.cache) = ("flotilla".into(), Default::default());

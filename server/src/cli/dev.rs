@@ -12,7 +12,7 @@ macro_rules! say {
 mod supervisor;
 
 use super::files::replace;
-use super::live::{self, Happenings};
+use super::live::{self, ProcessEvents};
 use super::page::Page;
 use crate::cli::settings::{Given, ServerSettings, SettingsError, variables};
 use crate::host::folder::has_data as is_used;
@@ -95,7 +95,7 @@ fn file_of(dir: &Path, node: u16) -> PathBuf {
     dir.join(format!("n{node}.toml"))
 }
 
-fn folder_of(dir: &Path, node: u16) -> PathBuf {
+fn directory_of(dir: &Path, node: u16) -> PathBuf {
     dir.join(format!("n{node}"))
 }
 
@@ -108,21 +108,21 @@ pub fn prepare(options: &Options) -> Result<Vec<PathBuf>, DevError> {
     }
     Directory::create(dir).map_err(ServeError::from)?;
     check_unused(dir)?;
-    let known = known(dir)?;
-    let servers = count(options, known.as_ref())?;
+    let existing = existing(dir)?;
+    let servers = count(options, existing.as_ref())?;
 
     let address = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
     let peers: Vec<String> = (0..servers)
         .map(|place| address(port + PEER_PORTS + place).to_string())
         .collect();
-    let cluster = known.as_ref().map(|known| known.cluster);
+    let cluster = existing.as_ref().map(|existing| existing.cluster);
     let cluster = cluster.unwrap_or_else(|| ClusterId(random()));
     let mut all = Vec::new();
     for node in 1..=servers {
         let mut given = Given::default();
         given.set("cluster", cluster.to_string());
         given.set("node", node.to_string());
-        given.set("dir", folder_of(dir, node).display().to_string());
+        given.set("dir", directory_of(dir, node).display().to_string());
         given.set("listen", address(port + node - 1).to_string());
         given.set("servers", peers.join(","));
         for (name, value) in &options.set {
@@ -135,7 +135,7 @@ pub fn prepare(options: &Options) -> Result<Vec<PathBuf>, DevError> {
         all.push(settings);
     }
 
-    if known.is_none() {
+    if existing.is_none() {
         all.iter().try_for_each(serve::init)?;
     }
     let write = |settings: &ServerSettings| {
@@ -150,7 +150,7 @@ pub fn prepare(options: &Options) -> Result<Vec<PathBuf>, DevError> {
 
 /// Fails if a server runs in `dir`, because it would read the rewritten settings when it restarts.
 fn check_unused(dir: &Path) -> Result<(), ServeError> {
-    let folders = (1..=MAX_SERVERS).map(|node| folder_of(dir, node));
+    let folders = (1..=MAX_SERVERS).map(|node| directory_of(dir, node));
     for folder in folders.filter(|folder| folder.exists()) {
         if let Some(holder) = DirectoryReader::open(&folder)?.holder() {
             let path = folder.display().to_string();
@@ -162,8 +162,8 @@ fn check_unused(dir: &Path) -> Result<(), ServeError> {
 }
 
 /// Reads the settings of n1, or returns `None` if no server has data, even if settings are left.
-fn known(dir: &Path) -> Result<Option<ServerSettings>, DevError> {
-    let mut folders = (1..=MAX_SERVERS).map(|node| folder_of(dir, node));
+fn existing(dir: &Path) -> Result<Option<ServerSettings>, DevError> {
+    let mut folders = (1..=MAX_SERVERS).map(|node| directory_of(dir, node));
     let Some(used) = folders.find(|folder| is_used(folder)) else {
         return Ok(None);
     };
@@ -178,8 +178,8 @@ fn known(dir: &Path) -> Result<Option<ServerSettings>, DevError> {
     Ok(Some(given.check()?))
 }
 
-fn count(options: &Options, known: Option<&ServerSettings>) -> Result<u16, DevError> {
-    let found = known.map(|known| known.servers.len() as u16);
+fn count(options: &Options, existing: Option<&ServerSettings>) -> Result<u16, DevError> {
+    let found = existing.map(|existing| existing.servers.len() as u16);
     match (options.servers, found) {
         (Some(given), _) if !(1..=MAX_SERVERS).contains(&given) => Err(DevError::Servers { given }),
         (Some(given), Some(found)) if given != found => {
@@ -221,7 +221,7 @@ pub(super) async fn run_with_page(
     let (failed, mut failures) = mpsc::unbounded_channel();
     let mut stops = Vec::new();
     let mut servers = Vec::new();
-    let happenings = Happenings::default();
+    let process_events = ProcessEvents::default();
     for ((path, sentinel), node) in files.into_iter().zip(&sentinels).zip(1..) {
         // Pass these settings outside the file, which must stay readable for earlier releases.
         let mut set: Vec<(String, String)> = vec![("record_size".into(), RECORD_SIZE.into())];
@@ -229,23 +229,23 @@ pub(super) async fn run_with_page(
         set.retain(|(name, _)| options.set.iter().all(|(given, _)| given != name));
         set.extend(options.set.clone());
         let (stop, stopped) = watch::channel(false);
-        let (acts, asked) = mpsc::unbounded_channel();
+        let (acts, actions) = mpsc::unbounded_channel();
         let supervisor = Supervisor {
             path,
             set,
             verbose,
             node,
-            happenings: happenings.clone(),
+            process_events: process_events.clone(),
         };
         let server = supervisor.start()?;
         let failed = failed.clone();
         let task = tokio::spawn(async move {
-            if let Err(error) = supervisor.keep_running(server, asked, stopped).await {
+            if let Err(error) = supervisor.keep_running(server, actions, stopped).await {
                 let _ = failed.send(error);
             }
         });
         stops.push((stop, task));
-        servers.push((folder_of(&options.dir, node), acts));
+        servers.push((directory_of(&options.dir, node), acts));
     }
 
     let address = match page {
@@ -254,7 +254,7 @@ pub(super) async fn run_with_page(
                 page,
                 options.port.saturating_add(PAGE_PORT),
                 servers,
-                happenings,
+                process_events,
             )
             .await
             .map_err(DevError::Process)?,

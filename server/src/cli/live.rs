@@ -52,9 +52,9 @@ pub enum Act {
 
 /// What has happened to the processes, which they can't record themselves.
 #[derive(Clone, Default)]
-pub struct Happenings(Arc<Mutex<Vec<(NodeId, CalendarTime, Record)>>>);
+pub struct ProcessEvents(Arc<Mutex<Vec<(NodeId, CalendarTime, Record)>>>);
 
-impl Happenings {
+impl ProcessEvents {
     pub fn note(&self, node: u16, record: Record) {
         self.0.lock().expect("nothing panics with the lock").push((
             NodeId(node.into()),
@@ -70,7 +70,7 @@ pub struct Live {
     token: String,
     /// The directory of each server, and the channel to its supervisor.
     servers: Vec<(PathBuf, mpsc::UnboundedSender<Act>)>,
-    happenings: Happenings,
+    process_events: ProcessEvents,
     /// The viewers by name, with the one that asked most recently last.
     viewers: Mutex<VecDeque<(String, Viewer)>>,
 }
@@ -80,9 +80,9 @@ struct Viewer {
     merger: Merger,
     /// Time 0 of its recording. `None` before the first answer.
     began: Option<CalendarTime>,
-    asked: CalendarTime,
-    /// How many of the `Happenings` were passed to `merger`.
-    happenings: usize,
+    polled_at: CalendarTime,
+    /// How many of the `ProcessEvents` were passed to `merger`.
+    process_events: usize,
 }
 
 /// Starts the web server on `port`, or on any free port if that is taken. Returns the playground's
@@ -91,7 +91,7 @@ pub async fn start(
     page: Page,
     port: u16,
     servers: Vec<(PathBuf, mpsc::UnboundedSender<Act>)>,
-    happenings: Happenings,
+    process_events: ProcessEvents,
 ) -> io::Result<String> {
     let listener = match TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await {
         Err(_) => TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?,
@@ -110,7 +110,7 @@ pub async fn start(
         port,
         token,
         servers,
-        happenings,
+        process_events,
         viewers: Mutex::default(),
     });
     tokio::spawn(page::serve(listener, move |request| {
@@ -196,13 +196,13 @@ impl Live {
             .lock()
             .unwrap_or_else(std::sync::PoisonError::into_inner);
         let now = calendar();
-        viewers.retain(|(_, viewer)| now.since(viewer.asked) < MAX_ABSENCE);
+        viewers.retain(|(_, viewer)| now.since(viewer.polled_at) < MAX_ABSENCE);
         let known = viewers
             .iter()
             .position(|(known, _)| *known == name)
-            .and_then(|place| viewers.remove(place));
+            .and_then(|index| viewers.remove(index));
         let mut viewer = known.map_or_else(|| self.new_viewer(now), |(_, viewer)| Ok(viewer))?;
-        let frames = viewer.frames(now, &self.happenings)?;
+        let frames = viewer.frames(now, &self.process_events)?;
         viewers.push_back((name, viewer));
         if viewers.len() > MAX_VIEWERS {
             viewers.pop_front();
@@ -224,22 +224,24 @@ impl Live {
             readers,
             merger: Merger::default(),
             began: None,
-            asked: now,
-            happenings: 0,
+            polled_at: now,
+            process_events: 0,
         })
     }
 }
 
 impl Viewer {
-    fn frames(&mut self, now: CalendarTime, happenings: &Happenings) -> Result<Vec<u8>> {
-        for (node, time, record) in
-            &happenings.0.lock().expect("nothing panics with the lock")[self.happenings..]
+    fn frames(&mut self, now: CalendarTime, process_events: &ProcessEvents) -> Result<Vec<u8>> {
+        for (node, time, record) in &process_events
+            .0
+            .lock()
+            .expect("nothing panics with the lock")[self.process_events..]
         {
             self.merger.push_outside(*node, *time, record);
-            self.happenings += 1;
+            self.process_events += 1;
         }
         for reader in &mut self.readers {
-            reader.look()?;
+            reader.refresh()?;
             while reader.read(&mut self.merger)? {}
         }
 
@@ -261,19 +263,19 @@ impl Viewer {
             self.began = Some(began);
         }
 
-        self.asked = now;
+        self.polled_at = now;
         let began = self.began.unwrap_or(now);
         let written = now - WRITTEN_WITHIN;
         // The first answer, which has the header in `out`, must reach past time 0, so that it
         // includes a server's initial state.
-        let least = if out.is_empty() {
+        let min_time = if out.is_empty() {
             began
         } else {
             began + Duration::millis(1)
         };
-        self.merger.order(written.max(least));
+        self.merger.order(written.max(min_time));
         self.merger
-            .write((began, (written - ARRIVED_WITHIN).max(least)), &mut out);
+            .write((began, (written - ARRIVED_WITHIN).max(min_time)), &mut out);
         Ok(out)
     }
 }

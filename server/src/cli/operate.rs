@@ -20,9 +20,9 @@ use std::path::Path;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-const PAUSE: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a cluster may take to show what it was told, or to have a leader.
-const PATIENCE: Duration = Duration::from_secs(10);
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) fn fetch(remote: &mut Remote) -> Result<Status> {
     let Value::Bulk(json) = remote.ask(&["FLOTILLA", "STATUS"])? else {
@@ -118,11 +118,11 @@ pub fn change(target: &Target, add: &[u32], remove: &[u32]) -> Result<()> {
             progress.show(|| waiting(leader, add));
         }
         ensure!(
-            moved_at.elapsed() < PATIENCE,
+            moved_at.elapsed() < CHANGE_TIMEOUT,
             "the membership change was not applied, perhaps because the leader changed: try \
              again\n\n{status}"
         );
-        sleep(PAUSE);
+        sleep(POLL_INTERVAL);
     }
 }
 
@@ -167,11 +167,11 @@ pub fn transfer(target: &Target, to: Option<u32>) -> Result<()> {
             return Ok(());
         }
         ensure!(
-            begin.elapsed() < PATIENCE / 2,
+            begin.elapsed() < CHANGE_TIMEOUT / 2,
             "leadership transfer failed: the target must be running and caught up, which a heavy \
              write load can prevent\n\n{status}"
         );
-        sleep(PAUSE);
+        sleep(POLL_INTERVAL);
     }
 }
 

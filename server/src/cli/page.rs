@@ -77,9 +77,9 @@ pub async fn serve<F: Future<Output = Answer> + Send + 'static>(
     listener: TcpListener,
     answer: impl Fn(Request<Incoming>) -> F + Clone + Send + 'static,
 ) {
-    let places = Arc::new(Semaphore::new(MAX_CONNECTIONS));
+    let permits = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     loop {
-        let place = Arc::clone(&places).acquire_owned().await;
+        let permit = Arc::clone(&permits).acquire_owned().await;
         let (socket, _) = accept::next(&listener, "a browser").await;
         let answer = answer.clone();
         let service = service_fn(move |request| respond(path_of(&request), answer(request)));
@@ -87,7 +87,7 @@ pub async fn serve<F: Future<Output = Answer> + Send + 'static>(
             .timer(TokioTimer::new())
             .serve_connection(TokioIo::new(socket), service);
         // The task holds its permit until the connection ends.
-        tokio::spawn(async move { drop((connection.await, place)) });
+        tokio::spawn(async move { drop((connection.await, permit)) });
     }
 }
 

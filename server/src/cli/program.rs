@@ -69,7 +69,7 @@ enum Command {
     #[command(after_help = example("serve --config cluster.toml --node 1 --dir n1 --bootstrap"))]
     Serve {
         #[command(flatten)]
-        from: From,
+        from: SettingsArgs,
         /// Record every input of the server to this file, for `flotilla replay`.
         #[arg(long, value_name = "FILE")]
         record: Option<PathBuf>,
@@ -85,13 +85,13 @@ enum Command {
     #[command(after_help = example("init --config cluster.toml --node 1 --dir n1"))]
     Init {
         #[command(flatten)]
-        from: From,
+        from: SettingsArgs,
     },
     /// Validate a server's configuration without starting it.
     #[command(after_help = example("check --config cluster.toml"))]
     Check {
         #[command(flatten)]
-        from: From,
+        from: SettingsArgs,
     },
     /// Generate or renew a cluster's TLS certificates.
     #[command(after_help = example("certs db1.example.org db2.example.org db3.example.org"))]
@@ -152,7 +152,7 @@ enum Command {
         /// A file written by `flotilla backup` or `flotilla rescue`.
         file: PathBuf,
         #[command(flatten)]
-        from: From,
+        from: SettingsArgs,
     },
     /// Bootstrap a new cluster from the last surviving data directory.
     ///
@@ -169,7 +169,7 @@ enum Command {
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
-        from: From,
+        from: SettingsArgs,
     },
     /// Import keys from a Redis server or an RDB file, and list anything unsupported.
     #[command(after_help = example("import redis://127.0.0.1:6379 --address 127.0.0.1:7001"))]
@@ -290,7 +290,7 @@ const SET: &str = "Override a setting, such as raft.heartbeat_interval=20ms. `fl
 
 /// Where the settings come from.
 #[derive(Args)]
-struct From {
+struct SettingsArgs {
     /// A TOML configuration file. Flags override environment variables such as FLOTILLA_LISTEN,
     /// which override the file.
     #[arg(long, value_name = "FILE", env = "FLOTILLA_CONFIG")]
@@ -329,7 +329,7 @@ fn name_and_value(text: &str) -> Result<(String, String), String> {
     Ok((name.trim().into(), value.trim().into()))
 }
 
-impl From {
+impl SettingsArgs {
     /// Reads the settings and prints their warnings. `serve` and `check` print those in their own
     /// form instead.
     fn settings_after_warnings(self) -> Result<ServerSettings, SettingsError> {

@@ -7,7 +7,7 @@ use super::progress::Progress;
 use super::remote::{Remote, Target};
 use crate::cluster::note::Report;
 use crate::host::timed::calendar;
-use crate::operators::record::{Start, unless_impossible};
+use crate::operators::record::{Start, catch_panic};
 use crate::operators::recorder::merge::{Merger, beginning};
 use crate::operators::recorder::parts::Folder;
 use crate::operators::recorder::reader::{Reader, Source};
@@ -67,8 +67,8 @@ impl Source for Remote {
 
 struct Server {
     reader: Reader,
-    runs: bool,
-    answers: bool,
+    is_running: bool,
+    is_responding: bool,
     from: String,
 }
 
@@ -88,8 +88,8 @@ fn ask_cluster(target: &Target) -> Result<Servers> {
             .map_or_else(|| target.connect_to(&address), Ok)?;
         Ok(Server {
             reader: Reader::open(Box::new(remote))?,
-            runs: true,
-            answers: true,
+            is_running: true,
+            is_responding: true,
             from: address,
         })
     };
@@ -103,17 +103,17 @@ fn ask_cluster(target: &Target) -> Result<Servers> {
 
 /// Opens the recordings in `dir`, which is a server's directory or, as in `flotilla dev`, their
 /// parent.
-fn read_folders(dir: &Path) -> Result<Vec<Server>> {
+fn read_directories(dir: &Path) -> Result<Vec<Server>> {
     let inner = std::fs::read_dir(dir)
         .with_context(|| dir.display().to_string())?
         .flatten()
         .map(|entry| entry.path());
     let open = |dir: PathBuf| {
-        let runs = DirectoryReader::open(&dir)?.holder().is_some();
+        let is_running = DirectoryReader::open(&dir)?.holder().is_some();
         Ok(Server {
             reader: Reader::open(Box::new(Folder::of(&dir)))?,
-            runs,
-            answers: false,
+            is_running,
+            is_responding: false,
             from: one_line(&dir.to_string_lossy()),
         })
     };
@@ -147,7 +147,7 @@ fn find_servers(target: &Target, folders: &[PathBuf]) -> Result<Servers> {
         asked => asked.unwrap_or_default(),
     };
     for folder in folders {
-        for server in read_folders(folder)? {
+        for server in read_directories(folder)? {
             if let Some(node) = server
                 .reader
                 .node()
@@ -185,7 +185,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
         .filter_map(|server| server.reader.newest())
         .map(|head| head.calendar)
         .max();
-    let is_any_running = found().any(|server| server.runs);
+    let is_any_running = found().any(|server| server.is_running);
     let now = match newest {
         Some(newest) if !is_any_running => newest,
         _ => calendar(),
@@ -193,7 +193,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
     let wanted = now - last;
 
     let mut merger = Merger::default();
-    let (said, has_older) = collect(&mut servers, wanted, &mut merger)?;
+    let (summary, has_older) = collect(&mut servers, wanted, &mut merger)?;
     merger.align();
     merger.mark_unwritten();
     let began = merger.time_zero(wanted);
@@ -221,7 +221,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
     } else {
         ""
     };
-    let opens = if file.len() as u64 + merger.zeros <= recording::MAX_PAGE_BYTES
+    let advice = if file.len() as u64 + merger.zeros <= recording::MAX_PAGE_BYTES
         && highest <= recording::MAX_PAGE_SERVERS
     {
         "Drop it on the playground to watch it."
@@ -230,7 +230,7 @@ pub fn save(target: &Target, folders: &[PathBuf], last: Duration, path: &Path) -
          `flotilla replay`, or save less with --last."
     };
     print(&format!(
-        "{said}{} has {:.1} s of cluster {} in {} bytes.{older}\nIt holds keys and values, and the commands, replies and addresses of clients, but no passwords: guard it like a backup.\n{opens}\n",
+        "{summary}{} has {:.1} s of cluster {} in {} bytes.{older}\nIt holds keys and values, and the commands, replies and addresses of clients, but no passwords: guard it like a backup.\n{advice}\n",
         path.display(),
         end.0 as f64 / 1e6,
         first.cluster,
@@ -246,11 +246,11 @@ fn collect(
     wanted: CalendarTime,
     merger: &mut Merger,
 ) -> Result<(String, bool)> {
-    let mut said = String::new();
+    let mut summary = String::new();
     let mut has_older = false;
     let mut progress = Progress::new();
     let mut any = false;
-    let looked = calendar();
+    let started_at = calendar();
     for (node, server) in servers {
         let first = server
             .as_mut()
@@ -259,21 +259,21 @@ fn collect(
         let (
             Server {
                 reader,
-                runs,
-                answers,
+                is_running,
+                is_responding,
                 from,
             },
             first,
         ) = match (server, first) {
             (Ok(server), Some(first)) => (server, first),
             (Ok(_), None) => {
-                said += &format!(
+                summary += &format!(
                     "{node} is missing: its recording has no checkpoint. Its log says why.\n"
                 );
                 continue;
             }
             (Err(error), _) => {
-                said += &format!(
+                summary += &format!(
                     "{node} is missing: {error:#}. Its data directory can be read with \
                      --folder.\n"
                 );
@@ -286,22 +286,20 @@ fn collect(
         })? {
             progress.show(|| format!("{node}: {} MB", reader.bytes / 1_000_000));
         }
-        said += &format!("{node}: {} bytes from {from}.\n", reader.bytes);
+        summary += &format!("{node}: {} bytes from {from}.\n", reader.bytes);
         any = true;
-        match *runs {
-            true if *answers || reader.latest + SILENCE > looked => {
-                reader.end_run(merger, &Record::End)
-            }
-            true => {}
-            false => reader.end_run(merger, &Record::Killed),
+        if !*is_running {
+            reader.end_run(merger, &Record::Killed);
+        } else if *is_responding || reader.latest + SILENCE > started_at {
+            reader.end_run(merger, &Record::End);
         }
     }
 
     ensure!(
         any,
-        "no server has a recording that can be replayed\n{said}"
+        "no server has a recording that can be replayed\n{summary}"
     );
-    Ok((said, has_older))
+    Ok((summary, has_older))
 }
 
 /// The last line that `replay` prints. A replay repeats a wrong reply just like a right one.
@@ -341,7 +339,7 @@ pub fn replay(file: &[u8]) -> Result<String> {
             (Record::Step(step), Some((replica, release))) => {
                 scripts.add(&step.scripts);
                 ensure!(
-                    unless_impossible(|| replica.repeat_step(&step, &scripts, &mut effects))
+                    catch_panic(|| replica.repeat_step(&step, &scripts, &mut effects))
                         == Some(true),
                     differs(step.inputs_in_words(), release)
                 );
@@ -349,7 +347,7 @@ pub fn replay(file: &[u8]) -> Result<String> {
             }
             (Record::Begin(begin), _) => {
                 scripts.add(&begin.step.scripts);
-                let replica = begin_again(&begin, &scripts)
+                let replica = rebuild_replica(&begin, &scripts)
                     .ok_or_else(|| differs("its beginning".into(), &begin.release))?;
                 replicas.insert(node, (replica, begin.release));
             }
@@ -383,7 +381,7 @@ pub fn replay(file: &[u8]) -> Result<String> {
 }
 
 /// Rebuilds the replica at the beginning of a run. Returns `None` if that fails or differs.
-fn begin_again(begin: &Begin, scripts: &RecordedScripts) -> Option<Replica> {
+fn rebuild_replica(begin: &Begin, scripts: &RecordedScripts) -> Option<Replica> {
     let files = begin.files.iter().map(|file| {
         (file.len <= MAX_FILE_BYTES.max(file.bytes.len() as u64))
             .then(|| (file.name.clone(), file.content()))

@@ -18,7 +18,7 @@ use tokio::runtime::Runtime;
 use tokio::time::timeout;
 use tokio_rustls::rustls::ClientConfig;
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 /// How many passwords are tried. It is below the number of failures at which a server closes the
 /// connection.
 const MAX_PASSWORDS: usize = 4;
@@ -53,20 +53,20 @@ pub struct Target {
 
 impl Target {
     pub fn connect(&self) -> Result<Remote> {
-        let own = env::var("FLOTILLA_LISTEN")
+        let local = env::var("FLOTILLA_LISTEN")
             .ok()
             .and_then(|listen| listening(&listen, true).ok());
-        let own = own.map(|own| {
-            if own.ip().is_unspecified() {
-                format!("127.0.0.1:{}", own.port())
+        let local = local.map(|local| {
+            if local.ip().is_unspecified() {
+                format!("127.0.0.1:{}", local.port())
             } else {
-                own.to_string()
+                local.to_string()
             }
         });
         let address = self
             .address
             .clone()
-            .or(own)
+            .or(local)
             .unwrap_or("127.0.0.1:7001".into());
         self.connect_to(&self.host_and_port(&address)?)
     }
@@ -199,11 +199,11 @@ impl Remote {
     }
 
     pub fn connect_with(address: &str, config: Option<Arc<ClientConfig>>) -> Result<Remote> {
-        Remote::connect_within(PATIENCE, address, config)
+        Remote::connect_within(TIMEOUT, address, config)
     }
 
     fn connect_within(
-        patience: Duration,
+        time_limit: Duration,
         address: &str,
         config: Option<Arc<ClientConfig>>,
     ) -> Result<Remote> {
@@ -222,7 +222,7 @@ impl Remote {
         let how = if config.is_some() { " with TLS" } else { "" };
         let runtime = crate::runtime()?;
         let socket = runtime
-            .block_on(async { timeout(patience, tls::connect(&address, config)).await })
+            .block_on(async { timeout(time_limit, tls::connect(&address, config)).await })
             .map_err(|_| {
                 anyhow!("can't connect to {address}: timed out, so it may be paused or partitioned")
             })?;
@@ -286,7 +286,7 @@ impl Remote {
                 );
                 input.reserve(64 << 10);
                 ensure!(
-                    timeout(PATIENCE, reader.read_buf(input)).await?? > 0,
+                    timeout(TIMEOUT, reader.read_buf(input)).await?? > 0,
                     "it closed the connection"
                 );
             }

@@ -43,11 +43,11 @@ pub fn restore(file: &Path, settings: &ServerSettings) -> Result<()> {
     })?;
     drop(progress);
     check_new(saved.cluster, settings)?;
-    found(&saved.cache, saved.entry, settings)
+    bootstrap(&saved.cache, saved.entry, settings)
 }
 
 /// Writes the directory of a founding server of the new cluster, with `cache` as its state.
-fn found(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
+fn bootstrap(cache: &Cache, entry: Index, settings: &ServerSettings) -> Result<()> {
     let mut disk = folder::open_empty(settings)?;
     let count = settings.servers.len() as u32;
     let mut progress = Progress::new();

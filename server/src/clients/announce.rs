@@ -32,7 +32,9 @@ impl SentinelReport {
             host,
             port,
             has_clients: false,
-            own_port: (settings.sentinel_listen).map(|listen| reached_at(listen, given)),
+            own_port: settings
+                .sentinel_listen
+                .map(|listen| reached_at(listen, given)),
         }
     }
 
@@ -73,7 +75,8 @@ pub fn parse(text: &str) -> Result<(String, Option<u16>), String> {
         _ => (text, None),
     };
     let is_name = host.contains(char::is_alphabetic)
-        && (host.chars())
+        && host
+            .chars()
             .all(|character| character.is_ascii_alphanumeric() || ".-_".contains(character));
     match ip(host) {
         _ if port == Some(0) => Err(accepted.into()),

@@ -118,9 +118,11 @@ impl Share {
     pub fn set(&mut self, bytes: usize) {
         let budget = &self.budget;
         let bytes = bytes.next_multiple_of(STEP);
-        if std::mem::replace(&mut self.bytes, bytes) == bytes {
+        if self.bytes == bytes {
             return;
         }
+        self.bytes = bytes;
+
         if let Some((known, _)) = budget.shares().get_mut(&self.id) {
             budget.total.fetch_add(bytes, Ordering::Relaxed);
             budget

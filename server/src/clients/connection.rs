@@ -1,8 +1,6 @@
 //! The task that serves the socket of one Redis client. It parses commands, passes them to the
 //! server's main loop (`host.rs`), writes the replies, and bounds the memory of both. Start reading
 //! at `Connection::exchange`.
-//!
-//! A stranger is a client that has yet to give a password.
 
 mod last_words;
 mod output;
@@ -20,7 +18,7 @@ use crate::security::tls::{Reader, Writer};
 use bytes::{Buf, Bytes, BytesMut};
 use flotilla_client::{Closing, ConnectionId, ConnectionOutput, ConnectionState, Sent};
 use flotilla_redis::Error;
-use last_words::{LAST_INPUT, LAST_WORDS};
+use last_words::{CLOSE_TIMEOUT, DRAIN_TIMEOUT};
 use output::Output;
 use read_ahead::ReadAhead;
 use std::collections::VecDeque;
@@ -47,8 +45,8 @@ const LATE_TIMER: Duration = Duration::from_millis(100);
 const READ_BYTES: usize = 16 << 10;
 
 /// Until a client has given a password, it gets this much time and this much memory.
-pub const STRANGER_TIME: Duration = Duration::from_secs(10);
-const STRANGER_BYTES: usize = 64 << 10;
+pub const AUTH_TIMEOUT: Duration = Duration::from_secs(10);
+const MAX_PRE_AUTH_BYTES: usize = 64 << 10;
 
 /// Writes some of `output`, and returns how many bytes. If `output` is empty, it flushes the bytes
 /// that TLS has buffered.
@@ -63,7 +61,7 @@ async fn send(to: &mut Writer, output: &mut Output) -> io::Result<usize> {
 
 #[derive(Clone, Copy)]
 enum Timer {
-    Stranger,
+    Auth,
     Unread,
     Idle,
     ReadAhead,
@@ -95,7 +93,7 @@ pub struct Connection {
     share: Share,
     /// The connection's state, as the loop last reported it.
     state: ConnectionState,
-    is_stranger: bool,
+    needs_auth: bool,
     /// When the latest input or reply came. With an `idle_timeout`, also when output left.
     now: Instant,
     idle_timeout: Option<Duration>,
@@ -144,7 +142,7 @@ impl Connection {
             output_bytes: 0,
             share,
             state: ConnectionState::default(),
-            is_stranger: session.is_stranger(),
+            needs_auth: session.needs_auth(),
             now: Instant::now(),
             idle_timeout: lock(&registry.timeouts).idle(),
             has_input_ended: false,
@@ -181,7 +179,7 @@ impl Connection {
                 last_words::close(socket).await
             } else {
                 // Close without draining the input, so that a client that only sends notices soon.
-                timeout(LAST_WORDS, socket.1.shutdown()).await?
+                timeout(CLOSE_TIMEOUT, socket.1.shutdown()).await?
             };
         };
 
@@ -214,22 +212,22 @@ impl Connection {
         is_buffered: bool,
     ) -> io::Result<Option<String>> {
         let mut must_flush = false;
-        // A stranger's time runs from when it connected, or was last authenticated.
-        let mut known_at = Instant::now();
+        // The time for AUTH runs from when the client connected, or was last authenticated.
+        let mut authenticated_at = Instant::now();
         loop {
             if self.is_too_large {
                 return Ok(Some(self.share.why_closed()));
             }
 
-            let has_more = self.pass_commands();
+            let has_more = self.forward_commands();
             self.fill_output();
 
-            let is_stranger = self.is_stranger;
-            if !is_stranger {
-                known_at = self.now;
-            } else if self.unanswered.is_empty() && self.stranger_bytes() > STRANGER_BYTES {
+            let needs_auth = self.needs_auth;
+            if !needs_auth {
+                authenticated_at = self.now;
+            } else if self.unanswered.is_empty() && self.pre_auth_bytes() > MAX_PRE_AUTH_BYTES {
                 return Ok(Some(format!(
-                    "before AUTH, at most {STRANGER_BYTES} bytes are accepted"
+                    "before AUTH, at most {MAX_PRE_AUTH_BYTES} bytes are accepted"
                 )));
             }
 
@@ -249,13 +247,13 @@ impl Connection {
                 (self.parser, self.input) = Default::default();
             }
             // Read from a blocked client even without room, to notice if it disconnects.
-            let reads = !self.has_input_ended
+            let should_read = !self.has_input_ended
                 && (self
                     .invalid_since
-                    .map_or_else(|| self.has_room(), |at| self.now < at + LAST_INPUT)
+                    .map_or_else(|| self.has_room(), |at| self.now < at + DRAIN_TIMEOUT)
                     || self.state.is_blocked
                     || self.read_ahead.is_some());
-            if reads {
+            if should_read {
                 self.fit_input();
             }
             self.share.set(self.memory());
@@ -263,7 +261,7 @@ impl Connection {
             let is_unread = (self.reply_bytes >= MAX_REPLY_BYTES || self.share.is_tight())
                 && !self.output.is_empty();
             let timers = [
-                is_stranger.then(|| (known_at + STRANGER_TIME, Timer::Stranger)),
+                needs_auth.then(|| (authenticated_at + AUTH_TIMEOUT, Timer::Auth)),
                 is_unread.then(|| (Instant::now() + UNREAD_TIMEOUT, Timer::Unread)),
                 self.idle_until().map(|at| (at, Timer::Idle)),
                 self.read_ahead.map(|ahead| (ahead.until, Timer::ReadAhead)),
@@ -273,7 +271,7 @@ impl Connection {
             tokio::select! {
                 biased;
                 Some(timer) = expired(first), if first.is_some() => match timer {
-                    Timer::Stranger => return Ok(Some(format!("it has given no password within {STRANGER_TIME:?}"))),
+                    Timer::Auth => return Ok(Some(format!("it has given no password within {AUTH_TIMEOUT:?}"))),
                     // The server was held up, and may have unread input that came in time. So
                     // restart the timer.
                     Timer::Idle if first.is_some_and(|(at, _)| at.elapsed() > LATE_TIMER) => self.now = Instant::now(),
@@ -299,7 +297,7 @@ impl Connection {
                         self.on_news(news);
                     }
                 }
-                read = from.read_buf(&mut self.input), if reads => {
+                read = from.read_buf(&mut self.input), if should_read => {
                     let read = read?;
                     if read == 0 {
                         self.has_input_ended = true;
@@ -319,12 +317,12 @@ impl Connection {
     }
 
     fn can_read_ahead(&self) -> bool {
-        let most = if self.is_stranger {
-            STRANGER_BYTES
+        let max_bytes = if self.needs_auth {
+            MAX_PRE_AUTH_BYTES
         } else {
             MAX_COMMAND_BYTES
         };
-        !self.has_input_ended && self.input.len() + self.parser.memory() <= most
+        !self.has_input_ended && self.input.len() + self.parser.memory() <= max_bytes
     }
 
     /// Ends the read-ahead if the socket has been drained.
@@ -354,18 +352,18 @@ impl Connection {
         (!waits).then_some(until)
     }
 
-    /// Tells whether another command may be passed on. A stranger has one at a time, because it may
-    /// be the password.
+    /// Tells whether another command may be forwarded. Before AUTH, only one is at a time, because
+    /// it may be the password.
     fn has_room(&self) -> bool {
         let is_busy = !self.unanswered.is_empty() || !self.output.is_empty();
         self.closing.is_none()
-            && self.unanswered.len() < if self.is_stranger { 1 } else { MAX_COMMANDS }
+            && self.unanswered.len() < if self.needs_auth { 1 } else { MAX_COMMANDS }
             && self.command_bytes < MAX_COMMAND_BYTES
             && self.reply_bytes < MAX_REPLY_BYTES
             && !(self.share.is_tight() && is_busy)
     }
 
-    fn stranger_bytes(&self) -> usize {
+    fn pre_auth_bytes(&self) -> usize {
         self.input.len().max(self.parser.wanted()) + self.parser.memory() + self.reply_bytes
     }
 
@@ -379,12 +377,12 @@ impl Connection {
     fn fit_input(&mut self) {
         let len = self.input.len();
         let wanted = self.parser.wanted();
-        let (least, fitting) = if wanted > len {
+        let (min_capacity, fitting) = if wanted > len {
             (wanted, wanted.max(READ_BYTES))
         } else {
             (len + READ_BYTES / 4, len + len.max(READ_BYTES))
         };
-        if self.input.capacity() < least {
+        if self.input.capacity() < min_capacity {
             let mut input = BytesMut::with_capacity(fitting);
             input.extend_from_slice(&self.input);
             self.input = input;
@@ -393,7 +391,7 @@ impl Connection {
 
     /// Forwards the commands in the input, as far as there is room. Returns whether more may be
     /// there.
-    fn pass_commands(&mut self) -> bool {
+    fn forward_commands(&mut self) -> bool {
         let mut commands = Vec::new();
         let mut invalid = None;
         let mut has_more = self.invalid_since.is_none();
@@ -412,14 +410,16 @@ impl Connection {
                         "client connection closed: it sent an HTTP request, possibly a \
                          cross-protocol attack from a web page"
                     );
-                    (has_more, self.invalid_since) = (false, Some(self.now));
+                    has_more = false;
+                    self.invalid_since = Some(self.now);
                 }
                 Ok(None) => has_more = false,
                 Err(error) => {
                     self.unanswered.push_back(0);
                     let why = self.parser.explain(&error);
                     invalid = Some(Error::new(format_args!("Protocol error: {why}")));
-                    (has_more, self.invalid_since) = (false, Some(self.now));
+                    has_more = false;
+                    self.invalid_since = Some(self.now);
                 }
             }
         }
@@ -438,21 +438,18 @@ impl Connection {
 
     fn on_news(&mut self, news: ToSocket) {
         match news {
-            ToSocket::Output {
-                output,
-                is_stranger,
-            } => self.on_output(output, is_stranger),
+            ToSocket::Output { output, needs_auth } => self.on_output(output, needs_auth),
             ToSocket::ReadAhead => self.read_ahead = Some(ReadAhead::after(self.read_ahead)),
             ToSocket::TooLarge => self.is_too_large = true,
             ToSocket::IdleTimeout(timeout) => self.idle_timeout = timeout,
         }
     }
 
-    fn on_output(&mut self, output: ConnectionOutput, is_stranger: bool) {
+    fn on_output(&mut self, output: ConnectionOutput, needs_auth: bool) {
         self.now = Instant::now();
         self.state = output.state;
         self.closing = output.closing;
-        self.is_stranger = is_stranger;
+        self.needs_auth = needs_auth;
 
         for sent in output.sent {
             if matches!(sent, Sent::Reply(_)) {

@@ -1,6 +1,6 @@
 //! Accepts Redis clients, as many as `maxclients` allows at both ports together.
 
-use super::connection::{Connection, Input, STRANGER_TIME, close_with};
+use super::connection::{AUTH_TIMEOUT, Connection, Input, close_with};
 use super::registry::{ClientPort, Registry, lock};
 use super::spare;
 use crate::accept;
@@ -95,12 +95,12 @@ async fn next(
 async fn serve(connection: Connection, socket: TcpStream, tls: Option<&Tls>) -> io::Result<()> {
     // Requests and replies are small and urgent.
     socket.set_nodelay(true)?;
-    if tls.is_some() && !timeout(STRANGER_TIME, tls::is_offered(&socket)).await?? {
+    if tls.is_some() && !timeout(AUTH_TIMEOUT, tls::is_offered(&socket)).await?? {
         let socket = tls::plain(socket);
         return close_with(socket, b"", Error::new("this server needs TLS")).await;
     }
     let (input, halves) = Input::split(socket);
-    let halves = timeout(STRANGER_TIME, tls::accept(halves, tls, Caller::Client)).await??;
+    let halves = timeout(AUTH_TIMEOUT, tls::accept(halves, tls, Caller::Client)).await??;
     connection.serve(halves, &input, tls.is_some()).await
 }
 

@@ -133,14 +133,15 @@ impl Session {
     }
 
     /// Tells whether the client still has to give a password.
-    pub fn is_stranger(&self) -> bool {
+    pub fn needs_auth(&self) -> bool {
         self.right.is_none()
     }
 
     /// Updates what CLIENT LIST shows about this connection.
     pub fn publish(&self, state: ConnectionState) {
         let mut details = self.client.details();
-        (details.state, details.latest) = (state, self.latest);
+        details.state = state;
+        details.latest = self.latest;
     }
 
     fn set_right(&mut self, right: Option<Right>) {
@@ -228,7 +229,9 @@ impl Session {
             (b"BACKUP", []) => Inquiry::Backup(caller.written),
             (b"BACKUP", [next]) if next.eq_ignore_ascii_case(b"NEXT") => {
                 let piece = self.backup.as_mut().and_then(Iterator::next);
-                self.backup.take_if(|_| piece.is_none());
+                if piece.is_none() {
+                    self.backup = None;
+                }
                 return Ok(Handled::Reply(piece.into()));
             }
             _ => return Err(Error::subcommand("flotilla", &args[0])),
@@ -273,7 +276,9 @@ impl Session {
             }
         }
 
-        credentials.map(|given| self.auth(given)).transpose()?;
+        if let Some(credentials) = credentials {
+            self.auth(credentials)?;
+        }
         self.right.ok_or_else(no_password)?;
         if let Some(name) = new_name {
             self.client.details().name = name;

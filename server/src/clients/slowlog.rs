@@ -18,6 +18,10 @@ const SETTINGS: [(&str, i64); 2] = [
     ("slowlog-max-len", 128),
 ];
 
+/// Indexes into `SETTINGS`.
+const THRESHOLD: usize = 0;
+const MAX_LEN: usize = 1;
+
 /// The most entries that are kept, whatever `slowlog-max-len` says.
 const MAX_ENTRIES: i64 = 10_000;
 const MAX_WORDS: usize = 32;
@@ -25,7 +29,7 @@ const MAX_WORD_BYTES: usize = 128;
 
 #[derive(Debug)]
 pub struct Slowlog {
-    /// The values of `SETTINGS`: the threshold at index 0, and the most entries at index 1.
+    /// The values of `SETTINGS`.
     settings: [AtomicI64; 2],
     count: AtomicI64,
     /// The entries, newest first.
@@ -112,13 +116,13 @@ impl Slowlog {
     }
 
     pub fn is_slow(&self, took: Duration) -> bool {
-        (0..=took.as_micros() as i64).contains(&self.settings[0].load(Relaxed))
+        (0..=took.as_micros() as i64).contains(&self.settings[THRESHOLD].load(Relaxed))
     }
 
     /// Logs a slow command. Under load every command is slow, so a full log reuses the buffers of
     /// its oldest entry to save allocations.
     pub fn add(&self, words: &[Bytes], took: Duration, address: SocketAddr, name: &str) {
-        let max_len = self.settings[1].load(Relaxed).clamp(0, MAX_ENTRIES) as usize;
+        let max_len = self.settings[MAX_LEN].load(Relaxed).clamp(0, MAX_ENTRIES) as usize;
         let mut entries = lock(&self.entries);
         let oldest = if entries.len() >= max_len {
             entries.pop_back()

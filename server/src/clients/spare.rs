@@ -16,17 +16,17 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 /// The time limit for each stage: the handshake, all commands together, and the refusal.
-const PATIENCE: Duration = Duration::from_secs(1);
+const STAGE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Enough for the passwords that `flotilla status` tries, and its question.
 const MAX_COMMANDS: usize = 5;
 const MAX_INPUT_BYTES: u64 = 64 << 10;
 
 pub async fn serve(socket: TcpStream, tls: Option<&Tls>, registry: &Registry) -> io::Result<()> {
     let accepted = tls::accept(tls::plain(socket), tls, Caller::Client);
-    let mut socket = timeout(PATIENCE, accepted).await??;
-    let _ = timeout(PATIENCE, answer(&mut socket, registry)).await;
+    let mut socket = timeout(STAGE_TIMEOUT, accepted).await??;
+    let _ = timeout(STAGE_TIMEOUT, answer(&mut socket, registry)).await;
     let refusal = Error::new("max number of clients reached");
-    timeout(PATIENCE, close_with(socket, b"", refusal)).await?
+    timeout(STAGE_TIMEOUT, close_with(socket, b"", refusal)).await?
 }
 
 /// Answers AUTH and FLOTILLA STATUS, and returns at any other command.

@@ -34,15 +34,17 @@ impl Timeouts {
     /// Parses and sets the timeout `name`, which is one of [`Timeouts::NAMES`]. The error says what
     /// would be right.
     pub fn set(&mut self, name: &str, text: &str) -> Result<(), String> {
-        let (setting, most) = if name == Timeouts::NAMES[0] {
+        let (setting, max_seconds) = if name == Timeouts::NAMES[0] {
             (&mut self.idle, i32::MAX as u32)
         } else {
             (&mut self.keepalive, MAX_KEEPALIVE)
         };
         let seconds = text.strip_suffix('s').unwrap_or(text).parse().ok();
         *setting = seconds
-            .filter(|seconds| *seconds <= most)
-            .ok_or_else(|| format!("a number of seconds up to {most}, or 0 to turn it off"))?;
+            .filter(|seconds| *seconds <= max_seconds)
+            .ok_or_else(|| {
+                format!("a number of seconds up to {max_seconds}, or 0 to turn it off")
+            })?;
         Ok(())
     }
 

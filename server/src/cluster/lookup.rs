@@ -17,7 +17,7 @@ use tracing::warn;
 
 pub const SLOW_LOOKUP: Duration = Duration::from_secs(1);
 /// How long an attempt waits for a new answer, if there is an earlier one.
-const PATIENCE: Duration = Duration::from_millis(100);
+const REFRESH_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long one address may be silent before the next is tried too (RFC 8305, section 5).
 const NEXT_ADDRESS: Duration = Duration::from_millis(250);
 
@@ -64,16 +64,20 @@ impl Lookup {
 
         let mut answers = self.answers.subscribe();
         if let Ok(turn) = Arc::clone(&self.turn).try_acquire_owned() {
-            let own = Arc::clone(self);
+            let lookup = Arc::clone(self);
             spawn_blocking(move || {
-                own.look_up();
+                lookup.look_up();
                 drop(turn);
             });
         }
 
         let is_first = answers.borrow().found.is_empty();
         let _ = timeout(
-            if is_first { SLOW_LOOKUP } else { PATIENCE },
+            if is_first {
+                SLOW_LOOKUP
+            } else {
+                REFRESH_TIMEOUT
+            },
             answers.changed(),
         )
         .await;

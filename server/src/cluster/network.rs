@@ -19,7 +19,7 @@ use tokio::net::TcpListener;
 use tokio::sync::Notify;
 
 /// How many servers may connect, however few the settings list.
-const LEAST_SERVERS: usize = 9;
+const MIN_SERVERS: usize = 9;
 
 #[derive(Clone)]
 pub struct NoConnection {
@@ -58,9 +58,9 @@ impl Network {
         for node in settings.nodes() {
             network.learn(node, &settings.address_of(node), inbox);
         }
-        let places = settings.servers.len().max(LEAST_SERVERS) * accept::PER_SERVER;
+        let max_connections = settings.servers.len().max(MIN_SERVERS) * accept::PER_SERVER;
         tokio::spawn(peer::accept(
-            places,
+            max_connections,
             Arc::clone(&network),
             listener,
             inbox.clone(),
@@ -105,7 +105,8 @@ impl Network {
 
     /// Records a server's address, and connects to it if it is new. A connection that works stays.
     pub fn learn(self: &Arc<Network>, node: NodeId, address: &str, inbox: &Inbox) {
-        if !self.set_address(node, address) && node != self.node {
+        let was_known = self.set_address(node, address);
+        if !was_known && node != self.node {
             for traffic in [Traffic::Messages, Traffic::Requests] {
                 tokio::spawn(peer::connect(
                     self.hello(node, traffic),

@@ -339,7 +339,7 @@ fn is_refusal(error: &io::Error) -> bool {
 }
 
 /// Prints and counts that the connection with `other` ends because of a checksum.
-fn report_damage(other: impl Display, inbox: &Inbox) {
+fn report_corruption(other: impl Display, inbox: &Inbox) {
     warn!(peer = %other, error = %Damaged, "peer connection closed: data corrupted in transit");
     inbox.send(Event::ChecksumMismatch);
 }
@@ -363,7 +363,7 @@ pub(crate) async fn accept(
         let logged = Arc::clone(&logged);
         tokio::spawn(async move {
             match receive(&network, socket, connection, &inbox).await {
-                Err(error) if Damaged::is_cause_of(&error) => report_damage(address, &inbox),
+                Err(error) if Damaged::is_cause_of(&error) => report_corruption(address, &inbox),
                 Err(error) if is_refusal(&error) => {
                     // The other side keeps retrying, so the same reason is logged only now and
                     // then.

@@ -83,14 +83,17 @@ impl Repeater {
 
     pub fn begin_step(&self) {
         let mut latest = lock(&self.0);
-        (latest.moved_at, latest.is_in_step) = (Instant::now(), true);
+        latest.moved_at = Instant::now();
+        latest.is_in_step = true;
     }
 
     /// Notes the end of a step. A new term or leader discards the stored messages.
     pub fn follow(&self, leader: (Term, Option<NodeId>)) {
         let mut latest = lock(&self.0);
-        (latest.moved_at, latest.is_in_step) = (Instant::now(), false);
-        if std::mem::replace(&mut latest.leader, leader) != leader {
+        latest.moved_at = Instant::now();
+        latest.is_in_step = false;
+        if latest.leader != leader {
+            latest.leader = leader;
             latest.messages.clear();
         }
     }
@@ -145,8 +148,9 @@ impl Latest {
 
 async fn run(network: Arc<Network>, interval: Duration, latest: Weak<Mutex<Latest>>) {
     let mut senders = BTreeMap::new();
-    while let Some((due, pause)) =
-        (latest.upgrade()).map(|latest| lock(&latest).take_due(network.versions(), interval))
+    while let Some((due, pause)) = latest
+        .upgrade()
+        .map(|latest| lock(&latest).take_due(network.versions(), interval))
     {
         for repeated in due {
             // Each server has a task, so that a slow one delays no other.

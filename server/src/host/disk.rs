@@ -192,7 +192,8 @@ fn read(mut envelope: Envelope, directory: &Directory, inbox: &Inbox) {
     let wanted = (piece.offset, piece.to_read);
     match directory.read_snapshot_piece(piece.covers, piece.total, wanted) {
         Ok(data) => {
-            (piece.data, piece.to_read) = (data, 0);
+            piece.data = data;
+            piece.to_read = 0;
             inbox.send(Event::Complete(envelope));
         }
         Err(error) => {

@@ -2,7 +2,7 @@
 
 mod watch;
 
-pub use watch::FolderWatch;
+pub use watch::DirectoryWatch;
 
 use super::serve::ServeError;
 use crate::cli::settings::ServerSettings;

@@ -119,7 +119,7 @@ pub enum Event {
         traffic: Traffic,
         link: Link,
     },
-    /// The answer to a request that this server has passed on.
+    /// The answer to a request that this server has forwarded.
     Response {
         from: NodeId,
         response: Response,
@@ -141,7 +141,7 @@ pub enum Event {
     /// The snapshot that ends at this index can't be read.
     SnapshotUnreadable(flotilla_types::Index, flotilla_storage::DiskError),
     Model(ModelResponse),
-    /// A request that another server has passed on.
+    /// A request that another server has forwarded.
     Request(Request),
     Closed {
         connection: Connection,
@@ -170,7 +170,7 @@ pub enum ToSocket {
     Output {
         output: ConnectionOutput,
         /// The client still has to give a password.
-        is_stranger: bool,
+        needs_auth: bool,
     },
     /// The clients exceed their budget, and this one needs most.
     TooLarge,

@@ -24,7 +24,9 @@ impl KnownMembers {
         let stored = fs::read(&path).ok();
         KnownMembers {
             path,
-            all: (stored.and_then(|json| serde_json::from_slice(&json).ok())).unwrap_or_default(),
+            all: stored
+                .and_then(|json| serde_json::from_slice(&json).ok())
+                .unwrap_or_default(),
             has_changed: false,
             writing: None,
         }
@@ -41,9 +43,8 @@ impl KnownMembers {
 
     /// Stores changed addresses in another thread, because the disk may hang.
     pub fn store_if_changed(&mut self) {
-        if self.writing.as_ref().is_none_or(JoinHandle::is_finished)
-            && std::mem::take(&mut self.has_changed)
-        {
+        if self.writing.as_ref().is_none_or(JoinHandle::is_finished) && self.has_changed {
+            self.has_changed = false;
             let path = self.path.clone();
             let bytes = serde_json::to_vec(&self.all).expect("it can be encoded");
             self.writing = Some(spawn_blocking(move || {

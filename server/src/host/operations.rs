@@ -1,6 +1,6 @@
 //! The loop's work for operators: reports between servers, alerts, readiness and backups.
 
-use super::folder::FolderWatch;
+use super::folder::DirectoryWatch;
 use super::known_members::KnownMembers;
 use super::orders::Orders;
 use super::timed::calendar;
@@ -32,7 +32,7 @@ pub struct Operations {
     pub(super) network: Arc<Network>,
     inbox: Inbox,
     dir: PathBuf,
-    folder: FolderWatch,
+    folder: DirectoryWatch,
     founders: u32,
     /// See [`End::OtherFounders`](super::End::OtherFounders).
     pub other_founders: Option<u32>,
@@ -81,7 +81,7 @@ impl Operations {
             clients_use_tls: settings.tls_clients,
             founded_at: folder::prepared_at(&settings.dir),
             dir: settings.dir.clone(),
-            folder: FolderWatch::start(&settings.dir)?,
+            folder: DirectoryWatch::start(&settings.dir)?,
             founders,
             other_founders: None,
             reports: BTreeMap::new(),
@@ -123,9 +123,9 @@ impl Operations {
     }
 
     /// Returns why the server must stop, if its directory is gone.
-    pub fn lost_folder(&self) -> Option<String> {
+    pub fn lost_directory(&self) -> Option<String> {
         let is_gone = self.folder.seen().is_gone;
-        is_gone.then(|| advice::lost_folder(&self.dir))
+        is_gone.then(|| advice::lost_directory(&self.dir))
     }
 
     pub(super) fn note_step(&mut self, began: Instant, ended: Instant) {
@@ -228,7 +228,7 @@ impl Host {
     pub(super) fn on_note(&mut self, from: NodeId, note: Note) {
         match note {
             Note::Report(report) => self.on_report(from, *report),
-            Note::Order(id, order) => self.on_passed_order(from, id, order),
+            Note::Order(id, order) => self.on_forwarded_order(from, id, order),
             Note::Done(id, result) => self.operations.orders.done(id, result),
             Note::LongStep => {
                 self.operations.network.note_long_step(from);
@@ -266,7 +266,9 @@ impl Host {
                 .as_ref()
                 .is_some_and(|health| health.working.contains(&self.node))
                 || operations.facts.connectivity.working.contains(&from);
-            (operations.round_trips).on_report(now, self.node, from, times, is_link_full);
+            operations
+                .round_trips
+                .on_report(now, self.node, from, times, is_link_full);
         }
 
         let mut peer = PeerReport::from(&report);
@@ -281,7 +283,10 @@ impl Host {
         let replica = self.core.replica();
         if !peer.has_other_founding(replica) {
             operations.readiness.on_report(&peer);
-            (operations.monitor.health).on_report(from, peer.commit, health, now);
+            operations
+                .monitor
+                .health
+                .on_report(from, peer.commit, health, now);
         }
         if peer.founding.is_some() && peer.founding == replica.founding() {
             operations.founded_at = operations
@@ -305,7 +310,9 @@ impl Host {
         operations.facts.connectivity.writes = self.connections.client_writes();
         operations.observe(self.core.replica(), now);
         let health = &mut operations.monitor.health;
-        (health.take_inputs().into_iter()).for_each(|input| self.inputs.push(input));
+        for input in health.take_inputs() {
+            self.inputs.push(input);
+        }
         self.connections.follow_health(health);
         operations.orders.give_up(now);
         self.send_reports();

@@ -12,13 +12,13 @@ use flotilla_types::{Duration, Instant, Level, NodeId};
 use std::collections::BTreeMap;
 
 /// How long to wait for the leader's answer to a forwarded order.
-const PATIENCE: Duration = Duration::secs(3);
+const ORDER_TIMEOUT: Duration = Duration::secs(3);
 
 #[derive(Default)]
 pub struct Orders {
     /// The orders that were forwarded to the leader and await its answer, each with when it was
     /// sent.
-    passed_on: BTreeMap<u64, (Instant, Asker)>,
+    forwarded: BTreeMap<u64, (Instant, Asker)>,
     /// Whose order is among the inputs of the next step.
     current: Option<Origin>,
     /// Why that step refused it.
@@ -36,18 +36,18 @@ fn reply(asker: Asker, result: Result<(), String>) {
 
 impl Orders {
     pub(super) fn done(&mut self, id: u64, result: Result<(), String>) {
-        if let Some((_, asker)) = self.passed_on.remove(&id) {
+        if let Some((_, asker)) = self.forwarded.remove(&id) {
             reply(asker, result);
         }
     }
 
     pub(super) fn give_up(&mut self, now: Instant) {
         let late = self
-            .passed_on
+            .forwarded
             .iter()
-            .filter(|(_, (since, _))| now.since(*since) > PATIENCE);
+            .filter(|(_, (since, _))| now.since(*since) > ORDER_TIMEOUT);
         for id in Vec::from_iter(late.map(|(id, _)| *id)) {
-            if let Some((_, asker)) = self.passed_on.remove(&id) {
+            if let Some((_, asker)) = self.forwarded.remove(&id) {
                 let why = "UNCERTAIN the leader did not answer. `flotilla status` shows whether it has begun";
                 asker.reply(Error(why.into()).into());
             }
@@ -72,7 +72,7 @@ impl Host {
         match self.core.replica().metrics(now).leader.or(reported) {
             Some(leader) if leader == self.node => self.begin_order(order, Origin::Client(asker)),
             Some(leader) if self.tell(leader, &Note::Order(id, order)) => {
-                drop(self.operations.orders.passed_on.insert(id, (now, asker)))
+                drop(self.operations.orders.forwarded.insert(id, (now, asker)))
             }
             Some(leader) => reply(
                 asker,
@@ -87,7 +87,7 @@ impl Host {
         }
     }
 
-    pub(super) fn on_passed_order(&mut self, from: NodeId, id: u64, order: Order) {
+    pub(super) fn on_forwarded_order(&mut self, from: NodeId, id: u64, order: Order) {
         self.begin_order(order, Origin::Server(from, id));
     }
 
@@ -113,7 +113,8 @@ impl Host {
     /// Answers the current order. Call it after the step that has handled the order.
     pub(super) fn answer_order(&mut self) {
         let orders = &mut self.operations.orders;
-        if let (refusal, Some(origin)) = (orders.refusal.take(), orders.current.take()) {
+        let refusal = orders.refusal.take();
+        if let Some(origin) = orders.current.take() {
             self.answer(origin, refusal.map_or(Ok(()), Err));
         }
     }

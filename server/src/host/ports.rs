@@ -55,8 +55,8 @@ impl Port {
         let mut all = vec![Port::for_servers(settings), Port::for_clients(settings)];
         all.extend(Port::for_monitoring(settings));
         all.extend(Port::for_sentinel(settings));
-        for (place, &port) in all.iter().enumerate() {
-            let mut earlier = all[..place].iter();
+        for (index, &port) in all.iter().enumerate() {
+            let mut earlier = all[..index].iter();
             if let Some(other) =
                 earlier.find(|other| other.includes(port) || port.includes(**other))
             {

@@ -87,12 +87,12 @@ pub enum ServeError {
 /// # Errors
 /// The directory is not empty, or the disk fails.
 pub(crate) fn init(settings: &ServerSettings) -> Result<(), ServeError> {
-    init_folder(settings, &mut folder::open_empty(settings)?)
-        .map_err(|error| in_folder(error, settings))
+    init_directory(settings, &mut folder::open_empty(settings)?)
+        .map_err(|error| in_directory(error, settings))
 }
 
 /// Adds the directory to a disk error, because the core names only the file.
-fn in_folder(error: ServeError, settings: &ServerSettings) -> ServeError {
+fn in_directory(error: ServeError, settings: &ServerSettings) -> ServeError {
     match error {
         ServeError::Disk(error) => {
             ServeError::Stopped(format!("{error}, in {}", settings.dir.display()))
@@ -101,7 +101,7 @@ fn in_folder(error: ServeError, settings: &ServerSettings) -> ServeError {
     }
 }
 
-fn init_folder(settings: &ServerSettings, disk: &mut Directory) -> Result<(), ServeError> {
+fn init_directory(settings: &ServerSettings, disk: &mut Directory) -> Result<(), ServeError> {
     folder::set_founders(disk, settings.servers.len() as u32)?;
     let identity = Identity {
         cluster: settings.cluster,
@@ -131,7 +131,7 @@ pub(crate) fn serve(
     for warning in check::warnings(settings) {
         warn!("{warning}");
     }
-    serve_in_folder(settings, record, stop).map_err(|error| in_folder(error, settings))
+    serve_in_directory(settings, record, stop).map_err(|error| in_directory(error, settings))
 }
 
 /// Runs `task` in a new runtime, and then ends all of that runtime's tasks and connections. It does
@@ -143,7 +143,7 @@ fn in_runtime<T>(task: impl Future<Output = Result<T, ServeError>>) -> Result<T,
     result
 }
 
-fn serve_in_folder(
+fn serve_in_directory(
     settings: &ServerSettings,
     mut record: Option<&Path>,
     stop: &watch::Receiver<bool>,
@@ -164,7 +164,7 @@ fn serve_in_folder(
                     node = %settings.node, cluster = %settings.cluster,
                     "bootstrapping a new cluster: no server in `servers` has data"
                 );
-                init_folder(settings, &mut disk)?;
+                init_directory(settings, &mut disk)?;
             }
             Some(false) => info!(node = %settings.node, "joining the existing cluster"),
         }
@@ -394,7 +394,8 @@ fn connections(settings: &ServerSettings) -> Connections<Session> {
     let servers = settings.servers.len() as u32;
     let limits = settings.core.cache.clone();
     let mut config = ConnectionsConfig::new(settings.node, servers, limits);
-    (config.reads, config.request_timeout) = (settings.reads, settings.request_timeout);
+    config.reads = settings.reads;
+    config.request_timeout = settings.request_timeout;
     config.master_name.clone_from(&settings.master_name);
     config.has_reliable_links = true;
     Connections::new(&config, Rng::new(crate::random()))

@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 use tracing::warn;
 
 impl Host {
-    pub(super) fn on_socket(&mut self, id: ConnectionId, news: FromSocket) {
+    pub(super) fn on_socket(&mut self, id: ConnectionId, event: FromSocket) {
         // The flight recorder, if it is on, notes what clients send.
         if let Some(notes) = self.core.client_notes() {
-            match (&news, self.connections.host_mut(id)) {
+            match (&event, self.connections.host_mut(id)) {
                 (FromSocket::Commands(commands), Some(session)) => {
                     notes.on_commands(&session.client, commands)
                 }
@@ -19,7 +19,7 @@ impl Host {
                 _ => {}
             }
         }
-        match news {
+        match event {
             FromSocket::Opened(session) => self.connections.open(id, *session),
             FromSocket::Commands(commands) => self.connections.receive(id, commands),
             FromSocket::Invalid(error) => self.connections.receive_invalid(id, error),
@@ -31,11 +31,11 @@ impl Host {
 
     /// Checks whether the loop has stood still for so long that clients may have given up. The
     /// cause may be a paused process, a blocked system call or a long step.
-    pub(super) fn note_standstill(&mut self, now: Instant) {
-        let stood = now.since(std::mem::replace(&mut self.ran_at, now));
-        if self.connections.on_standstill(stood) {
+    pub(super) fn detect_stall(&mut self, now: Instant) {
+        let stalled_for = now.since(std::mem::replace(&mut self.ran_at, now));
+        if self.connections.on_standstill(stalled_for) {
             warn!(
-                duration_ms = stood.0 / 1_000,
+                duration_ms = stalled_for.0 / 1_000,
                 "server stalled: it was paused, blocked or running a long command"
             );
             // Ask the listener to accept all connections that arrived meanwhile.
@@ -49,12 +49,12 @@ impl Host {
         }
     }
 
-    pub(super) fn pass_output(&mut self) {
+    pub(super) fn forward_output(&mut self) {
         let mut cut_off = BTreeMap::new();
         let mut late_writes = 0;
-        let all = self.connections.take_output();
+        let outputs = self.connections.take_output();
         if let Some(notes) = self.core.client_notes() {
-            for output in &all {
+            for output in &outputs {
                 if let Some(session) = self.connections.host_mut(output.connection) {
                     notes.on_output(&session.client, &output.sent);
                 }
@@ -62,7 +62,7 @@ impl Host {
         }
         self.core.write_steps();
 
-        for output in all {
+        for output in outputs {
             let Some(session) = self.connections.host_mut(output.connection) else {
                 continue;
             };
@@ -71,12 +71,12 @@ impl Host {
             }
             late_writes += usize::from(output.late_write.is_some());
             session.publish(output.state);
-            let is_stranger = session.is_stranger();
+            let needs_auth = session.needs_auth();
             // Sending fails only if the connection has ended already.
-            let _ = session.client.socket.send(ToSocket::Output {
-                output,
-                is_stranger,
-            });
+            let _ = session
+                .client
+                .socket
+                .send(ToSocket::Output { output, needs_auth });
         }
 
         if late_writes > 0 {

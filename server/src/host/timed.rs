@@ -12,10 +12,10 @@ use flotilla_storage::Disk;
 use flotilla_types::{CalendarTime, Duration, Instant};
 use std::time;
 
-/// How old the cached processor time may be at the start of a step, and so the error in its length.
+/// How old the cached CPU time may be at the start of a step, and so the error in its length.
 const STEP_PRECISION: Duration = Duration::millis(1);
 
-/// A recording notes a step that used this much processor time, unless it lasted `MOSTLY_PAUSED`
+/// A recording notes a step that used this much CPU time, unless it lasted `MOSTLY_PAUSED`
 /// times as long: then the process was paused in it.
 const LONG_STEP: Duration = Duration::millis(20);
 const MOSTLY_PAUSED: u64 = 32;
@@ -25,9 +25,10 @@ pub struct TimedReplica {
     clock: Clock,
     recorder: Option<QueuedRecorder>,
     flight_recorder: Option<FlightRecorder>,
-    /// The latest reading of [`processor_time`], and when it was taken. It is cached, because the
+    /// The latest reading of [`cpu_time`], and when it was taken. It is cached, because the
     /// system call takes as long as a small step.
-    used: (time::Duration, Instant),
+    cpu_sample: time::Duration,
+    cpu_sampled_at: Instant,
     /// The effects that the host has not carried out yet.
     pub effects: Effects,
     pub stats: Stats,
@@ -68,7 +69,7 @@ fn since_boot() -> time::Duration {
 }
 
 #[cfg(not(unix))]
-use processor_time as since_boot;
+use cpu_time as since_boot;
 
 /// Returns the wall-clock time.
 pub fn calendar() -> CalendarTime {
@@ -76,16 +77,16 @@ pub fn calendar() -> CalendarTime {
     CalendarTime(since.as_micros() as u64)
 }
 
-/// Returns the processor time that this thread has used. Unlike the time that passes, it does not
+/// Returns the CPU time that this thread has used. Unlike the time that passes, it does not
 /// depend on other programs.
 #[cfg(unix)]
-fn processor_time() -> time::Duration {
+fn cpu_time() -> time::Duration {
     let used = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
     time::Duration::new(used.tv_sec as u64, used.tv_nsec as u32)
 }
 
 #[cfg(not(unix))]
-fn processor_time() -> time::Duration {
+fn cpu_time() -> time::Duration {
     static START: std::sync::LazyLock<time::Instant> = std::sync::LazyLock::new(time::Instant::now);
     START.elapsed()
 }
@@ -115,7 +116,8 @@ impl TimedReplica {
             clock,
             recorder,
             flight_recorder,
-            used: (processor_time(), clock.now()),
+            cpu_sample: cpu_time(),
+            cpu_sampled_at: clock.now(),
             effects,
             stats: Stats::default(),
         })
@@ -137,8 +139,9 @@ impl TimedReplica {
         // rather than ahead, so no key expires early.
         let calendar = calendar();
         let now = self.now();
-        if now.since(self.used.1) > STEP_PRECISION {
-            self.used = (processor_time(), now);
+        if now.since(self.cpu_sampled_at) > STEP_PRECISION {
+            self.cpu_sample = cpu_time();
+            self.cpu_sampled_at = now;
         }
         let inputs = inputs.take(&self.replica, now, calendar);
 
@@ -164,10 +167,10 @@ impl TimedReplica {
 
         let ended = self.now();
         let passed = ended.since(now);
-        // Read the processor time only if this step may be the longest, or long enough to record.
+        // Read the CPU time only if this step may be the longest, or long enough to record.
         if passed > self.stats.longest_step.min(LONG_STEP) {
             let used =
-                Duration::micros(processor_time().saturating_sub(self.used.0).as_micros() as u64);
+                Duration::micros(cpu_time().saturating_sub(self.cpu_sample).as_micros() as u64);
             self.stats.longest_step = self.stats.longest_step.max(used.min(passed));
             if let Some(recorder) = &mut self.flight_recorder
                 && used >= LONG_STEP

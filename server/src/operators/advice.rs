@@ -50,7 +50,7 @@ pub fn too_many_votes_on_hold(log: &Log) -> String {
     }
 }
 
-pub fn lost_folder(dir: &Path) -> String {
+pub fn lost_directory(dir: &Path) -> String {
     format!(
         "its data directory {} was deleted, moved or replaced, so further writes would be lost \
          at the next start. If the directory was moved, move it back. Then start the server: with \

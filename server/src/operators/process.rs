@@ -19,7 +19,7 @@ pub fn resident_bytes() -> Option<(u64, u64)> {
     bytes("VmRSS:").zip(bytes("VmHWM:"))
 }
 
-/// Returns the processor time in user mode and in the kernel.
+/// Returns the CPU time in user mode and in the kernel.
 pub fn cpu_seconds() -> Option<(f64, f64)> {
     // Read fields 14 and 15 of proc_pid_stat(5), in hundredths of a second. Field 2, the name, may
     // have spaces, so count from its closing parenthesis.

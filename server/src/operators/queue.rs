@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{io, thread};
 
 /// A thread that needs longer for its queue counts as blocked.
-const PATIENCE: Duration = Duration::from_secs(5);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The queue of a writing thread. Pushing never blocks: the owner decides what to drop while it is
 /// full.
@@ -28,7 +28,7 @@ pub struct Mark(mpsc::Receiver<()>);
 impl Mark {
     /// Waits until all items before it are written. Returns false if the thread is blocked.
     pub fn wait(self) -> bool {
-        self.0.recv_timeout(PATIENCE).is_ok()
+        self.0.recv_timeout(FLUSH_TIMEOUT).is_ok()
     }
 }
 

@@ -371,8 +371,7 @@ impl<'a> Recording<'a> {
         for (step, number) in decode_steps(self.frames).zip(1..) {
             let step = step.expect("`read` has decoded every step");
             effects.clear();
-            let stepped =
-                unless_impossible(|| replica.take_step(step.at, step.inputs, &mut effects));
+            let stepped = catch_panic(|| replica.take_step(step.at, step.inputs, &mut effects));
             if stepped.is_none() || digest(&effects) != step.effects {
                 let at = step.at;
                 return Err(ReplayError::Different { number, at });
@@ -386,7 +385,7 @@ impl<'a> Recording<'a> {
 /// Runs `step`, and returns `None` if it panics. A replica trusts its host and the other servers,
 /// and asserts what Raft guarantees. A corrupted recording can have a step that breaks this, which
 /// is a difference like any other. The replica must not be used afterwards.
-pub(crate) fn unless_impossible<T>(step: impl FnOnce() -> T) -> Option<T> {
+pub(crate) fn catch_panic<T>(step: impl FnOnce() -> T) -> Option<T> {
     std::panic::catch_unwind(std::panic::AssertUnwindSafe(step)).ok()
 }
 

@@ -56,7 +56,7 @@ const MAX_QUEUED_BYTES: u64 = 64 << 20;
 
 /// How long the log's thread pauses while a checkpoint's files are linked. If it resumes earlier
 /// and removes one, that checkpoint fails.
-const KEEP_PATIENCE: std::time::Duration = std::time::Duration::from_millis(100);
+const LINK_TIMEOUT: std::time::Duration = std::time::Duration::from_millis(100);
 
 /// How long recording pauses after the disk has refused a write.
 const RETRY_PAUSE: Duration = Duration::secs(10);
@@ -395,7 +395,7 @@ impl FlightRecorder {
         let (keeping, kept) = mpsc::channel();
         disk.between_writes(move |directory| {
             let _ = listed.send(directory.list());
-            let _ = kept.recv_timeout(KEEP_PATIENCE);
+            let _ = kept.recv_timeout(LINK_TIMEOUT);
         });
         self.interval.store(UNKNOWN, Relaxed);
         self.since_checkpoint = 0;

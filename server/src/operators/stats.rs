@@ -15,7 +15,7 @@ pub struct Stats {
     pub log_writes: Times,
     /// The same durations for Prometheus, which CONFIG RESETSTAT does not reset.
     pub log_syncs: Histogram,
-    /// The processor time of the replica's longest step.
+    /// The CPU time of the replica's longest step.
     pub longest_step: Duration,
     /// Answered read requests, each of which may hold a batch of commands.
     pub reads_answered: u64,
@@ -65,17 +65,20 @@ impl Histogram {
 /// How fast a count has grown in the latest whole second.
 #[derive(Debug, Default)]
 pub struct Rate {
-    sampled: (Instant, u64),
+    sampled_at: Instant,
+    sampled_count: u64,
     pub per_second: u64,
 }
 
 impl Rate {
     pub fn sample(&mut self, now: Instant, count: impl FnOnce() -> u64) {
-        let passed = now.since(self.sampled.0);
+        let passed = now.since(self.sampled_at);
         if passed >= Duration::secs(1) {
             let count = count();
-            self.per_second = count.saturating_sub(self.sampled.1) * 1_000_000 / passed.as_micros();
-            self.sampled = (now, count);
+            self.per_second =
+                count.saturating_sub(self.sampled_count) * 1_000_000 / passed.as_micros();
+            self.sampled_at = now;
+            self.sampled_count = count;
         }
     }
 }
@@ -143,11 +146,11 @@ impl Times {
 /// Returns the index of a duration's range. Durations below [`PARTS`] have ranges of their own.
 fn range(micros: u64) -> usize {
     let doublings = u64::from((micros / PARTS).checked_ilog2().map_or(0, |log| log + 1));
-    let place = match doublings {
+    let index = match doublings {
         0 => micros,
         more => doublings * PARTS + (micros >> (more - 1)) - PARTS,
     };
-    place as usize
+    index as usize
 }
 
 /// Returns the longest duration in a range.

@@ -204,7 +204,7 @@ impl Passwords {
 
     /// Reloads the password files, and returns the errors. A file that fails keeps its former
     /// passwords.
-    pub(crate) fn read_again(&self) -> Vec<String> {
+    pub(crate) fn reload(&self) -> Vec<String> {
         let mut failures = Vec::new();
         for (source, file) in self.in_files() {
             match Accepted::of_file(file) {

@@ -25,8 +25,8 @@ impl Renewal {
             .name("renewal".into())
             .spawn(move || {
                 while let Some(failure) = shared.upgrade() {
-                    let mut all = passwords.read_again();
-                    all.extend(tls.as_ref().and_then(|tls| tls.read_again().err()));
+                    let mut all = passwords.reload();
+                    all.extend(tls.as_ref().and_then(|tls| tls.reload().err()));
                     *lock(&failure) = (!all.is_empty()).then(|| all.join("; "));
                     thread::sleep(PAUSE);
                 }

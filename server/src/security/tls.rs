@@ -81,7 +81,7 @@ impl Tls {
 
     /// Reloads the certificates. If they are half renewed or not valid yet, the former ones stay in
     /// use.
-    pub fn read_again(&self) -> Result<(), String> {
+    pub fn reload(&self) -> Result<(), String> {
         let files = Files::read(&self.dir)?;
         let dir = self.dir.display();
         if files == self.credentials().files {

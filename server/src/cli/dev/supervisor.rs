@@ -1,7 +1,7 @@
 //! Starts, pauses and restarts the process of one server of `flotilla dev`.
 
 use super::{DevError, SERVER_FAILED, stopped};
-use crate::cli::live::{Act, Happenings};
+use crate::cli::live::{Act, ProcessEvents};
 use crate::cli::settings::variables;
 use flotilla_replica::internal::recording::Record;
 use std::path::PathBuf;
@@ -21,7 +21,7 @@ pub(super) struct Supervisor {
     pub set: Vec<(String, String)>,
     pub verbose: u8,
     pub node: u16,
-    pub happenings: Happenings,
+    pub process_events: ProcessEvents,
 }
 
 pub(super) struct Server {
@@ -101,7 +101,7 @@ impl Supervisor {
                 }
             };
 
-            self.happenings.note(node, Record::Killed);
+            self.process_events.note(node, Record::Killed);
             if !stays_down && how.code().is_some_and(is_failure) {
                 let last = server.last.await.unwrap_or_default();
                 let why = last.trim_start_matches("error: ").into();
@@ -134,10 +134,10 @@ impl Supervisor {
             Act::Crash => return process.start_kill().is_ok(),
             Act::Pause if !server.is_paused && set_paused(process, true) => {
                 server.is_paused = true;
-                self.happenings.note(self.node, Record::Paused)
+                self.process_events.note(self.node, Record::Paused)
             }
             Act::Resume => {
-                self.happenings.note(self.node, Record::Resumed);
+                self.process_events.note(self.node, Record::Resumed);
                 server.is_paused = false;
                 set_paused(process, false);
             }

@@ -131,9 +131,9 @@ impl Listpack {
     /// Appends an element's trailer: its length in `width` bytes, seven bits to a byte. It is read
     /// backwards, so the highest bit says that another byte precedes.
     fn end_element(&mut self, len: usize, width: u32) {
-        for place in (0..width).rev() {
+        for index in (0..width).rev() {
             self.bytes
-                .push((len >> (7 * place)) as u8 & 0x7f | u8::from(place + 1 < width) << 7);
+                .push((len >> (7 * index)) as u8 & 0x7f | u8::from(index + 1 < width) << 7);
         }
         self.elements += 1;
     }

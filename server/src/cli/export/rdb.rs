@@ -77,7 +77,8 @@ impl<'a> Writer<'a> {
     }
 
     pub fn key(&mut self, key: &Key, entry: &Entry) -> Result<()> {
-        if self.database.replace(key.database) != Some(key.database) {
+        if self.database != Some(key.database) {
+            self.database = Some(key.database);
             self.bytes(&[code::DATABASE])?;
             self.length(key.database)?;
         }

@@ -17,7 +17,7 @@ const SOON_MS: i64 = 60_000;
 const EXISTS_KEYS: usize = 100;
 const EXISTS_BYTES: usize = 128 << 10;
 /// How many keys are verified in one pipeline.
-const TOGETHER: usize = 5_000;
+const BATCH_KEYS: usize = 5_000;
 
 pub struct Destination {
     remote: Remote,
@@ -64,7 +64,7 @@ impl Destination {
         let mut missing = 0_u64;
         let mut checked = 0_usize;
         let databases = keys.chunk_by(|key, next| key.database == next.database);
-        for batch in databases.flat_map(|keys| keys.chunks(TOGETHER)) {
+        for batch in databases.flat_map(|keys| keys.chunks(BATCH_KEYS)) {
             let soon = now_ms() + SOON_MS;
             let not_expiring = batch
                 .iter()

@@ -298,7 +298,10 @@ impl Kind {
         };
         let members = match self {
             Kind::Hash => words.as_chunks::<2>().0.iter().map(Vec::from).collect(),
-            Kind::SortedSet => (words.as_chunks().0.iter())
+            Kind::SortedSet => words
+                .as_chunks()
+                .0
+                .iter()
                 .map(|[member, score]| vec![score.clone(), member.clone()])
                 .collect(),
             Kind::List | Kind::Set => words.into_iter().map(|word| vec![word]).collect(),

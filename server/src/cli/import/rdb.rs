@@ -94,11 +94,11 @@ pub fn read(file: &mut dyn Read, each: Each<'_>) -> Result<()> {
 }
 
 impl Reader<'_> {
-    fn damage(&self, what: &str) -> Error {
-        anyhow!("it is corrupt before {}: {what}", self.place())
+    fn corruption(&self, what: &str) -> Error {
+        anyhow!("it is corrupt before {}: {what}", self.position())
     }
 
-    fn place(&self) -> String {
+    fn position(&self) -> String {
         let within = if self.is_in_value { "in" } else { "after" };
         let key = self.key.as_ref();
         let key = key.map_or(String::new(), |key| format!(", {within} the key {key}"));
@@ -129,25 +129,25 @@ impl Reader<'_> {
                 self.expires = Some(i64::from(i32::from_le_bytes(self.array()?)) * 1_000)
             }
             code::SLOT => {
-                self.pass("lll")?;
+                self.skip("lll")?;
                 (self.each)(Found::Partial(SHARD.into()))?;
             }
             code::FUNCTION => {
-                self.pass("s")?;
+                self.skip("s")?;
                 (self.each)(Found::Other(FUNCTIONS))?;
             }
             code::MODULE => {
-                self.pass("lllm")?;
+                self.skip("lllm")?;
                 (self.each)(Found::Other(MODULE_DATA))?;
             }
             code::SLOT_IMPORT if self.is_valkey => {
                 // The name of the move, and its ranges of slots.
-                self.pass("s")?;
-                self.counted(|reader| reader.pass("ll"))?;
+                self.skip("s")?;
+                self.counted(|reader| reader.skip("ll"))?;
                 (self.each)(Found::Partial(MOVING_SLOTS.into()))?;
             }
             code::KEY_METADATA => {
-                self.counted(|reader| reader.pass("4m"))?;
+                self.counted(|reader| reader.skip("4m"))?;
                 (self.each)(Found::Other(MODULE_DATA))?;
             }
             code::TEMPLATE if !self.is_valkey => {
@@ -155,10 +155,10 @@ impl Reader<'_> {
                 let fields = self.list(Self::string)?;
                 self.templates.insert(number, fields);
             }
-            code::IDLE => self.pass("l")?,
-            code::FREQUENCY => self.pass("1")?,
+            code::IDLE => self.skip("l")?,
+            code::FREQUENCY => self.skip("1")?,
             code::FIELD => self.auxiliary_field()?,
-            code::SIZES => self.pass("ll")?,
+            code::SIZES => self.skip("ll")?,
             0x80.. => return Err(self.unknown(kind)),
             kind => {
                 let name = self.string()?;
@@ -221,7 +221,7 @@ impl Reader<'_> {
             .read_exact(bytes)
             .map_err(|error| match error.kind() {
                 std::io::ErrorKind::UnexpectedEof => {
-                    anyhow!("it is truncated or corrupt after {}", self.place())
+                    anyhow!("it is truncated or corrupt after {}", self.position())
                 }
                 _ => error.into(),
             })?;
@@ -247,7 +247,7 @@ impl Reader<'_> {
     /// Reads `len` bytes in pieces, so that a corrupted length can't cause a huge allocation.
     fn bytes(&mut self, len: u64) -> Result<Bytes> {
         if len > MAX_STRING_BYTES {
-            return self.pass_long_string(len, len);
+            return self.skip_long_string(len, len);
         }
         let len = len as usize;
         let mut bytes = Vec::<u8>::new();
@@ -260,10 +260,10 @@ impl Reader<'_> {
     }
 
     /// Skips an oversized string, reports its key as unusable, and returns an empty string.
-    fn pass_long_string(&mut self, mut stored: u64, whole: u64) -> Result<Bytes> {
+    fn skip_long_string(&mut self, mut stored: u64, full_len: u64) -> Result<Bytes> {
         let why =
-            format!("it has a string of {whole} bytes, and at most {MAX_STRING_BYTES} are read");
-        ensure!(self.is_in_value, self.damage(&why));
+            format!("it has a string of {full_len} bytes, and at most {MAX_STRING_BYTES} are read");
+        ensure!(self.is_in_value, self.corruption(&why));
         let mut piece = vec![0; PIECE_BYTES];
         while let len @ 1.. = stored.min(PIECE_BYTES as u64) {
             self.fill(&mut piece[..len as usize])?;
@@ -285,7 +285,7 @@ impl Reader<'_> {
     fn length(&mut self) -> Result<u64> {
         match self.length_or_encoding()? {
             Length::Plain(length) => Ok(length),
-            Length::Encoding(_) => Err(self.damage("a length is missing")),
+            Length::Encoding(_) => Err(self.corruption("a length is missing")),
         }
     }
 
@@ -297,33 +297,35 @@ impl Reader<'_> {
             Length::Encoding(0xc2) => Ok(word(i32::from_le_bytes(self.array()?))),
             Length::Encoding(0xc3) => {
                 let stored = self.length()?;
-                let whole = self.length()?;
-                if whole > MAX_STRING_BYTES {
-                    return self.pass_long_string(stored, whole);
+                let full_len = self.length()?;
+                if full_len > MAX_STRING_BYTES {
+                    return self.skip_long_string(stored, full_len);
                 }
-                let bytes = lzf(&self.bytes(stored)?, whole as usize).map(Bytes::from);
-                bytes.ok_or_else(|| self.damage("a string can't be decompressed"))
+                let bytes = lzf(&self.bytes(stored)?, full_len as usize).map(Bytes::from);
+                bytes.ok_or_else(|| self.corruption("a string can't be decompressed"))
             }
-            Length::Encoding(_) => Err(self.damage("a string has an unknown encoding")),
+            Length::Encoding(_) => Err(self.corruption("a string has an unknown encoding")),
         }
     }
 
     /// Skips items by a layout: `l` is a length, `s` a string, `m` the data of a module, and a
     /// digit that many bytes.
-    fn pass(&mut self, layout: &str) -> Result<()> {
+    fn skip(&mut self, layout: &str) -> Result<()> {
         layout.bytes().try_for_each(|item| match item {
             b'l' => self.length().map(drop),
             b's' => self.string().map(drop),
-            b'm' => self.pass_module_data(),
+            b'm' => self.skip_module_data(),
             digit => self.bytes((digit - b'0').into()).map(drop),
         })
     }
 
-    fn pass_module_data(&mut self) -> Result<()> {
+    fn skip_module_data(&mut self) -> Result<()> {
         while let kind @ 1.. = self.length()? {
             // Kinds 1 to 5 are a signed and an unsigned integer, a float, a double and a string.
             let layout = ["l", "l", "4", "8", "s"].get(kind as usize - 1);
-            self.pass(layout.ok_or_else(|| self.damage("a module's data has an unknown type"))?)?;
+            self.skip(
+                layout.ok_or_else(|| self.corruption("a module's data has an unknown type"))?,
+            )?;
         }
         Ok(())
     }
@@ -338,11 +340,11 @@ impl Reader<'_> {
     }
 }
 
-/// Decompresses LZF data to `whole` bytes. Each run is some literal bytes, or a copy of earlier
+/// Decompresses LZF data to `full_len` bytes. Each run is some literal bytes, or a copy of earlier
 /// ones (<http://oldhome.schmorp.de/marc/liblzf.html>).
-fn lzf(mut input: &[u8], whole: usize) -> Option<Vec<u8>> {
+fn lzf(mut input: &[u8], full_len: usize) -> Option<Vec<u8>> {
     let mut output = Vec::with_capacity(input.len());
-    while output.len() <= whole
+    while output.len() <= full_len
         && let Some(control) = input.split_off_first().map(|byte| usize::from(*byte))
     {
         if control < 32 {
@@ -362,7 +364,7 @@ fn lzf(mut input: &[u8], whole: usize) -> Option<Vec<u8>> {
         // A copy may include its own bytes.
         (from..from + (control >> 5) + more + 2).for_each(|at| output.push(output[at]));
     }
-    (output.len() == whole).then_some(output)
+    (output.len() == full_len).then_some(output)
 }
 
 #[cfg(test)]

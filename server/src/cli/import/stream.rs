@@ -114,7 +114,9 @@ impl Builder {
         } else {
             None
         };
-        let last_id = (self.stream.last_id)
+        let last_id = self
+            .stream
+            .last_id
             .max(self.stream.max_deleted_id)
             .max(deleted.copied().unwrap_or_default());
         let removals = self

@@ -15,8 +15,8 @@ use flotilla_cache::internal::MAX_LISTPACK_MEMBERS;
 use flotilla_redis::{Value, number};
 
 /// A batch is sent once it has this many keys, or this many bytes.
-const TOGETHER: usize = 500;
-const TOGETHER_BYTES: usize = 4 << 20;
+const BATCH_KEYS: usize = 500;
+const BATCH_BYTES: usize = 4 << 20;
 
 /// A piece of a collection is sent as one transaction once it has this many members or bytes.
 const PIECE_MEMBERS: usize = 1_000;
@@ -33,13 +33,13 @@ pub struct Writer {
     allows_eviction: bool,
     temporary: Bytes,
     /// The current key. It is `None` if that key is left out, or has expired.
-    open: Option<Open>,
+    open: Option<OpenKey>,
     /// The builder for the open key, if that is a stream.
     stream: Option<Builder>,
-    waiting: Vec<Whole>,
+    waiting: Vec<KeyWrite>,
     waiting_bytes: usize,
     /// The keys that the cluster has accepted. They are verified at the end.
-    taken: Vec<Key>,
+    imported: Vec<Key>,
     expired: u64,
     left_out: u64,
     /// How many things besides keys were left out.
@@ -48,7 +48,7 @@ pub struct Writer {
 }
 
 /// The key that the source reports now.
-struct Open {
+struct OpenKey {
     key: Key,
     /// Members that are not sent yet.
     piece: Vec<Addition>,
@@ -59,12 +59,12 @@ struct Open {
 }
 
 /// A key with the commands that write all of it.
-struct Whole {
+struct KeyWrite {
     key: Key,
     commands: Vec<Command>,
 }
 
-impl Open {
+impl OpenKey {
     fn push(&mut self, (name, arguments): Addition) {
         self.piece_members += 1;
         self.piece_bytes += arguments.iter().map(Bytes::len).sum::<usize>();
@@ -92,7 +92,8 @@ impl Open {
     }
 
     fn take_piece(&mut self, key: &Bytes) -> Vec<Command> {
-        (self.piece_members, self.piece_bytes) = (0, 0);
+        self.piece_members = 0;
+        self.piece_bytes = 0;
         let whole = |(name, arguments)| [command(name, [key]), arguments].concat();
         self.piece.drain(..).map(whole).collect()
     }
@@ -115,7 +116,7 @@ impl Writer {
             stream: None,
             waiting: Vec::new(),
             waiting_bytes: 0,
-            taken: Vec::new(),
+            imported: Vec::new(),
             expired: 0,
             left_out: 0,
             others: 0,
@@ -155,7 +156,7 @@ impl Writer {
         };
         drop(self.progress);
 
-        let present = self.taken.len() as u64 - missing;
+        let present = self.imported.len() as u64 - missing;
         let left_out = self.left_out;
         print(&format!(
             "Imported {present} keys. {} had expired.\n",
@@ -181,7 +182,9 @@ impl Writer {
     fn complete(&mut self) -> Result<u64> {
         self.close()?;
         self.send()?;
-        let missing = self.destination.missing(&self.taken, &mut self.progress)?;
+        let missing = self
+            .destination
+            .missing(&self.imported, &mut self.progress)?;
         self.check_evictions().map(|()| missing)
     }
 
@@ -190,7 +193,7 @@ impl Writer {
             // If this fails too, the temporary key expires by itself.
             let _ = self.delete_temporary(open.key.database);
         }
-        match self.taken.len() {
+        match self.imported.len() {
             0 => Err(error),
             keys => Err(error).context(format!(
                 "stopped after {keys} keys; it is safe to run the import again"
@@ -261,7 +264,7 @@ impl Writer {
         } else if key.database >= DATABASES.into() {
             self.leave_out(&key, "Flotilla supports only databases 0 to 15");
         } else {
-            self.open = Some(Open {
+            self.open = Some(OpenKey {
                 key,
                 piece: Vec::new(),
                 piece_members: 0,
@@ -291,7 +294,7 @@ impl Writer {
         if let Some(open) = self.open.as_ref().filter(|open| open.sent > 0) {
             let rename = command("RENAME", [&self.temporary, &open.key.name]);
             self.send_piece(vec![rename, open.expiry()])?;
-            self.taken.extend(self.open.take().map(|open| open.key));
+            self.imported.extend(self.open.take().map(|open| open.key));
         }
         // Skip a collection without members: its fields have expired, or it was deleted from a
         // running Redis meanwhile.
@@ -320,11 +323,11 @@ impl Writer {
         commands.push(command("EXPIRE", [name, &TEMPORARY_SECONDS.into()]));
         commands.extend(then);
 
-        let taken = self.taken.len();
+        let imported = self.imported.len();
         let database = open.key.database;
         self.progress.show(|| {
             format!(
-                "imported {taken} keys, and {} members of the next",
+                "imported {imported} keys, and {} members of the next",
                 open.sent
             )
         });
@@ -356,16 +359,16 @@ impl Writer {
         refusal(&replies).map(drop)
     }
 
-    fn queue(&mut self, open: Open, commands: Vec<Command>) -> Result<()> {
+    fn queue(&mut self, open: OpenKey, commands: Vec<Command>) -> Result<()> {
         let words = commands.iter().flatten();
         self.waiting_bytes += words
             .map(|word| word.len() + size_of::<Bytes>())
             .sum::<usize>();
-        self.waiting.push(Whole {
+        self.waiting.push(KeyWrite {
             key: open.key,
             commands,
         });
-        if self.waiting.len() >= TOGETHER || self.waiting_bytes >= TOGETHER_BYTES {
+        if self.waiting.len() >= BATCH_KEYS || self.waiting_bytes >= BATCH_BYTES {
             self.send()
         } else {
             Ok(())
@@ -376,7 +379,7 @@ impl Writer {
         self.waiting_bytes = 0;
         let mut waiting = std::mem::take(&mut self.waiting);
         while let Some(database) = waiting.first().map(|write| write.key.database) {
-            let writes: Vec<Whole> = waiting
+            let writes: Vec<KeyWrite> = waiting
                 .extract_if(.., |write| write.key.database == database)
                 .collect();
             let commands = writes
@@ -390,13 +393,13 @@ impl Writer {
                 (key_replies, rest) = rest.split_at(write.commands.len());
                 match refusal(key_replies)? {
                     Some(why) => self.leave_out(&write.key, why),
-                    None => self.taken.push(write.key),
+                    None => self.imported.push(write.key),
                 }
             }
         }
 
         self.progress
-            .show(|| format!("imported {} keys", self.taken.len()));
+            .show(|| format!("imported {} keys", self.imported.len()));
         self.check_evictions()
     }
 

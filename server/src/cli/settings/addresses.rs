@@ -54,8 +54,8 @@ impl Address {
 
     pub(super) fn list(text: &str) -> Result<Vec<Address>, String> {
         let mut all = Vec::new();
-        for one in text.trim().trim_end_matches(',').split(',') {
-            let address = Address::parse(one.trim())?;
+        for item in text.trim().trim_end_matches(',').split(',') {
+            let address = Address::parse(item.trim())?;
             if all.contains(&address) {
                 return Err(format!(
                     "an address for each server, but {address} is listed twice"
@@ -90,8 +90,8 @@ fn host_name() -> String {
 
 /// Finds the server that has this machine's name, or else one of its addresses. The error says why
 /// there is none.
-pub(super) fn own_place(all: &[Address]) -> Result<NodeId, String> {
-    let own = host_name();
+pub(super) fn own_node(all: &[Address]) -> Result<NodeId, String> {
+    let this_host = host_name();
     let nodes_where = |is_own: &dyn Fn(&Address) -> bool| {
         Vec::from_iter(
             (1..)
@@ -104,7 +104,7 @@ pub(super) fn own_place(all: &[Address]) -> Result<NodeId, String> {
         address
             .name
             .as_ref()
-            .is_some_and(|name| name.split('.').next() == own.split('.').next())
+            .is_some_and(|name| name.split('.').next() == this_host.split('.').next())
     });
     let candidates = if named.len() == 1 {
         named
@@ -115,7 +115,7 @@ pub(super) fn own_place(all: &[Address]) -> Result<NodeId, String> {
     match candidates[..] {
         [node] => Ok(node),
         [] => Err(format!(
-            "`servers` has neither the name {own} nor an address of this machine"
+            "`servers` has neither the name {this_host} nor an address of this machine"
         )),
         _ => Err("`servers` has several addresses of this machine".into()),
     }

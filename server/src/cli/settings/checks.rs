@@ -1,6 +1,6 @@
 //! Checks the given settings, and reads those that are required or belong together.
 
-use super::addresses::{Address, listening, own_place};
+use super::addresses::{Address, listening, own_node};
 use super::values::{self, path};
 use super::{Given, OWN, ServerSettings, SettingsError, names, redis_names};
 use crate::clients::timeouts::Timeouts;
@@ -97,23 +97,23 @@ impl Given {
 
     fn node(&mut self, addresses: &[Address]) -> Result<NodeId, SettingsError> {
         if !self.texts.contains_key("node") {
-            return own_place(addresses).map_err(|why| {
+            return own_node(addresses).map_err(|why| {
                 SettingsError::new(
                     "settings",
                     format_args!("`node` is missing, and {why}: give this server's number"),
                 )
             });
         }
-        let most = addresses.len() as u32;
+        let server_count = addresses.len() as u32;
         self.required("node", "", |text| {
             let number = text
                 .trim_start_matches('n')
                 .parse()
                 .ok()
-                .filter(|node| (1..=most).contains(node));
-            number
-                .map(NodeId)
-                .ok_or_else(|| format!("between 1 and {most}, because `servers` lists {most}"))
+                .filter(|node| (1..=server_count).contains(node));
+            number.map(NodeId).ok_or_else(|| {
+                format!("between 1 and {server_count}, because `servers` lists {server_count}")
+            })
         })
     }
 
@@ -123,7 +123,7 @@ impl Given {
         let source = self.source_of("dir");
         let dir = self.required("dir", "the server's data directory", path)?;
         let Some((file, folder)) = self
-            .file_folder
+            .file_directory
             .as_ref()
             .filter(|(file, _)| Some(file) == source.as_ref() && dir.is_relative())
         else {

@@ -74,11 +74,11 @@ pub(crate) fn described_tables() -> [(&'static str, String, Vec<Setting>); 8] {
         let mut all = declared.settings();
         if table == "cache" {
             all.extend(cache.added.settings());
-            for (one, (_, value)) in all.iter_mut().zip(cache.named()) {
-                one.given = value;
-                if one.name == "policy" {
+            for (setting, (_, value)) in all.iter_mut().zip(cache.named()) {
+                setting.given = value;
+                if setting.name == "policy" {
                     let all = EvictionPolicy::all_at(Level::NEWEST);
-                    one.choices = all.map(EvictionPolicy::name).collect();
+                    setting.choices = all.map(EvictionPolicy::name).collect();
                 }
             }
         }

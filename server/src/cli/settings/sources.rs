@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 pub struct Given {
     pub(super) texts: BTreeMap<String, (String, String)>,
     /// The name of the file that was read, and its directory.
-    pub(super) file_folder: Option<(String, PathBuf)>,
+    pub(super) file_directory: Option<(String, PathBuf)>,
     /// The name under which each of `texts` was given.
     written: BTreeMap<String, String>,
     pub(super) warnings: Vec<String>,
@@ -73,7 +73,7 @@ impl Given {
         let text = files::check_input(path, &[FileKind::Settings])
             .and_then(|()| files::read_text(path))
             .map_err(|error| SettingsError::new(&name, error))?;
-        self.file_folder = path.parent().map(|folder| (name.clone(), folder.into()));
+        self.file_directory = path.parent().map(|folder| (name.clone(), folder.into()));
         self.parse(&name, &text)
     }
 

@@ -40,9 +40,9 @@ impl Given {
             }
             // Warn only of changed values: a file made by `flotilla settings` lists all defaults.
             let defaults = Config::for_servers().model.settings();
-            for (one, default) in core.model.settings().iter().zip(defaults) {
-                if one.given != default.given {
-                    unused(&format!("model.{}", one.name), when);
+            for (setting, default) in core.model.settings().iter().zip(defaults) {
+                if setting.given != default.given {
+                    unused(&format!("model.{}", setting.name), when);
                 }
             }
         }

@@ -32,14 +32,14 @@ pub(crate) fn described_defaults() -> String {
     }
     for (table, about, settings) in described_tables() {
         text += &format!("# {about}\n[{table}]\n\n");
-        for one in settings {
-            let range = match one.choices.is_empty() {
-                true if one.kind == SettingKind::Choice => one.unit.into(),
-                true => format!("{} to {} {}", one.low, one.high, one.unit),
-                false => one.choices.join(", "),
+        for setting in settings {
+            let range = match setting.choices.is_empty() {
+                true if setting.kind == SettingKind::Choice => setting.unit.into(),
+                true => format!("{} to {} {}", setting.low, setting.high, setting.unit),
+                false => setting.choices.join(", "),
             };
-            text += &format!("# {}\n# {}\n", one.about, range.trim_end());
-            text += &format!("{} = \"{}\"\n\n", one.name, one.given);
+            text += &format!("# {}\n# {}\n", setting.about, range.trim_end());
+            text += &format!("{} = \"{}\"\n\n", setting.name, setting.given);
         }
     }
     text

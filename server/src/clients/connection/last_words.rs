@@ -11,24 +11,24 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
 /// How long a client that is closed may take to read, or may pause while it sends.
-pub(super) const LAST_WORDS: Duration = Duration::from_secs(1);
+pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long it may go on sending.
-pub(super) const LAST_INPUT: Duration = Duration::from_secs(10);
+pub(super) const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Sends the rest of the present reply, and the error.
 pub async fn close_with(mut socket: (Reader, Writer), rest: &[u8], error: Error) -> io::Result<()> {
     let words = [rest, &Value::from(error).encoded(Version::Resp2)].concat();
-    timeout(LAST_WORDS, socket.1.write_all(&words)).await??;
+    timeout(CLOSE_TIMEOUT, socket.1.write_all(&words)).await??;
     close(socket).await
 }
 
 /// Ends the output, and discards the input.
 pub(super) async fn close((mut from, mut to): (Reader, Writer)) -> io::Result<()> {
-    timeout(LAST_WORDS, to.shutdown()).await??;
+    timeout(CLOSE_TIMEOUT, to.shutdown()).await??;
     let discard = async {
         let mut input = vec![0; super::READ_BYTES];
-        while timeout(LAST_WORDS, from.read(&mut input)).await?? > 0 {}
+        while timeout(CLOSE_TIMEOUT, from.read(&mut input)).await?? > 0 {}
         Ok(())
     };
-    timeout(LAST_INPUT, discard).await?
+    timeout(DRAIN_TIMEOUT, discard).await?
 }

@@ -27,7 +27,8 @@ impl Output {
         let mut count = 0;
         let mut bytes = 0;
         for length in lengths {
-            (count, bytes) = (count + 1, bytes + length);
+            count += 1;
+            bytes += length;
             if bytes >= MAX_UNSENT {
                 break;
             }
@@ -54,7 +55,9 @@ impl Output {
     }
 
     fn push(&mut self, copied: Vec<u8>) {
-        self.0.extend((!copied.is_empty()).then(|| copied.into()));
+        if !copied.is_empty() {
+            self.0.push_back(copied.into());
+        }
     }
 }
 

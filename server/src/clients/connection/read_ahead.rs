@@ -1,5 +1,5 @@
 //! Finds out whether a client left while the server stood still, for example in a pause. The socket
-//! is read beyond the commands that may be passed on, to see whether its input has ended.
+//! is read beyond the commands that may be forwarded, to see whether its input has ended.
 
 use crate::clients::registry::lock;
 use crate::security::tls::{Reader, Writer};
@@ -69,7 +69,7 @@ impl ReadAhead {
         }
     }
 
-    /// Tells whether all input has been read. `has_rest` says that some is not passed on yet.
+    /// Tells whether all input has been read. `has_rest` says that some is not forwarded yet.
     pub fn is_done(&mut self, input: &Input, has_rest: bool) -> io::Result<bool> {
         let now = Instant::now();
         let is_over = self.until <= now;

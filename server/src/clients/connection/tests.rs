@@ -66,7 +66,7 @@ impl Client {
     fn send(&mut self, input: &str) -> &mut Client {
         let input = input.replace('\n', "\r\n");
         self.connection.input.extend_from_slice(input.as_bytes());
-        self.connection.pass_commands();
+        self.connection.forward_commands();
 
         let runtime = crate::runtime().expect("a runtime");
         for event in runtime.block_on(self.events.next()) {
@@ -82,11 +82,9 @@ impl Client {
         self.connections
             .advance(Instant::ZERO, CalendarTime(0), &self.replica);
         for output in self.connections.take_output() {
-            let is_stranger = false;
-            self.connection.on_news(ToSocket::Output {
-                output,
-                is_stranger,
-            });
+            let needs_auth = false;
+            self.connection
+                .on_news(ToSocket::Output { output, needs_auth });
         }
         self
     }

@@ -48,32 +48,33 @@ pub enum Part {
 impl Then {
     #[must_use]
     pub fn reply(&self, answer: Answer) -> Reply {
-        let one = |yes: bool| Reply::Integer(yes.into());
+        let boolean = |yes: bool| Reply::Integer(yes.into());
         match (self, answer) {
             (Then::Transaction { watched, commands }, answer) => {
                 transaction(*watched, commands, answer)
             }
             (Then::Written, Answer::BatchNotDone { answer, .. }) => match *answer {
-                Answer::NotSwapped { .. } => one(false),
+                Answer::NotSwapped { .. } => boolean(false),
                 other => Then::Plain.reply(other),
             },
-            (Then::Written, Answer::Written { .. } | Answer::Batch(_)) => one(true),
-            (Then::Written, Answer::NotSwapped { .. }) => one(false),
+            (Then::Written, Answer::Written { .. } | Answer::Batch(_)) => boolean(true),
+            (Then::Written, Answer::NotSwapped { .. }) => boolean(false),
             (Then::First, Answer::Batch(answers)) => {
                 let first = answers.into_iter().next();
                 first.map_or(Reply::Nil, |first| Then::Plain.reply(first))
             }
             (Then::Count, Answer::Batch(answers)) => {
-                let existed = |one: &&Answer| matches!(one, Answer::Deleted { existed: true });
+                let existed =
+                    |answer: &&Answer| matches!(answer, Answer::Deleted { existed: true });
                 Reply::Integer(answers.iter().filter(existed).count() as i64)
             }
             (Then::Persisted, Answer::Batch(answers)) => {
                 let before = answers.first().and_then(described);
-                one(before.is_some_and(|before| before.left.is_some()))
+                boolean(before.is_some_and(|before| before.left.is_some()))
             }
             (_, Answer::Written { .. } | Answer::Batch(_) | Answer::Configured) => Reply::OK,
             (_, Answer::NotSwapped { .. }) => Reply::Nil,
-            (_, Answer::Deleted { existed } | Answer::Touched { existed }) => one(existed),
+            (_, Answer::Deleted { existed } | Answer::Touched { existed }) => boolean(existed),
             (_, Answer::Counted { value, .. }) => Reply::Integer(value),
             (_, Answer::Appended { bytes, .. }) => Reply::Integer(bytes as i64),
             (_, Answer::Found(found)) => self.found(found),

@@ -49,7 +49,7 @@ enum Translation {
 
 fn translated(operation: &Operation) -> Option<Translation> {
     match operation {
-        Operation::Redis(one) => command(one),
+        Operation::Redis(redis) => command(redis),
         Operation::Batch(all) => transaction(all),
         Operation::Read(Query::Watch { database: 0, keys }) => Some(Translation::Ask(Question {
             ask: Ask::Read(Query::Describe { keys: keys.clone() }),
@@ -79,8 +79,8 @@ fn transaction(all: &[Operation]) -> Option<Translation> {
     let mut operations = Vec::new();
     let mut commands = Vec::new();
     let mut watched = 0;
-    for one in all {
-        let question = match one {
+    for operation in all {
+        let question = match operation {
             Operation::Unchanged {
                 database: 0,
                 key,
@@ -98,7 +98,7 @@ fn transaction(all: &[Operation]) -> Option<Translation> {
                 watched += 1;
                 continue;
             }
-            Operation::Redis(one) => command(one)?,
+            Operation::Redis(redis) => command(redis)?,
             _ => return None,
         };
         commands.push(match question {
@@ -118,8 +118,8 @@ fn transaction(all: &[Operation]) -> Option<Translation> {
                     operations.extend(inner);
                     (part, then)
                 }
-                one => {
-                    operations.push(one);
+                operation => {
+                    operations.push(operation);
                     (Part::One, then)
                 }
             },

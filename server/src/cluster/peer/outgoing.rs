@@ -2,7 +2,7 @@
 
 use super::{
     DIAL_TIMEOUT, Damaged, ECHO_INTERVAL, FIRST_RELEASED, Frame, Hello, Link, READABLE, Reader,
-    SILENCE_CONNECTED, Traffic, greeting, is_refusal, report_damage, start_writer, too_old_for,
+    SILENCE_CONNECTED, Traffic, greeting, is_refusal, report_corruption, start_writer, too_old_for,
 };
 use crate::cluster::network::{Network, NoConnection};
 use crate::host::{Event, Inbox};
@@ -86,7 +86,7 @@ pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
             }
             Failure::Unreachable(_) | Failure::Interrupted => None,
             Failure::Damaged => {
-                report_damage(to, &inbox);
+                report_corruption(to, &inbox);
                 None
             }
         };

@@ -19,7 +19,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 const LOCK: &str = "LOCK";
 
 /// A handle to the watching thread, which ends when this is dropped.
-pub struct FolderWatch(Arc<Mutex<Seen>>);
+pub struct DirectoryWatch(Arc<Mutex<Seen>>);
 
 #[derive(Clone, Copy)]
 pub struct Seen {
@@ -28,8 +28,8 @@ pub struct Seen {
     pub is_gone: bool,
 }
 
-impl FolderWatch {
-    pub fn start(dir: &Path) -> io::Result<FolderWatch> {
+impl DirectoryWatch {
+    pub fn start(dir: &Path) -> io::Result<DirectoryWatch> {
         let original = lock_file(dir)?;
         let dir = dir.to_owned();
         let seen = Arc::new(Mutex::new(Seen {
@@ -48,7 +48,7 @@ impl FolderWatch {
             }
         };
         thread::Builder::new().name("folder".into()).spawn(watch)?;
-        Ok(FolderWatch(seen))
+        Ok(DirectoryWatch(seen))
     }
 
     pub fn seen(&self) -> Seen {

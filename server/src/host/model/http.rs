@@ -24,7 +24,7 @@ use tokio::time::timeout;
 const MAX_BYTES: usize = 4 << 20;
 
 /// How long to wait for an answer before the connection is replaced. The core gives up far sooner.
-const PATIENCE: Duration = Duration::from_secs(1);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 
 const JSON: &str = "application/json";
 
@@ -63,9 +63,9 @@ impl Service {
     }
 
     pub(super) async fn ask(&mut self, question: &Question) -> Result<Answer, String> {
-        let answer = timeout(PATIENCE, self.post(question)).await;
-        let answer =
-            answer.unwrap_or_else(|_| Err(format!("no response within {PATIENCE:?}").into()));
+        let answer = timeout(REQUEST_TIMEOUT, self.post(question)).await;
+        let answer = answer
+            .unwrap_or_else(|_| Err(format!("no response within {REQUEST_TIMEOUT:?}").into()));
         answer.map_err(|why| format!("can't use the model service at {}: {why}", self.url))
     }
 

@@ -36,20 +36,20 @@ struct Connection {
     pieces: Vec<u8>,
 }
 
-fn cut(words: &[Bytes], most: usize) -> Cow<'_, [Bytes]> {
-    if words.len() <= most && words.iter().all(|word| word.len() <= MAX_WORD_BYTES) {
+fn truncated(words: &[Bytes], max_words: usize) -> Cow<'_, [Bytes]> {
+    if words.len() <= max_words && words.iter().all(|word| word.len() <= MAX_WORD_BYTES) {
         return words.into();
     }
     let kept = words
         .iter()
-        .take(most)
+        .take(max_words)
         .map(|word| word.slice(..word.len().min(MAX_WORD_BYTES)));
-    kept.chain((words.len() > most).then(|| "…".into()))
+    kept.chain((words.len() > max_words).then(|| "…".into()))
         .collect()
 }
 
 /// Redacts the reply to a private command. An error may quote the command, so only its code stays.
-fn without_content(reply: &[u8]) -> Bytes {
+fn redacted(reply: &[u8]) -> Bytes {
     match reply {
         b"+OK\r\n" | b"+QUEUED\r\n" => Bytes::copy_from_slice(reply),
         [b'-', rest @ ..] => {
@@ -65,7 +65,8 @@ fn without_content(reply: &[u8]) -> Bytes {
 
 impl Connection {
     fn describe(&mut self, client: &Client, beginning: u64, notes: &mut Vec<u8>) {
-        if self.described.replace(beginning) != Some(beginning) {
+        if self.described != Some(beginning) {
+            self.described = Some(beginning);
             let details = client.details();
             let note = Note::Connection {
                 connection: client.id.0 as u64,
@@ -96,7 +97,7 @@ impl ClientNotes {
             own.unanswered
                 .push_back(public.is_some() || (own.had_private && is(b"exec")));
             let connection = client.id.0 as u64;
-            let words = cut(words, public.unwrap_or(MAX_WORDS));
+            let words = truncated(words, public.unwrap_or(MAX_WORDS));
             encode(&Note::Sent { connection, words }, &mut self.notes);
         }
     }
@@ -123,7 +124,7 @@ impl ClientNotes {
                         reply = Cow::Owned(std::mem::take(&mut connection.pieces).into());
                     }
                     if is_private {
-                        reply = Cow::Owned(without_content(&reply));
+                        reply = Cow::Owned(redacted(&reply));
                     }
 
                     encode(

@@ -19,10 +19,10 @@ type Key = (NodeId, NodeId, u32);
 /// For this many microseconds after a checkpoint, a sent message may repeat an unrecorded one, so
 /// its receiver's record does not wait for it. Messages that follow a request or a disk write are
 /// always new.
-const EARLY: u64 = 200_000;
+const AFTER_CHECKPOINT_MICROS: u64 = 200_000;
 
 /// How many microseconds a live recording waits for the step that has sent a message.
-const PATIENCE: u64 = 2_000_000;
+const SENDER_TIMEOUT_MICROS: u64 = 2_000_000;
 
 #[derive(Clone, Default)]
 pub struct Merger {
@@ -46,7 +46,7 @@ struct Server {
     forward: u64,
     checkpoint: Option<u64>,
     /// It was running when it was read.
-    runs_on: bool,
+    was_running: bool,
 }
 
 #[derive(Clone)]
@@ -69,8 +69,17 @@ struct Message {
     /// Whether its receiver's record must wait, because the record that first sends it is not
     /// ordered yet.
     is_awaited: bool,
-    /// Copies in flight: the number of the record, the place among its messages, and its time.
-    copies: Vec<(usize, usize, u64)>,
+    copies: Vec<InFlight>,
+}
+
+/// A copy of a message that was sent, and has not arrived.
+#[derive(Clone)]
+struct InFlight {
+    /// The number of the record that sent it.
+    record: usize,
+    /// Its index among the messages of that record.
+    index: usize,
+    sent_at: u64,
 }
 
 impl Item {
@@ -114,7 +123,7 @@ impl Merger {
     /// Adds a server's next record. [`Record::End`] says that the server is still running.
     pub fn push(&mut self, node: NodeId, time: CalendarTime, record: &Record) {
         if *record == Record::End {
-            self.servers.entry(node).or_default().runs_on = true;
+            self.servers.entry(node).or_default().was_running = true;
             return;
         }
         let server = self.servers.entry(node).or_default();
@@ -136,7 +145,9 @@ impl Merger {
         }
 
         let is_new = |input: &Input| matches!(input, Input::Request(_) | Input::Durable(_));
-        let is_awaited = server.checkpoint.is_none_or(|began| time.0 > began + EARLY)
+        let is_awaited = server
+            .checkpoint
+            .is_none_or(|began| time.0 > began + AFTER_CHECKPOINT_MICROS)
             || matches!(record, Record::Step(step) if step.inputs.iter().any(is_new));
         for key in &item.sent {
             self.messages.entry(*key).or_insert(Message {
@@ -212,7 +223,8 @@ impl Merger {
                 item.into_iter().for_each(|item| self.add(item));
             }
             let Some((_, time, node)) = next else { return };
-            if self.is_past_end(node) || (until.0 - time < PATIENCE && self.awaits_unwritten(node))
+            if self.is_past_end(node)
+                || (until.0 - time < SENDER_TIMEOUT_MICROS && self.awaits_unwritten(node))
             {
                 return;
             }
@@ -230,16 +242,17 @@ impl Merger {
             );
             let arrived = copies
                 .iter()
-                .map(|(_, _, sent)| sent + 1)
+                .map(|copy| copy.sent_at + 1)
                 .fold(time, u64::max);
             server.forward += arrived - time;
             item.time = arrived.max(self.latest);
-            for (number, place, sent) in copies {
-                if let Some(sender) = number
+            for copy in copies {
+                if let Some(sender) = copy
+                    .record
                     .checked_sub(self.written)
                     .and_then(|at| self.ordered.get_mut(at))
                 {
-                    sender.delays[place] = Some(item.time - sent);
+                    sender.delays[copy.index] = Some(item.time - copy.sent_at);
                 }
             }
             self.add(item);
@@ -254,7 +267,7 @@ impl Merger {
         next.iter().flat_map(|item| &item.received).any(|key| {
             let sender = self.servers.get(&key.0);
             let message = self.messages.get(key);
-            sender.is_some_and(|sender| sender.runs_on && sender.items.is_empty())
+            sender.is_some_and(|sender| sender.was_running && sender.items.is_empty())
                 && message.is_none_or(|message| message.copies.is_empty())
         })
     }
@@ -262,12 +275,14 @@ impl Merger {
     fn add(&mut self, mut item: Item) {
         item.time = item.time.max(self.latest);
         self.latest = item.time;
-        for (place, key) in std::mem::take(&mut item.sent).into_iter().enumerate() {
+        for (index, key) in std::mem::take(&mut item.sent).into_iter().enumerate() {
             let message = self.messages.entry(key).or_default();
             message.is_awaited = false;
-            message
-                .copies
-                .push((self.written + self.ordered.len(), place, item.time));
+            message.copies.push(InFlight {
+                record: self.written + self.ordered.len(),
+                index,
+                sent_at: item.time,
+            });
         }
         item.received = Vec::new();
         self.ordered.push_back(item);
@@ -437,7 +452,7 @@ mod tests {
             CalendarTime(200),
             &step(Some(envelope(1, 2, 1)), None),
         );
-        for (until, ordered) in [(300, 1), (300 + PATIENCE, 2)] {
+        for (until, ordered) in [(300, 1), (300 + SENDER_TIMEOUT_MICROS, 2)] {
             merger.order(CalendarTime(until));
             assert_eq!(merger.ordered.len(), ordered);
         }

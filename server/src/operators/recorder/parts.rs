@@ -116,7 +116,8 @@ impl Folder {
         new.file.seek(SeekFrom::Start(8))?;
         for piece in pieces {
             new.file.write_all(&piece)?;
-            (len, checksum) = (len + piece.len(), crc32c::crc32c_append(checksum, &piece));
+            len += piece.len();
+            checksum = crc32c::crc32c_append(checksum, &piece);
         }
         let head = [u32::try_from(len).map_err(io::Error::other)?, checksum];
         new.file.rewind()?;

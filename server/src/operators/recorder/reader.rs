@@ -44,7 +44,8 @@ pub struct Reader {
     source: Box<dyn Source>,
     parts: BTreeMap<u64, Part>,
     /// The part and the offset of the next step.
-    next: (u64, u64),
+    next_part: u64,
+    next_offset: u64,
     /// The first head of the run that is being read, and its latest part.
     run: Option<(Head, u64)>,
     /// The time of the latest record.
@@ -58,20 +59,22 @@ impl Reader {
         let mut reader = Reader {
             source,
             parts: BTreeMap::new(),
-            next: (0, 0),
+            next_part: 0,
+            next_offset: 0,
             run: None,
             latest: CalendarTime(0),
             bytes: 0,
         };
-        reader.look()?;
+        reader.refresh()?;
         Ok(reader)
     }
 
     /// Lists the files again, to find new parts and new lengths.
-    pub fn look(&mut self) -> Result<()> {
+    pub fn refresh(&mut self) -> Result<()> {
         let files = BTreeMap::from_iter(self.source.list()?);
         for file in files.keys() {
-            let Some((number, "steps")) = split(file).filter(|(number, _)| *number >= self.next.0)
+            let Some((number, "steps")) =
+                split(file).filter(|(number, _)| *number >= self.next_part)
             else {
                 continue;
             };
@@ -125,11 +128,13 @@ impl Reader {
                 break;
             }
         }
-        self.next = (first?.0, 0);
-        first.map(|(_, head)| head)
+        let (number, head) = first?;
+        self.next_part = number;
+        self.next_offset = 0;
+        Some(head)
     }
 
-    fn whole(&mut self, file: &str, offset: u64, len: u64) -> Result<Bytes> {
+    fn read_range(&mut self, file: &str, offset: u64, len: u64) -> Result<Bytes> {
         let mut bytes = Vec::new();
         while (bytes.len() as u64) < len {
             let piece =
@@ -146,13 +151,14 @@ impl Reader {
 
     /// Reads the next part, or what is new in the last one. Returns whether more follow.
     pub fn read(&mut self, merger: &mut Merger) -> Result<bool> {
-        let Some((&number, &part)) = self.parts.range(self.next.0..).next() else {
+        let Some((&number, &part)) = self.parts.range(self.next_part..).next() else {
             return Ok(false);
         };
         let is_last = self.parts.range(number + 1..).next().is_none();
         // Enter the part, unless an earlier call has already read past its head.
-        if self.next != (number, self.next.1.max(part.first)) {
-            self.next = (number, part.first);
+        if self.next_part != number || self.next_offset < part.first {
+            self.next_part = number;
+            self.next_offset = part.first;
             self.enter(number, part, merger)?;
         }
 
@@ -160,11 +166,11 @@ impl Reader {
             // Read a finished part to its end, because it may have grown after its length was
             // listed.
             let len = if is_last {
-                part.len.saturating_sub(self.next.1)
+                part.len.saturating_sub(self.next_offset)
             } else {
                 u64::MAX
             };
-            let bytes = self.whole(&name(number, "steps"), self.next.1, len)?;
+            let bytes = self.read_range(&name(number, "steps"), self.next_offset, len)?;
             let mut offset = 0;
             while let Ok((frame, next)) = frame_at(&bytes, offset) {
                 let step: Step = decode(frame)
@@ -172,7 +178,7 @@ impl Reader {
                 self.push(merger, step.at, &Record::of_stored_step(step));
                 offset = next;
             }
-            self.next.1 += offset as u64;
+            self.next_offset += offset as u64;
 
             // Bytes that are no frame, as after a power failure, end the run. Only an unfinished
             // frame in the last part may still be completed.
@@ -199,7 +205,8 @@ impl Reader {
         }
 
         if !is_last {
-            self.next = (number + 1, 0);
+            self.next_part = number + 1;
+            self.next_offset = 0;
         }
         Ok(!is_last)
     }
@@ -221,7 +228,7 @@ impl Reader {
         let Some(len) = part.begin_len else {
             return Ok(());
         };
-        let bytes = self.whole(&name(number, "begin"), 0, len)?;
+        let bytes = self.read_range(&name(number, "begin"), 0, len)?;
         let Some(mut begin) = frame_at(&bytes, 0)
             .ok()
             .and_then(|(frame, _)| decode::<Begin>(frame))
@@ -230,7 +237,8 @@ impl Reader {
         };
 
         for file in &mut begin.files {
-            let content = self.whole(&name(number, &format!("file.{}", file.name)), 0, file.len)?;
+            let content =
+                self.read_range(&name(number, &format!("file.{}", file.name)), 0, file.len)?;
             *file = File::new(std::mem::take(&mut file.name), content);
         }
 

@@ -39,7 +39,9 @@ impl Writer {
     fn begin_part(&mut self, number: u64, head: Head) -> io::Result<()> {
         // After a failed write, skip parts until their numbers jump, which is how readers see a
         // gap. The main loop learns of the failure late, and may still send consecutive numbers.
-        if self.number.replace(number) == Some(number - 1) && self.file.is_none() {
+        let is_consecutive = self.number == Some(number - 1);
+        self.number = Some(number);
+        if is_consecutive && self.file.is_none() {
             return Ok(());
         }
         let created = create_private(&self.folder.steps(number));

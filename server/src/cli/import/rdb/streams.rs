@@ -31,7 +31,7 @@ impl Reader<'_> {
     pub(super) fn stream(&mut self, format: Format) -> Result<()> {
         let nodes = self.list(|reader| {
             let id = reader.string()?[..].try_into();
-            let id = id.map_err(|_| reader.damage("a stream ID is not 16 bytes long"))?;
+            let id = id.map_err(|_| reader.corruption("a stream ID is not 16 bytes long"))?;
             Ok((stream_id(id), reader.packed(Form::Listpack)?))
         })?;
         let counted = self.length()?;
@@ -78,13 +78,13 @@ impl Reader<'_> {
         stream.groups = self.list(|reader| reader.group(format))?;
         if format >= Format::Producers {
             // Skip two limits, each producer's name and ids, and two counts. In the layout for
-            // `pass`, `l` is a length, `s` a string, and a digit that many bytes.
-            self.pass("ll")?;
+            // `skip`, `l` is a length, `s` a string, and a digit that many bytes.
+            self.skip("ll")?;
             for _ in 0..self.length()? {
-                self.pass("s")?;
-                stream.has_producers |= !self.list(|reader| reader.pass("sll"))?.is_empty();
+                self.skip("s")?;
+                stream.has_producers |= !self.list(|reader| reader.skip("sll"))?.is_empty();
             }
-            self.pass("ll")?;
+            self.skip("ll")?;
         }
         Ok(stream)
     }
@@ -111,22 +111,23 @@ impl Reader<'_> {
         let consumers = self.list(|reader| {
             let name = reader.string()?;
             // Skip when the consumer was last seen and, if stored, last active.
-            reader.pass(if format >= Format::ActiveTime {
+            reader.skip(if format >= Format::ActiveTime {
                 "88"
             } else {
                 "8"
             })?;
             for _ in 0..reader.length()? {
                 let entry = pending.get_mut(&stream_id(reader.array()?));
-                let entry = entry
-                    .ok_or_else(|| reader.damage("a consumer has an entry that is not pending"))?;
+                let entry = entry.ok_or_else(|| {
+                    reader.corruption("a consumer has an entry that is not pending")
+                })?;
                 entry.consumer = name.clone();
             }
             Ok(name)
         })?;
         if format >= Format::Released {
             // Skip the 16-byte ids of the entries that XNACK has released.
-            self.counted(|reader| reader.pass("88"))?;
+            self.counted(|reader| reader.skip("88"))?;
         }
 
         Ok(Group {

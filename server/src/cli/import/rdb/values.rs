@@ -39,7 +39,7 @@ impl Reader<'_> {
             18 => self.counted(|reader| match reader.length()? {
                 1 => reader.member("RPUSH"),
                 2 => reader.packed_members(Form::Listpack, "RPUSH"),
-                _ => Err(reader.damage("a list node has an unknown encoding")),
+                _ => Err(reader.corruption("a list node has an unknown encoding")),
             }),
             19 => self.stream(Format::Counts),
             20 => self.packed_members(Form::Listpack, "SADD"),
@@ -74,14 +74,14 @@ impl Reader<'_> {
         anyhow!(
             "it has the unknown type {kind} before {}, so it is corrupt or from a newer release: \
              import from the running Redis",
-            self.place()
+            self.position()
         )
     }
 
     /// Skips the items of `layout`, and reports the key as unusable. In a layout, `l` is a length,
     /// `s` a string, `m` a module's data, and a digit that many bytes.
     pub(super) fn leave_out(&mut self, layout: &str, why: &str) -> Result<()> {
-        self.pass(layout)?;
+        self.skip(layout)?;
         (self.each)(Found::Unusable(why.into()))
     }
 
@@ -110,11 +110,11 @@ impl Reader<'_> {
     }
 
     pub(super) fn packed(&mut self, form: Form) -> Result<Packed> {
-        Packed::new(form, self.string()?).ok_or_else(|| self.damage(UNPACKING))
+        Packed::new(form, self.string()?).ok_or_else(|| self.corruption(UNPACKING))
     }
 
     fn element(&self, packed: &mut Packed) -> Result<Bytes> {
-        packed.element().ok_or_else(|| self.damage(UNPACKING))
+        packed.element().ok_or_else(|| self.corruption(UNPACKING))
     }
 
     /// Reports what `next` makes of the elements, up to their end.
@@ -124,7 +124,7 @@ impl Reader<'_> {
             match (next(&mut packed), form) {
                 (Some(found), _) => (self.each)(found)?,
                 (None, Form::Listpack) => return self.leave_out("", UNPACKING),
-                (None, _) => return Err(self.damage(UNPACKING)),
+                (None, _) => return Err(self.corruption(UNPACKING)),
             }
         }
         Ok(())
@@ -171,10 +171,10 @@ impl Reader<'_> {
 
     fn packed_hash_of_template(&mut self) -> Result<()> {
         let mut packed = self.packed(Form::Listpack)?;
-        let template = packed.integer().ok_or_else(|| self.damage(UNPACKING))?;
+        let template = packed.integer().ok_or_else(|| self.corruption(UNPACKING))?;
         self.hash_of_template(template as u64, |reader| reader.element(&mut packed))?;
         if !packed.is_at_end() {
-            return Err(self.damage(UNPACKING));
+            return Err(self.corruption(UNPACKING));
         }
         Ok(())
     }
@@ -187,7 +187,7 @@ impl Reader<'_> {
         mut value: impl FnMut(&mut Self) -> Result<Bytes>,
     ) -> Result<()> {
         let fields = self.templates.get(&template).cloned();
-        for field in fields.ok_or_else(|| self.damage("a hash has an unknown template"))? {
+        for field in fields.ok_or_else(|| self.corruption("a hash has an unknown template"))? {
             let pair = [field, value(self)?];
             self.field(pair, None)?;
         }
@@ -199,13 +199,13 @@ impl Reader<'_> {
     fn sparse_array(&mut self) -> Result<()> {
         let count = self.length()?;
         if self.length()? != 0 {
-            self.pass("l")?;
+            self.skip("l")?;
         }
         for _ in 0..count {
             match (self.length()?, self.length()?) {
-                (_, 0 | 3) => self.pass("s")?,
-                (_, 1 | 2) => self.pass("8")?,
-                _ => return Err(self.damage("an element of an array has an unknown type")),
+                (_, 0 | 3) => self.skip("s")?,
+                (_, 1 | 2) => self.skip("8")?,
+                _ => return Err(self.corruption("an element of an array has an unknown type")),
             }
         }
         self.leave_out("", "Flotilla does not support the type array")

@@ -18,10 +18,10 @@ impl Merger {
     pub fn mark_unwritten(&mut self) {
         let arrivals = self.unsent_arrivals();
         for (node, server) in &mut self.servers {
-            for place in 0..server.items.len() {
-                let item = &server.items[place];
-                let next = server.items.get(place + 1);
-                let falls_silent = next.is_none() && !server.runs_on && !item.is_gap;
+            for index in 0..server.items.len() {
+                let item = &server.items[index];
+                let next = server.items.get(index + 1);
+                let falls_silent = next.is_none() && !server.was_running && !item.is_gap;
                 if !item.is_kill && !falls_silent {
                     continue;
                 }
@@ -37,7 +37,7 @@ impl Merger {
                     [first, .., last]
                         if times.len() >= MANY_MESSAGES && last - first >= LONG_TIME =>
                     {
-                        server.items[place] = gap;
+                        server.items[index] = gap;
                     }
                     _ => {}
                 }
@@ -59,7 +59,9 @@ impl Merger {
     }
 
     fn unsent<'a>(&'a self, item: &'a Item) -> impl Iterator<Item = &'a Key> {
-        (item.received.iter()).filter(|key| !self.messages.contains_key(key))
+        item.received
+            .iter()
+            .filter(|key| !self.messages.contains_key(key))
     }
 
     /// Tells whether the next record of this server has a message from a step that may yet be
