@@ -27,10 +27,9 @@ pub fn text(alert: &Alert) -> String {
             "quorum at risk: with {} unavailable, one more failure stops the cluster",
             list(&count.silent)
         ),
-        Alert::QuorumLost(count) => format!(
-            "quorum lost: the leader can't count on {}",
-            list(&count.silent)
-        ),
+        Alert::QuorumLost(count) => {
+            format!("quorum lost, with {} unavailable", list(&count.silent))
+        }
         Alert::FollowerSilent {
             follower, silence, ..
         } => format!(
