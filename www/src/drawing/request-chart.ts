@@ -33,8 +33,8 @@ const STEP = 1.12;
 const MIN_LENGTH = 20_000;
 
 /**
- * Returns the part that shows the newest requests, as many as have room. Its length changes in
- * steps, so that it seldom changes while time runs.
+ * Returns the time span that shows the newest `maxRequests` requests. Its length changes in steps,
+ * so that it seldom changes while time runs.
  */
 export function fitRequests(
   requests: readonly LabeledRequest[],
@@ -50,7 +50,7 @@ export function fitRequests(
   const first = newest[0]?.began;
   if (first === undefined) return undefined;
   const last = Math.max(...newest.map(({ ended }) => Math.min(ended ?? time, time)));
-  // Long after the last request, the part stays as it is, and the moment shown lies beyond it.
+  // Long after the last request, the span stays as it is, and the moment shown lies beyond it.
   const end = Math.min(time, last + (last - first) / 2 + MIN_LENGTH);
 
   const needed = Math.max(MIN_LENGTH, (end - first) * FIT.headroom);
@@ -241,64 +241,76 @@ function labelsAlong(row: readonly Bar[], axis: TimeAxis, gap: number, now: numb
   const inside = gap < GAP_FOR_LABELS;
   const labels: Label[] = [];
   /** Where the next bar or its label begins. */
-  let next = axis.end + LABEL_ROOM;
+  let occupiedFrom = axis.end + LABEL_ROOM;
   for (const { operation, begin, end, across } of row.toReversed()) {
     const from = Math.max(begin, axis.begin) + (inside ? BAR.padding : 0);
     // End the label before the line of the moment shown, which would otherwise cross it.
-    const line = begin < now ? now : Number.POSITIVE_INFINITY;
-    const until = Math.min(
-      next - LABEL_GAP.nextBar,
-      line - LABEL_GAP.nowLine,
-      inside ? end - BAR.padding : next,
-    );
-    const full = operation.label.full;
-    const width = full.length * LETTER_WIDTH;
-    const isLast = next > Math.min(line, axis.end);
-    if (!inside && isLast && from + width > until && end >= axis.begin + width) {
+    const nowLine = begin < now ? now : Number.POSITIVE_INFINITY;
+    const freeUntil = Math.min(occupiedFrom - LABEL_GAP.nextBar, nowLine - LABEL_GAP.nowLine);
+    const until = inside ? Math.min(freeUntil, end - BAR.padding) : freeUntil;
+
+    const fullWidth = operation.label.full.length * LETTER_WIDTH;
+    const isNewestShown = occupiedFrom > Math.min(nowLine, axis.end);
+    const overflowsRight = from + fullWidth > until;
+    const fitsLeftward = end >= axis.begin + fullWidth;
+    if (!inside && isNewestShown && overflowsRight && fitsLeftward) {
+      // Keep the newest label whole: align it right, at the expense of older labels.
       const along = Math.min(end, until);
-      labels.push({ operation, text: full, along, across, ends: true });
-      next = along - width;
+      labels.push({ operation, text: operation.label.full, along, across, ends: true });
+      occupiedFrom = along - fullWidth;
     } else {
       const text = fittingLabel(operation, (until - from) / LETTER_WIDTH);
       if (text) labels.push({ operation, text, along: from, across, ends: false });
-      next = Math.min(next, begin);
+      occupiedFrom = Math.min(occupiedFrom, begin);
     }
   }
   return labels;
 }
 
 /**
- * Returns a linearization point for each request, in the order that the check has found. A request
- * took effect when a server sent its answer. The check says before which answer that was at the
- * latest: if the first answer was lost, the request took effect before the second one was sent.
- * Without any answer, all moments that keep the order are possible, and the middle is easiest to
- * see.
+ * Returns a linearization point for each request, in the order that the check has found.
+ *
+ * The point is when a server sent the answer, clamped to the times that keep the order: if a first
+ * answer was lost, the request took effect before the second one was sent. Without any answer, it
+ * is the middle of those times, which is easiest to see.
  */
 function linearizationPoints(bars: readonly Bar[], axis: TimeAxis): RequestChart['order'] {
   const ordered = bars
     .filter(({ operation }) => operation.point !== undefined)
-    .sort(
-      ({ operation: a }, { operation: b }) =>
-        (a.pointId ?? 0) - (b.pointId ?? 0) || (a.place ?? 0) - (b.place ?? 0),
-    );
+    .sort((a, b) => compareByLinearization(a.operation, b.operation));
+  const deadlines = effectDeadlines(ordered);
 
-  const latest: number[] = [];
-  let limit = Number.POSITIVE_INFINITY;
-  for (const { operation } of ordered.toReversed()) {
-    limit = Math.min(limit, operation.ended ?? operation.point ?? limit);
-    latest.unshift(limit);
-  }
-
-  let earliest = 0;
+  let previousTime = 0;
   return ordered.map(({ operation, across }, index) => {
-    earliest = Math.max(earliest, operation.began);
-    const end = Math.max(earliest, latest[index] ?? earliest);
-    const { sent } = operation;
+    const { began, sent: answerSent } = operation;
+    const earliest = Math.max(previousTime, began);
+    const latest = Math.max(earliest, deadlines[index] ?? earliest);
     const time =
-      sent === undefined ? (earliest + end) / 2 : Math.min(end, Math.max(earliest, sent));
-    earliest = time;
+      answerSent === undefined
+        ? (earliest + latest) / 2
+        : Math.min(latest, Math.max(earliest, answerSent));
+    previousTime = time;
     return { operation, along: pixelAt(axis, time), across };
   });
+}
+
+/** Compares by the answer before which each request took effect, and then by rank in the order. */
+function compareByLinearization(a: LabeledRequest, b: LabeledRequest): number {
+  return (a.pointId ?? 0) - (b.pointId ?? 0) || (a.place ?? 0) - (b.place ?? 0);
+}
+
+/**
+ * Returns by when each request must have taken effect: before it or any later one in the order
+ * ended. For a request without an end, the time that the check has found counts.
+ */
+function effectDeadlines(ordered: readonly Bar[]): number[] {
+  const deadlines: number[] = [];
+  let deadline = Number.POSITIVE_INFINITY;
+  for (const { operation } of ordered.toReversed()) {
+    deadline = Math.min(deadline, operation.ended ?? operation.point ?? deadline);
+    deadlines.unshift(deadline);
+  }
+  return deadlines;
 }
 
 export interface Reason {

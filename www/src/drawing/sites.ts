@@ -259,6 +259,7 @@ function areasOf(groups: readonly Group[], room: Box, gap: number): Box[] {
   const rowGap = Math.min(ROW_GAP.max, (totalHeight * ROW_GAP.share) / (rows - 1 || 1));
   const width = (totalWidth - columnGap * (columns - 1)) / columns;
   const height = (totalHeight - rowGap * (rows - 1)) / rows;
+  // The groups are ordered from west to east, so fill the columns from the left, each bottom up.
   const cells = (CELLS[count] ?? RING.slice(0, count)).toSorted(
     ([columnA, rowA], [columnB, rowB]) => columnA - columnB || rowB - rowA,
   );
@@ -296,52 +297,83 @@ function placeServers(
     const gates = areas
       .filter((other, index) => name && groups[index]?.name && other !== area)
       .map((other) => gateOf(area, other, areas));
-    const clear = placeInArea(servers.length, area, gates, { ...sizes, mayCoverLines: false });
-    const site =
-      !clear.caches && sizes.mayCoverLines
-        ? placeInArea(servers.length, area, gates, sizes)
-        : clear;
-    fits &&= site.caches !== undefined;
+    let site = placeInArea(servers.length, area, gates, { ...sizes, mayCoverLines: false });
+    if (!site.fits && sizes.mayCoverLines) site = placeInArea(servers.length, area, gates, sizes);
+    fits &&= site.fits;
+    // The smallest servers are placed even if they don't fit.
     if (!fits && sizes.radius > MIN_RADIUS) break;
     servers.forEach((id, index) => {
       nodes[id - 1] = site.ring[index] ?? middleOf(area);
-      const cache = site.caches?.[index];
+      const cache = site.caches[index];
       if (cache) caches[id - 1] = cache;
     });
   }
   return { nodes, caches, fits };
 }
 
+/** Left (-1) or right (1). */
+type Side = -1 | 1;
+
 /**
- * Places the servers of one site. The result has no `caches` if the servers or their caches don't
- * fit.
+ * Places the servers of one site on the first ring that has room for them and their caches. If none
+ * fits, they are squeezed in without caches.
  */
 function placeInArea(
   count: number,
   area: Box,
   gates: readonly Point[],
   sizes: Sizes,
-): { ring: Point[]; caches?: Box[] } {
-  const { radius, cacheWidth } = sizes;
-  const end = radius + BADGE + PADDING;
-  const cache = cacheWidth > 0 ? CACHE_HEIGHT + 2 : 0;
-  const outward = gates.some(({ x }) => x === area.left) ? 1 : -1;
+): { ring: Point[]; caches: Box[]; fits: boolean } {
+  const { radius, cacheWidth, mayCoverLines } = sizes;
+  const gateSide = gates.some(({ x }) => x === area.left) ? -1 : 1;
 
-  // Try rings that leave height for caches above the servers, and then rings that don't, each in
-  // three rotations.
-  const rings = [cache, 0].flatMap((above) => {
+  for (const ring of candidateRings(count, area, gateSide, sizes)) {
+    if (overlaps({ nodes: ring, radius, noteRoom: 0 })) continue;
+    const lines = gates.map((gate) => lineToGate(gate, area, ring, radius));
+    // A server at the start of a line would seem to forward the messages of the others.
+    const startsAtServer = lines.some(([start]) => ring.some((server) => server === start));
+    if (startsAtServer && count > 1 && !mayCoverLines) continue;
+
+    const linesToAvoid = mayCoverLines ? [] : [...linksOf(ring), ...lines.flatMap(piecesOf)];
+    const caches = cacheWidth > 0 ? placeCaches(ring, area, linesToAvoid, sizes) : [];
+    if (caches !== undefined) return { ring, caches, fits: true };
+  }
+
+  const tight = { ...grow(area, -radius - 2), top: area.top + 2 * LOWERED + radius };
+  return { ring: ringIn(tight, count, GAP_AT.side, gateSide, radius), caches: [], fits: false };
+}
+
+/** The rotations of a ring, in full turns, by where they put a gap between two servers. */
+const GAP_AT = { side: 0, top: 0.25, bottom: 0.75 };
+
+/** Returns the ways to arrange the servers of a site, best first. */
+function candidateRings(
+  count: number,
+  area: Box,
+  gateSide: Side,
+  { radius, cacheWidth }: Sizes,
+): Point[][] {
+  const verticalInset = radius + BADGE + PADDING;
+  const cacheRoom = cacheWidth > 0 ? CACHE_HEIGHT + 2 : 0;
+  const farSide = gateSide === 1 ? -1 : 1;
+
+  // Prefer rings that also leave room for caches above the servers.
+  const rings = [cacheRoom, 0].flatMap((roomAbove) => {
     const inner = {
       left: area.left + radius + MARGIN,
       right: area.right - radius - MARGIN,
-      top: area.top + 2 * LOWERED + end + above,
-      bottom: area.bottom - end - cache,
+      top: area.top + 2 * LOWERED + verticalInset + roomAbove,
+      bottom: area.bottom - verticalInset - cacheRoom,
     };
     // In a flatter ring, a link would run through a server.
     const least = count > 2 ? MIN_RING_SIZE * radius : 0;
     if (Math.min(inner.right - inner.left, inner.bottom - inner.top) < least) return [];
-    return [0, 0.25, 0.75].map((turn) =>
-      ringIn(inner, count, turn, turn === 0 ? outward : -outward, radius),
-    );
+    return [
+      // A gap that faces the gate keeps the line to it clear of servers.
+      ringIn(inner, count, GAP_AT.side, gateSide, radius),
+      ringIn(inner, count, GAP_AT.top, farSide, radius),
+      ringIn(inner, count, GAP_AT.bottom, farSide, radius),
+    ];
   });
 
   // In a narrow area, the second of three moves down, so that its cache is below its link to the
@@ -350,18 +382,7 @@ function placeInArea(
   if (count === 3 && first && second && third)
     rings.splice(1, 0, [first, { ...second, y: third.y - CACHE_HEIGHT - CACHE_CLEARANCE }, third]);
 
-  for (const ring of rings) {
-    if (overlaps({ nodes: ring, radius, noteRoom: 0 })) continue;
-    const lines = gates.map((gate) => lineToGate(gate, area, ring, radius));
-    const endsAtServer = count > 1 && lines.some(([start]) => ring.some((at) => at === start));
-    if (endsAtServer && !sizes.mayCoverLines) continue;
-    const drawn = sizes.mayCoverLines ? [] : [...linksOf(ring), ...lines.flatMap(piecesOf)];
-    const caches = cacheWidth > 0 ? placeCaches(ring, area, drawn, sizes) : [];
-    if (caches) return { ring, caches };
-  }
-
-  const tight = { ...grow(area, -radius - 2), top: area.top + 2 * LOWERED + radius };
-  return { ring: ringIn(tight, count, 0, outward, radius) };
+  return rings;
 }
 
 /**
@@ -406,10 +427,10 @@ function placeCaches(
 }
 
 /**
- * Places servers on a ring. With `turn` at 0, a gap faces the other sites, so that no link to them
- * crosses a server.
+ * Places servers on a ring. Angles count from `startSide` over the top, and the gap before the
+ * first server is at `turn`.
  */
-function ringIn(box: Box, count: number, turn: number, outward: number, radius: number): Point[] {
+function ringIn(box: Box, count: number, turn: number, startSide: Side, radius: number): Point[] {
   const angles = Array.from(
     { length: count },
     (_, at) => ((at + 0.5) / count + turn) * 2 * Math.PI,
@@ -423,7 +444,7 @@ function ringIn(box: Box, count: number, turn: number, outward: number, radius: 
     return values.map((value) => (low + high) / 2 + part(value) * length);
   };
   const xs = spread(
-    angles.map((angle) => -outward * Math.cos(angle)),
+    angles.map((angle) => startSide * Math.cos(angle)),
     box.left,
     box.right,
   );

@@ -25,12 +25,19 @@ const { story, telling, ownWrites, recovery, session, scenarios, lessons, panel,
  * `changed`.
  */
 const run = $derived(story.view?.run);
-const whatIf = $derived(story.isOver && run === 'told' ? story.view?.whatIf : undefined);
+const isOriginalRunOver = $derived(story.isOver && run === 'told');
+const whatIf = $derived(isOriginalRunOver ? story.view?.whatIf : undefined);
+/** Whether the current step doesn't happen in this run, so that Next can't lead to it. */
+const isStepUnreachable = $derived(story.neverComes);
+/** Whether the steps on screen narrate a story or an action, and not an incident or a trace. */
+const isNarrated = $derived(story.isTold);
+
 /** The id of the story, if it comes with the playground. */
 const builtInId = $derived(
   story.generated ? undefined : STORY_ORDER.find((id) => id === scenarios.basis),
 );
 const isActionWalkthrough = $derived(story.generated?.of === 'actions');
+const isWalkthroughOver = $derived(isActionWalkthrough && story.isOver);
 const next = $derived(scenarios.builtIn.find(({ id }) => id === storyAfter(builtInId)));
 /** The short lesson "Your turn" that is offered at the story's end. */
 const turn = $derived(
@@ -39,14 +46,14 @@ const turn = $derived(
 /** Small screens have one row for all buttons. */
 const isSmall = $derived(phone.current || flat.current);
 const isCrowded = $derived(isSmall && (run === 'changed' || turn));
-const offersTrust = $derived(recovery.view?.trusted != null);
+/** A recovery from a snapshot can be shown with or without the bug of trusting it unchecked. */
+const offersSnapshotWhatIf = $derived(recovery.view?.trusted != null);
 
 $effect(() => {
-  if (builtInId && story.isOver && run === 'told') untrack(() => lessons.complete(builtInId));
+  if (builtInId && isOriginalRunOver) untrack(() => lessons.complete(builtInId));
 });
 
-const hasEnded = $derived(isActionWalkthrough && story.isOver);
-const repeat = $derived(session.shown.trace?.failure?.repeat);
+const repeatCommand = $derived(session.shown.trace?.failure?.repeat);
 
 /** Copies a command, and shows it in the notice because it comes from an untrusted file. */
 async function copyCommand(command: string): Promise<void> {
@@ -71,7 +78,7 @@ function done(): void {
     ''}
   label={isActionWalkthrough ? 'Steps after the action' : 'Steps of the story'}
   list={story}
-  repeatsTitle={story.isTold}
+  repeatsTitle={isNarrated}
 >
   {#snippet step(place: number)}
     {#if place === story.at}
@@ -108,17 +115,17 @@ function done(): void {
           </div>
         {/if}
       {/if}
-      {#if hasEnded && telling.canContinue}
+      {#if isWalkthroughOver && telling.canContinue}
         <button class="link" onclick={() => telling.lookFurther()}>Look further ahead</button>
       {/if}
-      {#if hasEnded && ownWrites.resting}
+      {#if isWalkthroughOver && ownWrites.resting}
         {@const id = ownWrites.resting}
         <p class="soft">
           c{id} rests, so you see only your own writes.
           <button class="link" onclick={() => ownWrites.wake(id)}>Let c{id} write again</button>
         </p>
       {/if}
-      {#if hasEnded && telling.needsRescue}
+      {#if isWalkthroughOver && telling.needsRescue}
         <p>
           If their data is gone for good,
           <a href="docs/operate/backup.html#rescue" target="_blank" rel="noopener">a rescue</a>
@@ -128,17 +135,17 @@ function done(): void {
     {/if}
   {/snippet}
   {#snippet below()}
-    {#if hasEnded && telling.experiments.length > 0}
+    {#if isWalkthroughOver && telling.experiments.length > 0}
       <Experiments />
     {/if}
   {/snippet}
   {#snippet offer()}
-    {#if offersTrust}
+    {#if offersSnapshotWhatIf}
       <button class="link wide" onclick={() => recovery.switchTrust()}>
         What if it {recovery.view?.trusted ? 'checked' : 'trusted'} the snapshot?
       </button>
     {:else if story.written?.run === 'changed'}
-      <button class="wide {story.neverComes ? 'solid' : 'link'}" onclick={returnToStory}>
+      <button class="wide {isStepUnreachable ? 'solid' : 'link'}" onclick={returnToStory}>
         Back to the story
       </button>
     {:else if turn}
@@ -150,14 +157,14 @@ function done(): void {
   {#snippet forward()}
     {#if isActionWalkthrough}
       <span class="row">
-        {#if !(isSmall && offersTrust)}
+        {#if !(isSmall && offersSnapshotWhatIf)}
           <button class="quiet" onclick={() => telling.playOn()}>Play on</button>
         {/if}
         <!-- Nothing takes the place of Next, so that one click too many changes nothing. -->
         <button
           class="solid"
-          class:over={hasEnded}
-          disabled={hasEnded}
+          class:over={isWalkthroughOver}
+          disabled={isWalkthroughOver}
           data-next-step
           onclick={() => story.forward()}
         >
@@ -165,13 +172,15 @@ function done(): void {
         </button>
       </span>
     {:else if !story.isOver || whatIf}
-      {#if !story.neverComes}
+      {#if !isStepUnreachable}
         <button class={story.asks ? 'quiet' : 'solid'} onclick={() => story.forward()}>
           {story.asks ? 'Skip' : 'Next'}
         </button>
       {/if}
-    {:else if repeat}
-      <button class="quiet" onclick={() => copyCommand(repeat)}>Copy command to repeat</button>
+    {:else if repeatCommand}
+      <button class="quiet" onclick={() => copyCommand(repeatCommand)}>
+        Copy command to repeat
+      </button>
     {:else if builtInId === undefined}
       <button class="quiet" onclick={done}>Done</button>
     {:else if next === undefined}
