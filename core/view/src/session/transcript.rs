@@ -65,7 +65,7 @@ struct Command {
     /// For a blocking command, each change in the number of its open requests to the cluster.
     requests: Vec<RequestCount>,
     /// The step in which a blocking command first found nothing.
-    slept_at: Option<u64>,
+    found_nothing_at: Option<u64>,
     ended: Option<CommandEnd>,
 }
 
@@ -102,20 +102,9 @@ struct Output {
 impl Transcripts {
     /// Adds a step's traffic. `world` is the state after the step.
     pub(super) fn observe(&mut self, world: &World, step: &Step) {
-        let mut inputs = Vec::new().into_iter();
-        let mut sender = None;
-        if let Cause::Action(action) = &step.cause
-            && let Action::Send {
-                client,
-                lines,
-                connection: PROMPT,
-                ..
-            } = &**action
-        {
-            sender = Some(*client);
-            inputs = lines.clone().into_iter();
-        }
-
+        let (sender, inputs) = prompt_input(step).unzip();
+        // Each `Traffic::Sent` consumes one input. Those that remain reached no server.
+        let mut inputs = inputs.unwrap_or_default().into_iter();
         for event in step.traffic() {
             if event.connection == PROMPT {
                 let transcript = self.0.entry(event.client).or_default();
@@ -139,7 +128,7 @@ impl Transcripts {
             lines.truncate(lines.partition_point(|line| line.step <= step));
             for command in lines.iter_mut().filter_map(Line::command_mut) {
                 command.requests.retain(|count| count.step <= step);
-                command.slept_at.take_if(|at| *at > step);
+                command.found_nothing_at.take_if(|at| *at > step);
                 command.ended.take_if(|end| end.step > step);
             }
         }
@@ -194,7 +183,7 @@ impl Transcript {
                 sent: step.time,
                 state: self.state(),
                 requests: Vec::new(),
-                slept_at: None,
+                found_nothing_at: None,
                 ended: None,
             }),
             Traffic::Reply(encoded) => {
@@ -206,7 +195,7 @@ impl Transcript {
                     state: world.connection(client, PROMPT).unwrap_or_default(),
                     applied: applied.unwrap_or(Index::ZERO),
                 };
-                if let Some(oldest) = self.open_commands().last() {
+                if let Some(oldest) = self.oldest_open_command() {
                     oldest.ended = Some(CommandEnd {
                         step: step.number,
                         reply: Some(reply.into()),
@@ -241,6 +230,10 @@ impl Transcript {
         newest_first.take_while(|command| command.ended.is_none())
     }
 
+    fn oldest_open_command(&mut self) -> Option<&mut Command> {
+        self.open_commands().last()
+    }
+
     /// Returns the connection's state after its latest reply.
     fn state(&self) -> ConnectionState {
         let mut lines = self.0.iter().rev();
@@ -264,7 +257,7 @@ impl Transcript {
             ClosedBy::CutOff(why) => format!("{server} closed the connection: {why}."),
             _ => format!("{server} closed the connection."),
         };
-        let doubt = if waiting(&self.0, step).is_some_and(|command| !command.sleeps(step)) {
+        let doubt = if waiting(&self.0, step).is_some_and(|command| !command.is_idle(step)) {
             " The last command may or may not have run."
         } else {
             ""
@@ -272,36 +265,60 @@ impl Transcript {
         format!("{cause}{doubt} The next command connects again.")
     }
 
-    /// Tracks a blocking command's requests. The connection is also blocked while its server tries
-    /// to pop an element, so the command sleeps only once that attempt has failed.
+    /// Records how many requests to the cluster a blocking command has open, and when it first
+    /// found nothing. `is_blocked` alone doesn't tell, because it is also set during an attempt.
     fn track_blocking(&mut self, world: &World, step: &Step, client: ClientId) {
         let state = world.connection(client, PROMPT);
         if !state.is_some_and(|state| state.is_blocked) {
             return;
         }
-        let Some(command) = self.open_commands().last() else {
+        let Some(command) = self.oldest_open_command() else {
             return;
         };
 
-        let before = command.open_requests(step.number);
-        let events = step.events.iter();
-        let open = events.fold(before, |open, event| match client_event(event, client) {
-            Some(ClientEvent::Invoked(operation)) if is_redis(operation) => open + 1,
-            Some(ClientEvent::Answered(answered)) if is_redis(&answered.operation) => {
-                open.saturating_sub(1)
-            }
-            _ => open,
-        });
-        if open != before {
+        let open_before = command.open_requests(step.number);
+        let open = open_requests_after(step, client, open_before);
+        if open != open_before {
             command.requests.push(RequestCount {
                 step: step.number,
                 open,
             });
         }
         if open == 0 {
-            command.slept_at.get_or_insert(step.number);
+            command.found_nothing_at.get_or_insert(step.number);
         }
     }
+}
+
+/// Returns the client and its lines, if the step was caused by typing at a prompt.
+fn prompt_input(step: &Step) -> Option<(ClientId, Vec<String>)> {
+    let Cause::Action(action) = &step.cause else {
+        return None;
+    };
+    match &**action {
+        Action::Send {
+            client,
+            lines,
+            connection: PROMPT,
+            ..
+        } => Some((*client, lines.clone())),
+        _ => None,
+    }
+}
+
+/// Returns how many Redis requests of the client are open after the step.
+fn open_requests_after(step: &Step, client: ClientId, open_before: u32) -> u32 {
+    let mut open = open_before;
+    for event in &step.events {
+        match client_event(event, client) {
+            Some(ClientEvent::Invoked(operation)) if is_redis(operation) => open += 1,
+            Some(ClientEvent::Answered(answered)) if is_redis(&answered.operation) => {
+                open = open.saturating_sub(1);
+            }
+            _ => {}
+        }
+    }
+    open
 }
 
 fn client_event(event: &SimEvent, client: ClientId) -> Option<&ClientEvent> {
@@ -333,11 +350,11 @@ fn waiting(lines: &[Line], step: u64) -> Option<&Command> {
 /// Returns the latest step up to `step` that changed the lines, or 0.
 fn changed_at(lines: &[Line], step: u64) -> u64 {
     let mut ends = commands(lines).filter_map(|command| Some(command.ended.as_ref()?.step));
-    let slept_at = waiting(lines, step).and_then(|command| command.slept_at);
+    let found_nothing_at = waiting(lines, step).and_then(|command| command.found_nothing_at);
     let changes = [
         lines.last().map(|line| line.step),
         ends.find(|at| *at <= step),
-        slept_at.filter(|at| *at <= step),
+        found_nothing_at.filter(|at| *at <= step),
     ];
     changes.into_iter().flatten().max().unwrap_or(0)
 }
@@ -357,7 +374,7 @@ fn caption(client: ClientId, lines: &[Line], step: u64) -> Option<String> {
                     }),
                 ..
             }) if *at == step => Some(words::reply(client, &reply.output.encoded)),
-            LineKind::Command(command) if command.slept_at == Some(step) => {
+            LineKind::Command(command) if command.found_nothing_at == Some(step) => {
                 Some(words::waits(client))
             }
             _ if line.step != step => None,
@@ -393,6 +410,7 @@ impl Command {
         end.reply.as_deref()
     }
 
+    /// Tells whether the command has not ended by this step, be it a blocking one or not.
     fn waits(&self, step: u64) -> bool {
         self.ended.as_ref().is_none_or(|end| end.step > step)
     }
@@ -402,13 +420,18 @@ impl Command {
         latest.map_or(0, |count| count.open)
     }
 
-    /// Tells whether a blocking command has found nothing, and has no request to the cluster open.
-    fn sleeps(&self, step: u64) -> bool {
-        self.slept_at.is_some_and(|at| at <= step) && self.open_requests(step) == 0
+    fn has_found_nothing(&self, step: u64) -> bool {
+        self.found_nothing_at.is_some_and(|at| at <= step)
     }
 
+    /// Tells whether a blocking command is between attempts, so that it can't be taking effect.
+    fn is_idle(&self, step: u64) -> bool {
+        self.has_found_nothing(step) && self.open_requests(step) == 0
+    }
+
+    /// Returns what an open command waits for. It is an element only once an attempt found none.
     fn awaited(&self, step: u64) -> Awaited {
-        if self.slept_at.is_none_or(|at| at > step) {
+        if !self.has_found_nothing(step) {
             return Awaited::Reply;
         }
         let words = split_line(self.input.as_bytes()).unwrap_or_default();
@@ -513,7 +536,7 @@ impl Session {
         let state = state.unwrap_or_default();
 
         let command = waiting(connection_lines, step);
-        let is_busy = command.is_some_and(|command| !command.sleeps(step));
+        let is_busy = command.is_some_and(|command| !command.is_idle(step));
         let is_listening = command.is_some() || is_subscribed(state);
         let now = self.timeline.cursor();
         let may_hear = |server| transcripts.may_wake(id, world.node(server), step, now);

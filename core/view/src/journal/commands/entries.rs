@@ -24,7 +24,7 @@ const MAX_EQUAL: usize = 256;
 impl Command {
     /// Tells whether it is a write that has ended without a reply by this time.
     pub fn is_lost(&self, now: Instant) -> bool {
-        self.writes && self.is_uncertain() && self.ended <= Some(now)
+        self.writes && self.is_uncertain() && self.ended.is_some_and(|ended| ended <= now)
     }
 
     /// Says what is known at this time of its entry: `entry 13`, `never applied`.
@@ -51,7 +51,7 @@ impl Command {
 
     /// Tells whether the connection's server withholds this result and may retry the command, as
     /// after a blocking pop that found nothing.
-    fn waits_after(&self, applied: &Applied) -> bool {
+    fn may_retry_after(&self, applied: &Applied) -> bool {
         let may_block = self
             .row()
             .is_some_and(|row| row.flags.contains(&Flag::Blocking));
@@ -85,12 +85,13 @@ impl Commands {
 
     /// Assigns an applied entry to its command. Returns whether a command took it.
     pub fn apply(&mut self, entry: AppliedEntry, applied: &Applied) -> bool {
-        let Some(id) = self.command_of(applied) else {
+        let Some(id) = self.find_matching_command(applied) else {
             return false;
         };
         let command = &mut self.all[id];
-        let is_request = self.connections[command.connection].is_client;
-        if !is_request && command.waits_after(applied) {
+        let is_direct_request = self.connections[command.connection].is_client;
+        let may_be_retried = !is_direct_request && command.may_retry_after(applied);
+        if may_be_retried {
             return false;
         }
 
@@ -99,7 +100,11 @@ impl Commands {
         command.order = self.in_log_order.len();
         self.in_log_order.push(id);
         self.unapplied.remove(&(command.digest, id));
-        if command.ended.is_none() || is_request {
+
+        // A later reply may show that the entry belongs to an equal command. For a direct request,
+        // that holds even after its client has given up.
+        let may_be_corrected = command.ended.is_none() || is_direct_request;
+        if may_be_corrected {
             self.unconfirmed.insert((command.digest, id));
         }
         if command.writes {
@@ -117,7 +122,8 @@ impl Commands {
         true
     }
 
-    fn command_of(&self, applied: &Applied) -> Option<usize> {
+    /// Returns the id of the command that an entry belongs to, by the rules at the top of the file.
+    fn find_matching_command(&self, applied: &Applied) -> Option<usize> {
         let connection = |id: &usize| &self.connections[self.all[*id].connection];
         let sender = applied
             .origin
@@ -194,7 +200,8 @@ impl Commands {
         let Some((since, in_log)) = limit else { return };
         self.unsettled.retain(|id| {
             let command = &mut self.all[*id];
-            command.is_settled = command.ended < Some(since) && !in_log.contains(&command.digest);
+            let ended_earlier = command.ended.is_none_or(|ended| ended < since);
+            command.is_settled = ended_earlier && !in_log.contains(&command.digest);
             !command.is_settled
         });
     }
