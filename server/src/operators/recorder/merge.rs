@@ -16,9 +16,7 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 /// Sender, receiver and [`message_key`].
 type Key = (NodeId, NodeId, u32);
 
-/// For this many microseconds after a checkpoint, a sent message may repeat an unrecorded one, so
-/// its receiver's record does not wait for it. Messages that follow a request or a disk write are
-/// always new.
+/// For how long after a checkpoint a server may still resend a message from before its recording.
 const AFTER_CHECKPOINT_MICROS: u64 = 200_000;
 
 /// How many microseconds a live recording waits for the step that has sent a message.
@@ -80,6 +78,29 @@ struct InFlight {
     /// Its index among the messages of that record.
     index: usize,
     sent_at: u64,
+}
+
+/// A server's next record. The least one is ordered first, so the order of the fields matters.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Candidate {
+    /// Whether it receives a message whose sending is not ordered yet.
+    awaits_sender: bool,
+    time: u64,
+    node: NodeId,
+}
+
+impl Server {
+    /// Tells whether the record's messages may be copies of ones sent before the recording began.
+    fn may_repeat_unrecorded(&self, time: CalendarTime, record: &Record) -> bool {
+        let follows_checkpoint = self
+            .checkpoint
+            .is_some_and(|began| time.0 <= began + AFTER_CHECKPOINT_MICROS);
+        let causes_new_messages =
+            |input: &Input| matches!(input, Input::Request(_) | Input::Durable(_));
+        let sends_new_messages =
+            matches!(record, Record::Step(step) if step.inputs.iter().any(causes_new_messages));
+        follows_checkpoint && !sends_new_messages
+    }
 }
 
 impl Item {
@@ -144,11 +165,8 @@ impl Merger {
             server.checkpoint = begin.checkpoint.as_ref().map(|_| time.0);
         }
 
-        let is_new = |input: &Input| matches!(input, Input::Request(_) | Input::Durable(_));
-        let is_awaited = server
-            .checkpoint
-            .is_none_or(|began| time.0 > began + AFTER_CHECKPOINT_MICROS)
-            || matches!(record, Record::Step(step) if step.inputs.iter().any(is_new));
+        // The receiver of a repeated message must not wait for it: it may have got the first copy.
+        let is_awaited = !server.may_repeat_unrecorded(time, record);
         for key in &item.sent {
             self.messages.entry(*key).or_insert(Message {
                 is_awaited,
@@ -205,57 +223,80 @@ impl Merger {
     /// Orders the records up to this time. No earlier ones should be pushed afterwards.
     pub fn order(&mut self, until: CalendarTime) {
         loop {
-            let heads = self.servers.iter().filter_map(|(node, server)| {
-                let item = server.items.front()?;
-                let waits = item.received.iter().any(|key| {
-                    self.messages
-                        .get(key)
-                        .is_some_and(|message| message.is_awaited)
-                });
-                Some((waits, item.time + server.forward, *node))
-            });
-            // Prefer a record whose messages have been sent. If there is none, two messages have
-            // the same key, and the earliest record goes first.
-            let next = heads.filter(|(_, time, _)| *time <= until.0).min();
-            let limit = next.map_or(until.0, |(_, time, _)| time);
-            while self.outside.front().is_some_and(|item| item.time < limit) {
-                let item = self.outside.pop_front();
-                item.into_iter().for_each(|item| self.add(item));
-            }
-            let Some((_, time, node)) = next else { return };
-            if self.is_past_end(node)
-                || (until.0 - time < SENDER_TIMEOUT_MICROS && self.awaits_unwritten(node))
-            {
+            let Some(Candidate { time, node, .. }) = self.next_candidate(until) else {
+                self.add_outside_before(until.0);
+                return;
+            };
+            self.add_outside_before(time);
+
+            let is_recent = until.0 - time < SENDER_TIMEOUT_MICROS;
+            let sender_may_follow = is_recent && self.awaits_unwritten(node);
+            if self.is_past_end(node) || sender_may_follow {
                 return;
             }
+
             let server = self.servers.entry(node).or_default();
             let Some(mut item) = server.items.pop_front() else {
                 return;
             };
 
-            // Match each arrival with the latest copy sent, because earlier ones were probably
-            // lost.
-            let copies = Vec::from_iter(
-                item.received
-                    .iter()
-                    .filter_map(|key| self.messages.get_mut(key)?.copies.pop()),
-            );
-            let arrived = copies
-                .iter()
-                .map(|copy| copy.sent_at + 1)
-                .fold(time, u64::max);
-            server.forward += arrived - time;
-            item.time = arrived.max(self.latest);
-            for copy in copies {
-                if let Some(sender) = copy
-                    .record
-                    .checked_sub(self.written)
-                    .and_then(|at| self.ordered.get_mut(at))
-                {
-                    sender.delays[copy.index] = Some(item.time - copy.sent_at);
-                }
-            }
+            self.match_arrivals(&mut item, time);
             self.add(item);
+        }
+    }
+
+    /// Returns the earliest record up to `until` whose messages have been sent. If all wait for a
+    /// sender, as when two messages have the same key, it returns the earliest of them.
+    fn next_candidate(&self, until: CalendarTime) -> Option<Candidate> {
+        let is_awaited = |key: &Key| {
+            self.messages
+                .get(key)
+                .is_some_and(|message| message.is_awaited)
+        };
+        let candidates = self.servers.iter().filter_map(|(node, server)| {
+            let item = server.items.front()?;
+            Some(Candidate {
+                awaits_sender: item.received.iter().any(is_awaited),
+                time: item.time + server.forward,
+                node: *node,
+            })
+        });
+        candidates
+            .filter(|candidate| candidate.time <= until.0)
+            .min()
+    }
+
+    fn add_outside_before(&mut self, time: u64) {
+        while self.outside.front().is_some_and(|item| item.time < time)
+            && let Some(item) = self.outside.pop_front()
+        {
+            self.add(item);
+        }
+    }
+
+    /// Times a record that is due at `time` so that its messages arrive after they were sent. Puts
+    /// its server's clock forward as needed, and stores the delays in the senders' records.
+    fn match_arrivals(&mut self, item: &mut Item, time: u64) {
+        // Match each arrival with the latest copy sent, because earlier ones were probably lost.
+        let copies = Vec::from_iter(
+            item.received
+                .iter()
+                .filter_map(|key| self.messages.get_mut(key)?.copies.pop()),
+        );
+        let arrived = copies
+            .iter()
+            .map(|copy| copy.sent_at + 1)
+            .fold(time, u64::max);
+        self.servers.entry(item.node).or_default().forward += arrived - time;
+        item.time = arrived.max(self.latest);
+
+        for copy in copies {
+            // A sender's record that is already written can't be changed.
+            if let Some(index) = copy.record.checked_sub(self.written)
+                && let Some(sender) = self.ordered.get_mut(index)
+            {
+                sender.delays[copy.index] = Some(item.time - copy.sent_at);
+            }
         }
     }
 
