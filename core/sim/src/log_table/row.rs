@@ -68,36 +68,56 @@ impl<'a> RowText<'a> {
 
 /// Divides a row after its name, if it has one.
 fn split_name(text: &str) -> Option<(&str, &str)> {
-    let (cell, other_cells) = text.split_once(SEPARATORS).unwrap_or((text, ""));
-    if cell.contains([':', '=']) {
+    let (first_cell, other_cells) = text.split_once(SEPARATORS).unwrap_or((text, ""));
+    // `S1: 1 2` or `S1 = 1 2`
+    if first_cell.contains([':', '=']) {
         let (name, rest) = text.split_once([':', '='])?;
         return Some((name, rest.trim().strip_prefix(SEPARATORS).unwrap_or(rest)));
     }
 
-    // A list's label is a name, even if it is a number: `(a)`, `a)` or `1.`.
-    let word = cell.split([' ', '[']).next()?;
-    let is_label = word.len() > 1 && word.ends_with([')', '.']) && word != text;
-    // A first word such as `empty` or `down` describes the log, and is no name.
-    let is_of_log = words(word).all(|word| is_one_of(word, &NO_ENTRY) || is_one_of(word, &DOWN));
-    if is_of_log || !(is_label || word.contains(char::is_alphabetic)) {
+    let first_word = first_cell.split([' ', '[']).next()?;
+    let is_label = looks_like_list_label(first_word) && first_word != text;
+    let can_be_name = is_label || first_word.contains(char::is_alphabetic);
+    if !can_be_name || describes_log(first_word) {
         return None;
     }
 
-    // `Server 1 | 1 | 2` has a name of two words, but `S1 1, 2` has not.
-    let is_column = text[cell.len()..].starts_with(['|', '\t']);
-    let is_complete = is_label || word.len() == 1 || word.contains(|c: char| c.is_ascii_digit());
-    let name = if word.contains('(') {
+    // `S1 | 1 | 2`
+    if first_cell.trim() == first_word {
+        return Some((trim_label_suffix(first_word), other_cells));
+    }
+
+    // A number after `a)`, `A` or `S1` is a term, but after `Server` it may be part of the name.
+    let is_whole_name =
+        is_label || first_word.len() == 1 || first_word.contains(|c: char| c.is_ascii_digit());
+    let cell_has_terms = is_whole_name && words(first_cell).any(is_number);
+    let is_table_column = text[first_cell.len()..].starts_with(['|', '\t']);
+    if is_table_column && !cell_has_terms {
+        // `Server 1 | 1 | 2`
+        Some((first_cell, other_cells))
+    } else {
+        // `S1 1, 2`
+        Some((trim_label_suffix(first_word), &text[first_word.len()..]))
+    }
+}
+
+/// Tells whether a word is like `(a)`, `a)` or `1.`.
+fn looks_like_list_label(word: &str) -> bool {
+    word.len() > 1 && word.ends_with([')', '.'])
+}
+
+/// Turns `a)` and `a.` into `a`, but keeps `(a)`.
+fn trim_label_suffix(word: &str) -> &str {
+    if word.contains('(') {
         word
     } else {
         word.trim_end_matches([')', '.'])
-    };
-    if cell.trim() == word {
-        Some((name, other_cells))
-    } else if is_column && !(is_complete && words(cell).any(is_number)) {
-        Some((cell, other_cells))
-    } else {
-        Some((name, &text[word.len()..]))
     }
+}
+
+/// Tells whether a string has only words such as `empty` or `down`.
+fn describes_log(text: &str) -> bool {
+    words(text).all(|word| is_one_of(word, &NO_ENTRY) || is_one_of(word, &DOWN))
 }
 
 /// Reads the terms of one log.
