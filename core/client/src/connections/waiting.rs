@@ -53,23 +53,32 @@ impl<H: ConnectionHost> Connection<H> {
         }
         self.pause = Pause::Blocked(number);
         self.needs_cluster = true;
-        let connection = (self.id.0, self.last_write);
-        let command = (command, blocking);
-        shared.waits.begin(shared.now, connection, command, self.id);
+        shared.waits.begin(
+            shared.now,
+            (self.id.0, self.last_write),
+            (command, blocking),
+            self.id,
+        );
         if self.has_input_ended {
             self.end_input(shared);
         }
         Ok(Begun::Later)
     }
 
-    /// Handles the end of the client's input. A blocking command that has just begun gets one last
-    /// try, unless the input ended during a pause of this process. Any other wait ends.
+    /// Handles the end of the client's input. The client may be gone, so it must not go on waiting.
     pub(super) fn end_input(&mut self, shared: &mut Shared) {
         self.has_input_ended = true;
-        if self.is_unread() {
+        let ended_during_standstill = self.is_unread();
+        if ended_during_standstill {
+            // The client may have repeated its command at another server (see `standstill.rs`).
             self.lateness = Lateness::Ended;
             self.end_wait(shared);
-        } else if shared.waits.try_once(self.id.0) {
+            return;
+        }
+
+        // As in Redis, a blocking command that has just begun still takes what is there.
+        let gets_last_try = shared.waits.try_once(self.id.0);
+        if gets_last_try {
             shared.last_tries.insert(self.id);
         } else {
             self.end_wait(shared);
@@ -98,7 +107,11 @@ impl<H: ConnectionHost> Connection<H> {
         };
         self.pause = Pause::None;
         self.last_write = self.last_write.max(index);
-        self.leaves_at_cut_off |= answers.is_err();
+        if answers.is_err() {
+            // The cluster failed to answer, so `close_if_cut_off` may send the client elsewhere.
+            self.leaves_at_cut_off = true;
+        }
+
         let reply = match answers.map(|mut all| all.pop()) {
             Ok(None) => Vec::new(),
             Ok(Some(Answer::Found(Found::Replies(all)))) => all.concat(),
