@@ -111,7 +111,7 @@ fn a_server_starts_after_a_warning_and_status_takes_its_url() -> Result<()> {
     let address = format!("127.0.0.1:{}", cluster.port(1));
     let status =
         |url: &str| output(program().args(["status", "--address", &url.replace('*', &address)]));
-    ensure!(status("redis://*/0")?.contains(&format!("--address: n1 at {address}.")));
+    ensure!(status("redis://*/0")?.contains(&format!("--address): n1 at {address}.")));
     refused(status("rediss://*"), "pass --tls-dir");
     refused(status("redis://:secret@*"), "pass --password-file");
     refused(status("redis://*/3"), "can't select a database");
