@@ -99,15 +99,18 @@ impl Pace {
     /// How much of its timeout a write must have left when it is sent. Replies may become this slow
     /// before one is uncertain.
     fn reserve(&self) -> Duration {
-        if !Lane::BY_COST.contains(&self.lane) {
-            return self.standing_delay.times(2);
-        }
+        // Scripts and pops don't show their cost in advance, so they need a wider margin.
+        let factor = if Lane::BY_COST.contains(&self.lane) {
+            3
+        } else {
+            2
+        };
 
-        // Scripts and pops don't show their cost in advance, so they need a wider margin, even
-        // after a single slow reply. That reply may be due to a stall, so its effect is capped.
+        // The standing delay lags behind a growing queue, so the latest reply counts too. That may
+        // have met a single stall, so its effect is capped.
         let latest = self.latest_delay.unwrap_or_default();
         let after_latest = latest.times(3).min(Duration(self.request_timeout.0 / 2));
-        self.standing_delay.times(3).max(after_latest)
+        self.standing_delay.times(factor).max(after_latest)
     }
 
     /// The most operations in flight, not counting plain writes.
