@@ -545,7 +545,11 @@ fn a_deeply_nested_value_is_refused() {
     let deep = format!("{}{}", "[".repeat(50_000), "]".repeat(50_000));
     let events = in_turn(&[("write", &format!("#{{{deep} [{deep}]}}"), "nil")]);
     for form in [maps(&events).join("\n"), events] {
-        check(form, UNREADABLE, &["line 1", "nested more than 128 levels deep"]);
+        check(
+            form,
+            UNREADABLE,
+            &["line 1", "nested more than 128 levels deep"],
+        );
     }
 }
 
