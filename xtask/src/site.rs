@@ -31,7 +31,7 @@ pub(crate) const DIRECTORY_VARIABLE: &str = "FLOTILLA_SITE_DIR";
 const MADE_FROM: &str = ".made-from";
 
 /// The files and directories that decide what the site contains.
-const SOURCE: [&str; 12] = [
+const SOURCE: [&str; 13] = [
     ".cargo",
     "ARCHITECTURE.md",
     "CHANGELOG.md",
@@ -40,6 +40,7 @@ const SOURCE: [&str; 12] = [
     "core",
     "deploy/README.md",
     "docs",
+    "tests/README.md",
     "tests/scenarios",
     "web",
     "www",

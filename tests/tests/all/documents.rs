@@ -46,7 +46,7 @@ fn every_case_of_recovery_is_documented() {
             case.id, case.situation, case.outcome
         )
     };
-    let head = "case | what is found | outcome | why, and what you can do";
+    let head = "case | condition | outcome | explanation and remedy";
     let text = table(head, cases::all().iter().map(row));
     check("reference/recovery.md", "the cases", &text);
 }
@@ -69,12 +69,13 @@ fn every_action_is_documented() {
     check("reference/actions.md", "the actions", &text);
 }
 
-/// Describes the values of a field. Texts get no example, because none suits every field.
+/// Describes the values of a field. Strings get no example, because none suits every field.
 fn value(kind: FieldKind) -> String {
     match kind {
-        FieldKind::Text => "a text".into(),
-        FieldKind::Texts => "a list of texts".into(),
-        FieldKind::Count => "a whole number".into(),
+        FieldKind::Text => "a string".into(),
+        FieldKind::Texts => "a list of strings".into(),
+        FieldKind::Count => "a non-negative integer".into(),
+        FieldKind::Number => "an integer".into(),
         other => other.example(),
     }
 }
@@ -279,7 +280,7 @@ fn every_check_known_bug_and_mode_is_documented() {
             cited(invariant.source())
         )
     });
-    check(page, "the checks", &table("check | what must hold", checks));
+    check(page, "the checks", &table("invariant | definition", checks));
 
     let bug = |bug: &KnownBug| {
         format!(
@@ -311,7 +312,7 @@ fn every_check_of_a_trace_is_documented() {
             invariant.says()
         )
     });
-    let text = table("check | needs | what must hold", rows);
+    let text = table("invariant | required fields | definition", rows);
     check("reference/test-raft.md", "the checks", &text);
 }
 

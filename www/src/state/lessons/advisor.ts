@@ -50,7 +50,7 @@ export const lesson: Lesson = {
       text: [
         'The cache is full. The leader also plays each request on ten **shadow caches** without values. If one clearly misses less, its parameters go into the log.',
       ],
-      source: 'Flotilla architecture, eviction',
+      source: 'Flotilla manual, Eviction',
       endsOn: ['new-parameters'],
       note: cacheNote,
       shadows: true,
@@ -70,7 +70,7 @@ export const lesson: Lesson = {
       text: [
         'A server can use a service of yours instead. The leader then asks this **model** which keys are worth least. Click the model and watch.',
       ],
-      source: 'Flotilla architecture, eviction',
+      source: 'Flotilla manual, Eviction',
       endsOn: ['model-answered'],
       note: cacheNote,
       goals: [
@@ -95,7 +95,7 @@ export const lesson: Lesson = {
       text: [
         'Switch the model to "lies". It now recommends the keys that clients want most. Its answers look valid, so the leader follows them.',
       ],
-      source: 'Flotilla architecture, eviction',
+      source: 'Flotilla manual, Eviction',
       endsOn: ['removed'],
       goals: [
         {
@@ -118,7 +118,7 @@ export const lesson: Lesson = {
       text: [
         'Fewer reads find their key: see the hit rate below the model. But every eviction goes through the log, so all three servers drop the same keys. And no write waits for the model.',
       ],
-      source: 'Flotilla architecture, eviction',
+      source: 'Flotilla manual, Eviction',
       logs: true,
       endsOn: ['removed'],
       goals: [
@@ -157,7 +157,7 @@ export const lesson: Lesson = {
       text: [
         'Now pick an answer that can\'t be right, such as "not a number". The leader checks every answer and falls back to a fixed rule. After three bad answers, it stops asking for a while.',
       ],
-      source: 'Flotilla architecture, eviction',
+      source: 'Flotilla manual, Eviction',
       endsOn: ['model-paused'],
       goals: [
         {
@@ -185,7 +185,7 @@ export const lesson: Lesson = {
       text: [
         "Make the leader give up on a model that doesn't answer. Then repair the model, and play until the leader uses it again.",
       ],
-      source: 'Flotilla architecture, eviction',
+      source: 'Flotilla manual, Eviction',
       endsOn: ['model-back'],
       goals: [
         {
