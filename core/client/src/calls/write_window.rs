@@ -40,16 +40,16 @@ pub(super) struct Load {
 pub(super) struct OperationRoom {
     pub(super) limit: u64,
     pub(super) free: u64,
-
     /// A series with this many takes no further connection's writes.
     pub(super) longest_series: u64,
 }
 
 /// How long the writes in flight should take, if a single one takes `alone`. If that is long, as
-/// with slow syncs, a smaller window would not make them faster.
-fn allowed_delay(request_timeout: Duration, alone: Duration) -> Duration {
+/// with slow syncs, a smaller window would not make them faster, so this leaves time for
+/// `slow_writes` of them.
+fn allowed_delay(request_timeout: Duration, alone: Duration, slow_writes: u64) -> Duration {
     let fifth = request_timeout.0 / 5;
-    Duration((3 * alone.0).clamp(fifth, 2 * fifth))
+    Duration((slow_writes * alone.0).clamp(fifth, 2 * fifth))
 }
 
 #[derive(Clone, Debug)]
@@ -81,7 +81,6 @@ struct Write {
     sent_at: Instant,
     /// The writes that were in flight already.
     ahead: Load,
-
     /// The flow of each operation. It is empty in the lane of small writes, which are all plain.
     flows: Vec<Option<Flow>>,
     departure: Departure,
@@ -214,14 +213,12 @@ impl WriteWindow {
     }
 
     fn allowed_delay(&self) -> Duration {
-        allowed_delay(self.request_timeout, self.shortest_delay)
+        allowed_delay(self.request_timeout, self.shortest_delay, 3)
     }
 
-    /// Like [`allowed_delay`], but with room for two slow writes and not three, because the cost of
-    /// a script or pop is only an estimate.
+    /// The allowed delay for scripts and pops, which is lower because their cost is an estimate.
     fn allowed_operation_delay(&self) -> Duration {
-        let fifth = self.request_timeout.0 / 5;
-        Duration((2 * self.shortest_delay.0).clamp(fifth, 2 * fifth))
+        allowed_delay(self.request_timeout, self.shortest_delay, 2)
     }
 
     pub(super) fn on_sent(

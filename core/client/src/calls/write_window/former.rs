@@ -152,7 +152,7 @@ impl WriteWindow {
             operations: write.load.operations,
             executed_before: write.former.executed,
             delay,
-            allowed_delay: allowed_delay(self.request_timeout, self.former.operation_delay),
+            allowed_delay: allowed_delay(self.request_timeout, self.former.operation_delay, 3),
             sustained_delay: self.former.sustained_delay.get(),
             is_overloaded: self.is_overloaded(write.lane),
         };
