@@ -513,7 +513,7 @@ const COMMANDS: readonly Command[] = [
   }),
   panelCommand('bugs', 'Injected bugs', Bug, {
     key: 'B',
-    keywords: 'known bugs mutants break raft mistakes turn off',
+    keywords: 'mutants break raft mistakes turn off',
   }),
   panelCommand('rule', 'Write a rule', PencilLine, {
     keywords: 'test my own vote append commit expression',
