@@ -1,5 +1,5 @@
 //! What a read costs: through the log, by a majority (ReadIndex), by lease, and stale. The
-//! simulation gives messages between servers and latency, with links of 1 and 50 ms. A loop in
+//! simulation gives messages between servers and latency, with links of 1, 10 and 50 ms. A loop in
 //! memory gives the CPU time of all servers together.
 
 use bytes::Bytes;
@@ -23,7 +23,7 @@ pub(crate) fn compare(reads: u64, rounds: usize) {
         "{:>8} {:<8} {:>16} {:>16} {:>16}",
         "link", "path", "messages/read", "client sees", "at the leader"
     );
-    for link in [Duration::millis(1), Duration::millis(50)] {
+    for link in [1, 10, 50].map(Duration::millis) {
         for path in ReadPath::ALL {
             let cost = simulate(link, *path);
             println!(
