@@ -86,7 +86,7 @@ impl Address {
         for (from, to) in old.mentions().iter().zip(self.mentions()) {
             text = text.replace(from, &to);
         }
-        let links = format!("**[Open the page]({site})** · [Read the manual]({site}docs/)");
+        let links = format!("**[Open the playground]({site})** · [Read the manual]({site}docs/)");
         text.replace(&format!("\n{PLACEHOLDER}"), &format!("\n{links}"))
     }
 }
@@ -154,7 +154,7 @@ cargo install --locked --path tools
         let expected = r#"
 repository = "https://example.org/b"
 homepage = "https://example.com/"
-**[Open the page](https://example.com/)** · [Read the manual](https://example.com/docs/)
+**[Open the playground](https://example.com/)** · [Read the manual](https://example.com/docs/)
 cargo install --locked --git https://example.org/b flotilla --features page
 cargo install --locked --git https://example.org/b flotilla-tools
 [Home](https://example.com/?home), served at http://localhost:7878/"#;

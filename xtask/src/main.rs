@@ -39,100 +39,106 @@ use system::{C_COMPILER, CHROMIUM, ETCD, MICROMAMBA, MINGW, NODE, Need, PROTOC, 
 const USAGE: &str = "\
 Usage: cargo xtask COMMAND
 
-  play            Build the page, serve it on this machine and open it in the browser
-    --port N        Serve on port N (without it: 7878, or the next free port)
-    --real          Start three real servers, and print the address of a page that shows them.
-                    --port N is then the first server's
-    --no-open       Print the address, open no browser
-    --fast          Use only the unoptimized core, which checks assertions. Without it, the
-                    optimized core follows in the background
-    --verbose       Print all output of the compilers and tools
-  test            Run the native tests, WebAssembly in Node.js, and the page's main paths
-    --all           Also the lints, other people's programs, long simulations and all tests of
-                    the page; `upgrade`, `package`, `windows`, `soak` and `fuzz` are apart
-    --rest          Only the stages that --all adds
-    --quick         All stages that need no browser and no build for publishing
-    --only STAGE    Run only this stage; repeat it for more than one: fmt, clippy, doc, native,
-                    long, external, sweep, wasm-node, wasm-long, wasm-browser, wasm-size,
-                    page-check, page-main, page-e2e
-    --shard I/N     All stages, but of page-e2e only part I of N
-    --verbose       Print all output, which otherwise only a failure does
-  packages        Print the Debian or Ubuntu packages that `test --all` needs and this machine lacks
-  build           Write the page and the manual for publishing to dist/
-    --if-changed    Do nothing if dist/ was built from the same source
-  address REPOSITORY
-                  Set where the project is published, such as https://github.com/OWNER/NAME
-    --site ADDRESS  Where its site is (without it: on GitHub Pages)
+Build and test:
+  play            Build the playground, serve it locally and open it in a browser
+    --port N        Listen on port N [default: 7878, or the next free port]
+    --real          Start three real servers and print the URL of their live view.
+                    --port then sets the first server's port
+    --no-open       Print the URL without opening a browser
+    --fast          Use only the unoptimized core, which has debug assertions, and skip the
+                    optimized build that otherwise runs in the background
+    --verbose       Show all compiler and tool output
+  test            Run the native tests, the WebAssembly tests and the playground's smoke tests
+    --all           Also run lints, third-party compatibility tests, long simulations and all
+                    playground tests, but not `upgrade`, `package`, `windows`, `soak` or `fuzz`
+    --rest          Run only the stages that --all adds
+    --quick         Run all stages that need neither a browser nor a production build
+    --only STAGE    Run only this stage (repeatable): fmt, clippy, doc, native, long, external,
+                    sweep, wasm-node, wasm-long, wasm-browser, wasm-size, page-check, page-main,
+                    page-e2e
+    --shard I/N     Run all stages, but only shard I of N of page-e2e
+    --verbose       Show the output of passing stages too
+  packages        List the missing Debian or Ubuntu packages that `test --all` needs
+  build           Write a production build of the playground and the manual to dist/
+    --if-changed    Skip the build if dist/ is up to date
+  bless           Regenerate the expected test results and the manual's generated tables
+  shots           Retake the screenshots in docs/
 
-  run FILE        Run a scenario file and print what happens
-  sweep           Try random runs until a check fails, then shrink that run
-  mutants         Try random runs with each injected bug until a check catches it
+Simulate and analyze:
+  run FILE        Simulate a scenario file and print its events
+  summary FILE    List the incidents in a recording or a scenario
+  compare FILE    Compare two variants of a scenario or a recorded incident
+  sweep           Run randomized simulations until an invariant is violated, then shrink that run
+  mutants         Verify that the invariants catch each injected bug
   long            Run one cluster for days of simulated time
-  soak            Kill, pause and wipe real servers under load, and check every answer.
-                  With --lasting: faults that last, such as a disk that hangs
-  upgrade         Replace the servers of each earlier release one by one under load, and
-                  check every answer. Also runs `interface`
-  interface       Compare the public Rust interface of the libraries with each release from
-                  0.2.0 on, and compile the programs of 0.3.0 with today's core
-    --against NAME  Only with this release
-  package         Package the server with the page, install it outside the checkout, and try
-                  `flotilla dev` and `flotilla play`
-  windows         On Linux, build the server and the tools for Windows, and try them under Wine
-  inspect DIR     Print what a server's data directory contains, without changing it
+  inspect DIR     Show the contents of a server's data directory, without modifying it
   check-history FILE
-                  Say whether a history of any key-value store is linearizable
-  logs FILE       Say whether Raft can produce some logs, who can win, and which entries are safe
-  summary FILE    Print the incidents of a recording or a scenario
-  compare FILE    Run a scenario or an incident with two settings, and print what differs
-  grade EXERCISE FOLDER
-                  Replay the students' answers to an exercise, and print their points
+                  Check whether a history from any key-value store is linearizable
+  logs FILE       Analyze Raft logs: whether they can occur, who can win, and which entries are safe
+  grade EXERCISE DIR
+                  Grade students' submissions by replaying them
   test-raft -- PROGRAM
-                  Run your own Raft as a cluster with faults, and shrink its first failure
-  bench           Measure what a write costs, the simulation and the page
-  bench consensus Measure consensus beside raft-rs
-  bench reads     Measure each kind of read
+                  Test your own Raft under injected faults, and shrink its first failure
+
+Prepare a release:
+  soak            Kill, pause and wipe real servers under load, and verify every reply
+    --lasting       Inject persistent faults, such as a hung disk
+  fuzz [TARGET]   Fuzz one of the targets in fuzz/fuzz_targets [default: all]
+    --seconds N     Duration per target [default: 30]
+  upgrade         Test a rolling upgrade from each earlier release under load, then run `interface`
+  interface       Check the public Rust API for breaking changes against each release since 0.2.0,
+                  and compile the programs of 0.3.0 against the current core
+    --against NAME  Check against this release only
+  package         Package the server with the playground, install it outside the checkout, and test
+                  `flotilla dev` and `flotilla play`
+  windows         Cross-compile the server and the tools on Linux, and test them under Wine
+  address REPOSITORY
+                  Set the project's repository URL, such as https://github.com/OWNER/NAME
+    --site URL      The URL of the published site [default: the repository's GitHub Pages]
+
+Benchmark:
+  bench           Measure the cost of a write, the simulator and the playground
+  bench consensus Compare the Raft core with raft-rs
+  bench reads     Compare the read modes
   bench simulation
-                  Measure the simulation, native and in WebAssembly
-  bench hit-ratio Measure eviction policies
-  bench server    Measure three servers beside etcd and Redis
-    --work          Only their processor time, messages and failover
+                  Measure simulation speed, natively and in WebAssembly
+  bench hit-ratio Compare the hit ratios of the eviction policies
+  bench server    Compare a three-server cluster with etcd and Redis
+    --work          Measure only CPU time, message counts and failover time
     --against PROGRAM
-                    Only the loads, in turn with another build of the server, or with `redis`.
-                    With `unrecorded`, servers that record are compared with servers that don't
+                    Run only the workloads, alternating with another server binary or with `redis`
+    --against unrecorded
+                    Compare servers with recording enabled and disabled
     --against single-redis
-                    Only one server and one Redis, without pipelines
+                    Compare a single server with a single Redis, without pipelining
     --against replicated-redis
-                    Only the disk's limit, and Valkey 9.1 with two replicas and WAITAOF
-    --only TEXT     Of those loads, only the rows that contain TEXT
-  bench scale     Measure a million keys and ten million, beside Redis. It needs 16 GB of memory
-  bench catch-up  Measure how an empty server catches up behind a slow link, under writes
-    --megabytes N   The size of the data (without it: 100)
-    --mbits LIST    The bandwidths in Mbit/s (without it: 8,50)
+                    Measure the disk's limit, and compare with Valkey 9.1 (two replicas, WAITAOF)
+    --only TEXT     With --against, run only the workloads whose name contains TEXT
+  bench scale     Compare with Redis at one million and ten million keys (needs 16 GB of memory)
+  bench catch-up  Measure how fast an empty server catches up over a slow link, under write load
+    --megabytes N   Dataset size [default: 100]
+    --mbits LIST    Link bandwidths in Mbit/s [default: 8,50]
     --round-trips LIST
-                    In milliseconds (without it: 0,100)
-    --writes N      Values of 10 kB in a second (without it: 10)
-  bench overload  Count successes, errors and lost writes while clients fill the links or the processor
-    --loads LIST    Of requests, replies and scripts (without it: all)
-    --clients LIST  How many (without it: 3,30,100)
-    --at LIST       Their server (without it: leader,follower)
-    --seconds N     For each row (without it: 10)
-    --turns N       Of the loop in a script (without it: 10000000)
-    --kill          Kill the leader in the middle of each row
-    --program PATH  Another build of the server
-  bench types     Measure large hashes, lists, sets, sorted sets and streams, beside Redis
-    --members N     Only with N members (without it: 100,000 and a million)
+                    Round-trip times in milliseconds [default: 0,100]
+    --writes N      Writes of 10 kB per second [default: 10]
+  bench overload  Count successes, errors and lost writes under network, CPU or disk overload
+    --loads LIST    Workloads [default: requests,replies,scripts,replies-and-cheap,one-slow-script]
+                    Also available: scripts-and-cheap, bursts, disk-stalls, slow-disks
+    --clients LIST  Client counts [default: 3,30,100]
+    --at LIST       The server that the clients connect to [default: leader,follower]
+    --seconds N     Duration of each run [default: 10]
+    --turns N       Loop iterations in each slow script [default: 10000000]
+    --kill          Kill the leader halfway through each run
+    --program PATH  Benchmark another server binary
+  bench types     Compare with Redis on large hashes, lists, sets, sorted sets and streams
+    --members N     Collection size [default: both 100000 and 1000000]
   bench trace FILE
-                  Replay a trace through real servers, beside Redis
-  bench page      Measure the page in a browser
-    --minutes N     Watch its memory for N minutes (without it: 1)
-    --only NAME     Run only the measurements with NAME in their title
-  fuzz [TARGET]   Give generated input to one or all of the targets in fuzz/fuzz_targets
-    --seconds N     Seconds for each target (without it: 30)
+                  Replay a cache trace against real servers and against Redis
+  bench page      Measure the playground in a browser
+    --minutes N     How long to track its memory usage [default: 1]
+    --only NAME     Run only the benchmarks whose title contains NAME
 
-  bless           Record the expected results and the generated tables again
-  shots           Take the pictures in docs/ again
-
-`run`, `summary`, `compare`, `sweep`, `mutants`, `long`, `soak`, `inspect`, `check-history`, `logs`, `grade`, `test-raft` and `bench hit-ratio` explain their options with --help.
+The simulation and analysis commands, `soak` and `bench hit-ratio` list their options with --help.
 ";
 
 // Makes Cargo rebuild this program in a moved or copied clone, because it has the clone's path.
@@ -319,7 +325,7 @@ fn run() -> Result<()> {
 fn project_shell() -> Result<Shell> {
     let sh = Shell::new()?;
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent();
-    sh.change_dir(root.context("xtask is a folder of the project")?);
+    sh.change_dir(root.context("xtask is a directory in the project")?);
     Ok(sh)
 }
 
