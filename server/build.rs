@@ -107,7 +107,7 @@ fn build(copy: &Path) -> Result<PathBuf> {
     for (name, _) in env::vars_os() {
         if of_server
             .iter()
-            .any(|it| name.to_string_lossy().starts_with(it))
+            .any(|prefix| name.to_string_lossy().starts_with(prefix))
         {
             xtask.env_remove(name);
         }

@@ -165,7 +165,7 @@ const KEPT: &str = with_header!(
     expect = { equal = true, keys = 60 }"
 );
 
-/// Only an injected bug makes this check fail.
+/// Tests that unbounded log growth violates `WithinBounds`. Only an injected bug causes it.
 #[test]
 fn a_log_that_is_never_compacted_fails_within_bounds() {
     let broken = |text: &str| unexpected(run(text).world(), run(text).observer());

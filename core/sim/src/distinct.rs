@@ -2,8 +2,8 @@
 
 use flotilla_types::Set;
 
-/// Counts the distinct numbers of each cluster, which come roughly in order.
-/// Only the newest ones are remembered, so a very late repetition counts again.
+/// Counts the distinct numbers of each cluster, which come roughly in order. The counter remembers
+/// only the newest numbers, so a very late duplicate is counted again.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DistinctCounter {
     count: u64,

@@ -27,7 +27,8 @@ pub struct LastStart {
     pub disk: SimDisk,
     /// The highest commit index of the running servers: the server has to catch up to it.
     pub cluster_commit: Index,
-    /// With an injected bug: the snapshot that the server used without a check, and its cluster.
+    /// The position and cluster of a snapshot that the server used without validating it. Only an
+    /// injected bug sets this.
     pub trusted: Option<(Position, ClusterId)>,
     pub error: Option<StartError>,
 }

@@ -8,6 +8,7 @@ use anyhow::{Result, ensure};
 use clap::Args;
 use flotilla_storage::inspection::{DirectoryInspection, is_damage};
 use flotilla_storage::{Disk, Finding, Identity, survey};
+use flotilla_types::words::count_in_digits;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
@@ -65,15 +66,15 @@ fn file(args: &Inspect) -> Result<()> {
     }
 
     print(&format!(
-        "A backup of cluster {} after entry {}, at level {}, {} h {} min old.\n{} keys in {} bytes, and {} scripts.\nSound: its checksum is correct.\n",
+        "A backup of cluster {} after entry {}, at level {}, {} h {} min old.\n{} in {} bytes, and {}.\nSound: its checksum is correct.\n",
         saved.cluster,
         saved.entry,
         cache.level(),
         minutes / 60,
         minutes % 60,
-        cache.len(),
+        count_in_digits(cache.len() as u64, "key"),
         cache.bytes(),
-        cache.scripts().count()
+        count_in_digits(cache.scripts().count() as u64, "script")
     ));
     Ok(())
 }

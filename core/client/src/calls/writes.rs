@@ -255,11 +255,11 @@ impl<W> Calls<W> {
     /// Sends a write that only acknowledges the answers so far.
     pub(super) fn send_acknowledgment(&mut self, now: Instant) {
         let id = self.client.call(now, Call::Write(ping()), &mut self.output);
-        let nobody = Writers {
+        let no_writers = Writers {
             waiters: Vec::new(),
             is_series: false,
         };
-        self.in_flight.insert(id, InFlight::Writes(nobody));
+        self.in_flight.insert(id, InFlight::Writes(no_writers));
     }
 
     /// Adapts the length of a series to how many of `sent` operations were answered. After large

@@ -36,27 +36,27 @@ described! {
     #[cfg_attr(feature = "typescript", serde(tag = "do", rename_all = "snake_case"))]
     #[strum(serialize_all = "snake_case")]
     pub enum Action {
-        /// Crashes a server: it loses its memory and the data that its disk has not stored.
+        /// Crashes a server: it loses its memory and any unsynced data.
         Crash {
             node: NodeId,
-            /// What survives of the data that was not stored. `[disk]` decides if left out.
+            /// Which unsynced data survives. If omitted, the `[disk]` settings decide.
             keep: Keep = Keep::default(),
         },
-        /// Ends a server's process. Its files stay, even data that was not stored yet.
+        /// Kills a server's process. Its files survive, including unsynced data.
         Kill { node: NodeId },
         /// Starts a server that is down.
         Restart { node: NodeId },
-        /// Shuts down a server in an orderly way: it hands over leadership, answers open requests
-        /// and stores everything.
+        /// Shuts down a server gracefully: it transfers leadership, replies to pending requests and
+        /// persists its data.
         ShutDown { node: NodeId },
-        /// Pauses a server's process. Messages to it wait, and its clock runs on.
+        /// Pauses a server's process. Incoming messages are queued, and its clock keeps running.
         Pause { node: NodeId },
         /// Resumes a paused server. It handles the waiting messages in order, then its timers.
         Resume { node: NodeId },
         /// Slows down a server: it needs more time for each message.
         SlowServer {
             node: NodeId,
-            /// Milliseconds for each message. 1 is normal and takes no time.
+            /// Milliseconds per message. 1 means normal speed, with no delay.
             factor: u32,
         },
         /// Sets all running election timers to the same moment, so that votes split.
@@ -65,13 +65,13 @@ described! {
         SpreadTimers {},
         /// Cuts all links of a server.
         Isolate { node: NodeId },
-        /// Cuts the network into groups. Servers in no group keep their links.
+        /// Partitions the network into groups. Servers in no group keep their links.
         Partition { groups: Vec<Vec<NodeId>> },
         /// Cuts the link between two servers in one direction.
         Cut { from: NodeId, to: NodeId },
-        /// Undoes a cut in one direction.
+        /// Restores a cut link in one direction.
         Mend { from: NodeId, to: NodeId },
-        /// Undoes all cuts.
+        /// Restores all cut links.
         Heal {},
         /// Drops a message: it never arrives.
         Drop { message: MessageId },
@@ -85,45 +85,46 @@ described! {
         Write {
             client: ClientId,
             keys: u64,
-            /// What their names start with. A number follows.
+            /// The key prefix, to which a number is appended.
             prefix: String,
-            /// The first number; 1 if left out.
+            /// The first number; 1 if omitted.
             first: u64 = 1,
         },
         /// A client reads many keys, one after the other.
         Read {
             client: ClientId,
             keys: u64,
-            /// What their names start with. A number follows.
+            /// The key prefix, to which a number is appended.
             prefix: String,
-            /// The first number; 1 if left out.
+            /// The first number; 1 if omitted.
             first: u64 = 1,
-            /// The server to ask; any if left out.
+            /// The server to ask; any if omitted.
             node: Option<NodeId> = None,
             path: ReadPath = ReadPath::default(),
         },
         /// Pauses a client until its session has expired.
         PauseClient { client: ClientId },
-        /// Starts a workload: clients send many random requests. It replaces their workload before.
+        /// Starts a workload: clients send many random requests. It replaces their previous
+        /// workload.
         Workload(Workload),
         /// Stops the workload of one client or of all.
         StopWorkload {
-            /// All clients if left out.
+            /// All clients if omitted.
             client: Option<ClientId> = None,
         },
         /// The leader changes the cache's settings. All servers apply the change at the same entry.
         ConfigureCache {
             policy: Option<PolicyKind> = None,
-            /// The room for keys and values, in bytes.
+            /// The capacity for keys and values, in bytes.
             capacity_bytes: Option<u64> = None,
         },
         /// Breaks or repairs the model service.
         ModelService { mode: ServiceMode },
         /// A server takes a snapshot now.
         TakeSnapshot { node: NodeId },
-        /// The leader hands over leadership.
+        /// The leader transfers leadership.
         TransferLeadership {
-            /// The next leader; the voter with the most complete log if left out.
+            /// The next leader; the voter with the most complete log if omitted.
             to: Option<NodeId> = None,
         },
         /// The leader changes the members of the cluster.
@@ -141,23 +142,23 @@ described! {
         JumpClock {
             node: NodeId,
             forward: Option<TimeSpan> = None,
-            /// Not beyond the clock's start.
+            /// The clock never goes back past its start.
             back: Option<TimeSpan> = None,
         },
         /// Flips a bit of a file.
         Corrupt {
             node: NodeId,
             file: String,
-            /// The byte, from 0.
+            /// The zero-based byte offset.
             offset: u64,
-            /// The bit in it, from 0, the lowest.
+            /// The bit within that byte; 0 is the least significant.
             bit: u8 = 0,
         },
-        /// Cuts off the end of a file. The server must be down.
+        /// Truncates a file. The server must be down.
         Tear {
             node: NodeId,
             file: String,
-            /// How many bytes the file loses.
+            /// The number of bytes to remove.
             bytes: u64,
         },
         /// Removes a file. The server must be down.
@@ -167,20 +168,20 @@ described! {
         /// Changes the size of a server's disk.
         ResizeDisk {
             node: NodeId,
-            /// Unlimited if left out.
+            /// Unlimited if omitted.
             bytes: Option<u64> = None,
         },
         /// Slows down a server's disk: each fsync takes longer.
         SlowDisk {
             node: NodeId,
-            /// How many times as long as `[disk]` says; 1 is normal.
+            /// The multiplier for the fsync latency in `[disk]`; 1 is normal.
             factor: u32,
         },
         /// The next fsyncs of a server's disk fail. A crash loses the data that they should have
-        /// stored.
+        /// persisted.
         FailSyncs {
             node: NodeId,
-            /// How many; 0 for none.
+            /// The number of fsyncs that fail; 0 for none.
             count: u64,
         },
         /// Saves a copy of a server's disk.
@@ -206,33 +207,34 @@ described! {
         /// Puts a snapshot of another cluster on a server's disk, 1000 entries ahead of all logs.
         /// The server must be down.
         AddForeignSnapshot { node: NodeId },
-        /// Sets a server's calendar clock, by which keys expire at level 2. It is right again if
-        /// both fields are left out.
+        /// Sets a server's wall clock, which is used for key expiry at level 2. Omit both fields to
+        /// restore the correct time.
         SetCalendar {
             node: NodeId,
             ahead: Option<TimeSpan> = None,
             behind: Option<TimeSpan> = None,
         },
-        /// Changes a setting of the cache in one server's file. It reads the file at its next
-        /// start.
+        /// Changes a cache setting in one server's configuration file. The change takes effect at
+        /// its next startup.
         EditSetting {
             node: NodeId,
             /// As in `[cache]`.
             name: String,
             value: String,
         },
-        /// Mistypes the cluster's id in one server's file. It reads the file at its next start.
+        /// Mistypes the cluster's id in one server's configuration file. The change takes effect at
+        /// its next startup.
         MistypeCluster { node: NodeId },
-        /// Corrects the cluster's id in one server's file.
+        /// Corrects the cluster's id in one server's configuration file.
         CorrectCluster { node: NodeId },
         /// Empties a server's disk, and tells the server that it never ran. It must be down.
         Init { node: NodeId },
-        /// In the recording of a real cluster, lets the simulation take over, as any action does.
-        /// It does nothing else.
+        /// Switches from replaying a real cluster's recording to simulating it, as any action does.
+        /// It has no other effect.
         Simulate {},
         [later]
-        /// Gives the link between two servers its own delay, bandwidth and loss. What is left out
-        /// is as between their sites, or else as `[network]` says.
+        /// Gives the link between two servers its own delay, bandwidth and loss. Omitted values
+        /// come from the connection between their sites, or else from `[network]`.
         SetLink {
             from: NodeId,
             to: NodeId,
@@ -242,11 +244,11 @@ described! {
             bandwidth: Option<Bandwidth> = None,
             /// How many messages in a million are lost.
             loss_ppm: Option<u32> = None,
-            /// Whether the way back stays as it is.
+            /// Whether to leave the reverse direction unchanged.
             one_way: bool = false,
         },
         /// Gives the connection between two sites its own delay, bandwidth and loss. Their links
-        /// share the bandwidth. What is left out is as `[network]` says.
+        /// share the bandwidth. Omitted values come from `[network]`.
         SetConnection {
             /// A name in `[sites]`.
             from: String,
@@ -257,7 +259,7 @@ described! {
             bandwidth: Option<Bandwidth> = None,
             /// How many messages in a million are lost.
             loss_ppm: Option<u32> = None,
-            /// Whether the way back stays as it is.
+            /// Whether to leave the reverse direction unchanged.
             one_way: bool = false,
         },
         /// An operator tells the leader to add and remove members, as `flotilla member` does. Needs
@@ -269,23 +271,23 @@ described! {
         /// Flips a bit of a string in one server's memory, so that its cache differs from the
         /// others.
         AlterState { node: NodeId, key: String },
-        /// A client sends Redis commands over a connection, all at once. It connects first if
-        /// needed. Needs level 2.
+        /// A client pipelines Redis commands over a connection. It connects first if needed. Needs
+        /// level 2.
         Send {
             client: ClientId,
-            /// Each as for redis-cli, like `BLPOP jobs 0`.
+            /// The commands in redis-cli syntax, such as `BLPOP jobs 0`.
             lines: Vec<String>,
-            /// Which of the client's connections; 1 if left out.
+            /// Which of the client's connections; 1 if omitted.
             connection: u32 = 1,
-            /// The client's server, if it has none yet; any that runs if left out.
+            /// The client's server, if it has none yet; any running server if omitted.
             node: Option<NodeId> = None,
         },
         /// A client closes a connection.
         Close {
             client: ClientId,
-            /// Which of the client's connections; 1 if left out.
+            /// Which of the client's connections; 1 if omitted.
             connection: u32 = 1,
-            /// Whether it still reads the replies.
+            /// Whether to half-close the connection and keep reading replies.
             only_sending: bool = false,
         },
         /// A client runs an application, whose connections send commands and act on the replies.
@@ -294,25 +296,26 @@ described! {
             client: ClientId,
             application: Application,
             duration: TimeSpan,
-            /// How many; 1 if left out.
+            /// The number of connections; 1 if omitted.
             connections: u32 = 1,
-            /// The client's server, if it has none yet; any that runs if left out.
+            /// The client's server, if it has none yet; any running server if omitted.
             node: Option<NodeId> = None,
             /// How its server answers reads, if the client has none yet. `log` counts as `quorum`.
             path: ReadPath = ReadPath::default(),
-            /// Its server's `request_timeout`, if the client has no server yet; 4 s if left out.
+            /// Its server's `request_timeout`, if the client has no server yet; 4 s if omitted.
             timeout: TimeSpan = ConnectionsConfig::REQUEST_TIMEOUT,
-            /// The longest pause between a reply and the next command; 50 ms if left out.
+            /// The longest pause between a reply and the next command; 50 ms if omitted.
             pause: TimeSpan = Duration::millis(50),
-            /// It alternately works and is silent for this long, counted from the start of the run.
+            /// The length of its alternating active and idle periods, measured from the start of
+            /// the run.
             burst: Option<TimeSpan> = None,
         },
         /// A server's disk hangs: no fsync returns, and none fails. It still hangs after a restart.
         HangDisk { node: NodeId },
-        /// Resumes a disk that hangs. The fsyncs that waited return.
+        /// Resumes a hung disk. Pending fsyncs complete.
         ResumeDisk { node: NodeId },
-        /// Pauses a server's process again and again, as a limit on its CPU time does. That goes on
-        /// after a restart.
+        /// Pauses a server's process periodically, as a CPU limit does. Throttling continues after
+        /// a restart.
         Throttle {
             node: NodeId,
             /// How long it runs before each pause; at least 1 ms.
@@ -325,27 +328,27 @@ described! {
         /// Starts a new server with the next number and an empty disk. The leader makes it a voter
         /// once it has caught up.
         AddServer {
-            /// A name in `[sites]`; the site of the replaced server if left out.
+            /// A name in `[sites]`; the site of the replaced server if omitted.
             site: Option<String> = None,
             /// The member that leaves when the new one becomes a voter.
             replaces: Option<NodeId> = None,
         },
-        /// Makes a site or changes its servers. They leave their other sites, and a site without
-        /// servers is gone.
+        /// Creates a site or changes its servers. They leave their previous sites, and empty sites
+        /// are removed.
         SetSite { name: String, nodes: Vec<NodeId> },
         /// Limits how fast a server's disk writes: an fsync takes longer the more bytes it stores.
         LimitDisk {
             node: NodeId,
-            /// Such as "8 Mbit/s"; unlimited if left out.
+            /// Such as "8 Mbit/s"; unlimited if omitted.
             bandwidth: Option<Bandwidth> = None,
         },
-        /// A server's links pass only small messages, both ways, as with a wrong MTU. A larger one
-        /// stalls its connection for 10 s.
+        /// Limits the message size on a server's links in both directions, as a misconfigured MTU
+        /// does. A larger message stalls its connection for 10 s.
         LimitMessages {
             node: NodeId,
-            /// Only the link to this server; all links if left out.
+            /// Only the link to this server; all links if omitted.
             to: Option<NodeId> = None,
-            /// The largest message that passes, at least 200; unlimited if left out.
+            /// The largest message that passes, at least 200; unlimited if omitted.
             bytes: Option<u64> = None,
         },
         /// One part of a server's disk hangs until `resume_disk`: the fsyncs of its log or of its
@@ -355,10 +358,10 @@ described! {
         RestClient { client: ClientId },
         /// A resting client goes on with the requests that it set aside, and with its workload.
         WakeClient { client: ClientId },
-        /// A follower's or candidate's election timer runs out now. With `raft.check_quorum`, it
-        /// runs out only when the server's promise to its leader ends, so that leases stay safe.
+        /// A follower's or candidate's election timer expires now. With `raft.check_quorum`, it
+        /// expires only when the server's promise to its leader ends, so that leases stay safe.
         TimeOut { node: NodeId },
-        /// Holds all election timers, so that they run out only by `time_out`.
+        /// Holds all election timers, so that they expire only through `time_out`.
         HoldTimers {},
         /// Lets held election timers run again.
         ReleaseTimers {},

@@ -83,7 +83,7 @@ impl FieldKind {
             FieldKind::Duration => "a duration, such as \"50ms\"",
             FieldKind::Text => "a text, such as \"blue\"",
             FieldKind::Texts => "a list of texts, such as [\"a\", \"b\"]",
-            FieldKind::Values => "a text for each key, such as { a = \"1\", b = \"2\" }",
+            FieldKind::Values => "a string for each key, such as { a = \"1\", b = \"2\" }",
             FieldKind::Count => "a whole number from 0",
             FieldKind::Number => "a whole number",
             FieldKind::Switch => "true or false",
@@ -424,7 +424,7 @@ pub(crate) fn table(fields: Written) -> Table {
 ///         /// Pauses a client.
 ///         Pause {
 ///             client: ClientId,
-///             /// How long; until it is resumed if left out.
+///             /// How long; until it is resumed if omitted.
 ///             duration as "for": Option<Duration> = None,
 ///         },
 ///     }

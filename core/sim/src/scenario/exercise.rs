@@ -35,11 +35,12 @@ described! {
         /// The actions that a student may add, by their `do`.
         pub allow: Vec<String> = Vec::new(),
         pub actions_at_most: Option<u64> = None,
-        /// Injected bugs to choose from. One of them is on, and the page doesn't say which.
+        /// Injected bugs to choose from. One of them is enabled, and the playground doesn't say
+        /// which.
         pub bugs: Vec<String> = Vec::new(),
         /// The rule that a student has to write.
         pub rule: Option<String> = None,
-        /// For practice: the page keeps the right answers, and shows them at the end.
+        /// For practice: the playground keeps the correct answers, and shows them at the end.
         pub show_answers: bool = false,
     }
 }
@@ -53,7 +54,7 @@ described! {
         pub ask: String,
         /// Without choices, the answer is free text.
         pub choices: Vec<String> = Vec::new(),
-        /// Without it, the question is not graded.
+        /// The correct answer. Without it, the question is not graded.
         pub right: Option<String> = None,
         /// For each choice, why it is right or wrong.
         pub reasons: Vec<String> = Vec::new(),

@@ -94,7 +94,7 @@ described! {
         pub leader: bool = false,
         /// Every operation of every client was answered, and none was refused.
         pub answered: bool = false,
-        /// All members run and have the same cache.
+        /// All members are running and have identical caches.
         pub equal: bool = false,
         /// Every running member's cache has this many keys.
         pub keys: Option<u64> = None,
@@ -106,7 +106,7 @@ described! {
         pub elections: Option<u64> = None,
         /// At most this many terms had a leader.
         pub elections_at_most: Option<u64> = None,
-        /// This many reads were answered by lease.
+        /// This many reads were served under a lease.
         pub lease_reads: Option<u64> = None,
         /// Exactly these servers are voters, and no change is in progress.
         pub voters: Vec<NodeId> = Vec::new(),
@@ -118,10 +118,10 @@ described! {
         pub hit_percent_at_least: Option<u64> = None,
         /// Every running member's cache has these values.
         pub values: SmallMap<String, String> = SmallMap::new(),
-        /// At least this many entries were requests that had been applied before. Their clients got
-        /// the first answer.
+        /// At least this many entries were duplicates of requests already applied. Their clients
+        /// got the original reply.
         pub repeated_at_least: Option<u64> = None,
-        /// Exactly these checks fail. For scenarios that show an injected bug.
+        /// Exactly these invariants are violated. For scenarios that show an injected bug.
         pub broken: Vec<String> = Vec::new(),
     }
 }

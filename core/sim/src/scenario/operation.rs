@@ -27,7 +27,7 @@ described! {
         Put {
             key: String,
             value: String,
-            /// When it expires; never if left out.
+            /// When it expires; never if omitted.
             ttl: Option<TimeSpan> = None,
         },
         /// Removes a key.
@@ -35,29 +35,29 @@ described! {
         /// Reads a key.
         Get {
             key: String,
-            /// The server to ask; any if left out.
+            /// The server to ask; any if omitted.
             node: Option<NodeId> = None,
             path: ReadPath = ReadPath::default(),
         },
         /// Gives a key a new expiry.
         Touch {
             key: String,
-            /// When it expires; never if left out.
+            /// When it expires; never if omitted.
             ttl: Option<TimeSpan> = None,
         },
         /// Sets a key if its version matches.
         CompareAndSwap {
             key: String,
-            /// The version that the key must have; it must be absent if left out.
+            /// The version that the key must have; it must be absent if omitted.
             expected: Option<u64> = None,
             value: String,
-            /// When it expires; never if left out.
+            /// When it expires; never if omitted.
             ttl: Option<TimeSpan> = None,
         },
         /// Adds to a number; an absent key counts as 0.
         Increment {
             key: String,
-            /// What to add, maybe negative; 1 if left out.
+            /// The increment, which may be negative; 1 if omitted.
             add: i64 = 1,
         },
         /// Adds to the end of a value; an absent key counts as empty.
@@ -66,49 +66,49 @@ described! {
         GetMany {
             /// The keys.
             of: Vec<String>,
-            /// The server to ask; any if left out.
+            /// The server to ask; any if omitted.
             node: Option<NodeId> = None,
             path: ReadPath = ReadPath::default(),
         },
-        /// Lists keys in order, one page.
+        /// Lists one page of keys, in order.
         List {
-            /// What they start with.
+            /// The key prefix to match.
             prefix: String = String::new(),
             /// Only keys after this one.
             after: Option<String> = None,
-            /// The maximum number of keys; 100 if left out.
+            /// The maximum number of keys; 100 if omitted.
             limit: u32 = PAGE,
-            /// The server to ask; any if left out.
+            /// The server to ask; any if omitted.
             node: Option<NodeId> = None,
             path: ReadPath = ReadPath::default(),
         },
         /// Sends several requests that are applied together, all or none.
         Batch { operations: Vec<Operation> },
-        /// Sets a key if it exists, or if it doesn't. In a batch, the others are applied either
-        /// way.
+        /// Sets a key depending on whether it exists. In a batch, the other requests are applied
+        /// either way.
         PutWhen {
             key: String,
             value: String,
-            /// Whether the key must exist or must be absent; either if left out.
+            /// Whether the key must exist or must be absent; either if omitted.
             exists: Option<bool> = None,
-            /// When it expires; as before if this and `at_time` are left out.
+            /// When it expires; unchanged if both this and `at_time` are omitted.
             ttl: Option<TimeSpan> = None,
-            /// The calendar time at which it expires, from the start of the run.
+            /// The wall-clock time at which it expires, from the start of the run.
             at_time: Option<TimeSpan> = None,
         },
-        /// In a batch, lets it fail unless a key has this version, as WATCH does.
+        /// Aborts the enclosing batch unless a key has this version, as WATCH does.
         Expect {
             key: String,
-            /// The key must be absent if left out.
+            /// The key must be absent if omitted.
             version: Option<u64> = None,
         },
-        /// Lets a key expire at a calendar time.
+        /// Sets a key to expire at a wall-clock time.
         ExpireAt {
             key: String,
             /// From the start of the run.
             time: TimeSpan,
         },
-        /// Reads the calendar time at which a key expires.
+        /// Reads the wall-clock time at which a key expires.
         GetExpiry { key: String },
         /// Reads the version, size and time to live of several keys.
         Describe {
@@ -117,14 +117,14 @@ described! {
         },
         /// Counts the keys.
         Count {},
-        /// Lists keys in the order in which they came into the cache, one page.
+        /// Lists one page of keys, in insertion order.
         Scan {
-            /// Only keys after this many were created.
+            /// The position in insertion order after which the page starts.
             cursor: u64 = 0,
-            /// The maximum number of keys; 100 if left out.
+            /// The maximum number of keys; 100 if omitted.
             limit: u32 = PAGE,
         },
-        /// Changes a setting of the cache for the whole cluster, as CONFIG SET does. Needs level 2.
+        /// Changes a cache setting for the whole cluster, as CONFIG SET does. Needs level 2.
         SetSetting {
             /// As in `[cache]`, or `level` to raise the cluster above level 2.
             name: String,
@@ -134,26 +134,26 @@ described! {
         RaiseLevel {},
         /// Sends a Redis command. Needs level 2.
         Redis {
-            /// As for redis-cli, like `INCRBY visits 2`.
+            /// The command in redis-cli syntax, such as `INCRBY visits 2`.
             command: String,
-            /// From 0 to 15; 0 if left out.
+            /// From 0 to 15; 0 if omitted.
             database: u32 = 0,
-            /// The server to ask, if the command only reads; any if left out.
+            /// The server to ask, if the command only reads; any if omitted.
             node: Option<NodeId> = None,
             path: ReadPath = ReadPath::default(),
         },
-        /// Reads what `unchanged` needs to know of keys, as WATCH does. Needs level 2.
+        /// Reads the key state that `unchanged` checks, as WATCH does. Needs level 2.
         Watch {
             /// The keys.
             of: Vec<String>,
             database: u32 = 0,
         },
-        /// In a batch, lets it fail if a key has changed since `watch` read it, as EXEC does. Needs
-        /// level 2.
+        /// Aborts the enclosing batch if a key has changed since `watch` read it, as EXEC does.
+        /// Needs level 2.
         Unchanged {
             key: String,
             database: u32 = 0,
-            /// The key was absent if left out.
+            /// The key was absent if omitted.
             version: Option<u64> = None,
             /// For an absent key, how many keys the cache had created by then.
             created: u64 = 0,

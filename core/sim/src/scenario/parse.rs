@@ -45,17 +45,17 @@ pub enum ScenarioError {
 /// The top-level fields of a file: name, description and kind.
 #[rustfmt::skip]
 pub(super) const TOP_LEVEL: [(&str, &str, FieldKind); 12] = [
-    ("flotilla", "The version of the file, and the level at which its cluster starts.", FieldKind::Count),
-    ("release", "The release whose behavior the run has.", FieldKind::Text),
+    ("flotilla", "The file format version, and the feature level at which its cluster starts.", FieldKind::Count),
+    ("release", "The release whose behavior is simulated.", FieldKind::Text),
     ("name", "The title of the run.", FieldKind::Text),
     ("about", "What the run shows.", FieldKind::Text),
-    ("seed", "The number that fixes all randomness.", FieldKind::Count),
+    ("seed", "The seed for all random choices.", FieldKind::Count),
     ("end", "How long the run lasts.", FieldKind::Duration),
     ("nodes", "The number of servers.", FieldKind::Count),
-    ("voters", "How many servers, from the first on, start as voters.", FieldKind::Count),
+    ("voters", "The number of initial voters, starting with n1.", FieldKind::Count),
     ("bootstrap", "Whether the first voters still have `--bootstrap`.", FieldKind::Switch),
     ("logs", "The logs at the start: a line for each server, and a term for each entry. Elections are then as in the paper, with timers held.", FieldKind::Text),
-    ("mutants", "The injected bugs that are on.", FieldKind::Texts),
+    ("mutants", "The injected bugs to enable.", FieldKind::Texts),
     ("actions", "What happens, and when.", FieldKind::Operations),
 ];
 

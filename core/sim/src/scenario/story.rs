@@ -71,9 +71,9 @@ described! {
         pub keys: Vec<String> = Vec::new(),
         /// A client that has created this key is drawn as the holder of a lock.
         pub lock: Option<String> = None,
-        /// The text of the scenario that the story tells, if the file has a changed run.
+        /// The text of the story's original scenario, if the file contains a modified run.
         pub original: Option<String> = None,
-        /// A server such as `n3`. A chart shows over time how far its log is behind.
+        /// A server such as `n3`. A chart shows its replication lag over time.
         pub lag: Option<String> = None,
     }
 }
@@ -85,19 +85,20 @@ described! {
     pub struct StoryStep {
         /// The heading of the step.
         pub title: String,
-        /// Its moment, or from when on its event counts. It never comes before the step before it.
+        /// The time of the step, or the earliest time at which its event can match. A step never
+        /// precedes the previous one.
         pub at: Option<TimeSpan> = None,
         /// The kind of event at which it pauses.
         pub event: Option<String> = None,
         /// The server or client of the event.
         pub on: Option<String> = None,
-        /// From the event to the moment shown.
+        /// The delay between the event and the moment shown.
         pub wait: TimeSpan = Duration::ZERO,
-        /// What it explains.
+        /// The explanation to display.
         pub text: String,
-        /// Servers, clients and entries: `n1`, `c1`, `entry 4`.
+        /// The servers, clients and entries to highlight: `n1`, `c1`, `entry 4`.
         pub mark: Vec<String> = Vec::new(),
-        /// It is asked before the step is shown.
+        /// A question to ask before the step is shown.
         pub ask: Option<String> = None,
         /// The possible answers to `ask`.
         pub choices: Vec<String> = Vec::new(),

@@ -16,17 +16,17 @@ described! {
     #[derive(Clone, Debug, PartialEq, Eq, Hash)]
     #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
     pub struct Workload {
-        /// All clients if left out.
+        /// All clients if omitted.
         pub client: Option<ClientId> = None,
-        /// How long it lasts; until it is stopped if left out.
+        /// How long it lasts; until it is stopped if omitted.
         pub duration as "for": Option<TimeSpan> = None,
-        /// Requests per second of each client.
+        /// Requests per second per client.
         pub rate: u64,
-        /// How the time between two requests is drawn.
+        /// The distribution of the intervals between requests.
         pub gaps: Gaps = Gaps::default(),
         /// How many keys there are.
         pub keys: u64,
-        /// What their names start with. A number follows.
+        /// The key prefix, to which a number is appended.
         pub prefix: String = "k".into(),
         /// How keys are chosen.
         pub distribution: Distribution = Distribution::default(),
@@ -42,17 +42,17 @@ described! {
         /// Most values are near the smallest size and few near the largest. If false, all sizes are
         /// equally frequent.
         pub long_tail: bool = false,
-        /// How many requests in a hundred are reads. The others write.
+        /// The percentage of requests that are reads. The rest are writes.
         pub reads_percent: u64 = 90,
         pub path: ReadPath = ReadPath::default(),
         /// A client sets a key that it did not find, as with a cache in front of a database.
         pub read_through: bool = false,
-        /// When written keys expire; never if left out.
+        /// When written keys expire; never if omitted.
         pub ttl: Option<TimeSpan> = None,
     }
 }
 
-/// How the time between two requests is drawn.
+/// The distribution of the intervals between requests.
 #[derive(
     Clone,
     Copy,

@@ -3,6 +3,7 @@
 use super::{FileCheck, Inspection, Part, SegmentPart, SnapshotPart, inspect};
 use crate::{DirectoryError, DirectoryReader, DiskError};
 use flotilla_types::terminal::one_line;
+use flotilla_types::words::count_in_digits;
 use serde::Serialize;
 use std::path::Path;
 
@@ -161,8 +162,10 @@ fn segment(part: &SegmentPart) -> String {
         format!(", {rest} of them after the intact records")
     };
     format!(
-        "{}: {entries}, {} records, {} bytes{rest}",
-        part.file, part.records, part.bytes
+        "{}: {entries}, {}, {}{rest}",
+        part.file,
+        count_in_digits(part.records, "record"),
+        count_in_digits(part.bytes, "byte")
     )
 }
 
@@ -171,11 +174,11 @@ fn snapshot(part: &SnapshotPart) -> String {
         format!("up to entry {index} of term {term}")
     });
     let file = &part.file;
-    let bytes = part.bytes;
+    let bytes = count_in_digits(part.bytes, "byte");
     let status = part.place;
-    format!("{file}: {covers}, {bytes} bytes, {status}")
+    format!("{file}: {covers}, {bytes}, {status}")
 }
 
 fn part(found: &Part) -> String {
-    format!("{}: {} bytes", found.file, found.bytes)
+    format!("{}: {}", found.file, count_in_digits(found.bytes, "byte"))
 }

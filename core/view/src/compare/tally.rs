@@ -16,7 +16,7 @@ pub(super) struct Tally {
     hits: u64,
     misses: u64,
     messages: u64,
-    /// For each key, its acknowledged writes in order.
+    /// The acknowledged writes to each key, in order.
     written: BTreeMap<String, Vec<AcknowledgedWrite>>,
     /// The number of reads that missed an acknowledged write, and when the latest was sent.
     outdated: Option<Measured>,

@@ -100,7 +100,7 @@ pub(crate) struct Command {
     /// Whether it is a blocking command, or is queued behind one.
     pub blocks: bool,
     pub entry: Option<AppliedEntry>,
-    /// With an entry, its index in [`Commands::in_log_order`].
+    /// The command's index in [`Commands::in_log_order`], if it has an entry.
     order: usize,
     /// Whether it ended without a reply, and can no longer get an entry.
     pub is_settled: bool,

@@ -24,8 +24,8 @@ border! {
         pub event: u64,
         /// The time from the first attempt to the reply.
         pub took: u64,
-        /// For WATCH, the conditions that the watched keys are unchanged. The next transaction must
-        /// begin with them.
+        /// The conditions returned by WATCH, which assert that the watched keys are unchanged. The
+        /// next transaction must begin with them.
         pub conditions: Vec<Operation>,
     }
 

@@ -114,7 +114,8 @@ border! {
         Behind,
         /// An invariant is violated, and no entry that is still to come explains the difference.
         Wrong,
-        /// With an injected bug, the server has applied it before its entry is committed.
+        /// The server applied the value before its entry was committed. Only an injected bug causes
+        /// this.
         Uncommitted,
     }
 

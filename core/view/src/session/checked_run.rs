@@ -18,7 +18,7 @@ pub(super) struct CheckedRun {
     /// The past step that was last asked for, and its checker. The next request is often for a
     /// slightly later step, and can replay from here.
     last_used: PastChecker,
-    /// For each invariant, the times at which its check compared something.
+    /// The times at which each invariant's check made a comparison.
     comparisons: Vec<StepTimes>,
 }
 

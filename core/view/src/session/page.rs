@@ -13,7 +13,8 @@ use serde::Serialize;
 const EVENTS_AFTER_JUMP: usize = 300;
 /// Messages, disk writes and the like are sent for this many steps before the moment shown.
 const TRACE_STEPS: u64 = 40;
-/// With more new events than this, the playground's list is replaced, as after a jump.
+/// The maximum number of new events to append to the playground's list. If there are more, the list
+/// is replaced, as after a jump.
 const MAX_NEW_EVENTS: usize = 600;
 /// How many of the newest events replace the list during playback. The others follow when playback
 /// stops.

@@ -410,7 +410,7 @@ impl Command {
         end.reply.as_deref()
     }
 
-    /// Tells whether the command has not ended by this step, be it a blocking one or not.
+    /// Returns whether the command, blocking or not, is still pending at this step.
     fn waits(&self, step: u64) -> bool {
         self.ended.as_ref().is_none_or(|end| end.step > step)
     }

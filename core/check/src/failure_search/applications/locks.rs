@@ -5,7 +5,7 @@ use super::CheckResult;
 use super::history::{History, Op, Outcome, Reply, Topic};
 use flotilla_types::{Duration, Instant};
 
-/// How far expiry may be off with the server's settings, as docs/operate/memory.md states it under
+/// How far expiry may be off with the server's settings, as docs/use/README.md describes it under
 /// "Expiry": a round trip of at most 200 ms and 60 ms of drift at the leader, and the delay of a
 /// message and 10 ms of drift at a follower.
 const TOLERANCE: Duration = Duration::millis(300);

@@ -9,7 +9,7 @@ use flotilla_replica::{ClientId, NotReady};
 use flotilla_types::internal::HEADER;
 use flotilla_types::{Duration, Index, Level, NodeId};
 
-const MENDED: &str = concat!("release = '", env!("CARGO_PKG_VERSION"), "'");
+const THIS_RELEASE: &str = concat!("release = '", env!("CARGO_PKG_VERSION"), "'");
 const NEWEST: u8 = Level::NEWEST.number();
 const ALL: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
@@ -76,7 +76,9 @@ fn like_real(level: u8, latency: &str) -> (World, NodeId) {
     let raft = format!("{raft}\nclock_jump_bound = '50ms'\ninflight_appends = 1");
     elected(
         level,
-        &format!("{MENDED}\nclients.count = 2\n[raft]\n{raft}\n[network]\nlatency = '{latency}'"),
+        &format!(
+            "{THIS_RELEASE}\nclients.count = 2\n[raft]\n{raft}\n[network]\nlatency = '{latency}'"
+        ),
     )
 }
 
@@ -122,7 +124,7 @@ fn troubled(world: &World) -> [Vec<NodeId>; 2] {
 #[test]
 fn a_leader_whose_disk_hangs_hands_over_at_every_level_and_recovers_with_its_disk() {
     for level in 1..=NEWEST {
-        let (mut world, node) = elected(level, MENDED);
+        let (mut world, node) = elected(level, THIS_RELEASE);
         world.add_action(at(1_000, Action::HangDisk { node }));
         write(&mut world, [1_001, 6_000]);
         run(&mut world, Duration::millis(4_800));
@@ -158,7 +160,10 @@ fn in_an_old_file_and_with_the_known_bug_it_stays() {
 
 #[test]
 fn it_also_hands_over_if_writes_wait_for_its_snapshot_and_its_log_is_idle() {
-    let (mut world, node) = elected(NEWEST, &format!("{MENDED}\n[snapshot]\nlog_bytes = 1024"));
+    let (mut world, node) = elected(
+        NEWEST,
+        &format!("{THIS_RELEASE}\n[snapshot]\nlog_bytes = 1024"),
+    );
     let is_writing = |world: &World| {
         world
             .node(node)
@@ -203,7 +208,7 @@ fn it_also_hands_over_if_writes_wait_for_its_snapshot_and_its_log_is_idle() {
 
 #[test]
 fn a_follower_whose_disk_hangs_is_not_ready_and_never_leads() {
-    let (mut world, leader) = elected(NEWEST, MENDED);
+    let (mut world, leader) = elected(NEWEST, THIS_RELEASE);
     let node = NodeId(leader.0 % 3 + 1);
     world.add_action(at(1_000, Action::HangDisk { node }));
     world.add_action(at(1_001, Action::TransferLeadership { to: Some(node) }));
@@ -214,7 +219,7 @@ fn a_follower_whose_disk_hangs_is_not_ready_and_never_leads() {
         (Some(leader), [vec![node], vec![node]])
     );
 
-    let (mut world, leader) = elected(NEWEST, MENDED);
+    let (mut world, leader) = elected(NEWEST, THIS_RELEASE);
     world.add_action(at(1_000, Action::HangDisk { node }));
     write(&mut world, [1_001]);
     run(&mut world, Duration::secs(4));
@@ -235,7 +240,7 @@ fn a_follower_whose_disk_hangs_is_not_ready_and_never_leads() {
 fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
     let (mut world, leader) = elected(
         NEWEST,
-        &format!("{MENDED}\n[disk]\nsync_latency = '1ms to 2ms'"),
+        &format!("{THIS_RELEASE}\n[disk]\nsync_latency = '1ms to 2ms'"),
     );
     // The leader's disk slows first, so the others store an entry that it lacks for seconds.
     for node in ALL {
@@ -268,7 +273,7 @@ fn if_all_disks_are_slow_leadership_stays_and_all_stay_ready() {
 
 #[test]
 fn if_all_disks_hang_each_server_says_so_and_the_leader_hands_over_once_the_others_resume() {
-    let (mut world, leader) = elected(NEWEST, MENDED);
+    let (mut world, leader) = elected(NEWEST, THIS_RELEASE);
     for node in ALL {
         world.add_action(at(1_000, Action::HangDisk { node }));
         if node != leader {
@@ -301,7 +306,7 @@ fn a_single_server_that_cannot_store_its_vote_says_so() {
 #[test]
 fn a_follower_that_lags_by_one_slow_write_stays_ready_if_commits_are_slow_too() {
     let settings = format!(
-        "seed = 2\n{MENDED}\n[raft]\ninflight_appends = 1\n[clients]\ntimeout = '1s'\n[disk]\nsync_latency = '1700us to 2ms'"
+        "seed = 2\n{THIS_RELEASE}\n[raft]\ninflight_appends = 1\n[clients]\ntimeout = '1s'\n[disk]\nsync_latency = '1700us to 2ms'"
     );
     let (mut world, _) = elected(NEWEST, &settings);
     for node in ALL {
@@ -448,7 +453,7 @@ fn writes_without_success_raise_an_alert_although_their_bytes_move() {
 fn reads_that_wait_behind_a_slow_entry_cause_no_election() {
     let (mut world, leader) = elected(
         NEWEST,
-        &format!("{MENDED}\n[clients]\ncount = 2\nwindow = 16\ntimeout = '10s'"),
+        &format!("{THIS_RELEASE}\n[clients]\ncount = 2\nwindow = 16\ntimeout = '10s'"),
     );
     let link = "do = 'set_link', from = L, latency = '20ms', bandwidth = '100 kbit/s'";
     let large = "keys = 1, reads_percent = 0, value_least = 60000, value_most = 60000";

@@ -7,7 +7,7 @@ use flotilla_replica::ClientId;
 use flotilla_replica::internal::AlertKind;
 use flotilla_types::{Duration, Level, NodeId};
 
-const MENDED: &str = concat!("release = '", env!("CARGO_PKG_VERSION"), "'");
+const THIS_RELEASE: &str = concat!("release = '", env!("CARGO_PKG_VERSION"), "'");
 const NEWEST: u8 = Level::NEWEST.number();
 
 /// From 1 s on, all run for 75 ms and stand for 250, each `apart` ms after the one before. Also
@@ -36,7 +36,7 @@ fn alerts(world: &World, node: NodeId) -> Vec<AlertKind> {
 fn they_elect_a_leader_at_every_level_even_if_no_two_run_together() {
     for (level, seed) in (1..=NEWEST).zip(1..) {
         for apart in [0, 30, 108] {
-            let (mut world, leader) = throttled(MENDED, level, seed, apart);
+            let (mut world, leader) = throttled(THIS_RELEASE, level, seed, apart);
             world.add_action(at(3_000, Action::crash(leader)));
             run(&mut world, Duration::secs(8));
             assert!(world.leader().is_some(), "level {level}, {apart} ms apart");
@@ -80,7 +80,7 @@ fn an_old_file_and_the_known_bug_elect_none() {
 
 #[test]
 fn an_isolated_leader_steps_down_and_its_alerts_name_the_cause() {
-    let (mut world, node) = throttled(MENDED, NEWEST, 1, 0);
+    let (mut world, node) = throttled(THIS_RELEASE, NEWEST, 1, 0);
     world.add_action(at(3_000, Action::Isolate { node }));
     run(&mut world, Duration::secs(12));
     let raft = world.node(node).replica().expect("it runs").raft();
