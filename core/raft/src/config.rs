@@ -3,7 +3,7 @@
 use flotilla_types::{ConfigError, Duration, Settings, settings};
 
 settings! {
-    /// Timeouts and limits of one server. All servers of a cluster should use the same.
+    /// Timeouts and limits of one server. All servers of a cluster should use the same values.
     pub struct Config {
         /// The minimum election timeout: how long a follower waits for a leader's message before it
         /// starts an election. Must be at least twice the heartbeat interval. Each timeout is
@@ -13,23 +13,24 @@ settings! {
         /// The maximum election timeout. Must be greater than the minimum.
         election_timeout_max: Duration = Duration::millis(300),
             in Duration::millis(2)..=Duration::secs(120);
-        /// How often a leader without new entries sends heartbeats.
+        /// How often an idle leader sends heartbeats.
         heartbeat_interval: Duration = Duration::millis(50),
             in Duration::millis(1)..=Duration::secs(30);
-        /// The maximum payload size of an append message. A single entry always fits.
+        /// The maximum payload size of an append message. One entry is always allowed, even if it
+        /// exceeds the limit.
         append_bytes: u64 = 64 << 10, in 1..=64 << 20, "bytes";
         /// The maximum number of entries in an append message.
         append_entries: u64 = 256, in 1..=65_536, "entries";
         /// How many append messages may be in flight to one follower before the leader waits for an
-        /// acknowledgement. A distant follower gets this many more for each eighth of
-        /// `election_timeout_min` in its round trip.
+        /// acknowledgement. The limit grows with the follower's round-trip time: each eighth of
+        /// `election_timeout_min` adds this many messages.
         inflight_appends: u64 = 64, in 1..=65_536, "messages";
-        /// The maximum payload size in flight to one follower. The limit is lower on a slow link. A
-        /// single append always fits.
+        /// The maximum payload size in flight to one follower. The limit is lower on a slow link.
+        /// One append is always allowed, even if it exceeds the limit.
         inflight_bytes: u64 = 1 << 20, in 1..=1 << 30, "bytes";
         /// The maximum size of uncommitted entries. Beyond it, the leader applies backpressure by
-        /// replying that it is busy. A single batch always fits, and a write above `append_bytes`
-        /// waits for its turn.
+        /// replying that it is busy. One batch is always allowed, even if it exceeds the limit. A
+        /// write larger than `append_bytes` is queued.
         uncommitted_bytes: u64 = 16 << 20, in 1..=4 << 30, "bytes";
         /// The payload size of committed entries that a server applies in one step. Each operation,
         /// and each key that it evicts, counts as at least 64 bytes.
@@ -40,8 +41,8 @@ settings! {
         snapshot_inflight: u64 = 4, in 1..=1_024, "messages";
         /// The rate limit for sending snapshots, shared by all followers.
         snapshot_bytes_per_second: u64 = 16 << 20, in 1_024..=1 << 40, "bytes";
-        /// How many entries before a new snapshot stay in the log, so that a follower that is only
-        /// a little behind needs no snapshot.
+        /// How many entries log compaction retains, so that a slightly lagging follower can catch
+        /// up without a snapshot.
         trailing_entries: u64 = 16, in 0..=1_000_000, "entries";
         /// The maximum payload size of applied log entries kept in memory. The leader reads older
         /// entries from disk when a follower needs them.
@@ -50,8 +51,8 @@ settings! {
         /// (dissertation, section 9.6).
         pre_vote: bool = true;
         /// Whether a leader steps down after `election_timeout_max` without a quorum, and servers
-        /// refuse to vote within `election_timeout_min` after they heard from a leader
-        /// (dissertation, sections 4.2.3 and 6.2). Leases need both.
+        /// refuse to vote for `election_timeout_min` after hearing from a leader (dissertation,
+        /// sections 4.2.3 and 6.2). Lease reads require this setting.
         check_quorum: bool = true;
         /// The maximum clock drift: how much faster or slower than true time a server's clock may
         /// run.
@@ -67,12 +68,12 @@ settings! {
         /// committed. It refuses proposals meanwhile.
         transfer_timeout: Duration = Duration::millis(300),
             in Duration::millis(1)..=Duration::secs(600);
-        /// The maximum lag at which a learner counts as caught up. It may lag further by entries
-        /// that are at most two round trips old.
+        /// The maximum lag at which a learner counts as caught up. A larger lag is accepted if the
+        /// missing entries were appended within the last two round trips.
         promotion_lag: u64 = 16, in 0..=1_000_000, "entries";
         /// Whether to avoid split votes: if two servers with equal logs request pre-votes from each
-        /// other at the same time, only the one with the lower id gets it. It applies from level 2
-        /// on.
+        /// other at the same time, only the server with the lower id is granted a pre-vote.
+        /// Requires feature level 2.
         break_ties: bool = false => skip;
     }
 }

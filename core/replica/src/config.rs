@@ -36,13 +36,13 @@ pub struct Config {
 settings! {
     /// When a server takes snapshots, and how it writes them.
     pub struct SnapshotConfig {
-        /// The number of applied entries that triggers a snapshot. From level 3 on, a large cache
-        /// waits for this many entries per 64 MiB of its size.
+        /// The number of applied entries that triggers a snapshot. At feature level 3 or later, the
+        /// threshold for a large cache is this many entries per 64 MiB of data.
         entries: u64 = 1_000, in 1..=100_000_000, "entries";
         /// A server also takes a snapshot after applying this many payload bytes, which bounds the
-        /// replay at startup. From level 2 on, the threshold grows by 4/9 of the largest snapshot,
-        /// and writes are throttled so that the log grows by little more than that during a
-        /// snapshot.
+        /// replay at startup. At feature level 2 or later, the threshold is raised by 4/9 of the
+        /// largest snapshot's size, and writes are throttled during a snapshot so that the log
+        /// grows by little more than the threshold.
         log_bytes: u64 = 1 << 30, in 1_024..=1 << 40, "bytes";
         /// A snapshot is encoded and written in chunks of this size, one at a time, so that a step
         /// copies at most one chunk and one value.

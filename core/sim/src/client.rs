@@ -33,22 +33,23 @@ settings! {
         count: u32 = 1, in 1..=64, "clients";
         /// How long a client waits for a reply before it tries the next server.
         timeout: Duration = Duration::millis(500), in Duration::millis(1)..=Duration::secs(600);
-        /// The shortest pause before a refused request is sent again. It doubles with each attempt.
+        /// The initial backoff before a rejected request is retried. It doubles with each attempt.
         backoff_min: Duration = Duration::millis(20),
             in Duration::millis(1)..=Duration::secs(600);
-        /// The longest pause before a refused request is sent again.
+        /// The maximum backoff before a rejected request is retried.
         backoff_max: Duration = Duration::millis(500),
             in Duration::millis(1)..=Duration::secs(600);
         /// The maximum number of requests that a client has in flight. Must not exceed the number
         /// of replies that a session keeps (cache.answers).
         window: u32 = 1, in 1..=1_024, "requests";
-        /// How long a client tries before it gives up a request.
+        /// How long a client retries a request before giving up.
         deadline: Duration = Duration::secs(60), in Duration::millis(1)..=Duration::secs(7 * 86_400);
         /// How long a session may be idle before its client sends a keep-alive. Unless this is well
         /// below cache.session_timeout, sessions expire.
         keep_alive: Duration = Duration::secs(20), in Duration::millis(1)..=Duration::secs(7 * 86_400);
         /// Above 0, each client goes through a server with this many connections, as Redis clients
-        /// do. Requests that wait there share an entry or a read, and all reads ask a majority.
+        /// do. The server batches queued requests into one entry or read, and all reads are quorum
+        /// reads.
         connections: u32 = 0, in 0..=1_024, "connections";
     }
 }

@@ -33,23 +33,23 @@ use std::sync::Arc;
 settings! {
     /// How the network behaves.
     pub struct NetworkConfig {
-        /// How long a message between two servers takes. Messages of one link keep their order,
-        /// as over TCP.
+        /// How long a message between two servers takes. Each link delivers messages in order, as
+        /// TCP does.
         latency: Latency = Latency::Uniform(Duration::millis(2), Duration::millis(8)),
             in Duration::ZERO..=Latency::MAX;
-        /// How long a message between a server and a client, or the model service, takes.
+        /// The one-way latency between a server and a client or the model service.
         client_latency: Latency = Latency::Uniform(Duration::millis(1), Duration::millis(4)),
             in Duration::ZERO..=Latency::MAX;
         /// How many messages in a million are lost.
         loss_ppm: u32 = 0, in 0..=1_000_000, "ppm";
-        /// How many messages in a million arrive twice. The second copy has a latency of its own,
-        /// may be lost like any other message, and keeps no order.
+        /// How many messages in a million arrive twice. The second copy has its own latency, and
+        /// may be lost or arrive out of order.
         duplication_ppm: u32 = 0, in 0..=1_000_000, "ppm";
-        /// How many messages in a million keep no order: each may overtake earlier messages, and
-        /// delays none behind it.
+        /// How many messages in a million may be reordered. Such a message can overtake earlier
+        /// messages, and does not delay later ones.
         reordering_ppm: u32 = 0, in 0..=1_000_000, "ppm";
-        /// How long inputs gather at a server before it handles them in one step, as a real one
-        /// does under load. With 0, each input has a step of its own.
+        /// How long a server batches inputs before it handles them in one step, as a real server
+        /// does under load. 0 disables batching.
         gather: Duration = Duration::ZERO, in Duration::ZERO..=Duration::millis(10);
     }
 }

@@ -10,7 +10,7 @@ settings! {
         /// The size limit for files that recovery has quarantined. Above it, a voter deletes the
         /// oldest ones.
         quarantine_bytes: u64 = 256 << 20, in 0..=1 << 40, "bytes";
-        /// The minimum time after startup for which quarantined files are kept.
+        /// The minimum retention time for quarantined files, measured from startup.
         quarantine_age: Duration = Duration::secs(86_400),
             in Duration::ZERO..=Duration::secs(366 * 86_400);
     }

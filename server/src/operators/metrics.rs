@@ -278,7 +278,7 @@ pub fn text(
         ),
         (
             "disk_capacity_bytes",
-            "Capacity of the data directory's file system that is usable by the server",
+            "Usable capacity of the data directory's file system",
             report.disk_capacity_bytes,
         ),
     ] {

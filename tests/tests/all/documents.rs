@@ -89,15 +89,14 @@ fn item(name: &str, value: &str, about: &str) -> String {
 fn for_new_cluster(about: &str) -> String {
     let changes = [
         (" Needs level 2.", ""),
-        (" It needs level 2.", ""),
-        (" It needs level 3.", ""),
         (" It needs level 7.", ""),
-        (" It applies from level 2 on.", ""),
-        (" More than 65,536 need level 3.", ""),
+        (" Requires feature level 2.", ""),
+        (" Requires feature level 3.", ""),
+        (" Requires feature level 7.", ""),
+        (" Values above 65,536 require feature level 3.", ""),
         (" at level 2.", "."),
-        ("From level 2 on, ", "To this number, "),
-        ("From level 3 on, a ", "A "),
-        ("From level 3 on, in ", "In "),
+        ("At feature level 2 or later, the ", "The "),
+        ("At feature level 3 or later, the ", "The "),
     ];
     let changes = changes.into_iter();
     changes.fold(about.into(), |text, (from, to)| text.replace(from, to))

@@ -21,8 +21,8 @@ macro_rules! cache_settings {
         )*})*
     ) => {
         settings! {
-            /// Limits that influence answers. From level 2 on, the cluster replicates them. At
-            /// level 1, all servers must have the same ones.
+            /// Limits that affect command results. At feature level 2 or later, they are
+            /// replicated. At level 1, all servers must use the same values.
             pub struct Config { $($first)* }
         }
 
@@ -56,18 +56,19 @@ cache_settings! {
         /// The maximum length of a value. At least 20 bytes, so that an increment can write any
         /// integer.
         value_bytes: u64 = 64 << 10, in 20..=16 << 20, "bytes";
-        /// The maximum number of operations in a batch, and of keys in one read. More than 65,536
-        /// need level 3.
+        /// The maximum number of operations in a batch, and of keys in one read. Values above
+        /// 65,536 require feature level 3.
         batch_operations: u64 = 128, in 1..=1_000_000, "operations";
         /// The maximum size of a batch: the bytes of its keys and values.
         batch_bytes: u64 = 256 << 10, in 1..=32 << 20, "bytes";
-        /// The maximum number of keys in one page of a listing.
+        /// The maximum number of keys returned per page of a key scan.
         page_keys: u64 = 1_000, in 1..=65_536, "keys";
-        /// The maximum size of the result of a request for several keys. A page of a listing ends
-        /// early; a larger read of many keys, or a batch with such reads, is refused.
+        /// The maximum result size of a multi-key request. A key scan returns a shorter page to
+        /// stay within the limit. A multi-key read or a batch whose reads exceed the limit is
+        /// rejected.
         found_bytes: u64 = 1 << 20, in 65_536..=1 << 30, "bytes";
-        /// The maximum time to live (TTL) of a key. The highest value means no limit for Redis
-        /// commands.
+        /// The maximum time to live (TTL) of a key. If this is set to the top of its range, the
+        /// limit does not apply to Redis commands.
         ttl_max: Duration = Duration::secs(366 * 86_400), in Duration::secs(1)..=HIGHEST_TTL_MAX;
         /// The maximum number of expired keys and sessions that are removed with each log entry, so
         /// that no step takes too long. Clients never see an expired key, removed or not.
@@ -75,10 +76,10 @@ cache_settings! {
         /// The maximum number of open client sessions. Opening another closes the session that has
         /// been idle longest.
         sessions: u64 = 1_000, in 1..=1_000_000, "sessions";
-        /// A client session expires after this time without a request, in log time.
+        /// The idle timeout of a client session, measured in log time.
         session_timeout: Duration = Duration::secs(60), in Duration::millis(10)..=Duration::secs(86_400);
-        /// The number of replies that a session keeps, to deduplicate retries. A request number may
-        /// be at most this far ahead of the first request whose reply the client has not
+        /// The number of replies that a session keeps, to deduplicate retries. It also limits how
+        /// many requests a client can send, counting from the oldest request whose reply it has not
         /// acknowledged.
         answers: u64 = 64, in 1..=65_536, "answers";
         /// The maximum size of the replies that a session keeps. Below this limit, the session
@@ -86,24 +87,24 @@ cache_settings! {
         /// unacknowledged request.
         answer_bytes: u64 = 1 << 20, in 1..=1 << 30, "bytes";
         /// The memory limit for keys and values, including their estimated overhead. 0 means no
-        /// limit other than the capacity. It needs level 2.
+        /// limit other than the capacity. Requires feature level 2.
         maxmemory: u64 = 0, in 0..=1 << 44, "bytes" => skip;
     }
     Level::THREE {
         /// The work limit for one command, transaction or script. A unit is about one Lua
-        /// instruction. It needs level 3.
+        /// instruction. Requires feature level 3.
         work_units: u64 = MAX_WORK, in 1_000_000..=1_000_000_000, "units";
-        /// The maximum memory that one run of a script may allocate. It needs level 3.
+        /// The maximum memory that a script may allocate per execution. Requires feature level 3.
         script_bytes: u64 = 128 << 20, in 1 << 20..=512 << 20, "bytes";
-        /// The maximum number of subscriptions across all servers. It needs level 3.
+        /// The maximum number of subscriptions across all servers. Requires feature level 3.
         subscriptions: u64 = 100_000, in 1..=10_000_000, "subscriptions";
         /// Whether the learned policy lets a model score individual keys, as it does with
-        /// `model.url`. Otherwise it tunes the parameters of S3-FIFO. It needs level 3.
+        /// `model.url`. Otherwise it tunes the parameters of S3-FIFO. Requires feature level 3.
         model_scores: bool = true;
     }
     Level::SEVEN {
         /// Which keyspace notifications are published, using Redis's flags: `Ex` for expired keys,
-        /// or `KEA` for all writes. Empty means none. It needs level 7.
+        /// or `KEA` for all writes. Empty means none. Requires feature level 7.
         notify_keyspace_events: NotifyFlags = NotifyFlags::NONE,
             in NotifyFlags::NONE..=NotifyFlags::NONE, "letters of KEAg$lshzxetdn";
     }

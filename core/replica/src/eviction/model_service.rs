@@ -22,21 +22,21 @@ use serde::{Deserialize, Serialize};
 settings! {
     /// How the leader asks the model service which keys to evict.
     pub struct ModelConfig {
-        /// How many keys the leader asks about at once.
+        /// The number of eviction candidates in each request to the model service.
         candidates: u32 = 64, in 1..=4_096, "keys";
-        /// How often clients must have used the cache before the leader asks the model. Before
-        /// that, the model has learned too little, and the policy's own rule is better.
+        /// The number of cache accesses before the leader starts querying the model. Until then,
+        /// the model has too little training data, and the fallback policy performs better.
         warm_up: u64 = 4_000, in 0..=1_000_000_000, "uses";
-        /// The share of the capacity that the leader tries to keep free, so that writes find room
-        /// without the policy's own rule.
+        /// The share of the capacity that the leader tries to keep free, so that writes don't
+        /// trigger eviction by the fallback policy.
         reserve_ppm: u32 = 20_000, in 0..=500_000, "ppm";
         /// The timeout for a request to the model service.
         deadline: Duration = Duration::millis(50),
             in Duration::millis(1)..=Duration::secs(60);
         /// The number of consecutive unusable replies after which the leader pauses its requests.
         failures: u32 = 3, in 1..=1_000, "answers";
-        /// How long the leader pauses its requests after failures. It then sends one, and resumes
-        /// if the reply is usable.
+        /// How long the leader pauses its requests after failures. It then sends one trial request,
+        /// and resumes if the reply is usable.
         pause: Duration = Duration::secs(2),
             in Duration::millis(1)..=Duration::secs(3_600);
     }

@@ -11,15 +11,17 @@ use flotilla_types::{Duration, Index, Instant, NumberMap, settings};
 use serde::{Deserialize, Serialize};
 
 settings! {
-    /// How the leader reports reads to all servers, so that they know which keys are in use.
+    /// The read digest: a list of recently read keys (not a hash), which the leader replicates so
+    /// that all servers know which keys are in use.
     pub struct DigestConfig {
         /// The sampling rate: the leader records one in this many reads.
         one_in: u32 = 1, in 1..=1_000_000, "reads";
-        /// How many keys a log entry may report; 0 reports none. From level 3 on, in a cache that
-        /// is half full, it may report this many for each of its commands.
+        /// The maximum number of recently read keys that are attached to a log entry. 0 disables
+        /// the read digest. At feature level 3 or later, the limit applies to each command in the
+        /// entry once the cache is half full.
         keys_per_entry: u32 = 32, in 0..=4_096, "keys";
-        /// How many recorded keys may wait for the next entry. The leader ignores reads of other
-        /// keys beyond that.
+        /// The maximum number of recently read keys that the leader buffers for the next log entry.
+        /// When the buffer is full, reads of other keys are not recorded.
         keys_waiting: u32 = 512, in 0..=1_000_000, "keys";
     }
 }

@@ -194,9 +194,9 @@ alerts! {
         "Fix the file that the alert names before the server restarts.";
     QueueEvicted { keys: u64 }:
         "queue-evicted", Warning, "queue evicted",
-        "The full cache has evicted a list or a stream without an expiry, within the last {EVICTION_MINUTES} \
-            minutes.",
-        "If it held jobs, they are lost. Give [queues](../use/queues.md) the policy `noeviction`.";
+        "The cache was full and evicted a list or stream with no TTL within the last \
+            {EVICTION_MINUTES} minutes.",
+        "Any jobs in that key are lost. Give [queues](../use/queues.md) the policy `noeviction`.";
     CacheNearlyFull(CacheBound):
         "cache-nearly-full", Warning, "cache almost full",
         "The policy is `noeviction`, and the cache has reached {NEARLY_FULL_PERCENT}% of [its \
@@ -230,7 +230,7 @@ alerts! {
     DuplicateServer { server: NodeId, addresses: [String; 2] }:
         "duplicate-server", Critical, "two servers with one number",
         "Two running servers have the same `node`.",
-        "Stop the one that should not run. Together they could vote twice.";
+        "Stop the duplicate server. Otherwise the same member could vote twice.";
     [since V0_6]
     WritesStalled { lasting: Duration }:
         "writes-stalled", Critical, "no write succeeds",

@@ -61,20 +61,20 @@ metrics! { Metrics;
             Some(leader) => Value::Text(leader.to_string()),
             None => Value::Word("none"),
         };
-    ELECTIONS_STARTED: "Elections started", "", "elections that the server has begun since it started",
+    ELECTIONS_STARTED: "Elections started", "", "elections started by this server since startup",
         |of| Value::Number(of.elections_started);
-    ELECTIONS_WON: "Elections won", "", "elections that the server has won since it started",
+    ELECTIONS_WON: "Elections won", "", "elections won by this server since startup",
         |of| Value::Number(of.elections_won);
-    LEADERS_SEEN: "Leaders seen", "", "leaders that the server has seen since it started, one per term",
+    LEADERS_SEEN: "Leaders seen", "", "leaders seen by this server since startup, one per term",
         |of| Value::Number(of.leaders_seen);
     WITHOUT_LEADER: "Without a leader", "ms", "how long the server has had no leader",
         |of| of.leaderless_for.map_or(Value::None, Value::Span);
-    LEASE_LEFT: "Lease left", "ms", "time left on the leader's lease, during which it may serve reads alone",
+    LEASE_LEFT: "Lease left", "ms", "time left on the leader's lease, during which it serves reads without contacting a quorum",
         |of| of.lease_left.map_or(Value::None, Value::Span);
 
     LAST: "Last entry", "", "index of the last log entry, whether or not it is on disk",
         |of| Value::Number(of.last.0);
-    STORED: "Stored", "", "index of the last log entry that is safely on disk",
+    STORED: "Stored", "", "index of the last log entry fsynced to disk",
         |of| Value::Number(of.durable.0);
     COMMITTED: "Committed", "", "index of the last log entry known to be committed",
         |of| Value::Number(of.commit.0);
@@ -82,7 +82,7 @@ metrics! { Metrics;
         |of| Value::Number(of.applied.0);
     NOT_APPLIED: "Not applied yet", "entries", "committed entries that are not applied yet",
         |of| Value::Number(of.apply_lag);
-    LOG_ENTRIES: "Entries in the log", "entries", "log entries that no snapshot has replaced yet",
+    LOG_ENTRIES: "Entries in the log", "entries", "log entries not yet compacted into a snapshot",
         |of| Value::Number(of.log_entries);
     LOG_BYTES: "Log in memory", "bytes", "size of the log entries held in memory",
         |of| Value::Number(of.log_bytes);
@@ -92,32 +92,32 @@ metrics! { Metrics;
         |of| Value::maybe(of.uncommitted_bytes.map(|_| of.proposals));
     READS: "Reads waiting", "", "reads waiting to be confirmed and served",
         |of| Value::Number(of.reads);
-    RECEIVING: "Snapshot received", "bytes", "bytes received so far of the leader's snapshot",
+    RECEIVING: "Snapshot received", "bytes", "bytes of the leader's snapshot received so far",
         |of| Value::part(of.receiving);
 
     CACHE_KEYS: "Keys", "", "number of keys in the cache",
         |of| Value::Number(of.cache_keys);
     CACHE_BYTES: "Cache size", "bytes", "total size of all keys and values",
         |of| Value::Number(of.cache_bytes);
-    SESSIONS: "Sessions", "", "client sessions, which remember replies so that a retry is applied only once",
+    SESSIONS: "Sessions", "", "client sessions, which cache replies to deduplicate retries",
         |of| Value::Number(of.sessions);
 
     WAL_BYTES: "Write-ahead log", "bytes", "total size of the write-ahead log's files",
         |of| Value::Number(of.wal_bytes);
     WAL_SEGMENTS: "Segments", "", "number of files in the write-ahead log",
         |of| Value::Number(of.wal_segments);
-    LOG_WRITES: "Log writes", "", "log writes that are not safely on disk yet",
+    LOG_WRITES: "Log writes", "", "log writes not yet fsynced to disk",
         |of| Value::Number(of.log_writes);
     LOG_RECORDS: "Records waiting", "", "log records queued behind the write in progress",
         |of| Value::Number(of.log_records);
-    SNAPSHOT_WRITES: "Snapshot writes", "", "snapshot writes that are not safely on disk yet",
+    SNAPSHOT_WRITES: "Snapshot writes", "", "snapshot writes not yet fsynced to disk",
         |of| Value::Number(of.snapshot_writes);
 }
 
 metrics! { FollowerMetrics;
-    MATCHED: "Has stored", "", "index of the last entry that the follower has confirmed (its match index)",
+    MATCHED: "Has stored", "", "index of the last entry that the follower has acknowledged (its match index)",
         |of| Value::maybe(of.matched.map(|at| at.0));
-    BEHIND: "Behind", "entries", "the leader's entries that the follower has not confirmed (its replication lag)",
+    BEHIND: "Behind", "entries", "the leader's entries that the follower has not acknowledged (its replication lag)",
         |of| Value::maybe(of.lag);
     HEARD: "Last heard", "ms ago", "time since the leader last heard from the follower",
         |of| Value::Span(of.silence);

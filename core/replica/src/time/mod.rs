@@ -26,8 +26,8 @@ settings! {
         /// The precision of log time. Keys and sessions expire late by at most this much.
         resolution: Duration = Duration::millis(1),
             in Duration::micros(1)..=Duration::secs(86_400);
-        /// The shortest pause between two entries that only advance time. A read of an expired key
-        /// does not wait for this pause.
+        /// The minimum interval between entries that only advance log time. It does not delay a
+        /// read of an expired key.
         advance_interval: Duration = Duration::millis(100),
             in Duration::millis(1)..=Duration::secs(3_600);
     }

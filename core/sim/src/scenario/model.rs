@@ -69,17 +69,18 @@ settings! {
             in Duration::ZERO..=Latency::MAX;
         /// The size of each disk. If a write does not fit, it fails and its server stops.
         capacity_bytes: Capacity = Capacity::Unlimited, in 64 << 10..=bounds::DISK, "bytes";
-        /// How many in a million unsynced appends survive a crash as a whole. Each is drawn on its
-        /// own, so a later one may survive without an earlier one; the bytes between read as zeros.
+        /// The probability that an unsynced append survives a crash intact. Appends are
+        /// independent, so a later one may survive while an earlier one is lost. The gap reads as
+        /// zeros.
         survival_ppm: u32 = 0, in 0..=1_000_000, "ppm";
-        /// Of the unsynced appends that don't survive a crash whole, how many in a million are
-        /// torn, so that only a prefix survives.
+        /// The probability of a torn write, which leaves only a prefix. It applies to unsynced
+        /// appends that don't survive a crash intact.
         torn_ppm: u32 = 0, in 0..=1_000_000, "ppm";
-        /// How many in a million unsynced changes of names (files created, renamed, removed)
-        /// survive a crash.
+        /// The probability that an unsynced directory change (creating, renaming or removing a
+        /// file) survives a crash.
         name_survival_ppm: u32 = 0, in 0..=1_000_000, "ppm";
-        /// Whether servers keep snapshots only in files, as real ones do. They then store each
-        /// piece from a leader as it arrives.
+        /// Whether servers keep snapshots only in files, as real ones do. A follower then writes
+        /// each snapshot chunk to disk as it arrives.
         snapshots_in_files: bool = false;
     }
 }

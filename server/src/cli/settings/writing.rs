@@ -35,6 +35,7 @@ pub(crate) fn described_defaults() -> String {
         for setting in settings {
             let range = match setting.choices.is_empty() {
                 true if setting.kind == SettingKind::Choice => setting.unit.into(),
+                true if setting.kind == SettingKind::Switch => "true or false".into(),
                 true => format!("{} to {} {}", setting.low, setting.high, setting.unit),
                 false => setting.choices.join(", "),
             };
