@@ -114,7 +114,7 @@ checks! {
     StateMachineSafety: "state-machine-safety", "State Machine Safety", [Apply],
         "No two servers commit or apply different entries at the same index.";
     AppliedInOrder: "applied-in-order", "Applied in order", [Apply],
-        "Between two starts, a server applies each command once, in the order of the log.";
+        "Between restarts, a server applies each command once, in log order.";
     AppliedWasProposed: "applied-was-proposed", "Applied was proposed", [Apply, Command],
         "A server applies only commands that were proposed.";
     Progress: "progress", "Progress", [Apply],
@@ -122,7 +122,7 @@ checks! {
     ElectionSafety: "election-safety", "Election Safety", [Term, Role],
         "At most one leader is elected in a term.";
     TermOnlyGrows: "term-only-grows", "Term only grows", [Term],
-        "A server never goes back behind a term in which it has sent a message.";
+        "A server's term never drops below one in which it has sent a message.";
     LeaderStays: "leader-stays", "An undisturbed leader stays", [Term, Role],
         "Without faults, a leader that all servers follow keeps its role.";
     OneVotePerTerm: "one-vote-per-term", "One vote per term", [Term, Role, Vote],

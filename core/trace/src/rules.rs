@@ -88,7 +88,7 @@ rules! {
     HEARTBEATS: "A leader sends heartbeats well within the election timeout, and each restarts a follower's election timer.",
         "Raft paper, sections 5.2 and 5.6", "how/yourself", "timers";
     ANSWER: "A program answers each input with a line that ends the step, flushes it, and runs until its input ends.",
-        "The protocol of test-raft", "reference/test-raft", "the-protocol-of-test-raft";
+        "The test-raft protocol", "reference/test-raft", "the-test-raft-protocol";
     LIMITS: "A program stays within the limits on its output, its steps and its messages.",
-        "The protocol of test-raft", "reference/test-raft", "limits";
+        "The test-raft protocol", "reference/test-raft", "limits";
 }

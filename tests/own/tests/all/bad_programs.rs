@@ -169,7 +169,7 @@ mod processes {
             &[
                 "no answer in 5 s. Is the output flushed?",
                 r#"{"do":"propose""#,
-                "/docs/reference/test-raft.html#the-protocol-of-test-raft",
+                "/docs/reference/test-raft.html#the-test-raft-protocol",
             ],
         );
         assert!(began.elapsed() >= Duration::from_secs(5));
