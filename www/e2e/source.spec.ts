@@ -44,6 +44,22 @@ async function showRule(page: Page, scenario: string, kind: string, until: numbe
   await button(page, 'Show the rule').click();
 }
 
+test('a rule closes when the crash that led to its decision is undone', async ({ page }) => {
+  await open(page);
+  await drop(page, 'small.toml', SMALL);
+  await stepUntil(page, '[data-state="leader"]');
+  await command(page, 'Crash the leader');
+  await expect(page.locator('[data-state="down"]')).toBeVisible();
+  await stepUntil(page, '[data-state="leader"]');
+  await page.keyboard.press('w');
+  await button(page, 'Show the rule').click();
+  await expect(marked(page, 'Election::Won')).toBeVisible();
+
+  await page.keyboard.press('ControlOrMeta+z');
+
+  await expect(page.locator('[data-source]')).toBeHidden();
+});
+
 test('Why? leads to the lines that decided and back, by keyboard', async ({ page }) => {
   await open(page);
   await drop(page, 'small.toml', SMALL);

@@ -27,9 +27,10 @@ export class RuleSource {
     private readonly panel: Panel,
     private readonly focus: Focus,
   ) {
-    // Another run may not have this decision.
+    // Another run may not have this decision. `toml` is not reactive, but changes with `scenario`.
     $effect(() => {
-      if (session.shown.toml !== this.#toml && this.shown.decision && !this.isBranching)
+      const isOtherRun = session.shown.scenario !== undefined && session.shown.toml !== this.#toml;
+      if (isOtherRun && this.shown.decision && !this.isBranching)
         untrack(() => {
           if (panel.has('source')) panel.drop('source');
         });
