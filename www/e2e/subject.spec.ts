@@ -1,7 +1,18 @@
 /** How the drawing shows a step. Native tests hold which messages and entries each step has. */
 import type { Page } from '@playwright/test';
 import type { StepSubject, StoryStepView } from '../src/engine/core';
-import { atStep, command, expect, FIRST_VISIT, open, panel, settled, test, time } from './cluster';
+import {
+  alone,
+  atStep,
+  command,
+  expect,
+  FIRST_VISIT,
+  open,
+  panel,
+  settled,
+  test,
+  time,
+} from './cluster';
 import { boxOf } from './position';
 
 declare const flotilla: {
@@ -114,6 +125,27 @@ for (const viewport of [
     expect(reconciliation).toHaveProperty(['n2 finds that a snapshot belongs to another cluster']);
   });
 }
+
+alone(
+  'the servers clear the panel although the layout changes often in a frame',
+  async ({ page }) => {
+    await page.emulateMedia({ reducedMotion: 'no-preference' });
+    await page.setViewportSize({ width: 1100, height: 680 });
+    await page.clock.install();
+    await open(page);
+    const send = page.getByRole('button', { name: 'Send a write' });
+    await send.waitFor();
+    await page.clock.pauseAt(await page.evaluate(() => Date.now() + 60_000));
+
+    await send.dispatchEvent('click');
+    await atStep(page, 1);
+    await page.clock.runFor(500);
+    await page.clock.resume();
+
+    const server = await boxOf(page.locator('[data-node="2"] > .focus'));
+    expect(server.x + server.width).toBeLessThan((await boxOf(panel(page))).x);
+  },
+);
 
 test('a chip goes on from the middle of its link, and can be dropped there', async ({ page }) => {
   await open(page);

@@ -499,10 +499,10 @@ footer.loading {
     padding: 2px 16px;
   }
 }
-/* The button at the left keeps its place. */
+/* Leave room for the button at the left. The caption stays centered only on a wide stage. */
 @media (min-width: 700px) {
   main:has(:global(.offer)) .caption {
-    padding-inline: 164px;
+    padding-inline: 164px clamp(0px, 100% - var(--left) - var(--right) - 640px, 164px);
   }
 }
 </style>

@@ -151,17 +151,19 @@ export function ringHeight({ nodes, radius }: StageLayout): number {
 const boxAt = (middle: Point, { width, height }: FigureSize): Box =>
   around(middle, width / 2, height / 2, height / 2);
 
+/** Returns the boxes of the caches and the clients. */
+function cardsOf({ caches, clients, clientRoom }: StageLayout): Box[] {
+  const { side, above } = clientRoom;
+  return [...caches, ...clients.map((at) => around(at, side, above, above))];
+}
+
 /** Finds the free place that is nearest to the figure's server. */
 function placeNear(size: FigureSize, area: StageArea, stage: StageLayout): FigurePlace | undefined {
-  const { nodes, radius, clientRoom } = stage;
+  const { nodes, radius } = stage;
   const server = nodes[size.server - 1];
   if (server === undefined) return undefined;
   const room = { ...roomOf(area), bottom: Math.min(roomOf(area).bottom, stage.bottom) };
-  const cards = [
-    ...stage.caches,
-    ...stage.clients.map((at) => around(at, clientRoom.side, clientRoom.above, clientRoom.above)),
-    ...(area.model ? [modelBox(stage.model)] : []),
-  ];
+  const cards = [...cardsOf(stage), ...(area.model ? [modelBox(stage.model)] : [])];
   const crowns = nodes.map((at) =>
     around(at, CROWN_BOX.side, radius * CROWN_BOX.radiiAbove, radius + CROWN_BOX.belowCircle),
   );
@@ -188,14 +190,15 @@ function placeNear(size: FigureSize, area: StageArea, stage: StageLayout): Figur
 }
 
 /**
- * Returns the line from a server to its figure, unless it would cross a cache or another server. It
+ * Returns the line from a server to its figure, unless it would cross a card or another server. It
  * ends underneath the figure, whose corners are round.
  */
 export function pointerTo(
   box: Box,
   id: number,
-  { nodes, caches, radius }: StageLayout,
+  stage: StageLayout,
 ): readonly [Point, Point] | undefined {
+  const { nodes, radius } = stage;
   const server = nodes[id - 1];
   if (server === undefined) return undefined;
 
@@ -213,5 +216,5 @@ export function pointerTo(
   const others = nodes
     .filter((node) => node !== server)
     .map((node) => around(node, radius, radius, radius));
-  return [...caches, ...others].some((other) => crosses(line, other)) ? undefined : line;
+  return [...cardsOf(stage), ...others].some((other) => crosses(line, other)) ? undefined : line;
 }

@@ -6,7 +6,7 @@
  */
 export const HEIGHT = { story: 640, run: 480 };
 /** The height of a story in a chapter. A phone adds to it. */
-export const CHAPTER_HEIGHT = 528;
+export const CHAPTER_HEIGHT = 584;
 /** A frame of the same origin gets this event when its run is drawn. */
 export const READY = 'flotilla-ready';
 const STYLE =

@@ -340,6 +340,8 @@ select {
   display: flex;
   align-items: center;
   gap: 8px;
+  border-radius: 10px;
+  background: var(--stage);
 }
 .notice.only {
   position: static;

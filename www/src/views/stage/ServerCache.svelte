@@ -17,10 +17,12 @@ interface Props {
   keys: readonly StageKey[];
   room: Box;
   maxRows: number;
+  /** Whether there is room below the cache for the number of keys that it doesn't show. */
+  hasRoomBelow: boolean;
   server: Point;
   onfollow: (key: KeyName) => void;
 }
-let { cache, keys, room, maxRows, server, onfollow }: Props = $props();
+let { cache, keys, room, maxRows, hasRoomBelow, server, onfollow }: Props = $props();
 const { subject, story } = getPage();
 
 const width = $derived(Math.round(room.right - room.left));
@@ -99,7 +101,7 @@ const cell = $derived({
     <text class="early over" x={inset} y={height + 5}>not committed</text>
   {:else if hasFooter}
     <text x={inset} y={height - 7} font-size="12" data-more>{formatCount(hidden, 'more key')}</text>
-  {:else if hidden > 0}
+  {:else if hidden > 0 && hasRoomBelow}
     <text class="over edge" x={inset} y={height + 11} font-size="12" data-more>{hidden} more</text>
   {/if}
 </g>

@@ -7,6 +7,7 @@ import { prefersReducedMotion, Tween } from 'svelte/motion';
  * `drawing/` computes the positions, and this file stacks the layers. `inset` is how much panels
  * cover; the servers move into the rest.
  */
+import { CACHE } from '../../drawing/arrangement';
 import { between } from '../../drawing/between';
 import { arrangeWith } from '../../drawing/figure';
 import {
@@ -199,16 +200,22 @@ const { layout, groupLabels } = $derived.by(() => {
   return { layout: plain, groupLabels: placeGroupLabels(sides, plain, room, narrow) };
 });
 // The servers make room for a panel at the same pace as it opens.
-const layoutTween = new Tween(
-  untrack(() => layout),
-  { easing: cubicInOut, interpolate: (from, to) => (share) => between(from, to, share) },
-);
+const tweenFrom = (start: typeof layout): Tween<typeof layout> =>
+  new Tween(start, {
+    duration: 240,
+    easing: cubicInOut,
+    interpolate: (from, to) => (share) => between(from, to, share),
+  });
+let layoutTween = $state.raw(untrack(() => tweenFrom(layout)));
 let layoutKey = '';
 $effect.pre(() => {
   const before = layoutKey;
   layoutKey = [width, height, serverCount, clientCount, layout.caches.length, groupsText].join();
   const jumps = layoutKey !== before || prefersReducedMotion.current;
-  void layoutTween.set(layout, { duration: jumps ? 0 : 240 });
+  // A jump replaces the tween. With a duration of zero, Svelte would cancel only the latest
+  // transition, and an earlier one could still finish at its outdated layout.
+  if (jumps) layoutTween = tweenFrom(layout);
+  else void untrack(() => layoutTween).set(layout);
 });
 const stage = $derived(layoutTween.current);
 $effect(() => {
@@ -552,6 +559,7 @@ function onkeydown(event: KeyboardEvent): void {
             keys={keys.shown}
             {room}
             maxRows={layout.cacheRows}
+            hasRoomBelow={!explains && room.bottom + CACHE.footer <= height - inset.bottom}
             {server}
             onfollow={keys.follow}
           />
