@@ -6,9 +6,10 @@ import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Browser, type Page, test } from '@playwright/test';
-import UPNG from 'upng-js';
 import { CHAPTER_HEIGHT } from '../src/state/share/frame';
+import { encode, recordMotion } from './animation';
 import {
+  atStep,
   card,
   command,
   FIRST_VISIT,
@@ -20,8 +21,6 @@ import {
   settled,
   stepUntil,
 } from './cluster';
-
-declare const flotilla: { goTo: (time: number) => Promise<void> };
 
 const SIZES = [
   { width: 390, height: 844 },
@@ -110,6 +109,7 @@ const GUIDE: Record<string, (page: Page) => Promise<unknown>> = {
     await command(page, 'Previous election');
     await settled(page);
     await page.keyboard.press('w');
+    await page.getByText('What led here').waitFor();
   },
   partition: async (page) => {
     await scenario(page, 'minority-leader');
@@ -175,40 +175,30 @@ for (const [id, step] of Object.entries(STORIES)) {
   });
 }
 
-/** Parts of the story of a crash: from and to which millisecond, and in how many frames. */
-const SCENES = [
-  [1_000, 1_016, 20],
-  [1_016, 1_026, 2],
-  [1_026, 1_162, 5],
-  [1_162, 1_177, 8],
-  [1_177, 1_286, 3],
-  [1_286, 1_326, 20],
-  [1_326, 1_380, 3],
-] as const;
+/** How long README's animation rests on each step, in milliseconds. */
+const STEP_TIME = 1_400;
 
 test('docs, README', async ({ browser }) => {
-  const size = { width: 1100, height: 680 };
-  const page = await visit(browser, size, 'light');
-  await scenario(page, 'story-crash');
-  await page.mouse.move(0, 0);
-  const frames: ArrayBuffer[] = [];
-  const delays: number[] = [];
-  for (const [from, to, count] of SCENES) {
-    for (let frame = 1; frame <= count; frame += 1) {
-      await page.evaluate(
-        (time) => flotilla.goTo(time),
-        1_000 * (from + ((to - from) * frame) / count),
-      );
-      const png = new Uint8Array(await page.screenshot());
-      frames.push(...UPNG.toRGBA8(UPNG.decode(png.buffer)));
-      delays.push(frame === count ? 1_200 : 130);
+  test.slow();
+  const viewport = { width: 1280, height: 800 };
+  const page = await browser.newPage({ ...FIRST_VISIT, viewport });
+  await page.clock.install();
+  await open(page);
+  await page.getByRole('button', { name: 'Send a write' }).waitFor();
+  await page.clock.pauseAt(Date.now() + 60_000);
+
+  const steps = [];
+  for (const name of ['Send a write', 'Crash the leader']) {
+    await page.getByRole('button', { name, exact: true }).last().dispatchEvent('click');
+    await atStep(page, 1);
+    steps.push(await recordMotion(page, STEP_TIME));
+    while (await page.getByRole('group', { name: 'Try next' }).isHidden()) {
+      await page.locator('[data-next-step]').dispatchEvent('click');
+      steps.push(await recordMotion(page, STEP_TIME));
     }
   }
 
-  writeFileSync(
-    '../docs/write-and-crash.png',
-    new Uint8Array(UPNG.encode(frames, size.width, size.height, 0, delays)),
-  );
+  writeFileSync('../docs/write-and-crash.png', encode(steps.flat(), viewport));
   await page.close();
 });
 
