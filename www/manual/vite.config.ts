@@ -38,7 +38,9 @@ function config(eleventy: Config): void {
   eleventy.setLibrary('md', markdown);
   // Eleventy switches indented code off.
   eleventy.amendLibrary('md', () => markdown.enable('code'));
-  eleventy.addPassthroughCopy({ '../docs': '.' }, { filter: ['**/*.png', '**/*.svg'] });
+  // Leave out README's animation, which is large and which no page of the manual shows.
+  const pictures = ['**/*.png', '**/*.svg', '!write-and-crash.png'];
+  eleventy.addPassthroughCopy({ '../docs': '.' }, { filter: pictures });
 
   for (const [at, entry] of ENTRIES.entries()) {
     eleventy.addTemplate(entry.file, readFileSync(join(ROOT, entry.file), 'utf8'), {
