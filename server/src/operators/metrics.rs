@@ -7,11 +7,20 @@ use crate::clients::registry::Registry;
 use crate::cluster::note::Report;
 use flotilla_redis::COMMANDS;
 use flotilla_replica::internal::AlertKind;
-use flotilla_replica::metric::{GROUPS, Metric, OF_FOLLOWER, Value};
+use flotilla_replica::metric::{
+    ELECTIONS_STARTED, ELECTIONS_WON, GROUPS, LEADERS_SEEN, Metric, OF_FOLLOWER, Value,
+};
 use flotilla_replica::{CacheBound, Replica};
 use flotilla_types::Instant;
 use flotilla_types::words::sentence;
 use std::fmt::{Display, Write as _};
+
+/// The names of the counters in the core's table. Its other metrics are gauges.
+const COUNTERS: [&str; 3] = [
+    ELECTIONS_STARTED.name,
+    ELECTIONS_WON.name,
+    LEADERS_SEEN.name,
+];
 
 #[derive(Default)]
 struct Text(String);
@@ -93,7 +102,7 @@ impl Text {
             "ms" | "ms ago" => "_seconds",
             "bytes" if !word.contains("bytes") => "_bytes",
             "entries" if !word.contains("entries") => "_entries",
-            "" if metric.help.contains("since it started") => "_total",
+            "" if COUNTERS.contains(&metric.name) => "_total",
             _ => "",
         };
 
