@@ -65,6 +65,14 @@ export async function settled(page: Page): Promise<void> {
   await until(page, SETTLED);
 }
 
+/**
+ * Stops the clock that `page.clock.install` has set up. It first jumps a minute ahead, because
+ * Playwright can only pause at a time that hasn't passed yet.
+ */
+export async function pauseClock(page: Page): Promise<void> {
+  await page.clock.pauseAt(await page.evaluate(() => Date.now() + 60_000));
+}
+
 /** Opens a lesson by its address, and waits until its run has reached the lesson's moment. */
 export async function openLesson(page: Page, id: string): Promise<void> {
   await Tab.show(page, `./?lesson=${id}`);

@@ -3,7 +3,19 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import type { CommandQueue } from '../src/state/session/command-queue.svelte';
-import { drop, expect, loud, open, SMALL, server, step, stepUntil, test, time } from './cluster';
+import {
+  drop,
+  expect,
+  loud,
+  open,
+  pauseClock,
+  SMALL,
+  server,
+  step,
+  stepUntil,
+  test,
+  time,
+} from './cluster';
 
 /** Presses a key often, before the core can answer once. */
 const press = (page: Page, key: string, times: number, shiftKey = false) =>
@@ -125,7 +137,7 @@ loud('if the worker stops answering, the run continues in another', async ({ pag
   await open(page);
   await stepUntil(page, '.message');
   // Otherwise the time that the test itself takes would count, too.
-  await page.clock.pauseAt(await page.evaluate(() => Date.now() + 60_000));
+  await pauseClock(page);
   const shown = await step(page);
   await page.workers()[0]?.evaluate(() => self.close());
   await page.keyboard.press('ArrowRight');

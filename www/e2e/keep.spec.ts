@@ -11,6 +11,7 @@ import {
   open,
   openHome,
   panel,
+  pauseClock,
   picture,
   SMALL,
   seed,
@@ -94,7 +95,7 @@ alone('a tab that crashes loses at most a second', async ({ page, context }) => 
   await page.clock.install();
   await open(page);
   await work(page);
-  await page.clock.pauseAt(await page.evaluate(() => Date.now() + 60_000));
+  await pauseClock(page);
   await page.keyboard.press('ArrowRight');
   const left = { at: await time(page), events: await step(page), drawn: await picture(page) };
   await page.clock.runFor(1_000);

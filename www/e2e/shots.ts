@@ -17,6 +17,7 @@ import {
   leader,
   open,
   openHome,
+  pauseClock,
   scenario,
   settled,
   stepUntil,
@@ -185,7 +186,7 @@ test('docs, README', async ({ browser }) => {
   await page.clock.install();
   await open(page);
   await page.getByRole('button', { name: 'Send a write' }).waitFor();
-  await page.clock.pauseAt(Date.now() + 60_000);
+  await pauseClock(page);
 
   const steps = [];
   for (const name of ['Send a write', 'Crash the leader']) {

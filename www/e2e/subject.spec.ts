@@ -9,6 +9,7 @@ import {
   FIRST_VISIT,
   open,
   panel,
+  pauseClock,
   settled,
   test,
   time,
@@ -135,7 +136,7 @@ alone(
     await open(page);
     const send = page.getByRole('button', { name: 'Send a write' });
     await send.waitFor();
-    await page.clock.pauseAt(await page.evaluate(() => Date.now() + 60_000));
+    await pauseClock(page);
 
     await send.dispatchEvent('click');
     await atStep(page, 1);
