@@ -88,8 +88,6 @@ fn item(name: &str, value: &str, about: &str) -> String {
 /// speaks of those.
 fn for_new_cluster(about: &str) -> String {
     let changes = [
-        (" Needs level 2.", ""),
-        (" It needs level 7.", ""),
         (" Requires feature level 2.", ""),
         (" Requires feature level 3.", ""),
         (" Requires feature level 7.", ""),

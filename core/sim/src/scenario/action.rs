@@ -262,8 +262,8 @@ described! {
             /// Whether to leave the reverse direction unchanged.
             one_way: bool = false,
         },
-        /// An operator tells the leader to add and remove members, as `flotilla member` does. Needs
-        /// level 2.
+        /// An operator tells the leader to add and remove members, as `flotilla member` does.
+        /// Requires feature level 2.
         OrderMembers {
             add: Vec<NodeId> = Vec::new(),
             remove: Vec<NodeId> = Vec::new(),
@@ -271,8 +271,8 @@ described! {
         /// Flips a bit of a string in one server's memory, so that its cache differs from the
         /// others.
         AlterState { node: NodeId, key: String },
-        /// A client pipelines Redis commands over a connection. It connects first if needed. Needs
-        /// level 2.
+        /// A client pipelines Redis commands over a connection. It connects first if needed.
+        /// Requires feature level 2.
         Send {
             client: ClientId,
             /// The commands in redis-cli syntax, such as `BLPOP jobs 0`.
@@ -291,7 +291,7 @@ described! {
             only_sending: bool = false,
         },
         /// A client runs an application, whose connections send commands and act on the replies.
-        /// Needs level 2.
+        /// Requires feature level 2.
         RunApplication {
             client: ClientId,
             application: Application,
@@ -346,7 +346,7 @@ described! {
         /// does. A larger message stalls its connection for 10 s.
         LimitMessages {
             node: NodeId,
-            /// Only the link to this server; all links if omitted.
+            /// The other end of the link to limit; all links if omitted.
             to: Option<NodeId> = None,
             /// The largest message that passes, at least 200; unlimited if omitted.
             bytes: Option<u64> = None,

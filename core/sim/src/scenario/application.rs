@@ -50,7 +50,8 @@ pub enum Application {
     LargeReplies,
     /// Like `bulk`, but its other connections run scripts that take each server 25 ms.
     CostlyScripts,
-    /// Writes keys that expire, and subscribes to their keyspace notifications. It needs level 7.
+    /// Writes keys that expire, and subscribes to their keyspace notifications.
+    /// Requires feature level 7.
     Notifications,
 }
 

@@ -40,7 +40,7 @@ described! {
         pub bugs: Vec<String> = Vec::new(),
         /// The rule that a student has to write.
         pub rule: Option<String> = None,
-        /// For practice: the playground keeps the correct answers, and shows them at the end.
+        /// Whether the playground keeps the correct answers and shows them at the end.
         pub show_answers: bool = false,
     }
 }

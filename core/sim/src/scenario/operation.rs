@@ -124,7 +124,8 @@ described! {
             /// The maximum number of keys; 100 if omitted.
             limit: u32 = PAGE,
         },
-        /// Changes a cache setting for the whole cluster, as CONFIG SET does. Needs level 2.
+        /// Changes a cache setting for the whole cluster, as CONFIG SET does.
+        /// Requires feature level 2.
         SetSetting {
             /// As in `[cache]`, or `level` to raise the cluster above level 2.
             name: String,
@@ -132,7 +133,7 @@ described! {
         },
         /// Raises the cluster to level 2, if all members answer.
         RaiseLevel {},
-        /// Sends a Redis command. Needs level 2.
+        /// Sends a Redis command. Requires feature level 2.
         Redis {
             /// The command in redis-cli syntax, such as `INCRBY visits 2`.
             command: String,
@@ -142,14 +143,14 @@ described! {
             node: Option<NodeId> = None,
             path: ReadPath = ReadPath::default(),
         },
-        /// Reads the key state that `unchanged` checks, as WATCH does. Needs level 2.
+        /// Reads the key state that `unchanged` checks, as WATCH does. Requires feature level 2.
         Watch {
             /// The keys.
             of: Vec<String>,
             database: u32 = 0,
         },
         /// Aborts the enclosing batch if a key has changed since `watch` read it, as EXEC does.
-        /// Needs level 2.
+        /// Requires feature level 2.
         Unchanged {
             key: String,
             database: u32 = 0,
