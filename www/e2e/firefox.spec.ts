@@ -108,7 +108,8 @@ test('a message that is dragged aside is dropped', async () => {
   await expect.poll(() => text('p.told')).toBe('Drop');
 
   await page.mouse.up();
-  await expect.poll(() => page.$(`[data-message="${id}"]`)).toBeNull();
+  await page.locator(`[data-message="${id}"][data-chip="lost"]`).wait();
+  expect(await text('[aria-current="step"]')).toContain(`Message #${id} is dropped`);
 });
 
 test('a page that is opened as a file asks for a web server', async () => {
