@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { storyOfLesson } from '../src/state/lessons/released';
 import { atStep, expect, open, seed, step, test, time, title } from './cluster';
+import { isAt, type Moment } from './moment';
 import { Tab } from './tab';
 
 interface Golden {
@@ -63,13 +64,10 @@ test('the address of a replaced lesson opens its subject in the story', async ({
   await expect(title(page)).toHaveText('A follower catches up');
 });
 
-interface Moment {
+interface Link extends Moment {
   what: string;
   link: string;
   lesson?: string;
-  time: number;
-  step: number;
-  fingerprint: string;
 }
 const released = (path: string): URL => new URL(`../../tests/released/${path}`, import.meta.url);
 
@@ -79,18 +77,16 @@ for (const [release, summary] of [
   ['0.4.0', '218 commands from 4 connections'],
   ['0.5.0', '271 commands from 6 connections'],
   ['0.6.0', '210 commands from 9 connections'],
+  ['0.7.0', '178 commands from 6 connections'],
 ] as const) {
-  const moments: Moment[] = JSON.parse(await readFile(released(`${release}/links.json`), 'utf8'));
-  for (const { what, link, lesson, ...moment } of moments) {
+  const links: Link[] = JSON.parse(await readFile(released(`${release}/links.json`), 'utf8'));
+  for (const { what, link, lesson, ...moment } of links) {
     test(`a link of ${release} ${what} opens the same moment`, async ({ page }) => {
       await open(page, link);
       if (lesson && storyOfLesson(lesson))
         await expect(page.getByText('Open the story')).toBeVisible();
       else if (lesson) await expect(page.locator(`[data-lesson="${lesson}"]`)).toBeVisible();
-      await expect.poll(() => time(page)).toBe(moment.time);
-      expect(await step(page)).toBe(moment.step);
-      await page.getByRole('button', { name: 'Share' }).click();
-      await expect(page.locator('[data-fingerprint]')).toHaveText(moment.fingerprint);
+      await isAt(page, moment);
     });
   }
 
@@ -110,7 +106,7 @@ for (const [release, summary] of [
   });
 }
 
-for (const release of ['0.4.0', '0.5.0', '0.6.0']) {
+for (const release of ['0.4.0', '0.5.0', '0.6.0', '0.7.0']) {
   test(`a link of ${release} to a comparison has the same runs`, async ({ page }) => {
     const comparison = JSON.parse(await readFile(released(`${release}/comparison.json`), 'utf8'));
     await Tab.show(page, `./${comparison.link}`);

@@ -2,25 +2,14 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import { ADDRESS } from './browser';
-import { alone, command, expect, open, openHome, step, time, title } from './cluster';
+import { alone, command, expect, open, openHome, title } from './cluster';
+import { isAt, type Moment } from './moment';
 
-interface Moment {
-  time: number;
-  step: number;
-  fingerprint: string;
-}
+declare const flotilla: { scenario?: { actions: unknown[] }; undo: () => Promise<void> };
 
 const draft = (page: Page) => page.getByRole('textbox', { name: 'Scenario' });
 
-async function isAt(page: Page, moment: Moment): Promise<void> {
-  await expect.poll(() => time(page)).toBe(moment.time);
-  expect(await step(page)).toBe(moment.step);
-  await page.getByRole('button', { name: 'Share' }).click();
-  await expect(page.locator('[data-fingerprint]')).toHaveText(moment.fingerprint);
-  await page.keyboard.press('Escape');
-}
-
-for (const release of ['0.5.0', '0.6.0']) {
+for (const release of ['0.5.0', '0.6.0', '0.7.0']) {
   const file = new URL(`../../tests/released/${release}/browser.json`, import.meta.url);
   const stored = JSON.parse(await readFile(file, 'utf8'));
   const { moment, recent = [], sessionStorage: ofTab, ...ofOrigin } = stored;
@@ -61,5 +50,49 @@ for (const release of ['0.5.0', '0.6.0']) {
         await isAt(page, run.moment);
       });
     }
+  });
+}
+
+/** What a tab has stored before a reload, and where the reload leads. */
+interface SavedLocation {
+  what: string;
+  address: string;
+  historyState: number;
+  sessionStorage: Record<string, string>;
+  moment: Moment;
+  hasOpenSteps: boolean;
+  lesson?: { id: string; step: string };
+  view?: string;
+  /** How many actions the run has after the visitor's last one is undone. */
+  actionsAfterUndo?: number;
+}
+const LOCATIONS: SavedLocation[] = JSON.parse(
+  await readFile(new URL('../../tests/released/0.7.0/locations.json', import.meta.url), 'utf8'),
+);
+
+for (const saved of LOCATIONS) {
+  alone(`a reload restores a location of 0.7.0 ${saved.what}`, async ({ page }) => {
+    await page.addInitScript(({ historyState, sessionStorage: items }) => {
+      history.replaceState(historyState, '');
+      for (const [name, value] of Object.entries(items)) sessionStorage.setItem(name, value);
+    }, saved);
+    await page.goto(`./${saved.address}`);
+    await page.waitForFunction(() => typeof flotilla !== 'undefined' && !!flotilla.scenario);
+    await isAt(page, saved.moment);
+
+    const { lesson, view, actionsAfterUndo } = saved;
+    const currentStep = page.locator('[aria-current="step"][data-phase]');
+    await expect(currentStep).toHaveCount(saved.hasOpenSteps ? 1 : 0);
+    if (view) await expect(page).toHaveURL(new RegExp(`[?&]view=${view}`));
+    if (lesson) {
+      const shown = page.locator(`[data-lesson="${lesson.id}"]`);
+      await expect(shown).toHaveAttribute('data-step', lesson.step);
+    }
+
+    if (actionsAfterUndo === undefined) return;
+    await page.evaluate(() => flotilla.undo());
+    await expect
+      .poll(() => page.evaluate(() => flotilla.scenario?.actions.length))
+      .toBe(actionsAfterUndo);
   });
 }

@@ -24,7 +24,13 @@ fn json_has_the_three_answers() {
 
 #[test]
 fn the_typed_logs_of_a_release_get_the_same_answers() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released/0.6.0/logs");
+    let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released");
+    for version in ["0.6.0", "0.7.0"] {
+        compare_answers(&released.join(version).join("logs"));
+    }
+}
+
+fn compare_answers(folder: &Path) {
     let read = |file: String| fs::read_to_string(folder.join(&file)).expect(&file);
     for name in [
         "named",
@@ -38,7 +44,10 @@ fn the_typed_logs_of_a_release_get_the_same_answers() {
         let found: Value = printed.parse().expect(&printed);
         let released: Value = read(format!("{name}.json")).parse().expect(name);
         for field in ["possible", "can_win", "safe_through"] {
-            assert_eq!(found[field], released[field], "{field} of {name}");
+            assert_eq!(
+                found[field], released[field],
+                "{field} of {name} in {folder:?}"
+            );
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The files of each release from 0.2.0 on give the same data, digests and work as they did.
 
-use super::transcript::{digests, transcript};
+use super::transcript::{digests, states, transcript};
 use super::{copy_folder, release};
 use crate::common::{Connection, output, program};
 use anyhow::{Context, Result, bail, ensure};
@@ -12,22 +12,34 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-const RELEASES: [&str; 5] = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"];
+const RELEASES: [&str; 6] = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"];
+
+/// Compares `found` with a release's text file, and reports the first line that differs.
+fn compare_lines(version: &str, name: &str, found: &str) -> Result<()> {
+    let expected = fs::read_to_string(release(version).join(name))?;
+    for (expected, found) in expected.lines().zip(found.lines()) {
+        ensure!(
+            expected == found,
+            "a released level has changed\n{version}: {expected}\nhere:  {found}"
+        );
+    }
+    assert_eq!(found.lines().count(), expected.lines().count(), "{version}");
+    Ok(())
+}
 
 #[test]
 fn every_entry_has_the_same_answer_work_and_digests() -> Result<()> {
     for version in RELEASES {
-        let expected = fs::read_to_string(release(version).join("log.txt"))?;
         let found = transcript(&release(version).join("log"))?;
-        for (expected, found) in expected.lines().zip(found.lines()) {
-            ensure!(
-                expected == found,
-                "a released level has changed\n{version}: {expected}\nhere:  {found}"
-            );
-        }
-        assert_eq!(found.lines().count(), expected.lines().count(), "{version}");
+        compare_lines(version, "log.txt", &found)?;
     }
     Ok(())
+}
+
+#[test]
+fn every_entry_has_the_same_memory_notifications_and_snapshots() -> Result<()> {
+    let found = states(&release("0.7.0").join("log"))?;
+    compare_lines("0.7.0", "log.states.txt", &found)
 }
 
 /// A command for the server whose directory is `n1` in `place`, and that server's port for clients.
@@ -149,6 +161,8 @@ fn the_recordings_have_the_same_effects() -> Result<()> {
         ("0.5.0", "n1.recording", "134 steps"),
         ("0.6.0", "cluster.flotilla", "1432 steps"),
         ("0.6.0", "n1.recording", "840 steps"),
+        ("0.7.0", "cluster.flotilla", "979 steps"),
+        ("0.7.0", "n1.recording", "213 steps"),
     ] {
         let said = output(program().arg("replay").arg(release(version).join(name)))?;
         ensure!(

@@ -9,6 +9,7 @@ use flotilla_cache::{
 use flotilla_lua::Lua;
 use flotilla_replica::{Config, Effects, Input, Member, Replica};
 use flotilla_storage::{DirectoryReader, Recovered, recover};
+use flotilla_types::crc32c::crc32c_append;
 use flotilla_types::{ClusterId, Incarnation, Index, Instant, Mutants, NodeId};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -18,6 +19,8 @@ use std::sync::Arc;
 const SHOWN_CHARS: usize = 160;
 /// The kind of a stored entry that has a command.
 const COMMAND: u8 = 1;
+/// The number of entries between two snapshots in [`states`].
+const SNAPSHOT_INTERVAL: u64 = 20;
 
 fn recovered(folder: &Path) -> Result<Recovered> {
     let disk = DirectoryReader::open(folder)?;
@@ -111,6 +114,46 @@ pub fn transcript(folder: &Path) -> Result<String> {
             text += &format!(" contents={:016x}", contents.context("a part is unread")?);
         }
         text += &format!(" bytes={}\n", cache.bytes());
+    }
+    Ok(text)
+}
+
+/// Returns a line for each command: its index, its work, a checksum of its whole answer, the memory
+/// that counts toward `maxmemory`, and its keyspace notifications.
+///
+/// At intervals, a line also has the digest of the contents and the checksum of a snapshot. The
+/// cache is then restored from that snapshot, so later commands run on restored collections.
+pub fn states(folder: &Path) -> Result<String> {
+    let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
+        flotilla_redis::execute(keyspace, command, Some(&Lua))
+    };
+    let mut cache = Cache::new(Default::default());
+    let mut text = String::new();
+
+    for (index, stamped, _) in commands(folder)? {
+        let mut notices = Vec::new();
+        let (applied, work) =
+            cache.apply_with_notices(index, &stamped, Some(&interpreter), &mut notices);
+        let answer = crc32c_append(0, answer(&applied.answer).as_bytes());
+        let memory = cache.memory();
+        text += &format!("{index} work={work} answer={answer:08x} memory={memory}");
+
+        for notice in &notices {
+            if let Notice::Keyspace(notification) = notice {
+                for (channel, message) in notification.messages() {
+                    text += &format!(" {}={}", channel.escape_ascii(), message.escape_ascii());
+                }
+            }
+        }
+
+        if index.0.is_multiple_of(SNAPSHOT_INTERVAL) {
+            let contents = FrozenContents::of(&cache).read(u64::MAX);
+            text += &format!(" contents={:016x}", contents.context("a part is unread")?);
+            let snapshot = cache.snapshot();
+            text += &format!(" snapshot={:08x}", crc32c_append(0, &snapshot));
+            cache = Cache::restore(Default::default(), &snapshot)?;
+        }
+        text.push('\n');
     }
     Ok(text)
 }
