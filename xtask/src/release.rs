@@ -11,7 +11,7 @@ pub(crate) struct Release {
 }
 
 /// All releases, oldest first.
-pub(crate) const RELEASES: [Release; 6] = [
+pub(crate) const RELEASES: [Release; 7] = [
     Release {
         name: "0.1.0",
         commit: "ef3943701106cf6f17bba79b3d8a5855ace9a0e2",
@@ -41,6 +41,11 @@ pub(crate) const RELEASES: [Release; 6] = [
         name: "0.6.0",
         commit: "a0c3c237ccb1f114b8bf04b525d5e0be1ab0d214",
         level: 6,
+    },
+    Release {
+        name: "0.7.0",
+        commit: "1f6d3934b9ca17e3ceff7ec7c6f1303d8b5aeda0",
+        level: 7,
     },
 ];
 

@@ -264,6 +264,7 @@ mod tests {
             (Level::FIVE, 9),
             (Level::SIX, 10),
             (Level::SEVEN, 11),
+            (Level::EIGHT, 12),
         ] {
             cache.apply_entry(Index(level.number().into()), &founding(level));
             let snapshot = cache.snapshot();
@@ -272,8 +273,8 @@ mod tests {
             assert_eq!(restored.map(|cache| cache.level()), Ok(level));
         }
 
-        let newer = [&[12, 0], &cache.snapshot()[2..]].concat();
+        let newer = [&[13, 0], &cache.snapshot()[2..]].concat();
         let restored = Cache::restore(Config::default(), &newer);
-        assert_eq!(restored, Err(RestoreError::Format { given: 12 }));
+        assert_eq!(restored, Err(RestoreError::Format { given: 13 }));
     }
 }

@@ -288,6 +288,7 @@ open! {
         SnapshotDiscarded {
             covers: Position,
         },
+        [since V0_8]
     }
 }
 

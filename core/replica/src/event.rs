@@ -262,6 +262,7 @@ open! {
             client: ClientId,
             why: ReadObstacle,
         },
+        [since V0_8]
     }
 }
 

@@ -87,7 +87,7 @@ open! {
         SubstituteNamed {
             member: NodeId,
         },
-        [since V0_7]
+        [since V0_8]
     }
 }
 

@@ -21,10 +21,12 @@ impl Level {
     pub const FIVE: Level = Level(5);
     /// `OBJECT`, and times to live above 100 years. Servers of release 0.5.0 can't be members.
     pub const SIX: Level = Level(6);
-    /// What release 0.7.0 adds. Servers of release 0.6.0 can't be members.
+    /// Keyspace notifications and compact collections. Servers of release 0.6.0 can't be members.
     pub const SEVEN: Level = Level(7);
+    /// What release 0.8.0 adds. Servers of release 0.7.0 can't be members.
+    pub const EIGHT: Level = Level(8);
     /// The highest level that this version supports.
-    pub const NEWEST: Level = Level::SEVEN;
+    pub const NEWEST: Level = Level::EIGHT;
 
     /// Returns the level with this number, or `None` if this version does not know it.
     #[must_use]

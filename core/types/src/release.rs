@@ -16,7 +16,7 @@ pub const HEADER: &str = crate::with_header!();
 #[macro_export]
 macro_rules! with_header {
     ($($text:literal)?) => {
-        concat!("flotilla = 7" $(, "\n", $text)?)
+        concat!("flotilla = 8" $(, "\n", $text)?)
     };
 }
 
@@ -28,8 +28,9 @@ pub enum Release {
     V0_4,
     V0_5,
     V0_6,
-    #[default]
     V0_7,
+    #[default]
+    V0_8,
 }
 
 /// A behavior that a later release has changed. Each variant describes the old behavior, and is one
@@ -145,14 +146,15 @@ pub enum FormerBehavior {
 }
 
 impl Release {
-    pub const ALL: [Release; 5] = [
+    pub const ALL: [Release; 6] = [
         Release::V0_3,
         Release::V0_4,
         Release::V0_5,
         Release::V0_6,
         Release::V0_7,
+        Release::V0_8,
     ];
-    pub const NEWEST: Release = Release::V0_7;
+    pub const NEWEST: Release = Release::V0_8;
 
     /// Tells whether this release still has the old behavior.
     #[must_use]
@@ -214,6 +216,7 @@ impl Release {
             Release::V0_5 => "0.5.0",
             Release::V0_6 => "0.6.0",
             Release::V0_7 => "0.7.0",
+            Release::V0_8 => "0.8.0",
         }
     }
 
@@ -226,6 +229,7 @@ impl Release {
             Release::V0_5 => Level::FIVE,
             Release::V0_6 => Level::SIX,
             Release::V0_7 => Level::SEVEN,
+            Release::V0_8 => Level::EIGHT,
         }
     }
 
@@ -245,6 +249,7 @@ impl Release {
             (Some(0), Some(4)) => Release::V0_4,
             (Some(0), Some(5)) => Release::V0_5,
             (Some(0), Some(6)) => Release::V0_6,
+            (Some(0), Some(7)) => Release::V0_7,
             _ => Release::NEWEST,
         }
     }

@@ -238,7 +238,7 @@ alerts! {
          seconds. The server may still be ready if data is being transferred.",
         "Resolve any other alert first. Otherwise a link is probably too slow for a large value. \
          If only the leader's links are slow, use `flotilla transfer`.";
-    [since V0_7]
+    [since V0_8]
 }
 
 open! {
