@@ -89,7 +89,7 @@ test('a teacher makes an exercise of a run, and its link has neither solution no
   await button(page, 'Add a question').click();
   await page.getByRole('textbox', { name: 'Question 1' }).fill('Who wins?');
   await page.getByLabel('Choices').fill('n2\nn3\n');
-  await page.getByRole('combobox', { name: 'Right answer' }).selectOption('n3');
+  await page.getByRole('combobox', { name: 'Correct answer' }).selectOption('n3');
   await page.getByLabel('Why "n2" is wrong').fill('It asks later.');
   await expect(page.getByLabel('At least 2 terms with a leader')).toBeChecked();
 

@@ -67,7 +67,7 @@ test('a first visit shows a running cluster, and its button opens the steps of a
 test('a link opens the moment at which it was made', async () => {
   await page.goto(ADDRESS);
   await press('Crash the leader');
-  await press('Play on');
+  await press('Resume run');
   await page.locator('[data-node][data-state="leader"]:not([data-node="1"])').wait();
   await pause();
   await press('Share');

@@ -26,7 +26,7 @@ async function press(page: Page, name: string): Promise<void> {
 
 test('typed logs get their answers, and the loss of an entry is played', async ({ page }) => {
   await open(page);
-  await command(page, 'Start from these logs');
+  await command(page, 'Start from custom logs');
   await expect(cells(page, 1)).toHaveText(['term 1', 'term 2', 'term 4']);
   await expect(page.locator('[data-log="4"]')).toContainText("can't win");
   await accessibleInBothThemes(page, 'given logs');

@@ -30,7 +30,7 @@ const FUNCTIONS: Record<string, string> = {
   'heartbeat interval': 'Setting: Heartbeat interval',
   'start over': 'Start over',
   dark: 'Theme',
-  shortcuts: 'Keys and shapes',
+  shortcuts: 'Shortcuts and legend',
   docs: 'Manual',
   github: 'Source code',
   // Time.
@@ -47,7 +47,7 @@ const FUNCTIONS: Record<string, string> = {
   'next failed check': 'Next failed check',
   idle: 'Run until idle',
   slower: 'Slower',
-  'maximum speed': 'Highest speed',
+  'highest speed': 'Maximum speed',
   'skip idle': 'Skip idle time',
   zoom: 'Zoom in on the timeline',
   'whole run': 'Show all of the timeline',
@@ -150,7 +150,9 @@ const SUBJECTS: Record<string, readonly string[]> = {
   'Figure 10: two majorities': ['figure 10', 'fig. 10'],
   'Two data centers': ['datacenter'],
   'Crash the leader': ['crash the leader'],
-  'Start from these logs': ['enter my own logs'],
+  'Start from custom logs': ['enter my own logs', 'Start from these logs'],
+  'Shortcuts and legend': ['Keys and shapes'],
+  'Play or pause': ['Play on'],
 };
 
 test('the words of learners find their subject first', async ({ page }) => {

@@ -22,5 +22,5 @@ test('a Russian keyboard has the shortcuts, and an input method keeps its Enter'
 
   await openHome(page);
   await press({ key: '?', code: 'Digit7', shiftKey: true });
-  await expect(page.getByLabel('Use single letters as keys')).toBeVisible();
+  await expect(page.getByLabel('Use single-letter shortcuts')).toBeVisible();
 });

@@ -66,7 +66,7 @@ const STATES: Record<number, State[]> = {
     },
     { what: 'settings', arrive: (page) => page.keyboard.press(','), shows: '[data-setting]' },
     {
-      what: 'keys and shapes',
+      what: 'shortcuts and legend',
       arrive: (page) => page.keyboard.press('?'),
       shows: '[role="dialog"]',
     },

@@ -44,7 +44,7 @@ alone(
 
     await page.keyboard.press('Escape');
     await page.keyboard.press('?');
-    await expect(page.getByRole('dialog', { name: 'Keys and shapes' })).toBeVisible();
+    await expect(page.getByRole('dialog', { name: 'Shortcuts and legend' })).toBeVisible();
 
     await page.keyboard.press('Escape');
     await server(page, 1).click({ button: 'right' });

@@ -105,7 +105,7 @@ test('a client waits and listens, and its connection ends with its server', asyn
   await client(page, 2).click();
   await expect(panel(page)).toContainText('n2 is down, so the connection was closed.');
   await type(page, 'RPUSH jobs mail', '(integer) 1');
-  await expect(client(page, 1)).toContainText('listens');
+  await expect(client(page, 1)).toContainText('listening');
   await expect(play(page, 'Play')).toBeVisible();
   await type(page, 'PUBLISH news hello', /integer/);
   await client(page, 1).click();
@@ -251,7 +251,7 @@ test.describe('on a phone, at the first visit', () => {
     await page.locator('[data-client="1"]').tap();
     await panel(page).getByRole('button', { name: 'INCR visits' }).tap();
     // A first action opens its steps.
-    await panel(page).getByRole('button', { name: 'Play on' }).tap();
+    await panel(page).getByRole('button', { name: 'Resume run' }).tap();
     await page.locator('[data-client="1"]').tap();
     await expect(replies(page)).toHaveText([/^\(integer\) \d+$/]);
     await settled(page);

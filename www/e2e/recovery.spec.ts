@@ -72,7 +72,7 @@ test('a recovery has three stages, and each changes the picture', async ({ page 
 
 test('a scenario about recovery pauses there, at any speed', async ({ page }) => {
   await scenario(page, 'log-lost');
-  await command(page, 'Highest speed');
+  await command(page, 'Maximum speed');
   await expect(phase(page)).toContainText('n3 restarts, and reads its disk');
   await expect(play(page, 'Play')).toBeVisible();
   expect(await time(page)).toBe(4_000_000);

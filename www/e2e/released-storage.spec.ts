@@ -24,8 +24,8 @@ for (const release of ['0.5.0', '0.6.0', '0.7.0']) {
       await isAt(page, moment);
       await expect(page.locator('html')).toHaveAttribute('data-theme', 'dark');
 
-      await command(page, 'Keys and shapes');
-      await expect(page.getByLabel('Use single letters as keys')).not.toBeChecked();
+      await command(page, 'Shortcuts and legend');
+      await expect(page.getByLabel('Use single-letter shortcuts')).not.toBeChecked();
       await page.keyboard.press('Escape');
 
       await command(page, 'Edit as text');

@@ -81,7 +81,7 @@ test('a safe rule survives, which is no proof, and a run in which it differs can
   await expect(result(page)).toContainText('That is no proof');
   await expect(title(page), 'the failure of the first rule is closed').toHaveText('Leader crash');
 
-  await button(page, 'Watch such a run').click();
+  await button(page, 'Watch an example').click();
   await expect(present(page)).toContainText('your rule says yes, Raft says no');
 });
 

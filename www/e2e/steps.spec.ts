@@ -147,7 +147,7 @@ test.describe('a first visit', () => {
   }) => {
     await open(page);
     await command(page, 'Crash n3');
-    await press(page, 'Play on');
+    await press(page, 'Resume run');
     await command(page, 'Crash n1');
     await expect(play(page, 'Pause')).toBeVisible();
     await press(page, 'Step by step');

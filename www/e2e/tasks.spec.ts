@@ -148,7 +148,7 @@ test('on a phone, the speed, the legend and why a read gets no answer can be fou
   await page.getByRole('slider', { name: 'Speed' }).fill('0');
   await page.keyboard.press('Escape');
   await page.getByRole('button', { name: 'More' }).click();
-  await choose(page, 'Keys and shapes');
+  await choose(page, 'Shortcuts and legend');
   await expect(page.getByText('I still lead.')).toBeInViewport();
   await expect(page.getByRole('dialog').locator('kbd')).toHaveCount(0);
   await page.getByRole('button', { name: 'Close' }).click();

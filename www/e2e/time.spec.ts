@@ -149,7 +149,7 @@ test('the slowest speed and the highest', async ({ page }) => {
   await page.keyboard.press('Home');
   await expect(slider).toHaveAttribute('aria-valuetext', '1/1000 speed');
   await page.keyboard.press('End');
-  await expect(slider).toHaveAttribute('aria-valuetext', 'Highest speed');
+  await expect(slider).toHaveAttribute('aria-valuetext', 'Maximum speed');
   await page.keyboard.press('Escape');
   await page.keyboard.press('Space');
   // A minute of simulated time, up to the end of the scenario, where playing stops.

@@ -115,7 +115,7 @@ export class Page {
   finding = $state(false);
   /** The text that was typed for Find anything before its field had loaded. */
   typed = '';
-  /** Whether the dialog Keys and shapes is open. */
+  /** Whether the dialog Shortcuts and legend is open. */
   help = $state(false);
   /** Whether single letters are shortcuts. */
   letterKeys = $state(readSetting(LETTER_KEYS) !== 'off');

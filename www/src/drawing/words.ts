@@ -25,7 +25,7 @@ export function formatDuration(us: number): string {
 }
 
 export function speedText(speed: number): string {
-  if (!Number.isFinite(speed)) return 'Highest speed';
+  if (!Number.isFinite(speed)) return 'Maximum speed';
   if (speed >= 0.995) return `${Number(speed.toFixed(speed < 9.95 ? 1 : 0))}× speed`;
   return `1/${Math.round(1 / speed)} speed`;
 }

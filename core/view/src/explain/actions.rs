@@ -192,7 +192,7 @@ pub(crate) fn sentence(action: &Action) -> String {
             format!("{client} reads {keys}, one after the other.")
         }
         Action::PauseClient { client } => format!("{client} pauses until its session has expired."),
-        Action::RestClient { client } => format!("{client} rests."),
+        Action::RestClient { client } => format!("{client} goes idle."),
         Action::WakeClient { client } => format!("{client} goes on with its requests."),
         Action::Workload(workload) => {
             let client = workload.client.map(|client| client.to_string());

@@ -24,7 +24,7 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
         SimEventKind::Client(event) => client(place, event),
         SimEventKind::ClientRests => story(
             "workload",
-            format!("{place} rests."),
+            format!("{place} goes idle."),
             Some("It sets aside the requests that it has not sent yet.".into()),
         ),
         SimEventKind::ClientWakes => story(

@@ -82,7 +82,7 @@ border! {
     #[non_exhaustive]
     pub struct StageCache {
         pub server: u32,
-        /// `cache, to entry 13`.
+        /// `cache at entry 13`.
         pub title: String,
         /// A value for each key shown.
         pub values: Vec<StageValue>,

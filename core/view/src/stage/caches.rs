@@ -57,7 +57,7 @@ impl Caches<'_> {
             _ if skips_entries(replica) => format!("cache, claims entry {applied}"),
             _ if has_applied_uncommitted(replica) => "cache, not committed".into(),
             0 => "cache, empty".into(),
-            _ => format!("cache, to entry {applied}"),
+            _ => format!("cache at entry {applied}"),
         };
         let values = keys.map(|key| self.value(replica, key, log_time));
         Some(StageCache {

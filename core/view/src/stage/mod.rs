@@ -287,7 +287,7 @@ pub(crate) fn client(client: &Client, target: NodeId) -> StageClient {
     if let Some(request) = current {
         view.short = short(request);
         let is_busy = client.queued() > 0 || client.has_workload();
-        view.told = format!("waits for {target}");
+        view.told = format!("waiting for {target}");
         view.waits = true;
         if is_busy {
             view.previous = reply.map(|(text, _)| text);

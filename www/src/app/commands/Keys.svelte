@@ -1,5 +1,5 @@
 <script lang="ts">
-/** The help dialog Keys and shapes: all keyboard shortcuts, and a legend of the drawing. */
+/** The help dialog Shortcuts and legend: all keyboard shortcuts, and a legend of the drawing. */
 import { Dialog } from 'bits-ui';
 import { MESSAGE_SHAPES } from '../../drawing/kinds';
 import { KIND_MEANINGS, KIND_NAMES } from '../../drawing/words';
@@ -27,7 +27,7 @@ const keys = [
     <Dialog.Overlay class="backdrop" />
     <Dialog.Content class="dialog floats" preventScroll={false}>
       <div class="head">
-        <Dialog.Title class="title">Keys and shapes</Dialog.Title>
+        <Dialog.Title class="title">Shortcuts and legend</Dialog.Title>
         <Dialog.Close class="quiet push">Close</Dialog.Close>
       </div>
       <p>
@@ -46,7 +46,7 @@ const keys = [
             checked={page.letterKeys}
             onchange={(event) => page.setLetterKeys(event.currentTarget.checked)}
           >
-          Use single letters as keys
+          Use single-letter shortcuts
         </label>
       {/if}
       <div class="two">

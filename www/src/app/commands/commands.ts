@@ -351,7 +351,7 @@ const COMMANDS: readonly Command[] = [
   },
   {
     id: 'fastest',
-    name: 'Highest speed',
+    name: 'Maximum speed',
     icon: Zap,
     keywords: 'maximum fast',
     run: ({ session }) => {
@@ -554,7 +554,7 @@ const COMMANDS: readonly Command[] = [
   },
   {
     id: 'help',
-    name: 'Keys and shapes',
+    name: 'Shortcuts and legend',
     icon: Keyboard,
     key: '?',
     keywords: 'help keyboard shortcuts legend message',

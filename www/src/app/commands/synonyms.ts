@@ -61,6 +61,10 @@ const SYNONYMS: readonly (readonly [RegExp, ...string[]])[] = [
 
   // The words of earlier releases.
   [/\bknown bug/, 'injected bug'],
+  [/\bkeys and shapes\b/, 'shortcuts and legend'],
+  [/\bthese logs\b/, 'custom logs'],
+  [/\bhighest speed\b/, 'maximum speed'],
+  [/\b(play on|resume run)\b/, 'play or pause'],
 ];
 
 /** The most wordings that are tried, because a search with many synonyms has many combinations. */

@@ -142,7 +142,7 @@ $effect(() => {
               data-paused
               onclick={() => session.playback.togglePlay()}
             >
-              <Play /> {reason && client.attempts > 1 ? 'Play on' : 'Play to get the answer'}
+              <Play /> {reason && client.attempts > 1 ? 'Resume run' : 'Play to get the answer'}
             </button>
           </p>
         {/if}

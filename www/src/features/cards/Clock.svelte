@@ -37,7 +37,7 @@ const id = $derived(node.id);
   }}
 >
   <label>
-    Set by (ms)
+    Adjust by (ms)
     <input type="number" min="1" max="3600000" step="1" required bind:value={by}>
   </label>
   <button class="quiet">Set forward</button>

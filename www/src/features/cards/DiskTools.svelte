@@ -74,7 +74,7 @@ const act = (action: Action): void => void session.actions.act(action);
           disabled={isRunning || file.bytes === 0}
           onclick={() => act({ do: 'tear', node: id, file: file.name, bytes: cut })}
         >
-          Cut off the end
+          Truncate by
         </button>
         <label>
           <input type="number" min="1" max={file.bytes} bind:value={cut}>
@@ -121,7 +121,7 @@ const act = (action: Action): void => void session.actions.act(action);
   </div>
 </section>
 <section>
-  <h3>Crash with a choice</h3>
+  <h3>Crash options</h3>
   <div class="row">
     <button
       class="quiet"

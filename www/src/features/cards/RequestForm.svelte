@@ -165,7 +165,7 @@ const focusField = (field: HTMLSelectElement): void => field.focus({ preventScro
   {/if}
   <div class="row">
     <button class="soft more" type="button" aria-expanded={showsOptions} onclick={toggleOptions}>
-      {showsOptions ? 'Fewer' : 'More options'}
+      {showsOptions ? 'Fewer options' : 'More options'}
     </button>
     <span class="push"></span>
     {#if showsOptions || batch.length > 0}

@@ -127,7 +127,7 @@ const queued = $derived(shown.clients.reduce((sum, client) => sum + client.queue
     >Keys <input type="number" min="1" max="10000" required bind:value={keys}></label
   >
   <label class="labeled">
-    Requests per second, at most
+    Maximum requests per second
     <input type="number" min="1" max="1000" required bind:value={rate}>
   </label>
   <label class="labeled"

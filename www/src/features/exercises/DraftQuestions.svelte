@@ -15,13 +15,13 @@ const { draft } = getPage();
     <fieldset aria-label="Question {at + 1}">
       <label class="labeled">Question {at + 1} <input required bind:value={question.ask}></label>
       <label class="labeled">
-        Choices, one in each line. None for free text.
+        Choices, one per line. Leave empty for free text.
         <textarea rows="3" bind:value={question.choices}></textarea>
       </label>
       <div class="row">
         {#if choices.length > 0}
           <label class="labeled grow">
-            Right answer
+            Correct answer
             <select bind:value={question.right}>
               <option value="">None: not graded</option>
               {#each choices as choice (choice)}

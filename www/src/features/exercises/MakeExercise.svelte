@@ -194,7 +194,7 @@ async function submit(event: SubmitEvent): Promise<void> {
       </fieldset>
       <div class="pair">
         <label class="labeled">
-          Actions at most
+          Maximum actions
           <input type="number" min="0" max="10000" placeholder="Any" bind:value={draft.maxActions}>
         </label>
         <label class="labeled">

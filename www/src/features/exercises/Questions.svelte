@@ -62,7 +62,7 @@ function submit(event: SubmitEvent): void {
           <p class="small">{reason}</p>
         {/if}
         {#if met === false}
-          <p class="small"><b>Right answer:</b> {right}</p>
+          <p class="small"><b>Correct answer:</b> {right}</p>
         {/if}
       </Outcome>
     {/each}

@@ -1,6 +1,6 @@
 <script lang="ts">
 /**
- * The panel Start from these logs: the field for a table of logs, and what Raft's rules say about
+ * The panel Start from custom logs: the field for a table of logs, and what Raft's rules say about
  * that table.
  */
 import { MediaQuery } from 'svelte/reactivity';
@@ -22,8 +22,8 @@ const lines = $derived(Math.max(3, Math.min(10, givenLogs.text.split('\n').lengt
 const renamed = $derived(answers?.rows.filter((row) => !row.name.endsWith(`${row.id}`)) ?? []);
 </script>
 
-<PanelHeader title="Start from these logs" />
-<PanelBody label="Start from these logs">
+<PanelHeader title="Start from custom logs" />
+<PanelBody label="Start from custom logs">
   {#if givenLogs.isOfRun && !givenLogs.atRest}
     <div class="ends">
       <p class="soft small">These answers are about the start of the run.</p>

@@ -46,7 +46,7 @@ function follow(event: MouseEvent, address: string, open: () => unknown): void {
 
 <section aria-label="First steps" bind:clientHeight={height}>
   <h2 class="headline">Three servers, one cache.</h2>
-  <p class="soft">They agree by Raft: every write is copied until a majority has it.</p>
+  <p class="soft">Raft keeps them in sync: a write counts once a majority has stored it.</p>
   <button
     class="solid"
     class:chosen={chosen === 'write'}

@@ -65,7 +65,7 @@ $effect(() => {
       {@const { difference } = test}
       <p>
         <button class="quiet" onclick={() => rules.show(difference, difference.decision)}>
-          Watch such a run
+          Watch an example
         </button>
       </p>
     {/if}

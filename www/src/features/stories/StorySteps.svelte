@@ -121,7 +121,7 @@ function done(): void {
       {#if isWalkthroughOver && ownWrites.resting}
         {@const id = ownWrites.resting}
         <p class="soft">
-          c{id} rests, so you see only your own writes.
+          c{id} is idle, so you see only your own writes.
           <button class="link" onclick={() => ownWrites.wake(id)}>Let c{id} write again</button>
         </p>
       {/if}
@@ -158,7 +158,7 @@ function done(): void {
     {#if isActionWalkthrough}
       <span class="row">
         {#if !(isSmall && offersSnapshotWhatIf)}
-          <button class="quiet" onclick={() => telling.playOn()}>Play on</button>
+          <button class="quiet" onclick={() => telling.playOn()}>Resume run</button>
         {/if}
         <!-- Nothing takes the place of Next, so that one click too many changes nothing. -->
         <button

@@ -56,7 +56,7 @@ export const ELECTION_COMMANDS: readonly Command[] = [
   },
   {
     id: 'start-from-logs',
-    name: 'Start from these logs',
+    name: 'Start from custom logs',
     icon: Table,
     tip: 'Type any logs, and see who can win and which entries are safe',
     keywords: 'table given type enter own custom who can win safe entries possible exam quiz',

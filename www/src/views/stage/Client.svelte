@@ -59,11 +59,11 @@ const request = $derived([shorten(command ?? (says?.short || reply), letters), .
 const repeats = $derived(client.current != null && client.attempts > 1);
 /** The client's state in a word or a few, which stands with its name. */
 const word = $derived.by((): string => {
-  if (prompt?.open && prompt.open.waitsFor !== 'reply') return 'waits';
-  if (prompt?.isSubscribed) return 'listens';
+  if (prompt?.open && prompt.open.waitsFor !== 'reply') return 'waiting';
+  if (prompt?.isSubscribed) return 'listening';
   if (client.paused) return 'paused';
   if (says?.lock) return 'has lock';
-  if (says?.isResting && awaited == null) return 'rests';
+  if (says?.isResting && awaited == null) return 'idle';
   if (says?.isOfOldCluster) return size === 'card' ? 'client of the old cluster' : 'old';
   return repeats ? `try ${client.attempts}` : 'client';
 });

@@ -51,7 +51,7 @@ async function write(id: number): Promise<void> {
     <div class="offer">
       <button
         class="quiet"
-        data-tip="It rests, so that you see only your own commands"
+        data-tip="It is idle, so that you see only your own commands"
         onclick={() => ownWrites.wake(id)}
       >
         Let c{id} write again

@@ -127,7 +127,7 @@ fn a_client_shows_the_line_of_its_prompt_and_then_its_next_request() {
     ];
     let session = &mut run(&actions, "");
     for (ms, command, told) in [
-        (900, "BLPOP jobs 1", "waits for an element"),
+        (900, "BLPOP jobs 1", "waiting for an element"),
         (1_900, "BLPOP jobs 1", "nil"),
         (2_500, "INCR visits", "1"),
     ] {

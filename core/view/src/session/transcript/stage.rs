@@ -36,9 +36,9 @@ impl Session {
                 reply.unwrap_or(("no answer".into(), Tone::Warn))
             }
             _ if command.awaited(step) == Awaited::Reply => {
-                ("waits for the answer".into(), Tone::Plain)
+                ("waiting for a reply".into(), Tone::Plain)
             }
-            _ => ("waits for an element".into(), Tone::Plain),
+            _ => ("waiting for an element".into(), Tone::Plain),
         };
 
         let mut sent = RedisCommand::new(split_line(command.input.as_bytes())?);
