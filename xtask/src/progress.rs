@@ -3,6 +3,7 @@
 //! On a terminal, the progress is one line that is overwritten. In a log, it is a new line now and
 //! then. In verbose mode, the programs' own output takes its place.
 
+use std::env;
 use std::io::{IsTerminal, stderr};
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -10,8 +11,11 @@ use std::time::{Duration, Instant};
 /// The beginning of each line of progress.
 const PREFIX: &str = "  ... ";
 
-/// The width of a line of progress. A line that wraps can't be overwritten.
-const COLUMNS: usize = 72;
+// ANSI escape sequences. A line that wraps can't be overwritten, so the terminal is told to clip
+// the progress: only it knows its own width, and that of each character.
+const ERASE_LINE: &str = "\x1b[K";
+const WRAP_OFF: &str = "\x1b[?7l";
+const WRAP_ON: &str = "\x1b[?7h";
 
 const INTERVAL_ON_TERMINAL: Duration = Duration::from_millis(200);
 const INTERVAL_IN_LOG: Duration = Duration::from_secs(60);
@@ -43,12 +47,17 @@ pub(crate) fn is_verbose() -> bool {
     console().is_verbose
 }
 
+/// Tells whether standard error is a terminal that understands escape sequences.
+fn is_terminal() -> bool {
+    stderr().is_terminal() && env::var_os("TERM").is_none_or(|name| name != "dumb")
+}
+
 /// Prints a message that stays.
 pub(crate) fn say(message: &str) {
     let mut console = console();
     console.printed_at = Instant::now();
-    if !console.is_verbose && stderr().is_terminal() {
-        eprint!("{:COLUMNS$}\r", "");
+    if !console.is_verbose && is_terminal() {
+        eprint!("{ERASE_LINE}");
     }
     eprintln!("{message}");
 }
@@ -63,7 +72,7 @@ pub(crate) fn say_unless_verbose(output: &str) {
 /// Shows the time since this command began, and the latest line of a program.
 pub(crate) fn show(latest: &str) {
     let mut console = console();
-    let is_terminal = stderr().is_terminal();
+    let is_terminal = is_terminal();
     let interval = if is_terminal {
         INTERVAL_ON_TERMINAL
     } else {
@@ -74,20 +83,31 @@ pub(crate) fn show(latest: &str) {
     }
     console.printed_at = Instant::now();
 
-    // The progress of a background command has its own mark and time.
-    let nested = latest
-        .strip_prefix(PREFIX)
-        .and_then(|rest| rest.split_once(' '));
-    let latest = nested.map_or(latest, |(_, line)| line).trim();
+    let latest = activity(latest);
     let seconds = console.started_at.elapsed().as_secs();
     let line = format!("{PREFIX}{}:{:02} {latest}", seconds / 60, seconds % 60);
     if is_terminal {
-        eprint!(
-            "{:COLUMNS$.COLUMNS$}\r",
-            line.replace(char::is_control, " ")
-        );
+        let line = line.replace(char::is_control, " ");
+        // Print it in one write, so that Ctrl-C can't leave wrapping off.
+        let clipped = format!("{ERASE_LINE}{WRAP_OFF}{line}{WRAP_ON}\r");
+        eprint!("{clipped}");
     } else {
         eprintln!("{line}");
+    }
+}
+
+/// Returns a line of output without a background command's own prefix and time, and without the
+/// path that Cargo prints after a package.
+fn activity(line: &str) -> &str {
+    let nested = line
+        .strip_prefix(PREFIX)
+        .and_then(|rest| rest.split_once(' '));
+    let line = nested.map_or(line, |(_, line)| line).trim();
+    match line.split_once(' ') {
+        Some(("Compiling" | "Checking" | "Documenting", _)) => {
+            line.split_once(" (").map_or(line, |(package, _)| package)
+        }
+        _ => line,
     }
 }
 
@@ -95,4 +115,20 @@ pub(crate) fn show(latest: &str) {
 pub(crate) fn messages(output: &str) -> String {
     let lines = output.lines().filter(|line| !line.starts_with(PREFIX));
     Vec::from_iter(lines).join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::activity;
+
+    #[test]
+    fn the_progress_names_a_package_without_its_path() {
+        for (line, shown) in [
+            ("   Compiling a v1.0.0 (/文档 (2)/a)", "Compiling a v1.0.0"),
+            (r"  ... 1:05 Checking a v1.0.0 (C:\a)", "Checking a v1.0.0"),
+            ("PASS [0.1s] (3/20) a", "PASS [0.1s] (3/20) a"),
+        ] {
+            assert_eq!(activity(line), shown);
+        }
+    }
 }
