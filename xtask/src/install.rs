@@ -24,14 +24,23 @@ fn compiled_tools(sh: &Shell) -> PathBuf {
 /// Adds the WebAssembly target to the user's Rust, which keeps its version.
 pub(crate) fn wasm_target(sh: &Shell) -> Result<()> {
     let library = cmd!(sh, "rustc --print target-libdir --target {WASM_TARGET}").read()?;
-    if !sh.path_exists(&library) && on_path(&["rustup"]).is_some() {
+    let has_rustup = on_path(&["rustup"]).is_some();
+    if !sh.path_exists(&library) && has_rustup {
         let add = cmd!(sh, "rustup target add {WASM_TARGET}");
         job::run("Adding the WebAssembly target to Rust", add)?;
     }
+
+    let rustc = on_path(&["rustc"]).unwrap_or("rustc".into());
+    let remedy = if has_rustup {
+        "It comes before rustup's Rust on PATH. Uninstall it, or put rustup's directory \
+         (usually ~/.cargo/bin) first"
+    } else {
+        "Install your system's package for that target, or use Rust from rustup.rs"
+    };
     ensure!(
         sh.path_exists(&library),
-        "this Rust can't compile WebAssembly, because {library} is missing.\n\
-         Install your system's package for the target {WASM_TARGET}, or use Rust from rustup.rs"
+        "{} can't compile for {WASM_TARGET}, because {library} is missing.\n{remedy}",
+        rustc.display()
     );
     Ok(())
 }
