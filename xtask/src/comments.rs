@@ -1,7 +1,9 @@
-//! Tests that Rust's comments are no wider than its code, because rustfmt leaves them as they are.
+//! Checks that Rust's comments are no wider than its code, because rustfmt leaves them as they are.
 
 use std::fs;
 use std::path::Path;
+
+use anyhow::{Result, ensure};
 
 use crate::files;
 
@@ -14,12 +16,11 @@ fn has_wide_comment(line: &str) -> bool {
     has_comment && line.chars().count() > MAX_COLUMNS
 }
 
-#[test]
-fn all_comments_fit_into_100_columns() -> std::io::Result<()> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let mut names = files::below(&root)?;
+/// Fails with the location of each comment below `root` that is too wide.
+pub(crate) fn check_width(root: &Path) -> Result<()> {
+    let mut names = files::below(root)?;
     names.retain(|name| name.ends_with(".rs") && !name.starts_with("tests/released/"));
-    assert!(!names.is_empty());
+    ensure!(!names.is_empty(), "{} has no Rust files", root.display());
 
     let mut wide = Vec::new();
     for name in names {
@@ -30,7 +31,11 @@ fn all_comments_fit_into_100_columns() -> std::io::Result<()> {
             .filter(|(line, _)| has_wide_comment(line));
         wide.extend(lines.map(|(_, number)| format!("{name}:{number}")));
     }
-    assert_eq!(wide, [""; 0], "wrap these comments");
+    ensure!(
+        wide.is_empty(),
+        "wrap these comments at {MAX_COLUMNS} columns:\n{}",
+        wide.join("\n")
+    );
     Ok(())
 }
 

@@ -2,7 +2,7 @@
 
 use std::env;
 use std::io::{self, BufRead, BufReader};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
@@ -10,15 +10,16 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use xshell::Cmd;
 
+use crate::process_tree::ProcessTree;
 use crate::{install, progress};
 
 /// How often the progress of a silent program is updated.
 const TICK: Duration = Duration::from_millis(250);
 
-/// A running program. It is killed on drop, or it would write the same files as the next attempt.
+/// A running program. It is stopped on drop, or it would write the same files as the next attempt.
 pub(crate) struct Job {
     command: String,
-    child: Child,
+    process: ProcessTree,
     /// The lines of both outputs, in the order in which they were printed.
     lines: Receiver<String>,
 }
@@ -33,8 +34,7 @@ impl Job {
     /// Starts a command of this program, at a low priority if the system has `nice`.
     pub(crate) fn in_background(args: &[&str]) -> Result<Job> {
         let program = env::current_exe()?;
-        // Use `nice` only on Unix. That of Git for Windows runs the command as its child, which
-        // `drop` would not kill.
+        // Use `nice` only on Unix. On Windows, it would be part of Git's emulation of Unix.
         let nice = if cfg!(unix) {
             install::on_path(&["nice"])
         } else {
@@ -51,8 +51,9 @@ impl Job {
     fn start(text: String, mut command: Command) -> Result<Job> {
         let (reader, writer) = io::pipe()?;
         command.stdout(writer.try_clone()?).stderr(writer);
-        let child = command.stdin(Stdio::null()).spawn();
-        let child = child.with_context(|| format!("can't start `{text}`"))?;
+        command.stdin(Stdio::null());
+        let process =
+            ProcessTree::spawn(command).with_context(|| format!("can't start `{text}`"))?;
 
         let (sender, lines) = mpsc::channel();
         thread::spawn(move || {
@@ -62,7 +63,7 @@ impl Job {
         });
         Ok(Job {
             command: text,
-            child,
+            process,
             lines,
         })
     }
@@ -78,7 +79,7 @@ impl Job {
         let mut output = String::new();
         loop {
             // Don't wait for the pipe to close, because a leaked process can hold it open.
-            let has_ended = self.child.try_wait()?.is_some();
+            let has_ended = self.process.root.try_wait()?.is_some();
             match self.lines.recv_timeout(TICK) {
                 Ok(line) if is_verbose => {
                     progress::say(&line);
@@ -93,18 +94,12 @@ impl Job {
             }
         }
 
-        let status = self.child.wait()?;
+        let status = self.process.root.wait()?;
         if !status.success() {
             progress::say_unless_verbose(output.trim_end());
             bail!("`{}` failed ({status})", self.command);
         }
         Ok(output)
-    }
-}
-
-impl Drop for Job {
-    fn drop(&mut self) {
-        let _ = self.child.kill().and_then(|()| self.child.wait());
     }
 }
 

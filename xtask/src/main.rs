@@ -2,7 +2,6 @@
 
 mod address;
 mod browser;
-#[cfg(test)]
 mod comments;
 mod files;
 mod install;
@@ -14,6 +13,7 @@ mod names;
 mod package;
 mod plan;
 mod play;
+mod process_tree;
 mod progress;
 mod release;
 mod runner;
@@ -42,6 +42,7 @@ Usage: cargo xtask COMMAND
 Build and test:
   play            Build the playground, serve it locally and open it in a browser
     --port N        Listen on port N [default: 7878, or the next free port]
+    --host ADDRESS  Listen on this address, such as 0.0.0.0 in a container [default: 127.0.0.1]
     --real          Start three real servers and print the URL of their live view.
                     --port then sets the first server's port
     --no-open       Print the URL without opening a browser
@@ -236,6 +237,7 @@ fn run() -> Result<()> {
         "play" => {
             progress::set_verbose(args.contains(["-v", "--verbose"]));
             let options = play::Options {
+                host: args.opt_value_from_str("--host")?,
                 port: args.opt_value_from_str("--port")?,
                 open: !args.contains("--no-open"),
                 fast: args.contains("--fast"),

@@ -21,6 +21,8 @@ use crate::{files, progress};
 const SITE: &str = "target/sites/play";
 
 pub(crate) struct Options {
+    /// The address to listen on, instead of loopback.
+    pub(crate) host: Option<String>,
     pub(crate) port: Option<u16>,
     /// Whether to open a browser.
     pub(crate) open: bool,
@@ -30,11 +32,13 @@ pub(crate) struct Options {
 
 /// Builds the site and serves it until Ctrl-C.
 pub(crate) fn run(sh: &Shell, options: &Options) -> Result<()> {
-    // Test the port now, because Vite would report that it is taken only after minutes of
-    // compiling.
+    // Test the address now, because Vite would reject it only after minutes of compiling.
+    let host = options.host.as_deref().unwrap_or("127.0.0.1");
+    TcpListener::bind((host, 0)).with_context(|| {
+        format!("can't serve on `{host}`: --host takes an address of this machine, or 0.0.0.0")
+    })?;
     if let Some(port) = options.port {
-        let free = TcpListener::bind(("127.0.0.1", port));
-        free.with_context(|| format!("can't serve on port {port}"))?;
+        TcpListener::bind((host, port)).with_context(|| format!("can't serve on port {port}"))?;
     }
 
     let is_published = !options.fast && site::is_current(sh)?;
@@ -74,6 +78,7 @@ pub(crate) fn run(sh: &Shell, options: &Options) -> Result<()> {
 
 /// Starts the web server. It ends when its input closes, and so also if this program is killed.
 fn serve(sh: &Shell, directory: &str, options: &Options) -> Result<Child> {
+    let host = options.host.as_ref().map(|host| format!("--host={host}"));
     let port = options.port.map(|port| format!("--port={port}"));
     let strict = port.as_ref().map(|_| "--strictPort");
     // Without a desktop, Vite would print an error below the address.
@@ -87,7 +92,10 @@ fn serve(sh: &Shell, directory: &str, options: &Options) -> Result<Child> {
         "preview",
         "www",
     ];
-    let preview = cmd!(sh, "node {vite...} {port...} {strict...} {open...}");
+    let preview = cmd!(
+        sh,
+        "node {vite...} {host...} {port...} {strict...} {open...}"
+    );
     let mut preview = Command::from(preview.env(site::DIRECTORY_VARIABLE, directory));
     // Escape codes would end up inside the address.
     preview.env("NO_COLOR", "1").env_remove("FORCE_COLOR");
@@ -133,6 +141,11 @@ fn switch_to_published(sh: &Shell) -> Result<()> {
 /// Builds the site and the server, and runs three real servers that the playground shows, until
 /// Ctrl-C. They read the site only at their start, so it can't be replaced later.
 pub(crate) fn run_real(sh: &Shell, options: &Options) -> Result<()> {
+    ensure!(
+        options.host.is_none(),
+        "--host can't be used with --real, whose servers have no password and listen only on loopback"
+    );
+
     let directory = if options.fast {
         site::build_into(sh, Core::Unoptimized, SITE)?;
         SITE

@@ -13,7 +13,7 @@ use crate::job::{self, Job};
 use crate::plan::Plan;
 use crate::site::{self, Core, NPM};
 use crate::system::{self, C_COMPILER, CHROMIUM, FIREFOX, GO, NODE, Need, PROTOC, PYTHON, REDIS};
-use crate::{RAFT_RS, browser, lint, progress, runner, seed};
+use crate::{RAFT_RS, browser, comments, lint, progress, runner, seed};
 
 /// The number of the sweep's fixed seeds, which begin at 0. Each seed runs in every mode.
 const FIXED_SEEDS: u64 = 50;
@@ -57,11 +57,12 @@ pub(crate) struct Stage {
 pub(crate) static STAGES: [Stage; 14] = [
     Stage {
         name: "fmt",
-        about: "the format of the Rust code",
+        about: "the format of the Rust code and its comments",
         needs: &[],
         run: |sh, _| {
             install::component(sh, "rustfmt")?;
             job::run("Checking the format", cmd!(sh, "cargo fmt --all --check"))?;
+            comments::check_width(&sh.current_dir())?;
             Ok(None)
         },
     },
