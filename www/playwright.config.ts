@@ -2,7 +2,7 @@
  * Configures the browser tests, screenshots and benchmarks in `e2e`, which all use the built site.
  */
 import { defineConfig } from '@playwright/test';
-import { ADDRESS, args, BASE, executablePath, PORT } from './e2e/browser';
+import { ADDRESS, args, BASE, executablePath, PORT, storageWith } from './e2e/browser';
 
 export default defineConfig({
   testDir: 'e2e',
@@ -22,20 +22,7 @@ export default defineConfig({
     extraHTTPHeaders: { 'Accept-Encoding': 'identity' },
     // Only the tests of offline use allow the service worker.
     serviceWorkers: 'block',
-    // A visitor who has seen the first screen, and opens steps only on demand: nothing happens by
-    // itself.
-    storageState: {
-      cookies: [],
-      origins: [
-        {
-          origin: new URL(ADDRESS).origin,
-          localStorage: [
-            { name: 'flotilla.lessons', value: '{"greeted":true}' },
-            { name: 'flotilla.steps', value: 'off' },
-          ],
-        },
-      ],
-    },
+    storageState: storageWith({}),
     permissions: ['clipboard-read', 'clipboard-write'],
   },
   webServer: {

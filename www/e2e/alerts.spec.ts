@@ -8,10 +8,13 @@ import {
   open,
   panel,
   SMALL,
+  STEPS_OFF,
   server,
   stepUntil,
   test,
 } from './cluster';
+
+test.use(STEPS_OFF);
 
 const badge = (name: string) => `[data-badge="${name}"]`;
 

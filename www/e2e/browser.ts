@@ -18,3 +18,13 @@ export const BASE = '/flotilla/';
 export const ADDRESS = `http://127.0.0.1:${PORT}${BASE}`;
 /** The same page, as a double click on its file opens it. */
 export const AS_FILE = new URL('../../dist/index.html', import.meta.url).href;
+
+/**
+ * Returns the storage of a visitor who has dismissed the first screen's card and chosen these
+ * settings. All other settings are a new visitor's.
+ */
+export function storageWith(settings: Record<string, string>) {
+  const stored = { 'flotilla.lessons': '{"greeted":true}', ...settings };
+  const localStorage = Object.entries(stored).map(([name, value]) => ({ name, value }));
+  return { cookies: [], origins: [{ origin: new URL(ADDRESS).origin, localStorage }] };
+}

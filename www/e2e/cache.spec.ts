@@ -16,8 +16,11 @@ import {
   playUntil,
   requestForm,
   SMALL,
+  STEPS_OFF,
   test,
 } from './cluster';
+
+test.use(STEPS_OFF);
 
 /** Opens a cache that is nearly full, and clients at work. */
 async function atWork(page: Page): Promise<void> {

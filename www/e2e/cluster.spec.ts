@@ -19,6 +19,7 @@ import {
   present,
   requestForm,
   SMALL,
+  STEPS_OFF,
   server,
   settled,
   step,
@@ -26,6 +27,8 @@ import {
   test,
   time,
 } from './cluster';
+
+test.use(STEPS_OFF);
 
 declare const flotilla: {
   endTime: number;

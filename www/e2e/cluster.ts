@@ -13,7 +13,7 @@ declare const scheduler: {
 };
 declare const axe: typeof Axe;
 
-export { alone, FIRST_VISIT, loud, MOTION, test } from './fixtures';
+export { alone, FIRST_VISIT, loud, MOTION, STEPS_OFF, test } from './fixtures';
 export { expect };
 
 /**

@@ -12,9 +12,12 @@ import {
   panel,
   playUntil,
   SMALL,
+  STEPS_OFF,
   server,
   test,
 } from './cluster';
+
+test.use(STEPS_OFF);
 
 test.beforeEach(async ({ page }) => {
   await open(page);

@@ -1,5 +1,6 @@
 /** The three kinds of tests in Chromium. */
 import { test as base, expect, type Page } from '@playwright/test';
+import { storageWith } from './browser';
 import { Tab } from './tab';
 
 /** A test with a browser context of its own, whose page may log errors to the console. */
@@ -54,3 +55,5 @@ export const test = alone.extend<{ page: Page }>({
 /** Options for `test.use`. */
 export const MOTION = { reducedMotion: 'no-preference' } as const;
 export const FIRST_VISIT = { ...MOTION, storageState: { cookies: [], origins: [] } };
+/** For tests that act and then go on in a card or panel, which the action's steps would replace. */
+export const STEPS_OFF = { storageState: storageWith({ 'flotilla.steps': 'off' }) };

@@ -11,10 +11,13 @@ import {
   panel,
   present,
   SMALL,
+  STEPS_OFF,
   server,
   settled,
   test,
 } from './cluster';
+
+test.use(STEPS_OFF);
 
 const cells = (page: Page, id: number) =>
   page.locator(`[data-log="${id}"] [data-row="own"] [data-entry]`);

@@ -14,6 +14,7 @@ import {
   pauseClock,
   picture,
   SMALL,
+  STEPS_OFF,
   seed,
   server,
   step,
@@ -25,6 +26,7 @@ import {
 
 // Drawings are compared, so nothing may be on its way into place.
 test.use({ reducedMotion: 'reduce' });
+test.use(STEPS_OFF);
 
 const continued = (page: Page) => page.getByText('Welcome back. Your last run is open.');
 

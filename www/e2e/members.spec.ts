@@ -13,9 +13,12 @@ import {
   playUntil,
   requestForm,
   SMALL,
+  STEPS_OFF,
   server,
   test,
 } from './cluster';
+
+test.use(STEPS_OFF);
 
 let first: number;
 test.beforeEach(async ({ page }) => {

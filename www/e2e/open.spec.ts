@@ -13,6 +13,7 @@ import {
   open,
   picture,
   SMALL,
+  STEPS_OFF,
   seed,
   step,
   stepUntil,
@@ -20,6 +21,8 @@ import {
   time,
   title,
 } from './cluster';
+
+test.use(STEPS_OFF);
 
 const packed = (text: string): string =>
   Buffer.from(deflateSync(strToU8(text))).toString('base64url');

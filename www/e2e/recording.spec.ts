@@ -20,6 +20,7 @@ import {
   panel,
   play,
   present,
+  STEPS_OFF,
   server,
   settled,
   step,
@@ -28,6 +29,8 @@ import {
   title,
 } from './cluster';
 import { RealCluster, type Report } from './real';
+
+test.use(STEPS_OFF);
 
 const EXAMPLE = readFileSync(
   new URL('../src/state/share/examples/leader-killed.flotilla', import.meta.url),

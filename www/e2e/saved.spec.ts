@@ -11,10 +11,13 @@ import {
   leader,
   open,
   requestForm,
+  STEPS_OFF,
   stepUntil,
   test,
   title,
 } from './cluster';
+
+test.use(STEPS_OFF);
 
 const START = `flotilla = 1
 name = "Saved from the page"

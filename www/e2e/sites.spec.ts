@@ -26,9 +26,12 @@ import {
   open,
   panel,
   SMALL,
+  STEPS_OFF,
   server,
   test,
 } from './cluster';
+
+test.use(STEPS_OFF);
 
 test('a new server catches up over the connection between two sites, whose card sets its bandwidth', async ({
   page,

@@ -12,11 +12,14 @@ import {
   openHome,
   panel,
   SMALL,
+  STEPS_OFF,
   settled,
   stepUntil,
   test,
   title,
 } from './cluster';
+
+test.use(STEPS_OFF);
 
 const button = (page: Page, name: string) => panel(page).getByRole('button', { name, exact: true });
 const marked = (page: Page, text: string) =>

@@ -20,12 +20,14 @@ import {
   open,
   openHome,
   panel,
+  STEPS_OFF,
   settled,
   test,
 } from './cluster';
 import { boxOf } from './position';
 
 test.use(MOTION);
+test.use(STEPS_OFF);
 
 const button = (page: Page, name: string): Locator =>
   panel(page).getByRole('button', { name, exact: true });

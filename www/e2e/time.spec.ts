@@ -18,6 +18,7 @@ import {
   present,
   requestForm,
   SMALL,
+  STEPS_OFF,
   server,
   settled,
   step,
@@ -26,6 +27,8 @@ import {
   time,
 } from './cluster';
 import { boxOf } from './position';
+
+test.use(STEPS_OFF);
 
 declare const flotilla: {
   goTo: (time: number) => Promise<void>;

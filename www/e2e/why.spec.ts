@@ -12,6 +12,7 @@ import {
   openLesson,
   panel,
   SMALL,
+  STEPS_OFF,
   server,
   step,
   stepUntil,
@@ -19,6 +20,8 @@ import {
   time,
 } from './cluster';
 import { boxOf } from './position';
+
+test.use(STEPS_OFF);
 
 const why = (page: Page) => page.locator('[data-panel="why"]');
 const answer = (page: Page) => why(page).locator('[data-why]');
