@@ -12,6 +12,7 @@ import {
   crownScale,
   distanceToBox,
   LARGE_RADIUS,
+  LOW,
   layoutStage,
   layoutWithRadius,
   modelBox,
@@ -27,14 +28,14 @@ import { type Group, layoutSites } from './sites';
 
 /** The parts of a cache, in pixels. */
 export const CACHE = { title: 21, row: 22, footer: 16, padding: 4 };
-const MAX_CARDS = 4;
+export const MAX_CARDS = 4;
 const GAP = 12;
-const CARD_MARGIN = 28;
+const CARD_MARGIN = 20;
 /** The least distance from a client's card to a server. */
-const CARD_CLEARANCE = { narrow: 20, wide: 48 };
+const CARD_CLEARANCE = { narrow: 20, wide: 28 };
 const CACHE_CLEARANCE = 6;
 /** How far a cache beside its server may move up or down, best first. */
-const CACHE_SHIFTS = [0, 14, -14, 28, -28];
+const CACHE_SHIFTS = [0, 14, -14, 28, -28, 42, 56];
 /** The least radius at which a server still shows its role. */
 const READABLE_RADIUS = { narrow: 30, manyServers: 35, normal: 41 };
 const MIN_RADIUS = 20;
@@ -42,14 +43,28 @@ const MIN_RADIUS = 20;
 const SHRINK_FACTORS = { withNames: [0.7], normal: [0.9, 0.78, 0.66] };
 /** The least length of a link, in radii of a server. */
 const MIN_LINK = { manyServers: 2.8, normal: 3.7 };
-const STAGE_MARGIN = { side: 6, top: 8, bottom: 4, captionAbove: 76, captionBelow: 60 };
-const VIEW_SWITCH = { width: 352, smallWidth: 150, height: 56 };
+const STAGE_MARGIN = {
+  side: 6,
+  top: 8,
+  bottom: 4,
+  captionAbove: 76,
+  captionBelow: 60,
+  lineBelow: 46,
+};
+/** The corner that the view switch takes, with a margin. */
+const VIEW_SWITCH = { width: 460, smallWidth: 170, height: 62 };
+/** How far the ring may move right to clear the clients' cards, best first. */
+const INDENTS = [0, 48, 96, CARD.width + GAP];
+/** How far the ring may move down, so that the top server's cache clears the view switch. */
+const DROPS = [0, 24];
+/** The least width of a stage with the widest caches. A narrower one needs it for its links. */
+const ROOMY_WIDTH = 1000;
 const NAME_PITCH = 52;
 const BUTTON_HEIGHT = 40;
 /** How far a client that shows only its name extends from its center. */
 const NAME_EXTENT = { side: 22, sideWithMargin: 24, vertical: 14 };
-/** A column of cards: its top margin, its rise above the servers, and the gap within a pair. */
-const CARD_COLUMN = { top: 36, rise: 24, pairGap: 44 };
+/** A column of cards: its top margins, its rise above the servers, and the gap within a pair. */
+const CARD_COLUMN = { top: 36, topWithSteps: 6, rise: 48, pairGap: 44 };
 /** The least height of the ring, beyond the radius of a server. */
 const MIN_RING_RISE = 24;
 const HALF_CROWN_WIDTH = 20;
@@ -64,15 +79,16 @@ interface CacheSize {
 const SIZES: readonly CacheSize[] = [
   { width: 164, rows: 3, hasTitle: true },
   { width: 144, rows: 3, hasTitle: true },
+  { width: 144, rows: 2, hasTitle: true },
   { width: 144, rows: 1, hasTitle: true },
   { width: 120, rows: 1, hasTitle: false },
   { width: 92, rows: 1, hasTitle: false },
 ];
-/** Returns a cache's height. One with several rows has a footer, which counts its other keys. */
+/** Returns a cache's height. One with three rows has a footer, which counts its other keys. */
 export const cacheHeight = (
   rows: number,
   hasTitle: boolean,
-  hasFooter: boolean = rows > 1,
+  hasFooter: boolean = rows > 2,
 ): number =>
   rows * CACHE.row +
   2 * CACHE.padding +
@@ -89,17 +105,24 @@ export function cacheBox(room: Box, height: number, server: Point): Box {
 
 /**
  * How the clients are drawn. Cards stand in the corner that the ring of servers leaves free, or in
- * a column or a row of their own. On the narrowest phones, that corner has their names.
+ * a row of their own. On the narrowest phones, that corner has their names.
  */
-type ClientStyle = 'corner' | 'column' | 'row' | 'small' | 'names';
+type ClientStyle = 'corner' | 'row' | 'small' | 'names';
 
 interface Plan {
   size: CacheSize;
   clients: ClientStyle;
   radius: number;
-  /** The space that the servers leave free for caches, in pixels. */
+  margins: Margins;
+}
+
+/** The space that the servers leave free for caches and cards, in pixels. */
+interface Margins {
   side: number;
+  above: number;
   below: number;
+  /** More space at the left. */
+  indent: number;
 }
 
 export function arrangeStage(
@@ -122,12 +145,11 @@ export function arrangeStage(
 }
 
 /** Yields the arrangements to try, best first. */
-function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Plan> {
-  const sizes = SIZES.filter(({ rows, hasTitle }) =>
-    names ? !hasTitle : rows === 1 || plain.nodes.length <= 5,
-  );
-  const cards: ClientStyle[] =
-    plain.clients.length > MAX_CARDS ? [] : ['corner', narrow ? 'row' : 'column'];
+function* plans(area: StageArea, plain: StageLayout): Generator<Plan> {
+  const { narrow, names } = area;
+  const sizes = cacheSizes(area, plain.nodes.length);
+  const cardStyles: ClientStyle[] = narrow ? ['corner', 'row'] : ['corner'];
+  const cards = plain.clients.length > MAX_CARDS ? [] : cardStyles;
   // Smaller servers lose their words, so they come last.
   const readableIfWide =
     plain.nodes.length > 5 ? READABLE_RADIUS.manyServers : READABLE_RADIUS.normal;
@@ -148,24 +170,49 @@ function* plans({ narrow, names }: StageArea, plain: StageLayout): Generator<Pla
     [narrow && plain.clients.length <= 2 ? ['names'] : [], [readable, ...smallest]],
   ];
   for (const [kinds, roundRadii] of rounds)
-    for (const size of sizes) {
-      const width = size.width;
-      const height = cacheHeight(size.rows, size.hasTitle);
-      for (const radius of roundRadii)
+    for (const size of sizes)
+      for (const radius of new Set(roundRadii))
         for (const clients of kinds)
-          for (const below of [0, narrow ? height : height - GAP])
-            for (const side of [0, width / 4, width / 2, width - GAP, width + GAP])
-              yield { size, clients, radius, side, below };
-    }
+          for (const margins of marginsFor(area, size, clients))
+            yield { size, clients, radius, margins };
+}
+
+/** Returns the sizes of caches that leave enough of the stage to the servers, largest first. */
+function cacheSizes(area: StageArea, servers: number): CacheSize[] {
+  if (area.names) return SIZES.filter(({ hasTitle }) => !hasTitle);
+  if (servers > 5) return SIZES.filter(({ rows }) => rows === 1);
+  if (servers > 3 && area.height < LOW) return SIZES.filter(({ rows }) => rows <= 2);
+  return SIZES.slice(area.width - area.left - area.right < ROOMY_WIDTH ? 1 : 0);
+}
+
+/**
+ * Yields the margins to try, best first. A wide stage prefers caches beside their servers, and a
+ * narrow one the widest ring.
+ */
+function* marginsFor(
+  { narrow }: StageArea,
+  size: CacheSize,
+  clients: ClientStyle,
+): Generator<Margins> {
+  const { width } = size;
+  const height = cacheHeight(size.rows, size.hasTitle);
+  const beside = [width - GAP, width + GAP];
+  const tighter = [0, width / 4, width / 2];
+
+  for (const below of [0, narrow ? height : height - GAP])
+    for (const side of narrow || below > 0 ? [...tighter, ...beside] : [...beside, ...tighter])
+      for (const indent of narrow || clients !== 'corner' ? [0] : INDENTS)
+        for (const above of narrow ? [0] : DROPS) yield { side, above, below, indent };
 }
 
 /** Returns what the caption and other texts leave of the stage. */
-export function roomOf({ width, height, left, right, top, bottom, narrow }: StageArea): Box {
+export function roomOf({ width, height, left, right, top, bottom, narrow, steps }: StageArea): Box {
+  const caption = steps ? STAGE_MARGIN.lineBelow : STAGE_MARGIN.captionBelow;
   return {
     left: left + STAGE_MARGIN.side,
     right: width - right - STAGE_MARGIN.side,
     top: narrow && bottom === 0 ? STAGE_MARGIN.captionAbove : top + STAGE_MARGIN.top,
-    bottom: height - bottom - (narrow ? STAGE_MARGIN.bottom : STAGE_MARGIN.captionBelow),
+    bottom: height - bottom - (narrow ? STAGE_MARGIN.bottom : caption),
   };
 }
 
@@ -179,12 +226,12 @@ export function viewSwitchOf(area: StageArea): Box[] {
 
 /** Places the servers and the clients according to a plan. */
 function placeActors(area: StageArea, plan: Plan, servers: number, clients: number): StageLayout {
-  const spare = { side: plan.side, below: plan.below, above: 0 };
+  const { indent, ...spare } = plan.margins;
   if (plan.clients === 'small')
     return layoutWithRadius({ ...area, spare }, plan.radius, servers, clients);
 
   if (plan.clients === 'row') spare.above = CARD.height + 2;
-  const left = area.left + (plan.clients === 'column' ? CARD.width + GAP : 0);
+  const left = area.left + indent;
   const stage = layoutWithRadius({ ...area, left, spare }, plan.radius, servers, 0);
   const room = roomOf(area);
 
@@ -208,17 +255,19 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
   const halfWidth = CARD.width / 2;
   const halfHeight = CARD.height / 2;
   const ringLeft = Math.min(...stage.nodes.map(({ x }) => x)) - stage.radius;
-  const gapToRing = plan.clients === 'column' ? plan.size.width + 2 * GAP : 2 * GAP;
+  // In a larger ring, the leftmost server's cache is at the height of the cards.
+  const gapToRing = 2 * GAP + indent + (servers > 3 ? plan.size.width + CARD_MARGIN : 0);
   const x = Math.max(
     room.left + (area.narrow ? 2 : GAP) + halfWidth,
     ringLeft - gapToRing - halfWidth,
   );
 
   const highest = Math.min(...stage.nodes.map(({ y }) => y));
+  const topMargin = area.steps ? CARD_COLUMN.topWithSteps : CARD_COLUMN.top;
   const y = area.narrow
     ? room.top + halfHeight
-    : Math.max(room.top + CARD_COLUMN.top + halfHeight, highest - CARD_COLUMN.rise);
-  const pitch = clients > 2 ? CARD.height + GAP : CARD.height + CARD_COLUMN.pairGap;
+    : Math.max(room.top + topMargin + halfHeight, highest - CARD_COLUMN.rise);
+  const pitch = CARD.height + (clients > 2 || servers > 3 ? GAP : CARD_COLUMN.pairGap);
   const positionOf = (index: number): Point =>
     plan.clients === 'row' ? { x: x + index * (CARD.width + GAP), y } : { x, y: y + index * pitch };
 
@@ -231,7 +280,7 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
     clientRoom: {
       side: halfWidth,
       above: halfHeight,
-      below: halfHeight + (clients === 1 && !area.narrow ? BUTTON_HEIGHT : 0),
+      below: halfHeight + (clients === 1 && !area.narrow && !area.steps ? BUTTON_HEIGHT : 0),
     },
   };
 }
@@ -285,6 +334,7 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
     !obstacles.some((other) => overlap(other, box)) &&
     (mayCoverLinks || !links.some((link) => crosses(link, box)));
 
+  const clientBoxes: Box[] = [];
   for (const at of stage.clients) {
     const isTiny = clientSize === 'name' || clientSize === 'dot';
     const box = isTiny
@@ -296,8 +346,9 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
     )
       return undefined;
     // Keep a margin around a card, because a cache that touches it would seem to be that client's.
-    obstacles.push(clientSize === 'card' ? grow(box, area.narrow ? 4 : CARD_MARGIN) : box);
+    clientBoxes.push(clientSize === 'card' ? grow(box, area.narrow ? 4 : CARD_MARGIN) : box);
   }
+  obstacles.push(...clientBoxes);
 
   const caches: Box[] = [];
   for (const node of nodes) {
@@ -310,11 +361,7 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
     );
     if (box === undefined) return undefined;
     caches.push(box);
-    obstacles.push({
-      ...box,
-      left: box.left - CACHE_GAP.toCache,
-      right: box.right + CACHE_GAP.toCache,
-    });
+    obstacles.push(grow(box, CACHE_GAP.toCache));
   }
   return caches;
 }
@@ -340,6 +387,11 @@ function candidateBoxes({ x, y }: Point, stage: StageLayout, size: CacheSize, ro
 
   return [
     ...CACHE_SHIFTS.map((by) => ({ x: beside, y: y + by })),
+    // Both sides of a server in the middle are outer sides.
+    ...(Math.abs(x - middle) < 1 && stage.nodes.length > 3 ? CACHE_SHIFTS : []).map((by) => ({
+      x: 2 * x - beside,
+      y: y + by,
+    })),
     ...columns.map((at) => ({ x: at, y: y + radius + CACHE_GAP.below + noteRoom + halfHeight })),
     // With three servers, a cache above its server would seem to belong to the one at the top.
     ...(stage.nodes.length > 3 ? columns : []).map((at) => ({

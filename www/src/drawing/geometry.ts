@@ -35,6 +35,8 @@ export interface StageArea {
   names?: boolean;
   /** Whether the eviction model is drawn. */
   model?: boolean;
+  /** Whether steps are open. They replace the stage's texts and buttons, except for one line. */
+  steps?: boolean;
   /** The space that the servers leave free around them, for caches and cards. */
   spare?: { side: number; above: number; below: number };
 }
@@ -91,8 +93,8 @@ const MIN_RADIUS = 20;
  * too.
  */
 export const FLAT = 350;
-/** The height below which the servers of a wide stage shrink, and their ring gets wider. */
-const LOW = 530;
+/** The height below which a wide stage counts as low, as in a laptop's window. */
+export const LOW = 530;
 /** The radius for which crowns and badges are designed. */
 const FULL_RADIUS = 64;
 /** Servers above this radius have room for full labels. */
@@ -108,7 +110,7 @@ const SERVER_MARGIN = 12;
 const SHRINK_FACTOR = 0.95;
 
 /** The heights at which the servers of a wide stage have their base radius. */
-const BASE_HEIGHT = { flat: 400, projector: 440 };
+const BASE_HEIGHT = { flat: 400, projector: 440, normal: 480 };
 /** On a wide stage beyond this size, servers grow by up to `maxScale`. */
 const GROWTH = { width: 850, height: 580, maxScale: 1.6 };
 /** The size of a narrow stage whose servers have their base radius, and the limits of scaling. */
@@ -122,13 +124,13 @@ const FULL_SQUEEZE_WIDTH = 350;
 const SQUEEZE = { column: 68, width: 24, distance: 44 };
 /** The space around the ring of servers. */
 const RING_MARGIN = {
-  top: { aboveSheet: 34, flat: 28, manyServers: 44, normal: 48 },
-  bottom: { aboveSheet: 22, clientRow: 118, narrow: 40, flat: 62, normal: 104 },
+  top: { aboveSheet: 34, flat: 28, manyServers: 34, normal: 42 },
+  bottom: { aboveSheet: 22, clientRow: 118, narrow: 40, oneLine: 58, normal: 96 },
   left: { narrow: 12, withoutClients: 44 },
   right: { narrow: 16, normal: 32 },
 };
-/** The ratio of the ring's width to its height. */
-const RING_ASPECT = { min: 1.16, upToThree: 1.32, upToFive: 1.5, max: 1.8 };
+/** The largest ratio of the ring's width to its height, measured between servers' centers. */
+const MAX_RING_ASPECT = { upToThree: 1.9, more: 2.6 };
 /** Two limits for the ring's height, of which the larger one applies. */
 const MAX_RING_HEIGHT = { inHalfWidths: 2.2, inRadii: 5 };
 /** A row of clients: its margin at both ends, and its distance below the servers. */
@@ -164,7 +166,7 @@ function baseRadius({ narrow }: StageArea, servers: number): number {
 function wideScale(area: StageArea): number {
   const height = openHeight(area);
   if (height < FLAT) return height / BASE_HEIGHT.flat;
-  if (height < LOW) return Math.min(1, height / (area.large ? BASE_HEIGHT.projector : LOW));
+  if (height < LOW) return Math.min(1, height / BASE_HEIGHT[area.large ? 'projector' : 'normal']);
   const scale = Math.min(height / GROWTH.height, openWidth(area) / GROWTH.width);
   return clamp(scale, 1, GROWTH.maxScale);
 }
@@ -221,7 +223,7 @@ export function layoutWithRadius(
   const noteRoom = area.notes ? NOTE.height + 3 : 0;
 
   const middle = left + (openWidth(area) + clientColumnWidth(area, clients)) / 2;
-  const top = topMargin(area, servers) + radius + (narrow ? spare.above : 0);
+  const top = topMargin(area, servers) + radius + spare.above;
   const maxY = height - radius - noteRoom - bottomMargin(area, clients) - spare.below;
   const leftRoom = middle - left - leftMargin(area, clients);
   const rightRoom = width - right - middle - rightMargin(area, radius);
@@ -235,10 +237,11 @@ export function layoutWithRadius(
   const unused = Math.max(0, maxY - top - maxHeight) / 2;
   const highest = top + unused;
   const lowest = Math.max(top, maxY) - unused;
-  const nodes = ellipse(servers, middle, highest, lowest, (sine, halfHeight) => {
-    const aspect = ringAspect(area, servers, halfHeight);
-    return Math.max(0, narrow ? maxHalfWidth : Math.min(halfHeight * aspect * sine, maxHalfWidth));
-  });
+  const maxAspect = servers > 3 ? MAX_RING_ASPECT.more : MAX_RING_ASPECT.upToThree;
+  const halfWidth = narrow
+    ? maxHalfWidth
+    : Math.min(maxHalfWidth, (maxAspect * (lowest - highest)) / 2);
+  const nodes = ellipse(servers, middle, highest, lowest, Math.max(0, halfWidth));
 
   const ringLeft = Math.min(...nodes.map((node) => node.x)) - radius - spare.side;
   const clientSize = clientSizeFor(area, clients, lowest - highest + 2 * radius);
@@ -298,7 +301,7 @@ function bottomMargin(area: StageArea, clients: number): number {
   const margin = RING_MARGIN.bottom;
   if (isAboveSheet(area)) return area.bottom + margin.aboveSheet;
   if (area.narrow) return area.bottom + (clients > 0 ? margin.clientRow : margin.narrow);
-  return openHeight(area) < FLAT ? margin.flat : margin.normal;
+  return area.steps || openHeight(area) < FLAT ? margin.oneLine : margin.normal;
 }
 
 function leftMargin(area: StageArea, clients: number): number {
@@ -310,16 +313,6 @@ function leftMargin(area: StageArea, clients: number): number {
 function rightMargin({ narrow, notes }: StageArea, radius: number): number {
   const noteOverhang = notes ? NOTE.width / 2 + 4 - radius : 0;
   return Math.max(narrow ? RING_MARGIN.right.narrow : RING_MARGIN.right.normal, noteOverhang);
-}
-
-function ringAspect(area: StageArea, servers: number, halfHeight: number): number {
-  if (servers > 5) return RING_ASPECT.max;
-  if (servers > 3) return RING_ASPECT.upToFive;
-
-  // A small ring takes a little under half of the width.
-  const preferred = openWidth(area) / Math.max(1, halfHeight) / 4.3;
-  const max = openHeight(area) < LOW ? RING_ASPECT.max : RING_ASPECT.upToThree;
-  return clamp(preferred, RING_ASPECT.min, max);
 }
 
 /** Returns the most clients that are drawn in full, and the most that are drawn with names. */
@@ -361,26 +354,23 @@ function farthestFrom(nodes: readonly Point[], preferred: Point, otherHeight: nu
 }
 
 /**
- * Returns points on an ellipse between the heights `top` and `bottom`. `reachOf` says how far the
- * outermost point is from `middle`, given the sine of its angle and the ellipse's half height.
+ * Returns points on an ellipse between the heights `top` and `bottom`. The outermost ones are
+ * `halfWidth` from `middle`.
  */
 function ellipse(
   count: number,
   middle: number,
   top: number,
   bottom: number,
-  reachOf: (sine: number, halfHeight: number) => number,
+  halfWidth: number,
 ): Point[] {
   const centerY = (bottom + top) / 2;
   if (count === 1) return [{ x: middle, y: centerY }];
+  if (count === 2) return [-1, 1].map((side) => ({ x: middle + side * halfWidth, y: centerY }));
+
   const angles = Array.from({ length: count }, (_, index) => (index / count) * 2 * Math.PI);
-  const sine = Math.max(...angles.map(Math.sin));
-  if (count === 2) {
-    const reach = reachOf(1, (bottom - top) / 2);
-    return [-1, 1].map((side) => ({ x: middle + side * reach, y: centerY }));
-  }
   const halfHeight = (bottom - top) / (1 - Math.min(...angles.map(Math.cos)));
-  const reach = reachOf(sine, halfHeight) / sine;
+  const reach = halfWidth / Math.max(...angles.map(Math.sin));
   return angles.map((angle) => ({
     x: middle + reach * Math.sin(angle),
     y: top + halfHeight * (1 - Math.cos(angle)),

@@ -176,7 +176,8 @@ export function layoutSites(
   throw new Error('the smallest servers are always placed');
 }
 
-function roomForSites({ width, height, left, right, top, bottom, narrow, large }: StageArea): Box {
+function roomForSites(area: StageArea): Box {
+  const { width, height, left, right, top, bottom, narrow, large, steps } = area;
   const wideMargins = height - top < FLAT ? STAGE_MARGINS.flat : STAGE_MARGINS.normal;
   const margins = narrow ? STAGE_MARGINS.narrow : wideMargins;
   // Like a phone, a projector has no view switch to leave room for.
@@ -185,7 +186,7 @@ function roomForSites({ width, height, left, right, top, bottom, narrow, large }
     left: left + margins.side,
     right: width - right - margins.side,
     top: narrow && bottom === 0 ? CAPTION_BOTTOM : top + topMargin,
-    bottom: height - bottom - margins.bottom,
+    bottom: height - bottom - (steps && !narrow ? STAGE_MARGINS.flat : margins).bottom,
   };
 }
 

@@ -94,7 +94,8 @@ section {
   flex-wrap: wrap;
   align-items: center;
   gap: 14px 8px;
-  width: clamp(330px, 25.8vw, 490px);
+  /* It ends where the cluster's part of the stage begins. */
+  width: calc(var(--left) - 52px);
   translate: 0 -50%;
 }
 h2,
@@ -102,8 +103,11 @@ p,
 nav {
   flex-basis: 100%;
 }
+h2.headline {
+  font-size: 44px;
+}
 p {
-  font-size: clamp(17px, 1.33vw, 22px);
+  font-size: 17px;
 }
 button {
   height: 42px;
@@ -134,7 +138,7 @@ nav a {
   gap: 4px;
   min-height: max(var(--target), 38px);
   border-bottom: 1px solid var(--line);
-  font-size: clamp(16px, 1.25vw, 20px);
+  font-size: 16px;
   font-weight: 500;
   line-height: 1.2;
   text-decoration: none;

@@ -5,7 +5,6 @@
 import { untrack } from 'svelte';
 import { type Additions, chartSize, evidenceSize, roomForAll } from '../../drawing/figure';
 import type { EventView, Evidence, LagView } from '../../engine/core';
-import { flat, phone } from '../../ui/phone';
 import type { Panel } from '../panel-state.svelte';
 import type { Focus } from '../session/focus.svelte';
 import { REPLACED } from '../session/replaced';
@@ -23,12 +22,8 @@ export class Figure {
     const causes = answer?.causes.flatMap(({ events }) => events);
     return causes?.find(({ id }) => id === event) ?? answer?.event;
   });
-  /**
-   * Whether a step's card stands in its panel, because a small screen's stage has no room for it.
-   */
-  readonly isInPanel: boolean = $derived.by(
-    () => this.story.isShown && this.hasPanel && (phone.current || flat.current),
-  );
+  /** Whether a step's card is shown in the panel instead of on the stage. */
+  readonly isInPanel: boolean = $derived.by(() => this.story.isShown && this.hasPanel);
 
   /** The card on the stage. */
   readonly evidence: Evidence | undefined = $derived.by(() => {
@@ -44,9 +39,9 @@ export class Figure {
   readonly lag: LagView | undefined = $derived.by(() =>
     this.story.isShown && !this.evidence ? this.story.view?.lag : undefined,
   );
-  /** The cards of all steps of the walkthrough, which take turns in one place on the stage. */
+  /** Without a panel, the cards of all steps take turns in one place on the stage. */
   readonly #reserved: readonly Evidence[] = $derived.by(() => {
-    if (this.hasPanel && (phone.current || flat.current)) return [];
+    if (this.hasPanel) return [];
     return this.story.openSteps.flatMap(({ evidence }) => evidence ?? []);
   });
   /** The card of Why? or of a single step, for which no place is reserved. */

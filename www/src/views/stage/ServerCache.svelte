@@ -49,7 +49,7 @@ const rows = $derived(
 /** Whether the server has applied a value that is not committed. */
 const isEarly = $derived(rows.some(({ state }) => state === 'uncommitted'));
 const hidden = $derived(cache.keys - rows.filter(({ exists }) => exists).length);
-const hasFooter = $derived(hidden > 0 && maxRows > 1);
+const hasFooter = $derived(hidden > 0 && maxRows > 2);
 const height = $derived(cacheHeight(Math.max(1, rows.length), hasTitle, hasFooter));
 /** During a walkthrough, the cache grows downward, so that its rows stay where they are. */
 const { top } = $derived(story.isOpen ? room : cacheBox(room, height, server));

@@ -7,7 +7,7 @@ import { prefersReducedMotion, Tween } from 'svelte/motion';
  * `drawing/` computes the positions, and this file stacks the layers. `inset` is how much panels
  * cover; the servers move into the rest.
  */
-import { CACHE } from '../../drawing/arrangement';
+import { CACHE, MAX_CARDS, roomOf, viewSwitchOf } from '../../drawing/arrangement';
 import { between } from '../../drawing/between';
 import { arrangeWith } from '../../drawing/figure';
 import {
@@ -28,7 +28,6 @@ import {
   placePipes,
   siteOf,
 } from '../../drawing/links';
-import { WALKTHROUGH_SPARE_HEIGHT } from '../../drawing/log-axis';
 import { nearestMessage, placeMessages } from '../../drawing/message-positions';
 import { noteBoxes, placeMajorities } from '../../drawing/notes';
 import { dividingLine, placeGroupLabels } from '../../drawing/partition';
@@ -89,12 +88,6 @@ const MAX_MESSAGES = 48;
 const MAX_LABELS = 12;
 const MAX_LABELS_ON_PHONES = 4;
 const MAX_CLIENTS = 64;
-/**
- * The caption's height with its margin, in pixels. It is at the bottom, or on phones at the top.
- */
-const CAPTION_HEIGHT = 64;
-/** The height of the view switch at the top right of a wide stage. */
-const VIEW_SWITCH_HEIGHT = 56;
 /** The height of a notice above the caption. */
 const NOTICE_HEIGHT = 34;
 
@@ -109,10 +102,14 @@ const showsRecovery = $derived(recovery.view !== undefined);
  */
 const isAboutLogs = $derived(Boolean(shown.stage?.table) && shown.stage?.keys.length === 0);
 let hadRequest = false;
-/** Whether the walkthrough is about logs or a recovery alone, and names no client. */
+/**
+ * Whether the walkthrough names no client, and is about logs alone or about a recovery from which a
+ * crowd of clients would distract.
+ */
 const isWithoutClients = $derived.by(() => {
   const subjects = story.openSteps.map((step) => step.subject);
-  const isAboutServers = (isAboutLogs && story.isOpen) || Boolean(subjects[0]?.recovery);
+  const isCrowdedRecovery = Boolean(subjects[0]?.recovery) && shown.clients.length > MAX_CARDS;
+  const isAboutServers = (isAboutLogs && story.isOpen) || isCrowdedRecovery;
   return isAboutServers && !subjects.some((named) => named?.clients.length);
 });
 /**
@@ -144,9 +141,14 @@ const service = $derived(
     : undefined,
 );
 const hasModel = $derived(service !== undefined);
-/** The steps replace the caption, whose room makes up for what the logs reserve for them. */
-const openHeight = $derived(height + (story.isOpen && !narrow ? WALKTHROUGH_SPARE_HEIGHT : 0));
-const area = $derived({ width, height: openHeight, narrow, large: page.presenting.isOn, ...inset });
+const area = $derived({
+  width,
+  height,
+  narrow,
+  large: page.presenting.isOn,
+  steps: story.isOpen,
+  ...inset,
+});
 const network = $derived(shown.stage?.network);
 /** The sites as JSON, so that only a real change causes a new layout. */
 const groupsText = $derived(JSON.stringify(groupsOf(network, serverCount)));
@@ -181,23 +183,22 @@ const { layout, groupLabels } = $derived.by(() => {
 
   void partitionText;
   const sides = untrack(() => partition);
-  const narrowTop = inset.bottom === 0 ? CAPTION_HEIGHT : 8;
-  const room = {
-    left: 8 + inset.left,
-    right: width - inset.right - 8,
-    top: inset.top + (narrow ? narrowTop : VIEW_SWITCH_HEIGHT),
-    bottom: height - inset.bottom - (narrow ? 8 : CAPTION_HEIGHT + NOTICE_HEIGHT),
-  };
-  const caches = fitted.place ? [...arranged.caches, fitted.place.box] : arranged.caches;
+  const room = roomOf(area);
+  if (!narrow && !story.isOpen) room.bottom -= NOTICE_HEIGHT;
+  const viewSwitch = viewSwitchOf(area);
+  const caches = [...arranged.caches, ...viewSwitch, ...(fitted.place ? [fitted.place.box] : [])];
   const labels = placeGroupLabels(sides, { ...arranged, caches }, room, narrow);
 
   // If a label has no room, drop the caches for it, except in a story or a lesson, whose text says
   // the same.
-  const isFixed = story.isShown || lessons.lesson || fitted.place;
+  const isFixed = story.isOpen || lessons.lesson || fitted.place;
   if (isFixed || sides.every(({ isDown }, at) => isDown || labels[at]))
     return { layout: arranged, groupLabels: labels };
   const plain = layoutStage(area, serverCount, clientCount);
-  return { layout: plain, groupLabels: placeGroupLabels(sides, plain, room, narrow) };
+  return {
+    layout: plain,
+    groupLabels: placeGroupLabels(sides, { ...plain, caches: viewSwitch }, room, narrow),
+  };
 });
 // The servers make room for a panel at the same pace as it opens.
 const tweenFrom = (start: typeof layout): Tween<typeof layout> =>
