@@ -24,6 +24,7 @@ import Caption from '../views/stage/Caption.svelte';
 import Changes from '../views/stage/Changes.svelte';
 import FittedStage from '../views/stage/FittedStage.svelte';
 import Loading from '../views/stage/Loading.svelte';
+import Notice from '../views/stage/Notice.svelte';
 import Offers from '../views/stage/Offers.svelte';
 import StartFailed from '../views/stage/StartFailed.svelte';
 import ViewSwitch from '../views/stage/ViewSwitch.svelte';
@@ -137,7 +138,7 @@ const hasCaption = $derived(
 );
 const isSmall = $derived(phone.current || flat.current);
 const isAboutLogs = $derived(
-  panel.shown === 'story' ||
+  (panel.shown === 'story' && views.shown === 'cluster') ||
     (lessons.step?.logs === true && panel.shown !== 'logs' && !(flat.current && brief)),
 );
 const showsTable = $derived(Boolean(session.shown.stage?.table) && !isPanelOpen && !flat.current);
@@ -153,6 +154,8 @@ const logsOnStage = $derived(isAboutLogs && isSmall);
 const hidesTime = $derived(
   logsOnStage && low.current && story.isShown && story.isTold && !story.generated,
 );
+/** Below the steps of an action, a low phone has room for the time bar's buttons only. */
+const hidesTimeline = $derived(logsOnStage && low.current && phone.current && story.isShown);
 let logsHeight = $state(0);
 let height = $state(0);
 /**
@@ -168,25 +171,27 @@ let panelHeight = $state(0);
 /** The part of the stage that a sheet may cover. */
 const sheetPart = $derived.by(() => {
   if (!logsOnStage) return 0.54;
-  if (panel.shown === 'story') return 0.38;
+  if (panel.shown === 'story') return 0.42;
   return isPanelOpen ? 0.46 : 0.42;
 });
 const sheetHeight = $derived(Math.min(sheetPart * height, 400));
 /** The most height that the cluster gives up. A sheet that is enlarged further covers it. */
 const maxCovered = $derived(0.6 * height);
-/** The width of the panel with its margins, in pixels. */
-const panelWidth = $derived.by(() => {
-  if (panel.shown === 'edit' && !medium.current) return 632;
-  if (panel.shown === 'source' && !medium.current) return 688;
-  if (panel.isWide) return 452;
-  return panel.shown === 'card' && !story.isOpen ? 352 : 372;
+/** The width of the panel's column beside the stage and the logs, in pixels, or 0 without one. */
+const columnWidth = $derived.by(() => {
+  if (sheets.current || flat.current || atHome || !(isPanelOpen || inLesson)) return 0;
+  if (panel.shown === 'edit' && !medium.current) return 612;
+  if (panel.shown === 'source' && !medium.current) return 668;
+  return panel.isWide ? 432 : 362;
 });
 /** How much of each edge of the stage is covered by panels, lessons and logs, in pixels. */
 const covered = $derived.by(() => {
   const logs = logsOnStage ? logsHeight : 0;
   if (sheets.current) {
     const cardHeight = inLesson ? lessonHeight : offerHeight;
-    const sheet = isPanelOpen ? panelHeight : cardHeight;
+    // The sheet of a long step takes room from the logs, so that the cluster stays put.
+    const panelSheet = story.isShown && logsOnStage ? sheetHeight : panelHeight;
+    const sheet = isPanelOpen ? panelSheet : cardHeight;
     const bottom = Math.min(sheet, maxCovered) + logs;
     const captionRoom = aboveLesson || (phone.current && needsAttention) ? captionHeight : 0;
     const top = brief ? lessonHeight : captionRoom;
@@ -198,7 +203,7 @@ const covered = $derived.by(() => {
   if (flat.current) return { left: left ? 308 : 0, right: right ? 308 : 0, top: 0, bottom: logs };
   return {
     left: left ? 392 : 0,
-    right: right ? panelWidth : 0,
+    right: 0,
     top: brief ? lessonHeight + 16 : 0,
     bottom: 0,
   };
@@ -288,6 +293,9 @@ function releaseFocus(event: MouseEvent): void {
   bind:clientHeight={height}
   class:sheets={sheets.current}
   style:--switch="{hasSmallSwitch ? 184 : switchWidth}px"
+  class:has-column={columnWidth > 0}
+  class:presents={presenting.isOn}
+  style:--column="{columnWidth}px"
   style:--sheet="{sheetHeight}px"
   style:--left="{covered.left}px"
   style:--right="{covered.right}px"
@@ -325,6 +333,8 @@ function releaseFocus(event: MouseEvent): void {
       aboveLesson ||
       needsAttention}
       <div class="caption"><Caption /></div>
+    {:else if feedback.notice !== ''}
+      <div class="toast floats"><Notice /></div>
     {/if}
     {#if covered.bottom === 0 && !inLesson && !tool.fault && !presenting.isOn}
       <Offers />
@@ -343,9 +353,9 @@ function releaseFocus(event: MouseEvent): void {
       <div
         class="strip"
         class:crowded={flat.current && session.shown.nodes.length > 3}
-        bind:clientHeight={logsHeight}
+        style:bottom="{sheets.current && isPanelOpen ? panelHeight : 0}px"
       >
-        <LogStrip />
+        <div bind:clientHeight={logsHeight}><LogStrip /></div>
       </div>
     {/if}
     {#if inLesson}
@@ -364,10 +374,10 @@ function releaseFocus(event: MouseEvent): void {
   {/if}
   <NotSaved />
 </main>
-<footer class:loading={isLoading} class:empty={hidesTime}>
+<footer class:loading={isLoading} class:empty={hidesTime} class:low={hidesTimeline}>
   {#if !atHome}
     {#if showsLogs && !logsOnStage}
-      <LogStrip explains={explained === 'entry'} />
+      <div style:margin-right="{columnWidth}px"><LogStrip explains={explained === 'entry'} /></div>
     {/if}
     {#if !presenting.isOn && !hidesTime}
       <TimeBar />
@@ -403,6 +413,32 @@ main {
   background: var(--stage);
   box-shadow: inset 0 0 0 1px var(--line);
 }
+/* The panel's column runs from the header down to the time bar. */
+main.has-column {
+  margin-right: calc(var(--column) + 16px);
+}
+.has-column > :global(.panel) {
+  position: fixed;
+  inset: 52px 16px 58px auto;
+  width: calc(var(--column) - 12px);
+  box-shadow: inset 0 0 0 1px var(--line);
+}
+.has-column.presents > :global(.panel) {
+  bottom: 8px;
+}
+/* A notice lies above everything else while a sheet leaves no room for the caption. */
+.toast {
+  position: absolute;
+  inset: calc(var(--top) + 4px) calc(var(--right) + 4px) auto 4px;
+  z-index: 4;
+  display: flex;
+  align-items: center;
+  justify-content: space-between;
+  gap: 8px;
+  min-height: 36px;
+  padding: 4px 4px 4px 12px;
+  pointer-events: none;
+}
 .caption {
   position: absolute;
   bottom: 12px;
@@ -419,15 +455,19 @@ main {
     left 240ms ease-in-out,
     right 240ms ease-in-out;
 }
+.toast :global(:is(button, a)),
 .caption > :global(*) {
   pointer-events: auto;
 }
 .strip {
   position: absolute;
   inset: calc(100% - var(--bottom)) var(--right) auto 0;
-  padding: 2px 8px 4px;
+  overflow: hidden auto;
 }
-.crowded > :global(*) {
+.strip > div {
+  padding: 2px 8px 0;
+}
+.crowded > div > :global(*) {
   zoom: 0.8;
 }
 .switch {
@@ -448,9 +488,15 @@ main {
 }
 footer {
   display: grid;
-  gap: 8px;
-  min-width: 0;
-  padding: 12px 16px 14px;
+  grid-template-columns: minmax(0, 1fr);
+  gap: 6px;
+  padding: 6px 16px 8px;
+}
+footer.low {
+  padding-block: 4px;
+}
+footer.low :global(.timeline) {
+  display: none;
 }
 footer.empty {
   padding-block: 0 8px;

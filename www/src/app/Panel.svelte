@@ -51,8 +51,6 @@ $effect(() => {
   class:floats={shown !== 'home'}
   class:home={shown === 'home'}
   class:tall
-  class:card={shown === 'card' && panel.section === undefined}
-  class:wide={panel.isWide}
   aria-label={shown === 'home' ? 'Home' : 'Panel'}
   tabindex="-1"
   data-panel={shown}
@@ -89,22 +87,14 @@ $effect(() => {
 </aside>
 
 <style>
-:global(main:not(.sheets)) .panel[data-panel="about"] {
-  bottom: auto;
-  max-height: calc(100% - 32px);
-}
-.panel.card {
-  --width: 320px;
-}
-.panel.wide {
-  --width: 420px;
+/* The sheet grows for a long step. */
+:global(.sheets) .panel[data-panel="story"]:not(.tall) {
+  height: auto;
+  min-height: var(--sheet);
+  max-height: max(var(--bottom), 60%);
 }
 :global(.sheets) .panel:is([data-panel="edit"], [data-panel="source"]) {
   height: 100%;
-}
-:global(main:not(.sheets)) .panel:is([data-panel="edit"], [data-panel="source"]) {
-  --width: calc(var(--right) - 32px);
-  max-height: none;
 }
 /* On a phone held sideways, lines of code need the whole width. */
 @media (max-height: 499px) {

@@ -15,7 +15,7 @@ import type { BarView, EntriesView, LogRow } from '../engine/core';
 /** The gap between two cells, in pixels. */
 export const GAP = 5;
 /** The height that the strip adds during a walkthrough, for the rows that some steps add. */
-export const WALKTHROUGH_SPARE_HEIGHT = 32;
+export const WALKTHROUGH_SPARE_HEIGHT = 24;
 
 /** The number of columns of `logAxis`. From `roomy` on, its fold and its tail get more of them. */
 const COLUMNS = { min: 8, roomy: 13, preferred: 15 };

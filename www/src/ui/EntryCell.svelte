@@ -1,7 +1,7 @@
 <script lang="ts">
 /**
- * A log entry in a card or panel. As in the log strip, it is pale until committed, and dashed until
- * stored.
+ * A log entry in a card or panel. As in the log strip, it is hollow until committed, and dashed
+ * until stored.
  */
 import { termClass } from '../drawing/geometry';
 
@@ -14,7 +14,7 @@ interface Props {
 let { index, term, committed, stored }: Props = $props();
 </script>
 
-<span class="cell {termClass(term)}" class:pale={!committed} class:waits={!stored}>{index}</span>
+<span class="cell {termClass(term)}" class:hollow={!committed} class:waits={!stored}>{index}</span>
 
 <style>
 .cell {
@@ -30,8 +30,10 @@ let { index, term, committed, stored }: Props = $props();
   line-height: 22px;
   text-align: center;
 }
-.cell.pale {
-  background: color-mix(in srgb, var(--term) 36%, var(--card));
+.cell.hollow {
+  outline: 1.5px solid var(--edge);
+  outline-offset: -1.5px;
+  background: none;
   color: var(--ink);
 }
 .cell.waits {

@@ -1,13 +1,16 @@
 <script lang="ts">
 /**
- * The panel of a walkthrough or a lesson: its numbered steps, and the buttons that go through them.
+ * The panel of a walkthrough or a lesson: its current step, alone or in the list of all steps, and
+ * the buttons that go through them.
  */
 import Check from '@lucide/svelte/icons/check';
 import type { Snippet } from 'svelte';
 import { on } from 'svelte/events';
+import { MediaQuery } from 'svelte/reactivity';
 import type { StepList } from '../state/telling/steps';
 import PanelBody from '../ui/PanelBody.svelte';
 import PanelHeader from './PanelHeader.svelte';
+import StepProgress from './StepProgress.svelte';
 
 interface Props {
   title: string;
@@ -15,8 +18,6 @@ interface Props {
   onclose?: () => void;
   label: string;
   list: StepList;
-  /** Whether the page has the same title, so that a small screen can leave this one out. */
-  repeatsTitle?: boolean;
   step: Snippet<[number]>;
   /** What stays in view between the list and its buttons. */
   below?: Snippet;
@@ -25,26 +26,27 @@ interface Props {
   /** The buttons after Back. */
   forward: Snippet;
 }
-let {
-  title,
-  onclose,
-  label,
-  list,
-  repeatsTitle = false,
-  step,
-  below,
-  offer,
-  forward,
-}: Props = $props();
+let { title, onclose, label, list, step, below, offer, forward }: Props = $props();
 const { titles, at } = $derived(list);
 
-/** Scrolls the current step into view, and again when its text arrives and changes its size. */
+/** A window with room for the list of all steps around the current one. */
+const tall = new MediaQuery('(min-width: 700px) and (min-height: 800px)');
+let showsAll = $derived(tall.current);
+
+/** Goes to a step of the list, which then closes unless the window has room for it. */
+function choose(place: number): void {
+  showsAll = tall.current;
+  void list.goTo(place);
+}
+
+/** Scrolls the current step into view, and again when its size or the room for it changes. */
 function reveal(item: HTMLElement): () => void {
   const observer = new ResizeObserver(() => {
     const fits = item.offsetHeight <= (item.closest('.body')?.clientHeight ?? 0);
     item.scrollIntoView({ block: fits ? 'nearest' : 'start' });
   });
   observer.observe(item);
+  observer.observe(item.closest('.body') ?? item);
   return () => observer.disconnect();
 }
 
@@ -75,8 +77,9 @@ function keepFocus(frame: HTMLElement): () => void {
 }
 </script>
 
-<div class="steps" class:repeats={repeatsTitle} {@attach keepFocus}>
+<div class="steps" class:all={showsAll} {@attach keepFocus}>
   <PanelHeader {title} {onclose} />
+  <StepProgress {at} count={titles.length} bind:showsAll />
   <PanelBody {label}>
     <ol aria-live="polite">
       {#each titles as name, place (place)}
@@ -99,11 +102,10 @@ function keepFocus(frame: HTMLElement): () => void {
           </span>
           <h3>
             {#if place !== at && !list.isLocked?.(place)}
-              <button onclick={() => list.goTo(place)}>{name}</button>
+              <button onclick={() => choose(place)}>{name}</button>
             {:else}
               {name}
             {/if}
-            <span class="of soft">step {place + 1} of {titles.length}</span>
           </h3>
           {@render step(place)}
         </li>
@@ -124,8 +126,21 @@ function keepFocus(frame: HTMLElement): () => void {
 .steps {
   display: contents;
 }
+.steps > :global(header) {
+  padding-block: 10px 6px;
+}
 .steps > :global(header .title) {
-  font-size: 21px;
+  padding-block: 5px;
+  font-size: 15px;
+  font-weight: 600;
+  letter-spacing: 0;
+}
+.steps > :global(.body) {
+  flex-basis: auto;
+  padding-block: 4px;
+}
+.steps:not(.all) :is(li:not(.now), .mark) {
+  display: none;
 }
 ol {
   display: grid;
@@ -134,13 +149,16 @@ ol {
 li {
   position: relative;
   display: grid;
-  grid-template-columns: 22px minmax(0, 1fr);
+  grid-template-columns: minmax(0, 1fr);
   gap: 6px 12px;
   overflow-wrap: anywhere;
   outline: none;
-  scroll-margin: 10px 0 20px;
+  scroll-margin: 4px 0;
 }
-li > :global(:not(.mark)) {
+.all li {
+  grid-template-columns: 22px minmax(0, 1fr);
+}
+.all li > :global(:not(.mark)) {
   grid-column: 2;
 }
 h3 {
@@ -169,14 +187,13 @@ h3 button::after {
   inset: -6px 0;
 }
 .now h3 {
-  font-weight: 600;
+  font-size: 19px;
+  font-weight: 700;
+  line-height: 22px;
+  letter-spacing: -0.01em;
 }
-.of {
-  display: none;
-  margin-left: 4px;
-  font-size: 13px;
-  font-weight: 400;
-  white-space: nowrap;
+.all .now h3 {
+  font-size: 16px;
 }
 .later {
   color: var(--soft);
@@ -211,14 +228,14 @@ footer {
   flex-wrap: wrap;
   justify-content: space-between;
   gap: 8px;
-  padding: 4px 20px 20px;
+  padding: 4px 20px 12px;
 }
 footer :global(.wide) {
   flex-basis: 100%;
   justify-content: center;
   height: auto;
   white-space: normal;
-  min-height: var(--target);
+  min-height: var(--small);
   font-size: 14px;
   font-weight: 500;
 }
@@ -228,40 +245,22 @@ footer :global(.link:hover:not(:disabled)) {
 /* A small screen has room for one step, and one row of buttons. */
 @media (max-width: 699px), (max-height: 499px) {
   .steps > :global(header) {
-    padding-block: 12px 0;
-    align-items: center;
-  }
-  .steps > :global(header .title) {
-    color: var(--soft);
-    font-size: 13px;
-    font-weight: 400;
-  }
-  .steps > :global(.body) {
-    padding-block: 0 8px;
-  }
-  .repeats > :global(header) {
     position: absolute;
     right: 0;
-    z-index: 1;
-    padding-left: 0;
+    padding: 7px 20px 0 0;
   }
-  .repeats > :global(header :is(.title, .back)) {
+  .steps > :global(header :is(.title, .back)) {
     display: none;
   }
-  .repeats > :global(.body) {
-    margin-top: 20px;
+  .steps > :global(.body) {
+    padding-top: 0;
   }
-  .repeats h3 {
-    padding-right: 26px;
+  .now h3 {
+    font-size: 16px;
+    line-height: 20px;
   }
-  li > :global(:not(.mark, h3)) {
-    grid-column: 1 / 3;
-  }
-  li:not(.now) {
-    display: none;
-  }
-  .of {
-    display: inline;
+  li {
+    row-gap: 4px;
   }
   footer {
     flex-wrap: nowrap;

@@ -36,7 +36,7 @@ const keys = [
         circle is down, a dotted one has no vote.
         {phone.current
           ? 'Logs, in the menu at the top right, shows all logs'
-          : 'Below the stage are all logs'}: entries left of the upright line are committed, pale
+          : 'Below the stage are all logs'}: entries left of the upright line are committed, hollow
         ones are stored, dashed ones are not stored yet.
       </p>
       {#if !phone.current}

@@ -138,7 +138,7 @@ const reveal = (element: HTMLElement): void => element.scrollIntoView({ block: '
 }
 .brief {
   position: absolute;
-  inset: 16px var(--right) auto 16px;
+  inset: 16px 16px auto;
   z-index: 2;
   display: flex;
   align-items: center;

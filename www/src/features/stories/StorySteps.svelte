@@ -18,8 +18,7 @@ import RecoveryTable from './RecoveryTable.svelte';
 import StepText from './StepText.svelte';
 
 const page = getPage();
-const { story, telling, ownWrites, recovery, session, scenarios, lessons, panel, views, figure } =
-  page;
+const { story, telling, recovery, session, scenarios, lessons, panel, views, figure } = page;
 /**
  * Which run is shown: the story as written (`told`), its "What if", or one that the visitor has
  * `changed`.
@@ -29,8 +28,6 @@ const isOriginalRunOver = $derived(story.isOver && run === 'told');
 const whatIf = $derived(isOriginalRunOver ? story.view?.whatIf : undefined);
 /** Whether the current step doesn't happen in this run, so that Next can't lead to it. */
 const isStepUnreachable = $derived(story.neverComes);
-/** Whether the steps on screen narrate a story or an action, and not an incident or a trace. */
-const isNarrated = $derived(story.isTold);
 
 /** The id of the story, if it comes with the playground. */
 const builtInId = $derived(
@@ -78,7 +75,6 @@ function done(): void {
     ''}
   label={isActionWalkthrough ? 'Steps after the action' : 'Steps of the story'}
   list={story}
-  repeatsTitle={isNarrated}
 >
   {#snippet step(place: number)}
     {#if place === story.at}
@@ -93,7 +89,7 @@ function done(): void {
         {/each}
         {#if evidence && figure.isInPanel}
           <div class="evidence" style:--tone={toneOf(evidence)} data-figure>
-            <EvidenceCard {evidence} time={undefined} isStrip />
+            <EvidenceCard {evidence} time={undefined} isStrip={isSmall} />
           </div>
         {/if}
         {#if event}
@@ -117,13 +113,6 @@ function done(): void {
       {/if}
       {#if isWalkthroughOver && telling.canContinue}
         <button class="link" onclick={() => telling.lookFurther()}>Look further ahead</button>
-      {/if}
-      {#if isWalkthroughOver && ownWrites.resting}
-        {@const id = ownWrites.resting}
-        <p class="soft">
-          c{id} is idle, so you see only your own writes.
-          <button class="link" onclick={() => ownWrites.wake(id)}>Let c{id} write again</button>
-        </p>
       {/if}
       {#if isWalkthroughOver && telling.needsRescue}
         <p>
@@ -156,24 +145,22 @@ function done(): void {
   {/snippet}
   {#snippet forward()}
     {#if isActionWalkthrough}
-      <span class="row">
-        {#if !(isSmall && offersSnapshotWhatIf)}
-          <button class="quiet" onclick={() => telling.playOn()}>Resume run</button>
-        {/if}
-        <!-- Nothing takes the place of Next, so that one click too many changes nothing. -->
-        <button
-          class="solid"
-          class:over={isWalkthroughOver}
-          disabled={isWalkthroughOver}
-          data-next-step
-          onclick={() => story.forward()}
-        >
-          Next
-        </button>
-      </span>
+      {#if !(isSmall && offersSnapshotWhatIf)}
+        <button class="quiet" onclick={() => telling.playOn()}>Resume run</button>
+      {/if}
+      <!-- Nothing takes the place of Next, so that one click too many changes nothing. -->
+      <button
+        class="solid forward"
+        class:over={isWalkthroughOver}
+        disabled={isWalkthroughOver}
+        data-next-step
+        onclick={() => story.forward()}
+      >
+        Next
+      </button>
     {:else if !story.isOver || whatIf}
       {#if !isStepUnreachable}
-        <button class={story.asks ? 'quiet' : 'solid'} onclick={() => story.forward()}>
+        <button class="forward {story.asks ? 'quiet' : 'solid'}" onclick={() => story.forward()}>
           {story.asks ? 'Skip' : 'Next'}
         </button>
       {/if}
@@ -198,22 +185,29 @@ function done(): void {
 </Steps>
 
 <style>
-.row {
-  flex: none;
+.forward {
+  justify-content: center;
+  min-width: 72px;
+  margin-left: auto;
 }
 .over {
   visibility: hidden;
 }
 .evidence {
   position: relative;
-  padding-block: 4px;
+  margin-top: 4px;
   border-radius: 10px;
+  background: var(--stage);
   box-shadow: inset 0 0 0 1.3px var(--tone);
+}
+.evidence > :global(figure) {
+  row-gap: 4px;
+  padding-block: 7px;
 }
 .reasons {
   display: flex;
   gap: 16px;
-  min-height: 32px;
+  min-height: 28px;
   font-size: 14px;
 }
 /* It shares its line with Back. */

@@ -20,15 +20,13 @@ import { STARTED_AT } from '../../state/session/playback.svelte';
 import { RUN_CLOSED } from '../../state/session/session.svelte';
 import { phone, touch } from '../../ui/phone';
 import Words from '../../ui/Words.svelte';
-import TraceWarning from '../trace/TraceWarning.svelte';
+import Notice from './Notice.svelte';
 import Problem from './Problem.svelte';
 
 const page = getPage();
 const { session, tool, scenarios, offline, panel, focus, recovery, story } = page;
 const { shown, feedback } = session;
 
-/** How long a notice stays, in milliseconds. Its buttons need time to be read and reached. */
-const HIDE_NOTICE_AFTER = 12_000;
 /**
  * How long an event stays while time runs, and how long a reader needs to react to one, in
  * milliseconds.
@@ -47,26 +45,12 @@ const instruction = $derived.by(() => {
   if (fault?.on === 'message') return 'Click a message.';
   return touch.current ? 'Click a server.' : 'Click a server or press its number.';
 });
-/**
- * The branch that the visitor has just left by changing the past. The notice offers to return to
- * it.
- */
-const oldBranch = $derived(session.branches.left);
 /** Whether the notice's button replaces "Why?", because a phone has room for only one. */
 const replacesWhy = $derived(
   phone.current &&
     feedback.notice !== '' &&
-    (oldBranch !== undefined || feedback.notice === RUN_CLOSED),
+    (session.branches.left !== undefined || feedback.notice === RUN_CLOSED),
 );
-
-$effect(() => {
-  if (feedback.notice === '') return undefined;
-  const timer = setTimeout(() => {
-    feedback.notice = '';
-    feedback.left = undefined;
-  }, HIDE_NOTICE_AFTER);
-  return () => clearTimeout(timer);
-});
 
 /**
  * The event that is told. While time runs, each stays long enough to be read, unless the drawing
@@ -163,49 +147,11 @@ const actor = $derived.by(() => {
   return name && sentence.startsWith(name) ? name : '';
 });
 const rest = $derived(withoutPadding(sentence.slice(actor.length)));
-
-function compare(id: number): void {
-  panel.open('branches');
-  void session.branches.compare(id);
-}
 </script>
-
-{#snippet recoveryButton()}
-  {#if offeredRecovery && !replacesWhy}
-    {@const { node, steps } = offeredRecovery}
-    <button
-      class="quiet"
-      data-tip="What n{node.id} found on its disk, and what it did"
-      data-tip-side="bottom"
-      onclick={() => recovery.show(node.id, steps.time)}
-    >
-      {steps.step === event?.step ? 'Show the steps' : `Recovery of n${node.id}`}
-    </button>
-  {/if}
-{/snippet}
 
 {#snippet notice()}
   {#if feedback.notice !== ''}
-    {@const Text = shown.trace && feedback.notice === shown.scenario?.notice ? TraceWarning : Words}
-    <div class="notice" class:only={isToldByPanel}>
-      <p role="status" data-notice><Text text={feedback.notice} /></p>
-      {#if oldBranch}
-        <button class="quiet" onclick={() => void session.branches.show(oldBranch.id)}>
-          Go back
-        </button>
-        {#if !phone.current}
-          <button class="quiet" onclick={() => compare(oldBranch.id)}>Compare</button>
-        {/if}
-      {:else if feedback.notice === RUN_CLOSED}
-        <button
-          class="quiet"
-          data-tip="Opens the last run again"
-          onclick={() => void session.reopen()}
-        >
-          Go back
-        </button>
-      {/if}
-    </div>
+    <div class="notice" class:only={isToldByPanel}><Notice /></div>
   {/if}
 {/snippet}
 
@@ -252,7 +198,6 @@ function compare(id: number): void {
   <button class="quiet" onclick={page.notice.run}>{page.notice.button}</button>
   {@render notice()}
 {:else if isToldByPanel}
-  {@render recoveryButton()}
   {@render notice()}
 {:else if event && (shown.time > STARTED_AT || shown.trace)}
   <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
@@ -274,7 +219,17 @@ function compare(id: number): void {
       {/if}
     {/if}
   </p>
-  {@render recoveryButton()}
+  {#if offeredRecovery && !replacesWhy}
+    {@const { node, steps } = offeredRecovery}
+    <button
+      class="quiet"
+      data-tip="What n{node.id} found on its disk, and what it did"
+      data-tip-side="bottom"
+      onclick={() => recovery.show(node.id, steps.time)}
+    >
+      {steps.step === event.step ? 'Show the steps' : `Recovery of n${node.id}`}
+    </button>
+  {/if}
   {#if !summary &&
     !story.ending &&
     !replacesWhy &&
@@ -346,9 +301,6 @@ select {
 .notice.only {
   position: static;
 }
-.notice :is(p, button) {
-  font-size: 14px;
-}
 @media (max-width: 699px) {
   p {
     flex: 1;
@@ -366,10 +318,9 @@ select {
   .notice {
     display: contents;
   }
-  .notice p {
+  .notice :global(p) {
     order: 1;
     flex: 0 0 100%;
-    font-size: 13px;
   }
 }
 @media (max-height: 499px) {

@@ -82,7 +82,7 @@ const radius = $derived(height < 16 ? 4 : 5);
   class:muted
   class:aside
   class:removed
-  class:terms={table}
+  class:undecided={row.commit == null && !removed}
 >
   {#each bars as bar (bar.first)}
     {@const { x, width, free, text, percent } = bar}
@@ -271,25 +271,28 @@ text {
   fill-opacity: 1;
 }
 
+/* Only a committed entry is filled, muted or not. The outline of any other shows its term. */
 .stored {
-  --fill: color-mix(in srgb, var(--term) 36%, var(--ground));
+  --fill: var(--card);
+  --outline: var(--edge);
+  --thick: 1.5;
 }
 .stored:where(.committed) {
   --fill: var(--term);
+  --outline: none;
   --text: var(--on-term);
 }
-.stored:where(.pale *) {
-  --fill: color-mix(in srgb, var(--term) 20%, var(--ground));
-  --outline: var(--wire);
-  --text: var(--soft);
-}
-.stored:where(.terms :not(.committed), .terms.pale *) {
-  --fill: color-mix(in srgb, var(--term) 45%, var(--ground));
+.stored:where(.pale .committed, .muted .committed:not(.marked)) {
+  --fill: color-mix(in srgb, var(--term) 40%, var(--ground));
   --text: var(--ink);
 }
-.stored:where(.muted :not(.marked)) {
-  --fill: color-mix(in srgb, var(--term) 22%, var(--ground));
+.stored:where(.pale *, .muted :not(.marked)):where(:not(.committed)) {
   --text: var(--soft);
+}
+/* A log on disk, such as that of a crashed server, doesn't say what is committed. */
+.stored:where(.undecided *) {
+  --fill: color-mix(in srgb, var(--term) 20%, var(--ground));
+  --outline: var(--wire);
 }
 .skipped {
   --fill: color-mix(in srgb, var(--term) 22%, var(--ground));
@@ -316,7 +319,6 @@ text {
   --outline: var(--soft);
 }
 .unstored:where(.marked) {
-  --fill: color-mix(in srgb, var(--term) 36%, var(--ground));
   --text: var(--ink);
 }
 .safe {

@@ -44,15 +44,18 @@ const TEXT_LINE = 15;
 const MIN_PITCH = 16;
 const COMPACT_PITCH = 21;
 const NAME_SIZE = 14;
-/** The width of the column of notes, beside cells with and without commands. */
-const NOTES = { short: 290, long: 394 };
+/** The widths of the column of notes. It takes the first that fits, so that it rarely changes. */
+const NOTE_WIDTHS: readonly number[] = [200, 290, 394];
+/** The width that the column of notes needs in addition to its text. */
+const NOTE_PADDING = 26;
+const NOTE_SIZE = 13;
 /** A conflict stays in view until the logs have grown by so many entries. */
 const RECENT = 8;
 
 let width = $state(0);
 /** Names, and the notes at the right, have columns only where there is room. */
 const narrow = $derived(width < 660);
-const hasNotes = $derived(width > 1000);
+const hasNotes = $derived(width > 820);
 /** The width of the names. The servers of a trace can have long names. */
 const nameWidth = $derived(
   Math.min(
@@ -67,7 +70,7 @@ let hovered: number | undefined = $state();
 const count = $derived(session.shown.nodes.length);
 const usualPitch = $derived.by(() => {
   if (count > 5) return MIN_PITCH;
-  return count > 4 ? 22 : 26;
+  return count > 4 ? 22 : 24;
 });
 /** In a run from given logs, the cells show their terms, as the paper's figures do. */
 const table = $derived(recovery.view ? undefined : (session.shown.stage?.table ?? undefined));
@@ -168,7 +171,7 @@ const pitch = $derived.by(() => {
   return Math.max(MIN_PITCH, Math.min(usualPitch, Math.floor(room / Math.max(1, rows.length))));
 });
 const compact = $derived(pitch < COMPACT_PITCH);
-const cellHeight = $derived(pitch - (compact ? 2 : 5));
+const cellHeight = $derived(pitch - (compact ? 2 : 4));
 
 const servers = $derived.by(() => {
   let y = RULER;
@@ -238,6 +241,12 @@ const marked = $derived.by((): number[] => {
   );
   return conflicts.map(({ first }) => first).filter((first) => first > extent.head - RECENT);
 });
+const notesWidth = $derived.by(() => {
+  if (!hasNotes) return 0;
+  const needed = Math.max(...allRows.map(({ note }) => widthOf(note, NOTE_SIZE))) + NOTE_PADDING;
+  return NOTE_WIDTHS.find((candidate) => candidate >= needed) ?? Math.max(...NOTE_WIDTHS);
+});
+const cellsWidth = $derived(width - left - notesWidth);
 /**
  * The axis whose cells show commands. It is not used for given logs or compared files, whose
  * commands are unknown.
@@ -253,17 +262,11 @@ const wideAxis = $derived.by((): LogAxis | undefined => {
     head: Math.max(0, ...usedRows.map(lastOf)),
     shortestBar: ends.length > 0 ? Math.min(...ends) : undefined,
   };
-  const room = width - left - (hasNotes ? NOTES.short : 0);
-  return commandAxis(left, room, usedExtent, marked, housekeeping);
-});
-const notesWidth = $derived.by(() => {
-  if (!hasNotes) return 0;
-  return wideAxis ? NOTES.short : NOTES.long;
+  return commandAxis(left, cellsWidth, usedExtent, marked, housekeeping);
 });
 const hasSafe = $derived(
   table?.safe != null && (table.safe.length > 0 || allRows.some((row) => row.commit)),
 );
-const cellsWidth = $derived(width - left - notesWidth);
 const termAxis = $derived(table && wholeAxis(left, cellsWidth, extent));
 const axis = $derived(
   wideAxis ??
@@ -350,7 +353,7 @@ const ruler = $derived.by(() => {
 const LEGEND = 'Narrow entries are housekeeping.';
 /** The x of the legend at the end of the ruler, if it is needed and has room. */
 const legendAt = $derived.by(() => {
-  const at = width - (hasNotes ? notesWidth - 24 : textWidth(LEGEND));
+  const at = width - Math.max(notesWidth - 24, textWidth(LEGEND));
   const isNeeded = wideAxis && housekeeping.some((index) => index > axis.lastFolded);
   return isNeeded && ruler.every(({ x, text }) => x + textWidth(text) < at) ? at : undefined;
 });

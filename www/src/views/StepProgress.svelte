@@ -1,0 +1,68 @@
+<script lang="ts">
+/** The progress through a list of steps, and the button that shows or hides the whole list. */
+import ChevronDown from '@lucide/svelte/icons/chevron-down';
+
+interface Props {
+  /** The index of the current step, from 0. */
+  at: number;
+  count: number;
+  showsAll: boolean;
+}
+let { at, count, showsAll = $bindable() }: Props = $props();
+</script>
+
+<div class="progress soft small" style:visibility={count === 0 ? 'hidden' : undefined}>
+  <div class="bar" style:gap="{count > 20 ? 1 : 4}px" aria-hidden="true">
+    {#each { length: count } as _, place (place)}
+      <span class:reached={place <= at}></span>
+    {/each}
+  </div>
+  <span class="num" data-step-count>Step {at + 1} of {count}</span>
+  <button aria-expanded={showsAll} onclick={() => (showsAll = !showsAll)}>
+    All steps <ChevronDown />
+  </button>
+</div>
+
+<style>
+.progress {
+  display: flex;
+  flex-wrap: wrap;
+  align-items: center;
+  justify-content: space-between;
+  padding: 0 20px;
+}
+.bar {
+  display: flex;
+  width: 100%;
+  height: 5px;
+}
+.bar span {
+  flex: 1;
+  border-radius: 3px;
+  background: var(--line);
+}
+.bar .reached {
+  background: var(--ink);
+}
+button {
+  gap: 2px;
+  height: var(--small);
+  margin-right: -8px;
+  padding: 0 6px;
+}
+button :global(svg) {
+  width: 14px;
+}
+[aria-expanded="true"] :global(svg) {
+  rotate: 180deg;
+}
+/* On a small screen, it shares one line with the button Close. */
+@media (max-width: 699px), (max-height: 499px) {
+  .progress {
+    padding-right: 60px;
+  }
+  .bar {
+    display: none;
+  }
+}
+</style>
