@@ -1,5 +1,6 @@
 /** A client's prompt. */
 import type { Page } from '@playwright/test';
+import { commandsIn } from '../src/state/prompt/lines';
 import { replyText } from '../src/state/prompt/reply';
 import {
   accessible,
@@ -8,6 +9,7 @@ import {
   card,
   drop,
   expect,
+  FIRST_VISIT,
   fits,
   goTo,
   leader,
@@ -16,6 +18,7 @@ import {
   play,
   present,
   SMALL,
+  STEPS_OFF,
   settled,
   test,
   title,
@@ -38,11 +41,15 @@ async function enter(page: Page, line: string): Promise<void> {
   await field(page).fill(line);
   await field(page).press('Enter');
 }
+/** Sends a line, and goes to its reply if its steps have opened. */
 async function type(page: Page, line: string, reply: string | RegExp): Promise<void> {
   await enter(page, line);
   await expect(inputs(page).last()).toContainText(line);
+  await settled(page);
+  if (await button(page, 'Skip to reply').isVisible()) await button(page, 'Skip to reply').click();
   await expect(panel(page).locator('.line').last().locator('[data-reply]')).toHaveText(reply);
 }
+const goToLastStep = (page: Page) => page.locator('[data-phase] h3 button').last().click();
 const useRealSpeed = (page: Page) =>
   page.evaluate(() => {
     flotilla.speed = 1;
@@ -64,6 +71,53 @@ test('replies are printed as by redis-cli', () => {
   expect(replyText(`*10\r\n${'+A\r\n'.repeat(10)}`)).toMatch(/^ 1\) A\n[\s\S]*\n10\) A$/);
 });
 
+test('pasted commands lose their prompts, and a session its replies', () => {
+  for (const prefix of [
+    '> ',
+    '>',
+    'redis> ',
+    '127.0.0.1:6379[1]> ',
+    'c2(TX)> ',
+    '$ redis-cli -p 1 ',
+  ])
+    expect(commandsIn(`${prefix}SET a 1`), prefix).toEqual(['SET a 1']);
+  expect(commandsIn('> SET a 1\r\nOK\r\n> GET a\r\n"1"\r\n>')).toEqual(['SET a 1', 'GET a']);
+  for (const line of ['XREADGROUP GROUP g c STREAMS s >', 'SET a> $ ', 'ECHO "> a"'])
+    expect(commandsIn(line)).toEqual([line.trim()]);
+});
+
+test.describe('at the first visit', () => {
+  test.use({ ...FIRST_VISIT, viewport: { width: 1366, height: 650 } });
+
+  test('the command line keeps the focus while steps come and go', async ({ page }) => {
+    await open(page);
+    await page.keyboard.type(':set a 1\nge');
+    await expect(page.locator('[data-step-count]')).toContainText('Step 1 of');
+    const next = await page.locator('[data-next-step]').boundingBox();
+    await page.keyboard.type('t a\n');
+    await expect(replies(page)).toHaveText(['OK', '"1"']);
+    await expect(replies(page).first()).toBeInViewport({ ratio: 0.9 });
+    await expect(replies(page).last()).toBeInViewport({ ratio: 0.9 });
+
+    await page.keyboard.type('ping\n');
+    await expect(replies(page).last()).toHaveText('PONG');
+    await expect(panel(page).getByRole('heading', { name: /You sent ping/i })).toBeVisible();
+    await page.keyboard.type('> incr a\nget');
+    await expect(button(page, 'Skip to reply')).toBeVisible();
+    await settled(page);
+    expect(await page.locator('[data-next-step]').boundingBox()).toEqual(next);
+
+    // Playing past the last step closes the steps. This click leaves the focus where it is.
+    await useRealSpeed(page);
+    await play(page, 'Play').dispatchEvent('click');
+    await expect(panel(page)).toHaveAttribute('data-panel', 'card');
+    await page.keyboard.type(' a\n');
+    await expect(replies(page).last()).toHaveText('"2"');
+    await page.keyboard.press('Escape');
+    await expect(panel(page)).toHaveCount(0);
+  });
+});
+
 async function openSmall(page: Page, file: string): Promise<void> {
   await open(page);
   await drop(page, 'two.toml', `${file}[clients]\ncount = 2\n`);
@@ -83,6 +137,7 @@ test('at level 1 the prompt asks before it raises the level', async ({ page }) =
   await enter(page, 'SWAPDB 0 1');
   await button(page, 'Raise the level').click();
   await expect(inputs(page)).toHaveText(['c1> CONFIG SET level 2', 'c1> SWAPDB 0 1']);
+  await settled(page);
   await expect(replies(page).last()).toContainText('CONFIG SET level 3');
   await type(page, 'CONFIG SET level 3', 'OK');
   await type(page, 'SWAPDB 0 1', 'OK');
@@ -94,43 +149,53 @@ test('a client waits and listens, and its connection ends with its server', asyn
   await type(page, 'PING', 'PONG');
   await client(page, 1).click();
   await enter(page, 'BLPOP jobs 0');
+  await goToLastStep(page);
   await expect(waiting(page)).toContainText('Waits at n1 for an element');
-  await expect(client(page, 1)).toContainText(/waits\s*BLPOP jobs 0/);
+  await expect(client(page, 1)).toContainText(/waiting\s*BLPOP jobs 0/);
   await expect(play(page, 'Play')).toBeVisible();
-  await expect(present(page)).toHaveText('c1 finds no element, and waits for one.');
   await enter(page, 'SUBSCRIBE news');
+  await expect(inputs(page)).toHaveCount(2);
+  await settled(page);
 
   await expect(leader(page)).toHaveAttribute('data-node', '2');
   await page.evaluate(() => flotilla.act({ do: 'crash', node: 2 }));
   await client(page, 2).click();
   await expect(panel(page)).toContainText('n2 is down, so the connection was closed.');
   await type(page, 'RPUSH jobs mail', '(integer) 1');
+  await goToLastStep(page);
   await expect(client(page, 1)).toContainText('listening');
   await expect(play(page, 'Play')).toBeVisible();
   await type(page, 'PUBLISH news hello', /integer/);
+  await goToLastStep(page);
   await client(page, 1).click();
   await expect(replies(page)).toContainText(['"mail"', '"subscribe"', '"hello"']);
   await button(page, 'Stop listening').click();
   await expect(page.locator('[data-label]')).toHaveText('c1>');
 });
 
-test('a line that waits for a reply is not sent at an earlier moment', async ({ page }) => {
-  await openSmall(page, SMALL);
-  await client(page, 1).click();
-  await enter(page, 'BLPOP jobs 0');
-  await expect(waiting(page)).toContainText('for an element');
+test.describe('without steps', () => {
+  test.use(STEPS_OFF);
 
-  await enter(page, 'SET late 1');
-  await expect(page.locator('[data-ahead]')).toHaveText('SET late 1');
-  await field(page).blur();
-  await goTo(page, 900_000);
-  await type(page, 'GET late', '(nil)');
-  await expect(inputs(page)).toHaveText(['c1> GET late']);
+  test('a line that waits for a reply is not sent at an earlier moment', async ({ page }) => {
+    await openSmall(page, SMALL);
+    await client(page, 1).click();
+    await enter(page, 'BLPOP jobs 0');
+    await expect(waiting(page)).toContainText('for an element');
+    await expect(play(page, 'Play')).toBeVisible();
+    await expect(present(page)).toHaveText('c1 finds no element, and waits for one.');
 
-  await page.getByRole('button', { name: 'Go back' }).click();
-  await expect(inputs(page)).toHaveCount(0);
-  await goTo(page, 2_000_000);
-  await expect(inputs(page)).toHaveText(['c1> BLPOP jobs 0']);
+    await enter(page, 'SET late 1');
+    await expect(page.locator('[data-ahead]')).toHaveText('SET late 1');
+    await field(page).blur();
+    await goTo(page, 900_000);
+    await type(page, 'GET late', '(nil)');
+    await expect(inputs(page)).toHaveText(['c1> GET late']);
+
+    await page.getByRole('button', { name: 'Go back' }).click();
+    await expect(inputs(page)).toHaveCount(0);
+    await goTo(page, 2_000_000);
+    await expect(inputs(page)).toHaveText(['c1> BLPOP jobs 0']);
+  });
 });
 
 test('a run with applications opens with its text, and its replies are checked', async ({
@@ -157,10 +222,12 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
   await page.getByRole('combobox', { name: 'Find anything' }).fill('SET foo "<b>a b</b>"');
   await page.keyboard.press('Enter');
   await expect(inputs(page)).toHaveText(['c1> SET foo "<b>a b</b>"']);
-  await expect(replies(page)).toHaveText(['OK']);
-  await expect(play(page, 'Play')).toBeVisible();
+  await expect(button(page, 'Skip to reply')).toBeVisible();
   await expect(field(page)).toBeFocused();
+  await button(page, 'Skip to reply').click();
+  await expect(replies(page)).toHaveText(['OK']);
 
+  await client(page, 1).click();
   await panel(page).getByRole('button', { name: 'Why?' }).last().click();
   await expect(panel(page)).toContainText(
     /n2 committed entry \d+ and answered c1.*n[13] stored entry.*n2 sent entry.*c1 asked: SET foo/,
@@ -187,7 +254,7 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
   await expect(page.locator('[data-label]')).toHaveText('c1(TX)>');
 
   await type(page, 'EXEC', '(nil)');
-  // Lines that are typed before a reply wait for it.
+  // Pasted lines are pipelined.
   await page.evaluate(() => navigator.clipboard.writeText('WATCH n\nMULTI\nINCR n\nEXEC'));
   await field(page).press('ControlOrMeta+v');
   await expect(replies(page).last()).toHaveText('1) (integer) 6');
@@ -215,6 +282,7 @@ test('commands of all types work, and the cache card shows their members', async
   await type(page, 'RPUSH jobs <b>a</b> b c d e f g h i j k l m n o', '(integer) 15');
   await type(page, 'BRPOP jobs 0', '1) "jobs"\n2) "o"');
   await enter(page, 'BLPOP none 30');
+  await goToLastStep(page);
   await expect(waiting(page)).toContainText('for an element');
   await button(page, 'Skip').click();
   await expect(replies(page).last()).toHaveText('(nil)');
@@ -250,9 +318,7 @@ test.describe('on a phone, at the first visit', () => {
     await open(page);
     await page.locator('[data-client="1"]').tap();
     await panel(page).getByRole('button', { name: 'INCR visits' }).tap();
-    // A first action opens its steps.
-    await panel(page).getByRole('button', { name: 'Resume run' }).tap();
-    await page.locator('[data-client="1"]').tap();
+    await button(page, 'Skip to reply').tap();
     await expect(replies(page)).toHaveText([/^\(integer\) \d+$/]);
     await settled(page);
     await useRealSpeed(page);

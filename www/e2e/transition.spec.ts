@@ -76,7 +76,7 @@ const TABLE: Record<string, [Partial<TellingState>, Input, Partial<Outcome>]> = 
     acted({ opens: 'continued' }),
     pausesFor(own([9], own([1]))),
   ],
-  'a command that is answered at once opens nothing': [{}, acted({ opens: 'never' }), OFFERED],
+  'a command that is answered at once opens nothing': [{}, acted({ opens: 'continued' }), OFFERED],
   'an action joins unfinished steps': [
     open(own([1])),
     acted({ isUnfinished: true }),

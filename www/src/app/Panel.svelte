@@ -3,22 +3,43 @@
  * The frame of the open card or panel, at the right of the stage or as a sheet below it. Home takes
  * the whole stage.
  */
+import { untrack } from 'svelte';
 import { cubicOut } from 'svelte/easing';
 import { fly } from 'svelte/transition';
 import { getPage } from '../state/context';
+import { focusedField } from '../ui/keyboard';
 import PanelBody from '../ui/PanelBody.svelte';
 import SheetHandle from '../ui/SheetHandle.svelte';
 import PanelHeader from '../views/PanelHeader.svelte';
 
 let { height = $bindable() }: { height: number } = $props();
 
-const { session, panel } = getPage();
+const page = getPage();
+const { session, panel, commandLine, prompt } = page;
 const shown = $derived(panel.shown);
 const loading = import('./panels');
 const reducesMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
 let frame: HTMLElement | undefined = $state();
 /** Whether the visitor has enlarged the sheet. */
 let tall = $state(false);
+
+/** Tells whether a text field has the focus, other than that of a dialog that is closing. */
+function isTyping(): boolean {
+  const field = focusedField();
+  return field !== undefined && (page.finding || !field.closest('[role="dialog"]'));
+}
+
+/** Keeps what is typed for the command line while the panels are still loading. */
+function typeAhead(event: KeyboardEvent): void {
+  const { hasFocus, openedFor, text } = commandLine;
+  if (!hasFocus || !openedFor || event.target !== frame || event.ctrlKey || event.metaKey) return;
+  if (event.key === 'Enter') {
+    void prompt.send(openedFor, text);
+    commandLine.text = '';
+  } else if (event.key.length === 1) commandLine.text += event.key;
+  else return;
+  event.preventDefault();
+}
 
 /** The element that gets the focus back when a panel closes that was opened by a key. */
 let previousFocus: Element | null = null;
@@ -27,10 +48,11 @@ let previousFocus: Element | null = null;
 $effect(() => {
   void shown;
   const focused = document.activeElement;
-  if (!panel.byKey || frame?.contains(focused)) return undefined;
+  if (!panel.byKey || frame?.contains(focused) || untrack(isTyping)) return undefined;
   previousFocus = focused;
   frame?.focus();
   return () => {
+    if (commandLine.hasFocus || isTyping()) return;
     if (previousFocus instanceof HTMLElement || previousFocus instanceof SVGElement)
       previousFocus.focus();
   };
@@ -46,6 +68,7 @@ $effect(() => {
   The panel has no closing transition. If it closed because another run opened, its buttons would stay clickable
   during the transition, and act on the previous run's state.
 -->
+<!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
 <aside
   class="panel"
   class:floats={shown !== 'home'}
@@ -54,6 +77,7 @@ $effect(() => {
   aria-label={shown === 'home' ? 'Home' : 'Panel'}
   tabindex="-1"
   data-panel={shown}
+  onkeydown={typeAhead}
   bind:this={frame}
   bind:clientHeight={height}
   in:fly={{ x: 12, duration: reducesMotion ? 0 : 180, easing: cubicOut }}

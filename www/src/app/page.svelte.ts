@@ -17,6 +17,7 @@ import { Lessons } from '../state/lessons/lessons.svelte';
 import { Offline } from '../state/offline.svelte';
 import { Panel, type PanelId } from '../state/panel-state.svelte';
 import { Presenting } from '../state/presenting.svelte';
+import { CommandLine } from '../state/prompt/command-line.svelte';
 import { Prompt } from '../state/prompt/prompt.svelte';
 import { OwnRules } from '../state/rules.svelte';
 import { ScenarioText } from '../state/scenario-text.svelte';
@@ -100,7 +101,8 @@ export class Page {
   readonly figure = new Figure(this.session, this.panel, this.focus, this.story);
   readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);
-  readonly prompt = new Prompt(this.session, () => this.telling.actionWalkthrough !== undefined);
+  readonly prompt = new Prompt(this.session, this.telling, this.story);
+  readonly commandLine = new CommandLine(this.session, this.panel);
   readonly presenting = new Presenting(this.panel);
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
@@ -293,6 +295,9 @@ export class Page {
       session.playback.cancel();
     else if (panel.shown === undefined && lessons.offered) lessons.decline();
     else if (panel.shown === undefined && this.presenting.isOn) this.presenting.toggle();
-    else panel.dismiss();
+    else {
+      this.commandLine.hasFocus = false;
+      panel.dismiss();
+    }
   }
 }

@@ -3,6 +3,14 @@
  * in pixels.
  */
 
+const segmenter = 'Segmenter' in Intl ? new Intl.Segmenter() : undefined;
+
+/** Splits a text into what a reader sees as letters. An emoji can have several code points. */
+export function lettersOf(text: string): string[] {
+  if (segmenter === undefined || /^[ -~…]*$/.test(text)) return [...text];
+  return Array.from(segmenter.segment(text), ({ segment }) => segment);
+}
+
 /**
  * Returns a letter's width as a share of the font size. Letters past Cyrillic (U+052F) count as
  * wide.
@@ -15,13 +23,13 @@ function letterWidth(letter: string): number {
 }
 
 export const widthOf = (text: string, size: number): number =>
-  [...text].reduce((sum, letter) => sum + letterWidth(letter) * size, 0);
+  lettersOf(text).reduce((sum, letter) => sum + letterWidth(letter) * size, 0);
 
 export function cutTo(text: string, room: number, size: number): string {
   if (widthOf(text, size) <= room) return text;
   let kept = '';
   let remaining = room - widthOf('…', size);
-  for (const letter of text) {
+  for (const letter of lettersOf(text)) {
     remaining -= letterWidth(letter) * size;
     if (remaining < 0) break;
     kept += letter;
@@ -39,7 +47,7 @@ export function wrapTo(text: string, room: number, size: number): string[] {
   return lines;
 }
 
-const reversed = (text: string): string => [...text].reverse().join('');
+const reversed = (text: string): string => lettersOf(text).reverse().join('');
 
 /** Shortens a name to fit. Keeps the end, in which names like `127.0.0.1:9001` differ. */
 export const cutName = (name: string, room: number, size: number): string =>

@@ -12,6 +12,7 @@ import type {
   StageView,
   Weight,
 } from '../engine/core';
+import { lettersOf } from './fit';
 import { timeOfDay } from './time-of-day';
 
 /** Formats a moment as `1.250 s`, or in a recording `14:02:31.250`. */
@@ -60,8 +61,12 @@ export function formatBytes(bytes: number): string {
   return bytes < 1e6 ? `${(bytes / 1000).toFixed(1)} kB` : `${(bytes / 1e6).toFixed(1)} MB`;
 }
 
-export const shorten = (text: string, letters: number): string =>
-  text.length > letters ? `${text.slice(0, letters - 1)}…` : text;
+/** Cuts a text to at most `max` letters, including the ellipsis. */
+export function shorten(text: string, max: number): string {
+  if (text.length <= max) return text;
+  const letters = lettersOf(text);
+  return letters.length > max ? `${letters.slice(0, max - 1).join('')}…` : text;
+}
 
 /** Shortens the dots with which workloads pad their values, as in `SET k7 v17…`. */
 export const withoutPadding = (text: string): string => text.replace(/\.{4,}…?/g, '…');

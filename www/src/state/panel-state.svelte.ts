@@ -133,6 +133,11 @@ export class Panel {
     this.#open = [...this.#open.filter((other) => other !== id), id];
   }
 
+  /** Opens a panel without covering the one that is shown. */
+  openBelow(id: PanelId): void {
+    if (!this.has(id)) this.#open = [id, ...this.#open];
+  }
+
   /** The open panels, from the bottom. */
   get stack(): readonly PanelId[] {
     return this.#open;

@@ -32,3 +32,9 @@ export function leaveKeysToInputMethods(): void {
   };
   addEventListener('keydown', stop, { capture: true });
 }
+
+/** Returns the text field that has the focus, if any. */
+export const focusedField = (): Element | undefined =>
+  document.activeElement?.closest(
+    'input:not([type="range"], [type="checkbox"], [type="radio"]), textarea, [contenteditable]',
+  ) ?? undefined;

@@ -224,6 +224,7 @@ li :global(p) {
   line-height: 1.4;
 }
 footer {
+  order: 1;
   display: flex;
   flex-wrap: wrap;
   justify-content: space-between;

@@ -53,7 +53,6 @@ import { ELECTION_COMMANDS } from '../../state/commands/elections';
 import { FAULTS } from '../../state/commands/faults';
 import type { Page } from '../../state/context';
 import type { PanelId } from '../../state/panel-state.svelte';
-import { openPrompt } from '../../state/prompt/search';
 import { runUntilIdle, seekNext, seekPrevious } from '../../state/session/seek';
 import type { Session } from '../../state/session/session.svelte';
 import { STORY } from '../../state/telling/transition';
@@ -220,7 +219,7 @@ const COMMANDS: readonly Command[] = [
     icon: SquareTerminal,
     key: ':',
     keywords: 'prompt redis-cli terminal console multi watch transaction',
-    run: (page) => openPrompt(page),
+    run: ({ commandLine }) => commandLine.open(),
   },
   // Time.
   {

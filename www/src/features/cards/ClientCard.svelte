@@ -11,7 +11,7 @@ import { commandLine } from '../../state/lessons/command-line';
 import Facts from '../../ui/Facts.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
-import Prompt from './Prompt.svelte';
+import Prompt from '../../views/prompt/Prompt.svelte';
 import RequestForm from './RequestForm.svelte';
 import Workload from './Workload.svelte';
 

@@ -10,6 +10,7 @@ import { copy } from '../../state/share/files';
 import { STORY_ORDER, storyAfter } from '../../state/stories/catalogue';
 import { STORY } from '../../state/telling/transition';
 import { flat, phone } from '../../ui/phone';
+import Prompt from '../../views/prompt/Prompt.svelte';
 import ShowRule from '../../views/ShowRule.svelte';
 import Steps from '../../views/Steps.svelte';
 import EvidenceCard, { toneOf } from '../../views/stage/EvidenceCard.svelte';
@@ -183,6 +184,9 @@ function done(): void {
     {/if}
   {/snippet}
 </Steps>
+{#if page.commandLine.belowSteps}
+  <Prompt client={page.commandLine.belowSteps} isBelowSteps />
+{/if}
 
 <style>
 .forward {

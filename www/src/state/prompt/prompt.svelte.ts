@@ -1,11 +1,14 @@
 /**
- * The Redis prompts of all clients. After a typed line, the run plays until no prompt expects a
- * further reply.
+ * The Redis prompts of all clients. Unless a typed line opens its steps, the run plays until no
+ * prompt expects a further reply.
  */
 import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
 import type { Session } from '../session/session.svelte';
+import type { Story } from '../stories/story.svelte';
+import type { Telling } from '../telling/telling.svelte';
 import type { CommandRow } from './help';
+import { commandsIn } from './lines';
 import { RAISE_LEVEL, Terminal } from './terminal.svelte';
 
 const MAX_HISTORY = 100;
@@ -30,10 +33,10 @@ export class Prompt {
   /** Whether the prompt has started the playback, and so pauses it after the reply. */
   #pausesAgain = false;
 
-  /** While `hasSteps`, the steps of a command are open, and the visitor moves time. */
   constructor(
     private readonly session: Session,
-    private readonly hasSteps: () => boolean,
+    private readonly telling: Telling,
+    private readonly story: Story,
   ) {
     // Ignore a failure, because the playground already reports a core that doesn't load.
     this.#loaded = this.#load().catch(() => undefined);
@@ -55,6 +58,11 @@ export class Prompt {
         session.playback.slowUntil = 0;
       }
     });
+  }
+
+  /** Whether the steps of an action are open, so that the visitor moves time. */
+  get #hasSteps(): boolean {
+    return this.telling.actionWalkthrough !== undefined;
   }
 
   async #load(): Promise<void> {
@@ -79,7 +87,7 @@ export class Prompt {
 
   /** Runs each line of the text. */
   async send(client: number, text: string): Promise<void> {
-    const lines = text.split(/[\r\n]+/).flatMap((line) => line.trim() || []);
+    const lines = commandsIn(text);
     for (const line of lines)
       if (line !== this.history.at(-1)) this.history = [...this.history, line].slice(-MAX_HISTORY);
     await this.#loaded;
@@ -107,7 +115,7 @@ export class Prompt {
     for (const terminal of terminals) terminal.dropOutdated();
     return this.session.playback.underway
       ? undefined
-      : terminals.find((terminal) => terminal.canAdvance);
+      : terminals.find((terminal) => terminal.canAdvance(this.#hasSteps));
   }
 
   /** Sends all typed lines that can be sent now, and then starts or stops the playback. */
@@ -120,7 +128,9 @@ export class Prompt {
     try {
       for (let next = this.#nextToSend(); next; next = this.#nextToSend()) {
         last = next;
-        await next.advance();
+        const isPipelined = await next.advance();
+        // A visitor who types on without waiting wants the replies, so go to the outcome.
+        if (isPipelined && this.#hasSteps) await this.story.show(this.story.steps.length - 1);
       }
     } finally {
       this.holdsTime = false;
@@ -129,7 +139,7 @@ export class Prompt {
     this.#isFollowing ||= last !== undefined;
     if (!this.#isFollowing) return;
     const expecting = session.shown.connections?.prompts.find((prompt) => prompt.expectsMore);
-    if (expecting === undefined || this.hasSteps()) return this.#stopFollowing();
+    if (expecting === undefined || this.#hasSteps) return this.#stopFollowing();
     session.playback.awaitedClient = expecting.client;
 
     if (!last?.state?.expectsMore) return;

@@ -1,7 +1,7 @@
 /**
  * The prompt of one client in one run. Each line is an action on the client's connection, and the
  * core tells what came of it, so both follow the timeline. As in a terminal, a line that is typed
- * while the client waits is sent after the reply.
+ * while the client waits is sent after the reply. While steps hold the run, it is pipelined instead.
  */
 
 import type { Action, PromptState, TranscriptLine } from '../../engine/core';
@@ -11,6 +11,8 @@ import { type CommandRow, commandOf, helpText } from './help';
 import { replyText } from './reply';
 
 const MAX_LOCAL_LINES = 200;
+const HELP = /^(?:help|\?)(?:\s+(.*))?$/i;
+const CLEAR = /^clear$/i;
 export const RAISE_LEVEL = 'CONFIG SET level 2';
 
 /** A line of the transcript, with its output as `redis-cli` prints it. */
@@ -60,13 +62,20 @@ export class Terminal {
   /** Whether the next line waits for the reader's consent to raise the cluster's feature level. */
   get asksForLevel(): boolean {
     const row = commandOf(this.table(), this.ahead[0] ?? '');
-    const { connections, isReplay } = this.session.shown;
+    const { isReplay } = this.session.shown;
     const needsLevel = row?.runsHere === true && row.name !== 'config';
-    return needsLevel && connections?.level === 1 && !isReplay && !this.state?.open;
+    return needsLevel && this.#isAtFirstLevel && !isReplay && !this.state?.open;
   }
 
-  get canAdvance(): boolean {
-    return this.ahead.length > 0 && !this.state?.open && !this.asksForLevel;
+  /** Tells whether the next line can run now. If `pipelines`, it needn't wait for a reply. */
+  canAdvance(pipelines: boolean): boolean {
+    const waits = Boolean(this.state?.open) && (!pipelines || this.#isAtFirstLevel);
+    return this.ahead.length > 0 && !waits && !this.asksForLevel;
+  }
+
+  /** Whether the cluster is at level 1, where each line may need consent and so is sent alone. */
+  get #isAtFirstLevel(): boolean {
+    return this.session.shown.connections?.level === 1;
   }
 
   async read(): Promise<void> {
@@ -90,8 +99,11 @@ export class Terminal {
     if (this.ahead.length > 0 && (step < this.#sentAt || branches.switching)) this.ahead = [];
   }
 
-  /** Runs the next typed line. */
-  async advance(): Promise<void> {
+  /**
+   * Runs the next typed line, and sends the commands that directly follow it too. Returns whether
+   * any was pipelined behind another.
+   */
+  async advance(): Promise<boolean> {
     const { session, label } = this;
     const { step } = session.shown;
     const [input = '', ...later] = this.ahead;
@@ -104,28 +116,46 @@ export class Terminal {
       this.#localLines = [...this.#localLines, line].slice(-MAX_LOCAL_LINES);
     };
 
-    const help = /^(?:help|\?)(?:\s+(.*))?$/i.exec(input);
+    const help = HELP.exec(input);
     if (help) print({ output: helpText(this.table(), help[1] ?? '') });
-    else if (input.toLowerCase() === 'clear') {
+    else if (CLEAR.test(input)) {
       this.#localLines = [];
       this.#clearedAt = step;
-    } else if (!(await session.queue.library('canSend', input)))
-      print({ output: 'Invalid argument(s)', isError: true });
-    else if (await this.#send(input)) this.#sentAt = session.shown.step;
-    else {
+    } else if (await this.#isCommand(input)) {
+      const lines = [input, ...(await this.#takeCommands())];
+      const isPipelined = lines.length > 1 || Boolean(this.state?.open);
+      if (await this.#send(lines)) return isPipelined;
       this.ahead = [];
       print({ note: `Not sent: ${session.feedback.notice || session.feedback.problem?.text}` });
-    }
+    } else print({ output: 'Invalid argument(s)', isError: true });
+    return false;
   }
 
-  /**
-   * Sends a line. Only the last of several uses `act`, whose step-by-step explanation would pause
-   * the run.
-   */
-  #send(line: string): Promise<boolean> {
-    const { actions } = this.session;
-    const action: Action = { do: 'send', client: this.client, lines: [line] };
-    return this.ahead.length === 0 ? actions.act(action) : actions.carryOut(action);
+  /** Tells whether a line is one for the server. */
+  async #isCommand(line: string): Promise<boolean> {
+    return !HELP.test(line) && !CLEAR.test(line) && this.session.queue.library('canSend', line);
+  }
+
+  /** Removes the commands at the start of the unsent lines, and returns them. */
+  async #takeCommands(): Promise<string[]> {
+    const commands: string[] = [];
+    for (const line of this.ahead) {
+      if (this.#isAtFirstLevel || !(await this.#isCommand(line))) break;
+      commands.push(line);
+    }
+    this.ahead = this.ahead.slice(commands.length);
+    return commands;
+  }
+
+  /** Sends the lines as one change of the run. Returns whether that worked. */
+  async #send(lines: readonly string[]): Promise<boolean> {
+    const { actions, shown } = this.session;
+    const sends = lines.map((line): Action => ({ do: 'send', client: this.client, lines: [line] }));
+    // Steps would pause the run, while the next line waits for this reply.
+    const isAwaited = this.#isAtFirstLevel && this.ahead.length > 0;
+    const isSent = await (isAwaited ? actions.carryOut(...sends) : actions.act(...sends));
+    this.#sentAt = shown.step;
+    return isSent;
   }
 
   /** Closes the connection, as Ctrl-C does in `redis-cli`. */

@@ -5,6 +5,7 @@
  */
 import { untrack } from 'svelte';
 import type { Action, ActionView, NextExperiment, SequelView } from '../../engine/core';
+import { focusedField } from '../../ui/keyboard';
 import { phone } from '../../ui/phone';
 import type { Lessons } from '../lessons/lessons.svelte';
 import type { Panel } from '../panel-state.svelte';
@@ -117,6 +118,7 @@ export class Telling implements ActionListener {
 
     // Steps that only follow a change stay below a panel that covers them.
     if (walkthrough === undefined) this.panel.drop('story');
+    else if (input.is === 'reachedRecovery' && focusedField()) this.panel.openBelow('story');
     else if (pauses || input.is === 'requested' || !this.panel.has('story')) this.#raisePanel();
     return walkthrough !== undefined;
   }
@@ -192,12 +194,12 @@ export class Telling implements ActionListener {
   }
 
   #whenToOpen(actions: readonly Action[]): Acted['opens'] {
-    // After a command that is answered at once, such as MULTI, the visitor goes on typing.
+    // A command that is answered at once, such as MULTI, neither opens steps nor closes them.
     const prompts = this.session.shown.connections?.prompts ?? [];
     const isAnswered = (action: Action): boolean =>
       action.do === 'send' &&
       !prompts.some((prompt) => prompt.client === action.client && prompt.open);
-    if (actions.every(isAnswered)) return 'never';
+    if (actions.every(isAnswered)) return 'continued';
     if (this.#setting === null) return 'always';
     return this.opensItself ? 'paused' : 'continued';
   }

@@ -16,7 +16,7 @@ import { sequenceMenu } from '../../state/commands/menus';
 import { getPage } from '../../state/context';
 import { firstEventOf } from '../../state/session/focus.svelte';
 import { canvasPainters } from '../../state/share/picture';
-import { runsDown } from '../../ui/phone';
+import { phone } from '../../ui/phone';
 import { canvasRatio, pointIn } from '../../ui/scale.svelte';
 import { PAN_ZOOM_KEYS, panAndZoom, panZoomKeys } from '../pan-zoom';
 import SequenceTable from './SequenceTable.svelte';
@@ -37,7 +37,8 @@ let pointer: Point = $state.raw({ x: 0, y: 0 });
 let drawnIn = $state(0);
 const dark = new MediaQuery('prefers-color-scheme: dark');
 
-const vertical = $derived(runsDown(width, height));
+/** Time runs down on a phone even above a sheet, where rows would have no room for their names. */
+const vertical = $derived(phone.current);
 const view = $derived(diagram.view);
 const layout = $derived(
   layoutDiagram(

@@ -1,10 +1,10 @@
 <script lang="ts">
 /**
- * The tab Command of a client's card: a line that takes commands as `redis-cli` does, below the
- * earlier replies.
+ * The command line, which takes commands as `redis-cli` does, with the earlier replies. It stands
+ * in a client's card, and in a compact form below the steps.
  */
 import CornerDownLeft from '@lucide/svelte/icons/corner-down-left';
-import { untrack } from 'svelte';
+import { onMount, untrack } from 'svelte';
 import { formatDuration } from '../../drawing/words';
 import type { ClientView } from '../../engine/core';
 import { getPage } from '../../state/context';
@@ -15,11 +15,12 @@ import PromptWait from './PromptWait.svelte';
 interface Props {
   client: ClientView;
   /** The line that a lesson waits for: the field opens with it. */
-  wanted: string | undefined;
+  wanted?: string | undefined;
+  isBelowSteps?: boolean;
 }
-let { client, wanted }: Props = $props();
+let { client, wanted, isBelowSteps = false }: Props = $props();
 const page = getPage();
-const { session, prompt } = page;
+const { session, prompt, commandLine } = page;
 const id = $props.id();
 
 const EXAMPLES = [
@@ -32,7 +33,7 @@ const EXAMPLES = [
 ];
 const MAX_COMPLETIONS = 12;
 
-let text = $state(untrack(() => wanted) ?? '');
+const { text } = $derived(commandLine);
 let field: HTMLInputElement | undefined = $state();
 let list: HTMLElement | undefined = $state();
 /** How far the arrow keys have gone back in the history, and what was typed before. */
@@ -40,9 +41,16 @@ let historyOffset = 0;
 let draft = '';
 
 const terminal = $derived(prompt.of(client.id));
-const lines = $derived(terminal?.lines ?? []);
+const lines = $derived.by(() => {
+  const all = terminal?.lines ?? [];
+  if (!isBelowSteps) return all;
+  // A story's own commands are on the stage already.
+  if (commandLine.openedFor === undefined && !page.telling.actionWalkthrough) return [];
+  return all.filter(({ input, output }, place) => input || output || place === all.length - 1);
+});
 /** The lines that were entered and are not sent yet. */
 const ahead = $derived(terminal?.ahead ?? []);
+const isEmpty = $derived(lines.length + ahead.length === 0);
 /** The typed command's entry in the table of Redis commands, for the help text. */
 const row = $derived(commandOf(prompt.commands, text));
 const names = $derived(completions(prompt.commands, text).slice(0, MAX_COMPLETIONS));
@@ -68,11 +76,12 @@ $effect(() => {
 
 function send(line: string): void {
   void prompt.send(client.id, line);
-  text = '';
+  commandLine.text = '';
   historyOffset = 0;
+  if (!touch.current) focusField();
 }
 function complete(name: string): void {
-  text = text.replace(/\S+$/, `${name} `);
+  commandLine.text = text.replace(/\S+$/, `${name} `);
   field?.focus();
 }
 function onkeydown(event: KeyboardEvent): void {
@@ -81,7 +90,7 @@ function onkeydown(event: KeyboardEvent): void {
   if (by !== undefined) {
     if (historyOffset === 0) draft = text;
     historyOffset = Math.max(0, Math.min(prompt.history.length, historyOffset + by));
-    text = historyOffset === 0 ? draft : (prompt.history.at(-historyOffset) ?? '');
+    commandLine.text = historyOffset === 0 ? draft : (prompt.history.at(-historyOffset) ?? '');
   } else if (event.key === 'Tab' && !event.shiftKey && first !== undefined) complete(first);
   else return;
   event.preventDefault();
@@ -94,26 +103,51 @@ function onpaste(event: ClipboardEvent): void {
   event.stopPropagation();
   send(text.slice(0, field?.selectionStart ?? 0) + pasted + text.slice(field?.selectionEnd ?? 0));
 }
-/**
- * Focuses the field, except on a touch screen, whose keyboard would cover the cluster and the
- * examples.
- */
-function focusField(input: HTMLInputElement): () => void {
-  // Wait until a dialog that opened this card has given its focus back.
-  const timer = setTimeout(() => {
-    if (touch.current) return;
-    input.focus({ preventScroll: true });
-    // Typing replaces the line of a lesson.
-    if (text === wanted) input.select();
-  });
-  return () => clearTimeout(timer);
+
+function focusField(): void {
+  field?.focus({ preventScroll: true });
+  onfocus();
 }
+function onfocus(): void {
+  commandLine.hasFocus = true;
+  commandLine.openedFor = client.id;
+}
+/** Notes that the focus has left, unless the field was removed and its successor takes over. */
+function onblur({ currentTarget }: FocusEvent & { currentTarget: HTMLElement }): void {
+  queueMicrotask(() => {
+    if (currentTarget.isConnected && document.activeElement !== currentTarget)
+      commandLine.hasFocus = false;
+  });
+}
+
+onMount(() => {
+  if (!commandLine.hasFocus || wanted) commandLine.text = wanted ?? '';
+  if (isBelowSteps) return;
+  commandLine.openedFor = client.id;
+  // The keyboard of a touch screen would cover the cluster and the examples.
+  commandLine.hasFocus ||= !touch.current;
+});
+$effect(() => {
+  if (!commandLine.hasFocus || document.activeElement === field) return;
+  const takeFocus = (): void => {
+    field?.focus({ preventScroll: true });
+    // Typing replaces the line of a lesson.
+    if (field && field.value === wanted) field.select();
+  };
+  untrack(takeFocus);
+  // A dialog that has opened the line gives its own focus back first.
+  setTimeout(takeFocus);
+});
 </script>
 
-<div class="prompt">
+<!-- A press elsewhere ends the typing, even where the browser leaves the focus in the field. -->
+<svelte:window onpointerdowncapture={({ target }) => (commandLine.hasFocus &&= target === field)} />
+
+<div class="prompt" class:compact={isBelowSteps}>
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div
     class="lines"
+    class:empty={isEmpty}
     role="log"
     aria-label="Commands and answers"
     tabindex="0"
@@ -129,10 +163,12 @@ function focusField(input: HTMLInputElement): () => void {
           <pre class:bad={isError} data-reply>{output}</pre>
         {:else if note !== undefined}
           <p class="soft small" data-note>{note}</p>
+        {:else if waits && isBelowSteps && terminal?.state?.open?.waitsFor === 'reply'}
+          <button class="link small" onclick={() => prompt.skip(client.id)}>Skip to reply</button>
         {:else if waits && !terminal?.state?.open}
           <p class="soft small">Waiting for the answer.</p>
         {/if}
-        {#if event !== undefined}
+        {#if event !== undefined && !isBelowSteps}
           {#if took !== undefined}
             <span class="took soft small num" data-took>{formatDuration(took)}</span>
           {/if}
@@ -146,9 +182,9 @@ function focusField(input: HTMLInputElement): () => void {
         {/if}
       </div>
     {/each}
-    {#if lines.length + ahead.length === 0 && wanted}
+    {#if isEmpty && wanted}
       <p class="soft small">Send the command below, or type your own.</p>
-    {:else if lines.length + ahead.length === 0}
+    {:else if isEmpty && !isBelowSteps}
       <p class="soft small">Type a Redis command, or try one:</p>
       <div class="examples" translate="no">
         {#each EXAMPLES as example (example)}
@@ -156,7 +192,7 @@ function focusField(input: HTMLInputElement): () => void {
         {/each}
       </div>
     {/if}
-    {#if terminal}
+    {#if terminal && !(isBelowSteps && terminal.state?.open?.waitsFor === 'reply')}
       <PromptWait {terminal} />
     {/if}
     {#each ahead.slice(terminal?.asksForLevel ? 1 : 0) as line, place (place)}
@@ -165,7 +201,9 @@ function focusField(input: HTMLInputElement): () => void {
   </div>
   <div class="help soft small" {id} data-help>
     {#if row}
-      <p><b>{row.runsHere ? `${row.summary}.` : needsServer(row)}</b></p>
+      {#if !isBelowSteps || !row.runsHere}
+        <p><b>{row.runsHere ? `${row.summary}.` : needsServer(row)}</b></p>
+      {/if}
       {#if text !== wanted}
         <code>{usage(row)}</code>
       {/if}
@@ -175,7 +213,7 @@ function focusField(input: HTMLInputElement): () => void {
           <button class="quiet mono" tabindex="-1" onclick={() => complete(name)}>{name}</button>
         {/each}
       </div>
-    {:else if !touch.current && lines.length + ahead.length === 0}
+    {:else if !touch.current && isEmpty && !isBelowSteps}
       <p>Tab completes. Arrow up repeats.</p>
     {/if}
   </div>
@@ -189,16 +227,19 @@ function focusField(input: HTMLInputElement): () => void {
     <input
       aria-label="Command"
       aria-describedby={id}
+      placeholder={isBelowSteps ? 'Type a command, such as GET pet' : undefined}
       maxlength="65536"
       autocomplete="off"
       autocapitalize="off"
       spellcheck="false"
       enterkeyhint="send"
       bind:this={field}
-      bind:value={text}
+      bind:value={commandLine.text}
       {onkeydown}
       {onpaste}
-      {@attach focusField}
+      {onfocus}
+      oninput={onfocus}
+      {onblur}
     >
     <button class="bare" type="submit" aria-label="Send" data-send><CornerDownLeft /></button>
   </form>
@@ -233,7 +274,7 @@ function focusField(input: HTMLInputElement): () => void {
 .line:not(:has(button)) [data-reply] {
   grid-column: 1 / 4;
 }
-.line button {
+.line .quiet {
   grid-area: 1 / 3 / 3;
   align-self: end;
   height: var(--small);
@@ -311,6 +352,45 @@ input {
 }
 code {
   font-size: 12px;
+}
+input::placeholder {
+  font-family: var(--sans);
+}
+/*
+ * Below the steps, the parts are items of the panel. The replies and the help stand above the
+ * steps' buttons, and only the field below them, so that Next never moves.
+ */
+.compact {
+  display: contents;
+}
+.compact > * {
+  flex: none;
+  margin: 0 20px 6px;
+}
+/* The replies get two lines, and any room that the step leaves. */
+.compact .lines {
+  flex: 1000 0 36px;
+  gap: 0;
+  max-height: max-content;
+  padding-left: 8px;
+  border-left: 2px solid var(--line);
+  line-height: 18px;
+}
+.compact .line {
+  display: flex;
+  flex-wrap: wrap;
+  justify-content: space-between;
+}
+.compact :is(.empty, .help:not(:has(*))) {
+  display: none;
+}
+.compact .help {
+  padding: 0;
+  background: none;
+}
+.compact form {
+  order: 2;
+  margin-bottom: 12px;
 }
 :global(.sheets) .prompt {
   gap: 4px;
