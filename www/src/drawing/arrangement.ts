@@ -11,6 +11,7 @@ import {
   CROWN_HEIGHT,
   crownScale,
   distanceToBox,
+  FLAT,
   LARGE_RADIUS,
   LOW,
   layoutStage,
@@ -123,6 +124,8 @@ interface Margins {
   below: number;
   /** More space at the left. */
   indent: number;
+  /** Whether each cache must be beside its server, and neither above nor below it. */
+  isBeside: boolean;
 }
 
 export function arrangeStage(
@@ -138,7 +141,7 @@ export function arrangeStage(
   if (area.withoutCaches) return plain;
   for (const plan of plans(area, plain)) {
     const stage = placeActors(area, plan, servers, clients);
-    const caches = placeCaches(area, stage, plan.size);
+    const caches = placeCaches(area, stage, plan);
     if (caches) return { ...stage, caches, cacheRows: plan.size.rows };
   }
   return plain;
@@ -197,12 +200,15 @@ function* marginsFor(
   const { width } = size;
   const height = cacheHeight(size.rows, size.hasTitle);
   const beside = [width - GAP, width + GAP];
-  const tighter = [0, width / 4, width / 2];
+  const shifts = (narrow || clients !== 'corner' ? [0] : INDENTS).flatMap((indent) =>
+    (narrow ? [0] : DROPS).map((above) => ({ indent, above })),
+  );
 
+  for (const side of narrow ? [] : beside)
+    for (const shift of shifts) yield { ...shift, side, below: 0, isBeside: true };
   for (const below of [0, narrow ? height : height - GAP])
-    for (const side of narrow || below > 0 ? [...tighter, ...beside] : [...beside, ...tighter])
-      for (const indent of narrow || clients !== 'corner' ? [0] : INDENTS)
-        for (const above of narrow ? [0] : DROPS) yield { side, above, below, indent };
+    for (const side of [0, width / 4, width / 2, ...beside])
+      for (const shift of shifts) yield { ...shift, side, below, isBeside: false };
 }
 
 /** Returns what the caption and other texts leave of the stage. */
@@ -220,7 +226,10 @@ export function roomOf({ width, height, left, right, top, bottom, narrow, steps 
 export function viewSwitchOf(area: StageArea): Box[] {
   const room = roomOf(area);
   const left =
-    room.right - (area.left + area.right > 0 ? VIEW_SWITCH.smallWidth : VIEW_SWITCH.width);
+    room.right -
+    (area.panel || area.left > 0 || area.height < FLAT
+      ? VIEW_SWITCH.smallWidth
+      : VIEW_SWITCH.width);
   return area.narrow || area.large ? [] : [{ ...room, left, bottom: VIEW_SWITCH.height }];
 }
 
@@ -280,7 +289,9 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
     clientRoom: {
       side: halfWidth,
       above: halfHeight,
-      below: halfHeight + (clients === 1 && !area.narrow && !area.steps ? BUTTON_HEIGHT : 0),
+      below:
+        halfHeight +
+        (clients === 1 && !area.narrow && !area.panel && area.left === 0 ? BUTTON_HEIGHT : 0),
     },
   };
 }
@@ -289,7 +300,7 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
  * Returns a box for each cache, or undefined unless all fit, because a server without a cache looks
  * crashed.
  */
-function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[] | undefined {
+function placeCaches(area: StageArea, stage: StageLayout, plan: Plan): Box[] | undefined {
   const { nodes, radius, clientRoom, clientSize } = stage;
   const room = roomOf(area);
   const links = nodes.flatMap((node, index) =>
@@ -324,7 +335,7 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
     ...model,
     ...viewSwitchOf(area),
   ];
-  const mayCoverLinks = nodes.length > 3 && size === SIZES.at(-1);
+  const mayCoverLinks = nodes.length > 3 && plan.size === SIZES.at(-1);
   const isFree = (box: Box, distance: number): boolean =>
     box.left >= room.left &&
     box.right <= room.right &&
@@ -356,7 +367,7 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
       nodes.every(
         (other) => distanceToBox(other, box) >= distanceToBox(node, box) - stage.noteRoom,
       );
-    const box = candidateBoxes(node, stage, size, room).find(
+    const box = candidateBoxes(node, stage, plan, room).find(
       (candidate) => isFree(candidate, CACHE_CLEARANCE) && isNearestToOwner(candidate),
     );
     if (box === undefined) return undefined;
@@ -370,7 +381,12 @@ function placeCaches(area: StageArea, stage: StageLayout, size: CacheSize): Box[
  * Returns the candidate boxes for a server's cache, best first: at the server's outer side, below
  * it, above it.
  */
-function candidateBoxes({ x, y }: Point, stage: StageLayout, size: CacheSize, room: Box): Box[] {
+function candidateBoxes(
+  { x, y }: Point,
+  stage: StageLayout,
+  { size, margins }: Plan,
+  room: Box,
+): Box[] {
   const { radius, middle, noteRoom } = stage;
   const halfWidth = size.width / 2;
   const halfHeight = cacheHeight(size.rows, size.hasTitle) / 2;
@@ -381,7 +397,7 @@ function candidateBoxes({ x, y }: Point, stage: StageLayout, size: CacheSize, ro
       (radius +
         (radius > LARGE_RADIUS ? CACHE_GAP.besideLarge : CACHE_GAP.besideSmall) +
         halfWidth);
-  const columns = [x, x + outward * (halfWidth - radius)].map((at) =>
+  const columns = (margins.isBeside ? [] : [x, x + outward * (halfWidth - radius)]).map((at) =>
     Math.max(room.left + halfWidth, Math.min(room.right - halfWidth, at)),
   );
 

@@ -35,6 +35,8 @@ export interface StageArea {
   names?: boolean;
   /** Whether the eviction model is drawn. */
   model?: boolean;
+  /** Whether a panel or a lesson is open. The view switch is then small. */
+  panel?: boolean;
   /** Whether steps are open. They replace the stage's texts and buttons, except for one line. */
   steps?: boolean;
   /** The space that the servers leave free around them, for caches and cards. */
@@ -180,8 +182,8 @@ function narrowScale(area: StageArea): number {
 
 const isAboveSheet = ({ narrow, bottom }: StageArea): boolean => narrow && bottom > 0;
 /** Returns how far lessons and panels narrow the stage, from 0 to 1. */
-const squeezeOf = ({ left, right }: StageArea): number =>
-  Math.min(1, (left + right) / FULL_SQUEEZE_WIDTH);
+const squeezeOf = ({ left, right, panel }: StageArea): number =>
+  panel ? 1 : Math.min(1, (left + right) / FULL_SQUEEZE_WIDTH);
 const openWidth = ({ width, left, right }: StageArea): number => width - left - right;
 /** Returns the height without what covers the top of a wide stage. */
 const openHeight = ({ height, top, narrow }: StageArea): number => (narrow ? height : height - top);

@@ -50,6 +50,7 @@ function follow(event: MouseEvent, address: string, open: () => unknown): void {
   <button
     class="solid"
     class:chosen={chosen === 'write'}
+    data-experiment
     onclick={() => choose('write', () => page.ownWrites.send())}
   >
     Send a write
@@ -57,6 +58,7 @@ function follow(event: MouseEvent, address: string, open: () => unknown): void {
   <button
     class="solid"
     class:chosen={chosen === 'crash'}
+    data-experiment
     disabled={!isLoading && !leader}
     onclick={() => choose('crash', crashLeader)}
   >

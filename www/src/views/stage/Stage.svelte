@@ -14,6 +14,7 @@ import {
   around,
   type Box,
   layoutStage,
+  modelBox,
   type Point,
   type Route,
   routePath,
@@ -141,11 +142,13 @@ const service = $derived(
     : undefined,
 );
 const hasModel = $derived(service !== undefined);
+const hasPanel = $derived(page.panel.shown !== undefined || lessons.lesson !== undefined);
 const area = $derived({
   width,
   height,
   narrow,
   large: page.presenting.isOn,
+  panel: hasPanel,
   steps: story.isOpen,
   ...inset,
 });
@@ -211,7 +214,14 @@ let layoutTween = $state.raw(untrack(() => tweenFrom(layout)));
 let layoutKey = '';
 $effect.pre(() => {
   const before = layoutKey;
-  layoutKey = [width, height, serverCount, clientCount, layout.caches.length, groupsText].join();
+  layoutKey = [
+    innerWidth,
+    height,
+    serverCount,
+    clientCount,
+    layout.caches.length,
+    groupsText,
+  ].join();
   const jumps = layoutKey !== before || prefersReducedMotion.current;
   // A jump replaces the tween. With a duration of zero, Svelte would cancel only the latest
   // transition, and an earlier one could still finish at its outdated layout.
@@ -298,6 +308,8 @@ const manyMessages = $derived(messages.length > MAX_MESSAGES);
 const placedMessages = $derived(manyMessages ? placeMessages(messages, routeOf, shown.time) : []);
 /** The other texts on the stage, which the labels and chips of messages avoid. */
 const textBoxes: readonly Box[] = $derived([
+  ...viewSwitchOf(area),
+  ...(hasModel ? [modelBox(stage.model)] : []),
   ...(fitted.place && (figure.evidence || figure.lag) ? [fitted.place.box] : []),
   ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
   ...noteRooms.filter((_, at) => hasTimeoutButtons || notes[at]),
@@ -510,7 +522,7 @@ function onkeydown(event: KeyboardEvent): void {
               'client' in selected &&
               selected.client === client.id}
             asks={clients.length === 1 &&
-              inset.right === 0 &&
+              !hasPanel &&
               inset.left === 0 &&
               !narrow &&
               (!hasSites || stage.clientSize === 'card') &&
