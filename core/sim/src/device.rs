@@ -122,6 +122,15 @@ impl Device {
         self.bandwidth
     }
 
+    /// Tells whether the disk is smaller than configured.
+    pub(crate) fn is_shrunk(&self) -> bool {
+        let configured = self.config.capacity_bytes.bytes().unwrap_or(u64::MAX);
+        self.disk
+            .capacity()
+            .bytes()
+            .is_some_and(|bytes| bytes < configured)
+    }
+
     /// Tells whether no sync returns.
     #[must_use]
     pub fn hangs(&self) -> bool {

@@ -26,6 +26,13 @@ impl Latency {
         *min
     }
 
+    pub(crate) fn median(&self) -> Duration {
+        match self {
+            Latency::Constant(median) | Latency::LongTail { median, .. } => *median,
+            Latency::Uniform(low, high) => Duration(low.0.midpoint(high.0)),
+        }
+    }
+
     pub const MAX: Duration = Duration::secs(3_600);
 
     pub fn draw(&self, rng: &mut Rng) -> Duration {

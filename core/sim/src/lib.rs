@@ -12,13 +12,15 @@
 //! - Around the servers: `network.rs`, `client.rs`, `connections.rs` for Redis clients, and
 //!   `service.rs` for the eviction model.
 //! - Actions: `actions.rs` dispatches them, to `faults.rs`, `growth.rs`, `operators.rs`,
-//!   `timers.rs` and others. `nemesis/` draws random ones from a seed.
+//!   `timers.rs` and others. `nemesis/` draws random ones from a seed. `active_faults.rs` says
+//!   what is broken now, and how to repair it.
 //! - Results: `step.rs` declares the events, `expect.rs` compares a run with its expectations, and
 //!   `timeline.rs` goes back in time.
 //! - Other sources: `recorded.rs` replays what a real cluster did. `log_table/` reads logs that a
 //!   person typed, and says what Raft can do with them.
 
 mod actions;
+mod active_faults;
 mod alerts;
 mod branch;
 mod capacity;
@@ -108,6 +110,7 @@ pub use world::World;
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::active_faults::{Fault, LinkFault, Prevents, ServerFault};
     pub use crate::alerts::RaisedAlert;
     pub use crate::branch::{Branch, branch_point};
     pub use crate::client::shown::{WORD_BYTES, operation as shown_operation};

@@ -17,6 +17,7 @@ pub(super) struct Setup {
     pub(super) config: Option<Arc<Config>>,
     pub(super) overrides: Option<Arc<CacheOverrides>>,
     pub(super) is_mistyped: bool,
+    pub(super) was_mistyped_at_start: bool,
     /// How far its calendar is ahead of simulated time, in microseconds.
     pub(super) calendar_offset: i64,
 }

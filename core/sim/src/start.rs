@@ -124,6 +124,7 @@ impl World {
         let node = self.node_mut(id);
         node.powered = true;
         node.runs += 1;
+        node.setup.was_mistyped_at_start = node.setup.is_mistyped;
         node.is_timeout_ordered = false;
         node.inputs = Inputs::default();
 

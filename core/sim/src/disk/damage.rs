@@ -2,7 +2,7 @@
 //! copies. All of it is durable at once.
 
 use super::{File, SimDisk};
-use flotilla_storage::DiskError;
+use flotilla_storage::{DiskError, is_snapshot_file, segment_sequence};
 use flotilla_types::{List, SmallMap};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,6 +42,17 @@ impl SimDisk {
         } else {
             Err(DamageError::BeyondEnd { len })
         }
+    }
+
+    /// Tells whether a log segment or a snapshot has a flipped bit that it did not have in an
+    /// `earlier` state of this disk.
+    pub(crate) fn has_flips_since(&self, earlier: &SimDisk) -> bool {
+        self.names.iter().any(|(name, id)| {
+            let [now, before] =
+                [self, earlier].map(|disk| disk.files.get(id).map_or(&[][..], File::flipped_bits));
+            now.iter().any(|bit| !before.contains(bit))
+                && (segment_sequence(name).is_some() || is_snapshot_file(name))
+        })
     }
 
     /// Cuts `bytes` off the end of a file.

@@ -63,6 +63,10 @@ impl File {
         !self.flipped.is_empty()
     }
 
+    pub(super) fn flipped_bits(&self) -> &[(u64, u8)] {
+        &self.flipped
+    }
+
     pub(super) fn is_torn(&self) -> bool {
         self.torn
     }

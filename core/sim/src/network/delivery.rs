@@ -191,8 +191,10 @@ impl World {
         }
     }
 
-    /// Returns why the message does not reach its receiver, if it doesn't.
-    fn loss_reason(&self, message: &InFlight) -> Option<LossReason> {
+    /// Returns why a message would be lost if it arrived now, or `None` if it would be received.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn loss_reason(&self, message: &InFlight) -> Option<LossReason> {
         let receiver = match message.to {
             Address::Node(node) => Some(self.node(node)),
             Address::Client(_) | Address::Model => None,

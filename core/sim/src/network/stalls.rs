@@ -5,6 +5,7 @@
 //! it meanwhile is lost.
 
 use super::{Address, Network, Payload, servers};
+use crate::scenario::Action;
 use crate::step::{Place, SimEventKind};
 use crate::world::World;
 use flotilla_replica::ClientId;
@@ -52,15 +53,26 @@ impl Network {
     #[doc(hidden)]
     #[must_use]
     pub fn message_limit(&self, one: NodeId, other: NodeId) -> Option<u64> {
-        let scopes = [
-            Scope::Server(one),
-            Scope::Server(other),
-            Scope::link(one, other),
-        ];
+        let scopes = Scope::covering(one, other);
         let limits = scopes
             .iter()
             .filter_map(|scope| self.stalls.limits.get(scope));
         limits.copied().min()
+    }
+
+    /// Returns the actions that remove every limit on the message size between these servers.
+    pub(crate) fn lift_message_limits(&self, one: NodeId, other: NodeId) -> Vec<Action> {
+        let scopes = Scope::covering(one, other).into_iter();
+        let limited = scopes.filter(|scope| self.stalls.limits.contains_key(scope));
+        let actions = limited.map(|scope| {
+            let (node, to) = match scope {
+                Scope::Server(node) => (node, None),
+                Scope::Link(node, to) => (node, Some(to)),
+            };
+            let bytes = None;
+            Action::LimitMessages { node, to, bytes }
+        });
+        actions.collect()
     }
 
     /// Returns the lowest limit that was set for this server, or for one of its links.
@@ -96,6 +108,15 @@ enum Scope {
 impl Scope {
     fn link(one: NodeId, other: NodeId) -> Scope {
         Scope::Link(one.min(other), one.max(other))
+    }
+
+    /// Returns the scopes that include the link between two servers.
+    fn covering(one: NodeId, other: NodeId) -> [Scope; 3] {
+        [
+            Scope::Server(one),
+            Scope::Server(other),
+            Scope::link(one, other),
+        ]
     }
 
     fn involves(self, node: NodeId) -> bool {
