@@ -7,7 +7,7 @@ use flotilla_types::Term;
 /// The characters between two cells, in Markdown, spreadsheets and lists.
 pub(super) const SEPARATORS: [char; 4] = ['|', '\t', ';', ','];
 const BRACKETS: [char; 6] = ['[', ']', '(', ')', '{', '}'];
-const DOWN: [&str; 2] = ["down", "crashed"];
+pub(super) const DOWN: [&str; 2] = ["down", "crashed"];
 const UP: [&str; 2] = ["up", "running"];
 const NO_ENTRY: [&str; 8] = ["-", "–", "—", "_", ".", "∅", "empty", "none"];
 

@@ -15,6 +15,8 @@ use std::str::FromStr;
 const TERM_WORDS: [&str; 5] = ["term", "present", "current", "currentTerm", "current_term"];
 /// The words that begin a header, and say what its numbers are.
 const INDEX_WORDS: [&str; 7] = ["index", "indexes", "indices", "idx", "log", "entry", "slot"];
+/// The words by which a remark says that a row's numbers are indexes.
+const INDEX_REMARKS: [&str; 4] = ["index", "indexes", "indices", "idx"];
 /// The words that begin a header, and say what the first column is.
 const SERVER_WORDS: [&str; 6] = ["server", "servers", "node", "peer", "name", "id"];
 /// Parts of the names of Raft's variables, such as `commitIndex` and `last_applied`.
@@ -123,8 +125,28 @@ fn row_texts(text: &str) -> impl Iterator<Item = RowText<'_>> {
             .split(" / ")
             .flat_map(|text| text.split_inclusive("],"));
         rows.filter(has_content)
-            .map(move |text| RowText::new(line, text))
+            .map(move |text| without_remark(line, text))
     })
+}
+
+/// Divides a row that may end in a remark, such as `<- leader`. The remark is ignored, unless it is
+/// all that identifies a header: `1 2 3 <- index`.
+fn without_remark(line: usize, whole: &str) -> RowText<'_> {
+    let Some((text, remark)) = whole.split_once("<-").or_else(|| whole.split_once('←')) else {
+        return RowText::new(line, whole);
+    };
+    if text.trim().is_empty() || words(remark).any(|word| is_one_of(word, &row::DOWN)) {
+        // Ignoring these would add a server or revive one, so they stay and are refused.
+        return RowText::new(line, whole);
+    }
+
+    let is_index = words(remark).any(|word| is_one_of(word, &INDEX_REMARKS))
+        && consists_of(remark.trim_start_matches('-').trim(), &INDEX_WORDS);
+    let mut row = RowText::new(line, text);
+    if is_index && row.name.is_none() {
+        row.name = Some("index");
+    }
+    row
 }
 
 /// Whether a line only draws a horizontal rule. Single dashes between spaces are an empty log.
