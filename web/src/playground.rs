@@ -296,6 +296,11 @@ impl Playground {
         Ok(self.0.remove_action(id)?)
     }
 
+    /// Removes several actions as one change. With `bugs`, it also makes those the injected bugs.
+    pub fn undo(&mut self, ids: &[u32], bugs: Option<Vec<String>>) -> Result<String, JsError> {
+        Ok(self.0.undo(ids, bugs.as_deref())?)
+    }
+
     #[wasm_bindgen(js_name = moveAction)]
     pub fn move_action(&mut self, id: u32, time: f64) -> Result<Option<String>, JsError> {
         Ok(self.0.move_action(id, instant(time))?)

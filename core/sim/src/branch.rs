@@ -54,6 +54,11 @@ impl Branch {
         Ok(())
     }
 
+    /// Makes all actions count as the scenario's own, and none as done by hand.
+    pub fn mark_as_scripted(&mut self) {
+        self.last_opened = self.ids.iter().copied().fold(self.last_opened, u32::max);
+    }
+
     /// Replaces the injected bugs and rules, which changes the run from its start.
     pub fn set_mutants(&mut self, mutants: Mutants) {
         Arc::make_mut(&mut self.scenario).mutants = mutants;

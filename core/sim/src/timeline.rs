@@ -552,6 +552,7 @@ impl<O: Observer> Timeline<O> {
             self.cursor = cursor;
         }
         self.ids.clone_from(&branch.ids);
+        self.last_opened = branch.last_opened;
         let world = &mut self.present.world;
         world.set_scenario(Arc::clone(&branch.scenario));
         self.discard_after(common);

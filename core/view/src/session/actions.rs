@@ -4,7 +4,7 @@ use super::Session;
 use crate::explain::actions;
 use crate::model::{ActionFacts, ActionView};
 use flotilla_sim::internal::{Branch, TimedAction};
-use flotilla_types::{ConfigError, Instant};
+use flotilla_types::{ConfigError, Instant, Mutants};
 
 impl Session {
     /// Marks actions of a run that was just opened as the visitor's, so that they can be taken
@@ -59,12 +59,37 @@ impl Session {
     /// # Errors
     /// The current branch has no action with this id, or it adds a server that a later one names.
     pub fn remove_action(&mut self, id: u32) -> Result<String, ConfigError> {
-        self.check_own(id)?;
+        self.undo(&[id], None)
+    }
+
+    /// Removes several actions as one change. With `bugs`, it also makes those the injected bugs.
+    /// Otherwise this is like [`Session::remove_action`].
+    ///
+    /// # Errors
+    /// An action can't be removed, or the bugs can't be switched. The run then stays as it is.
+    #[doc(hidden)]
+    pub fn undo(&mut self, ids: &[u32], bugs: Option<&[String]>) -> Result<String, ConfigError> {
         let mut branch = self.timeline.branch();
-        let removed = branch.remove(id)?;
+        let mut removed = Vec::new();
+        for &id in ids {
+            self.check_own(id)?;
+            removed.push(branch.remove(id)?);
+        }
         check_servers(&branch)?;
-        let name = format!("Removed: {}", actions::label(&removed.action));
-        Ok(self.change_to(&branch, removed.at, &name))
+
+        let mut differs_from = removed.iter().map(|timed| timed.at).min();
+        if let Some(bugs) = bugs {
+            self.check_not_fixed("the choice of injected bugs")?;
+            let rules = *branch.scenario().mutants.rules();
+            branch.set_mutants(Mutants::named(bugs)?.with_rules(rules)?);
+            differs_from = None;
+        }
+
+        let name = match removed.last() {
+            Some(timed) => format!("Removed: {}", actions::label(&timed.action)),
+            None => "Injected bug switched back".into(),
+        };
+        Ok(self.change_to(&branch, differs_from.unwrap_or(Instant::ZERO), &name))
     }
 
     /// Continues with an action at another time; otherwise like [`Session::remove_action`]. Returns
@@ -97,7 +122,7 @@ fn check_servers(branch: &Branch) -> Result<(), ConfigError> {
             Err(ConfigError::new(
                 &action,
                 "on a server that would not exist yet",
-                "taken back or moved first",
+                "removed or moved first",
             ))
         })
 }

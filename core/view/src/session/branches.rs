@@ -133,11 +133,12 @@ impl Branches {
             .ok_or_else(|| ConfigError::new("branch", id, "another branch than the current one"))
     }
 
-    /// Returns the id of the kept branch that is the same run.
-    fn find_same_run(&self, branch: &Branch) -> Option<u32> {
-        let mut kept = self.kept.iter().filter(|kept| self.shares_origin(kept));
-        let same = kept.find(|kept| kept.branch.scenario() == branch.scenario());
-        same.map(|kept| kept.label.id)
+    /// Returns the index of the kept branch that is the same run.
+    fn find_same_run(&self, branch: &Branch) -> Option<usize> {
+        let mut kept = self.kept.iter();
+        kept.position(|kept| {
+            self.shares_origin(kept) && kept.branch.scenario() == branch.scenario()
+        })
     }
 
     pub(super) fn shares_origin(&self, kept: &KeptBranch) -> bool {
@@ -349,7 +350,11 @@ impl Session {
     pub(super) fn change_to(&mut self, branch: &Branch, at: Instant, name: &str) -> String {
         let former = self.current_branch();
         let former_name = former.label.name.clone();
-        if let Some(id) = self.branches.find_same_run(branch) {
+        if let Some(index) = self.branches.find_same_run(branch) {
+            // The actions keep their ids, which differ there if they were undone and done again.
+            let same = &mut self.branches.kept[index];
+            same.branch = branch.clone();
+            let id = same.label.id;
             self.switch_branch(id).expect("it is kept");
         } else {
             self.switch_timeline_to(branch);

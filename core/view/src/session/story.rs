@@ -150,7 +150,8 @@ impl Session {
         let shown = self.timeline.world().current_scenario();
         if **shown != scenario {
             let at = branch_point(shown, &scenario).unwrap_or(Instant::ZERO);
-            let branch = self.timeline.branch_with(scenario);
+            let mut branch = self.timeline.branch_with(scenario);
+            branch.mark_as_scripted();
             self.change_to(&branch, at, name);
         }
         needs_restart

@@ -215,7 +215,7 @@ fn every_view_follows_a_server_that_is_added_and_going_back_takes_it_away() {
     let first = bands.iter().find(|band| band.lane == 3);
     assert_eq!(first.map(|band| band.from), Some(1_000_000));
 
-    let needed = "the action \"n4 crashed\" is on a server that would not exist yet, but must be taken back or moved first";
+    let needed = "the action \"n4 crashed\" is on a server that would not exist yet, but must be removed or moved first";
     assert_eq!(
         session
             .remove_action(1)
