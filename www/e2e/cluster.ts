@@ -65,6 +65,24 @@ export async function settled(page: Page): Promise<void> {
   await until(page, SETTLED);
 }
 
+/** Gives input as fast as is possible: the core gets no request until all of it is given. */
+export async function burst(page: Page, give: () => Promise<unknown>): Promise<void> {
+  await settled(page);
+  const release = await page.evaluateHandle(() => {
+    const { postMessage } = Worker.prototype;
+    const held: (() => void)[] = [];
+    Worker.prototype.postMessage = function (message: unknown) {
+      held.push(() => postMessage.call(this, message));
+    };
+    return () => {
+      Worker.prototype.postMessage = postMessage;
+      for (const send of held) send();
+    };
+  });
+  await give().finally(() => release.evaluate((sendAll) => sendAll()));
+  await settled(page);
+}
+
 /**
  * Stops the clock that `page.clock.install` has set up. It first jumps a minute ahead, because
  * Playwright can only pause at a time that hasn't passed yet.
@@ -159,6 +177,7 @@ export async function scenario(page: Page, id: string): Promise<void> {
 /** Goes to a moment, in microseconds, as far as the scenario lasts. */
 export async function goTo(page: Page, moment: number): Promise<void> {
   await page.keyboard.press('0');
+  await settled(page);
   await page.getByRole('slider', { name: 'Timeline' }).fill(String(moment));
   await page.keyboard.press('0');
   await settled(page);

@@ -1,5 +1,6 @@
 /** The small form of the page fills the frame of an article. */
 import type { FrameLocator, Page } from '@playwright/test';
+import { toFragment } from '../src/state/share/link';
 import { ADDRESS } from './browser';
 import {
   accessible,
@@ -9,6 +10,7 @@ import {
   leader,
   open,
   panel,
+  SMALL,
   settled,
   alone as test,
 } from './cluster';
@@ -103,6 +105,8 @@ test.describe('a story', () => {
     await expect(page.locator('[aria-current="step"] p')).toBeVisible();
     await accessibleInBothThemes(page);
     await page.goto('./?embed&scenario=story-write&theme=dark');
+    await expect(page.locator('html')).toHaveCSS('color-scheme', 'dark');
+    await page.goto(`./?embed${toFragment({ toml: SMALL, time: 2_000 })}&theme=dark`);
     await expect(page.locator('html')).toHaveCSS('color-scheme', 'dark');
   });
 });

@@ -66,7 +66,7 @@ test('a student predicts, acts, checks, and hands in the file that the grader is
   await expect(task(page)).toContainText('All goals met');
 
   await page.reload();
-  await expect(task(page).getByRole('button', { name: /^Take back/ })).toHaveCount(2);
+  await expect(task(page).getByRole('button', { name: /^Remove: / })).toHaveCount(2);
   await page.getByLabel('Your name').fill('Ada');
   const graded = await readFile('../tests/exercises/stale-read/right.toml', 'utf8');
   const answer = (text: string) => [

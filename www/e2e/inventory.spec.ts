@@ -53,7 +53,7 @@ const FUNCTIONS: Record<string, string> = {
   'whole run': 'Show all of the timeline',
   'compare branches': 'Branches',
   'go back old branch': 'Branches',
-  undo: 'Take back the last action',
+  undo: 'Undo',
   // What happened.
   source: 'Why?',
   causes: 'Why?',

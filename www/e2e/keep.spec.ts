@@ -170,7 +170,7 @@ alone('two tabs store a run each', async ({ page, context }) => {
   expect(await seed(other)).toBe(another);
 });
 
-const ownActions = (page: Page) => panel(page).getByRole('button', { name: /^Take back/ });
+const ownActions = (page: Page) => panel(page).getByRole('button', { name: /^Remove: / });
 
 async function beginHomework(page: Page, address: string): Promise<void> {
   await open(page, address);

@@ -80,9 +80,9 @@ test('after a reload, an action can be taken back, and lost branches are named',
   await reload(page);
   await expect(caption(page)).toContainText('other branches were not kept');
   await page.keyboard.press('ControlOrMeta+z');
-  await expect(notice(page)).toContainText('Taken back');
+  await expect(notice(page)).toContainText('Undone');
   await page.keyboard.press('ControlOrMeta+z');
-  await expect(notice(page)).toHaveText('There is nothing to take back.');
+  await expect(notice(page)).toHaveText('There is nothing to undo.');
 });
 
 test('a lesson keeps its progress over a reload, and its forward button skips heartbeats', async ({

@@ -1,9 +1,22 @@
 /**
  * Random actions of a reader: none of them may lead to a script error, an empty panel or another
- * location.
+ * location, and their speed must not matter.
  */
 import type { Page } from '@playwright/test';
-import { command, expect, loud, MOTION, open, openLesson, panel, settled, test } from './cluster';
+import {
+  burst,
+  command,
+  expect,
+  FIRST_VISIT,
+  loud,
+  MOTION,
+  open,
+  openLesson,
+  panel,
+  settled,
+  test,
+} from './cluster';
+import { boxOf } from './position';
 
 declare const flotilla: {
   playing: boolean;
@@ -14,6 +27,9 @@ declare const flotilla: {
   toml: () => string;
   time: number;
   step: number;
+  playsTo?: number;
+  busy: number;
+  open: (toml: string, at: { time: number }) => Promise<boolean>;
   lastByHand?: { label: string };
 };
 declare const flotillaCommands: Map<string, () => unknown>;
@@ -54,7 +70,7 @@ const act = (page: Page, id: string | undefined, draw: number): Promise<string> 
     [id, draw, CLICKABLE] as const,
   );
 
-/** Reads where the visitor is. A link doesn't keep which action can be taken back. */
+/** Reads where the visitor is. A link doesn't keep which action can be undone. */
 const locationOf = (page: Page, isLinked = false) =>
   page.evaluate((linked) => {
     const lesson = document.querySelector<HTMLElement>('[data-lesson]');
@@ -93,6 +109,39 @@ async function comesBack(
 
 const run = (page: Page, id: string) => act(page, id, 0);
 
+const LINES = ['set a 1', 'get a', 'incr c', 'rpush q z', 'multi', 'exec', 'oops'];
+
+/** Types two commands key by key. The command line must get every key, and keep the focus. */
+async function typeCommands(page: Page, draw: () => number): Promise<void> {
+  if (await page.getByRole('menu').isVisible()) await page.keyboard.press('Escape');
+  await run(page, 'prompt');
+  const field = page.getByRole('textbox', { name: 'Command', exact: true });
+  await field.clear();
+
+  const [first = '', second = ''] = [0, 1].map(() => LINES[draw() % LINES.length]);
+  await page.keyboard.type(`${first}\n${second}`);
+  await expect(field).toHaveValue(second);
+  await page.keyboard.press('Enter');
+  await settled(page);
+  await expect(field).toBeFocused();
+  await field.blur();
+}
+
+/** Pauses the run, waits for the core, and lists what is visibly broken. */
+const defectsOf = (page: Page): Promise<string[]> =>
+  page.evaluate(async () => {
+    const hasEmptyPanel = () => document.querySelector('[data-panel]:not([inert], :has(h1, h2))');
+    for (let looks = 0; looks < 5_000; looks += 1) {
+      if (flotilla.busy === 0 && flotilla.playing) flotilla.togglePlay();
+      if (flotilla.busy === 0 && !hasEmptyPanel()) {
+        const text = document.body.textContent ?? '';
+        return text.match(/The simulation stopped|must be an action of this run/g) ?? [];
+      }
+      await new Promise((resolve) => setTimeout(resolve, 5));
+    }
+    return [hasEmptyPanel() ? 'an empty panel' : 'no end of work'];
+  });
+
 /** What leaves the run for a moment, or changes the page around it. */
 const DETOURS: Record<string, (page: Page) => Promise<unknown>> = {
   reload: (page) => comesBack(page, () => page.reload()),
@@ -128,7 +177,7 @@ const DETOURS: Record<string, (page: Page) => Promise<unknown>> = {
   phone: (page) => page.setViewportSize({ width: 390, height: 780 }),
   desktop: (page) => page.setViewportSize({ width: 1280, height: 800 }),
 };
-/** One action in so many is a detour. */
+/** One action in so many is a detour, and another one is typing. */
 const DETOUR_EVERY = 16;
 
 async function trustTheSnapshot(page: Page): Promise<void> {
@@ -171,17 +220,89 @@ for (const [place, [name, start]] of Object.entries(STARTS).entries()) {
         done.push(name);
         await test.step(`after ${done.slice(-DETOUR_EVERY).join(', ')}`, async () =>
           detour?.(page));
+      } else if (done.length % DETOUR_EVERY === DETOUR_EVERY / 2) {
+        done.push('typing');
+        await test.step(`after ${done.slice(-DETOUR_EVERY).join(', ')}`, () =>
+          typeCommands(page, draw));
       } else done.push(await act(page, choices[draw() % choices.length], draw()));
 
-      await page.evaluate(() => flotilla.playing && flotilla.togglePlay());
-      await settled(page);
-      const after = `after ${done.join(', ')}`;
-      await expect(page.locator('[data-panel]:not([inert], :has(h1, h2))'), after).toHaveCount(0);
-      await expect(page.getByText('The simulation stopped'), after).toHaveCount(0);
-      expect(errors, after).toEqual([]);
+      const defects = [...(await defectsOf(page)), ...errors];
+      expect(defects, `after ${done.slice(-2 * DETOUR_EVERY).join(', ')}`).toEqual([]);
     }
   });
 }
+
+/** Where the gestures of a burst click. A click on the clock only leaves the command line. */
+const TARGETS: Record<string, string> = {
+  Next: '[data-next-step]',
+  Back: '[data-panel="story"] footer button:text-is("Back")',
+  Undo: 'button[aria-label="Undo"]',
+  n2: '[data-node="2"] .focus',
+  clock: 'output[data-time]',
+};
+/** Each gesture is a list of keys and names of `TARGETS`. */
+const GESTURES: readonly (readonly string[])[] = [
+  ...['Next', 'Next Next', 'Back', 'Undo', 'Control+z', 'Enter', '>', '<', 'ArrowRight'],
+  ...['c 1', 'c n2', 'i 1', 'z 3', 'h', ': s e t Space a Space 1 Enter clock'],
+  ': i n c r Space c Enter g e t Space c Enter clock',
+].map((gesture) => gesture.split(' '));
+const GESTURES_PER_BURST = 8;
+
+/** Presses a key, or clicks a target if it is there, without waiting for it to be enabled. */
+async function give(page: Page, input: string): Promise<void> {
+  const selector = TARGETS[input];
+  if (selector === undefined) return page.keyboard.press(input);
+  const [target] = await page.locator(selector).all();
+  if (target === undefined) return;
+  const { x, y, width, height } = await boxOf(target);
+  await page.mouse.click(x + width / 2, y + height / 2);
+}
+
+test.describe('on a first visit', () => {
+  test.use({ ...FIRST_VISIT, reducedMotion: 'reduce' });
+
+  test('a burst of input ends in the same state as the same input given slowly', async ({
+    page,
+  }) => {
+    test.setTimeout(ACTIONS * 2_000);
+    await open(page);
+    await holdTime(page);
+    const start = await page.evaluate(() => ({ toml: flotilla.toml(), time: flotilla.time }));
+
+    async function giveSlowly(inputs: readonly string[]): Promise<void> {
+      for (const input of inputs) {
+        await give(page, input);
+        await settled(page);
+      }
+    }
+    async function stateAfter(giveAll: () => Promise<void>): Promise<object> {
+      await page.evaluate(({ toml, time }) => flotilla.open(toml, { time }), start);
+      await giveSlowly(['i', '1']);
+      await expect(page.locator('[data-next-step]')).toBeVisible();
+      await giveAll();
+      const moment = await page.evaluate(() => flotilla.playsTo ?? flotilla.time);
+      return { ...(await locationOf(page)), moment };
+    }
+
+    const draw = generator(SEED);
+    for (let given = 0; given < ACTIONS / 3; given += GESTURES_PER_BURST) {
+      const inputs = Array.from(
+        { length: GESTURES_PER_BURST },
+        () => GESTURES[draw() % GESTURES.length] ?? [],
+      ).flat();
+      // Without motion, each step is reached at once, as for a visitor who waits for it.
+      await page.emulateMedia({ reducedMotion: 'reduce' });
+      const slow = await stateAfter(() => giveSlowly(inputs));
+      await page.emulateMedia(MOTION);
+      const fast = await stateAfter(() =>
+        burst(page, async () => {
+          for (const input of inputs) await give(page, input);
+        }),
+      );
+      expect(fast, inputs.join(' ')).toEqual(slow);
+    }
+  });
+});
 
 test('Why? explains a moment that has two marks', async ({ page }) => {
   await trustTheSnapshot(page);

@@ -86,7 +86,7 @@ test.describe('a first visit', () => {
     await expect(cached(page, 3, 'pet')).toHaveText('cat');
 
     await clickMark(page, 'n1 crashed');
-    await choose(page, 'Take it back');
+    await choose(page, 'Undo');
     await expect(server(page, 1)).toHaveAttribute('data-state', 'leader');
 
     // The built-in client has rested all this time.

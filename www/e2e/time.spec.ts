@@ -276,7 +276,7 @@ test('what the reader did happens again, if nothing is changed', async ({ page }
 
   await goTo(page, 1_400_000);
   await expect(again).toBeVisible();
-  await page.getByRole('button', { name: 'Take it back' }).click();
+  await page.locator('.again').getByRole('button', { name: 'Undo' }).click();
   await expect(again).toHaveCount(0);
 
   await page.getByRole('button', { name: 'Compare', exact: true }).click();
@@ -320,7 +320,7 @@ test.describe('an action on the timeline', () => {
 
   test('is deleted, and does not happen any more; the old run is a branch', async ({ page }) => {
     await page.mouse.click(...(await on(page, crash)));
-    await choose(page, 'Take it back');
+    await choose(page, 'Remove this action');
     await expect(page.locator(crash)).toHaveCount(0);
     expect(await time(page)).toBe(4_000_000);
     await goTo(page, 2_500_000);
@@ -340,11 +340,11 @@ test.describe('an action on the timeline', () => {
       await page.setViewportSize({ width: 390, height: 844 });
       const [x, y] = await on(page, crash);
       await page.touchscreen.tap(x + 15, y);
-      await expect(page.getByRole('menuitem', { name: 'Take it back' })).toBeVisible();
+      await expect(page.getByRole('menuitem', { name: 'Remove this action' })).toBeVisible();
       await expect(page.locator(crash)).toHaveCount(1);
-      await page.getByRole('menuitem', { name: 'Take it back' }).tap();
+      await page.getByRole('menuitem', { name: 'Remove this action' }).tap();
       await expect(page.locator(crash)).toHaveCount(0);
-      await expect(notice(page)).toHaveText('Taken back: "n2 crashed".');
+      await expect(notice(page)).toHaveText('Removed: "n2 crashed".');
     });
 
     alone('stands before later ones, if a tap is near several', async ({ page }) => {
@@ -378,30 +378,6 @@ test.describe('an action on the timeline', () => {
     await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
     await page.keyboard.press('p');
     await expect(branches(page)).toHaveCount(2);
-  });
-
-  test('is taken back by Ctrl Z, the last one first', async ({ page }) => {
-    await goTo(page, 1_500_000);
-    await page.keyboard.press('3');
-    await page.keyboard.press('c');
-    await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
-
-    await page.keyboard.press('i');
-    await expect(page.locator('[data-cut]')).toHaveCount(2);
-    await page.keyboard.press('Control+z');
-    await expect(page.locator('[data-cut]')).toHaveCount(0);
-    await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
-
-    await page.keyboard.press('Control+z');
-    await expect(server(page, 3)).not.toHaveAttribute('data-state', 'down');
-    // What the scenario does is no action of the visitor.
-    await page.keyboard.press('Control+z');
-    await expect(notice(page)).toHaveText('There is nothing to take back.');
-
-    // Each time another branch is left, and at the end the first one is back.
-    await page.keyboard.press('p');
-    await expect(branches(page)).toHaveCount(3);
-    await expect(branches(page).filter({ hasText: 'Current' })).toContainText('Original');
   });
 });
 
@@ -451,19 +427,6 @@ test('a change in the past starts a branch, which can be renamed, compared and s
     .getByRole('button', { name: /^Delete/ })
     .click();
   await expect(branches.locator('[data-branch]')).toHaveCount(1);
-});
-
-test('a notice goes with the next change', async ({ page }) => {
-  await begin(page);
-  await goTo(page, 1_500_000);
-  await page.keyboard.press('3');
-  await page.keyboard.press('c');
-  await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
-  await page.keyboard.press('Control+z');
-  await expect(notice(page)).toHaveText('Taken back: "n3 crashed".');
-  await page.keyboard.press('c');
-  await expect(server(page, 3)).toHaveAttribute('data-state', 'down');
-  await expect(notice(page)).toHaveCount(0);
 });
 
 test('the caption offers to go back to the old branch', async ({ page }) => {

@@ -212,11 +212,11 @@ test('an action says that it was one, and is taken back from there or by its nam
   await page.keyboard.press('Control+k');
   await page.getByRole('combobox', { name: 'Find anything' }).fill('undo');
   const found = page.getByRole('option');
-  await expect(found.first()).toContainText('Take back: n3 crashed');
+  await expect(found.first()).toContainText('Undo: n3 crashed');
 
   await found.first().click();
   await expect(server(page, 3)).not.toHaveAttribute('data-state', 'down');
-  await why(page).getByRole('button', { name: 'Take back: n2 crashed' }).click();
+  await why(page).getByRole('button', { name: 'Undo: n2 crashed' }).click();
   await expect(server(page, 2)).not.toHaveAttribute('data-state', 'down');
   await expect(why(page)).toHaveCount(0);
 });

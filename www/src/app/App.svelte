@@ -255,22 +255,12 @@ async function loadTheRest(): Promise<void> {
 const address = new Address(page, start);
 if (hasOwnDraft()) void address.arrived.then(() => panel.open('edit'));
 
-/** The text of the button that was clicked last. */
-let lastClickedText = '';
 /** Takes the focus from a clicked button, so that keys work as shortcuts again. */
 function releaseFocus(event: MouseEvent): void {
   // `detail` counts the clicks of a pointer, so it is 0 if a key pressed the button.
   panel.byKey = event.detail === 0;
   const pressed =
     event.target instanceof Element ? event.target.closest('button, [role="button"]') : null;
-  const text = pressed?.textContent ?? '';
-  if (event.detail > 1 && text !== lastClickedText && pressed instanceof HTMLButtonElement) {
-    // The second click of a double click was not meant for what has taken the button's place.
-    event.preventDefault();
-    event.stopPropagation();
-    return;
-  }
-  lastClickedText = text;
   const focusable = pressed instanceof HTMLElement || pressed instanceof SVGElement;
   if (event.detail > 0 && focusable && !pressed.closest('[role="dialog"]')) pressed.blur();
 }

@@ -23,6 +23,7 @@ import { OwnRules } from '../state/rules.svelte';
 import { ScenarioText } from '../state/scenario-text.svelte';
 import { Search } from '../state/search.svelte';
 import { Focus } from '../state/session/focus.svelte';
+import { InputQueue } from '../state/session/input-queue.svelte';
 import { SequenceDiagram } from '../state/session/sequence.svelte';
 import { Session } from '../state/session/session.svelte';
 import { ThemeChoice } from '../state/session/theme.svelte';
@@ -42,6 +43,7 @@ import { Steps } from '../state/telling/steps';
 import { Telling } from '../state/telling/telling.svelte';
 import { Views } from '../state/views.svelte';
 import { commandTable } from './commands/commands';
+import { keepInputInOrder } from './input-order.svelte';
 
 /** A sentence with a button, in the caption's place. */
 export interface ViewNotice {
@@ -59,6 +61,7 @@ const LETTER_KEYS = 'flotilla.letter-keys';
 
 export class Page {
   readonly session = new Session();
+  readonly inputs = new InputQueue(this.session);
   readonly commands = commandTable(this.session);
   readonly lessons = new Lessons(this.session);
   readonly panel = new Panel(this.session);
@@ -151,6 +154,7 @@ export class Page {
 
   constructor() {
     const { session, panel, focus, diagram, zoom, views, lessons } = this;
+    keepInputInOrder(this);
 
     $effect(() => {
       const { selected } = session.shown;
@@ -163,6 +167,7 @@ export class Page {
     $effect(() => {
       void session.shown.opened;
       untrack(() => {
+        this.tool.cancel();
         focus.close();
         diagram.reset();
         zoom.reset();
@@ -172,11 +177,7 @@ export class Page {
     });
 
     $effect(() => {
-      if (session.shown.trace === undefined) return;
-      untrack(() => {
-        this.tool.cancel();
-        views.show(views.shown);
-      });
+      if (session.shown.trace) untrack(() => views.show(views.shown));
     });
 
     $effect(() => {

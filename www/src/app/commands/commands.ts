@@ -47,7 +47,7 @@ import {
   CLUSTER_SIZES,
   type Command,
   type CommandTable,
-  takeBackName,
+  removalName,
 } from '../../state/commands/command';
 import { ELECTION_COMMANDS } from '../../state/commands/elections';
 import { FAULTS } from '../../state/commands/faults';
@@ -382,12 +382,14 @@ const COMMANDS: readonly Command[] = [
   },
   {
     id: 'undo',
-    name: 'Take back the last action',
+    name: 'Undo',
     icon: Undo,
     key: 'Ctrl Z',
-    keywords: 'undo delete remove the last action',
-    nameNow: ({ session }) =>
-      session.actions.lastByHand && takeBackName(session.actions.lastByHand),
+    keywords: 'take it back delete remove the last action',
+    nameNow: ({ session: { actions } }) => {
+      const last = actions.lastByHand;
+      return last && actions.isInLastGroup(last.id) ? removalName(actions, last) : undefined;
+    },
     run: ({ session }) => session.actions.undo(),
   },
   // What happened.

@@ -40,6 +40,10 @@ export function onKey(event: KeyboardEvent, page: Page): void {
     return;
   }
 
+  // In a field with text, Ctrl Z undoes the typing.
+  const field = target?.closest<HTMLInputElement>('input:read-write, textarea');
+  if (field?.value && keyOf(event) === 'Ctrl Z') return;
+
   if (!control) {
     // Find anything may still be loading, so keep what is typed for it.
     if (page.finding) {

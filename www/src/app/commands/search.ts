@@ -18,7 +18,7 @@ import type { FailureView, NodeView } from '../../engine/core';
 import { openSubject, withNames } from '../../features/learn/subjects';
 import { TOPICS } from '../../features/learn/topics';
 import { clusterResults } from '../../state/commands/cluster';
-import { type SearchResult, takeBackName } from '../../state/commands/command';
+import { removalName, type SearchResult } from '../../state/commands/command';
 import { faultChoices, faultName, SERVER_FAULTS } from '../../state/commands/faults';
 import type { Page } from '../../state/context';
 import { EXERCISES } from '../../state/exercises/catalogue';
@@ -177,11 +177,11 @@ function allResults(page: Page): SearchResult[] {
   const write = { name: 'Send a write', icon: Send, run: () => page.ownWrites.send() };
 
   const actions =
-    session.shown.scenario?.actions.filter(({ id }) => id !== session.actions.lastByHand?.id) ?? [];
-  const takeBack = actions.toReversed().map((action) => ({
-    name: takeBackName(action),
+    session.shown.scenario?.actions.filter(({ id }) => !session.actions.isInLastGroup(id)) ?? [];
+  const removals = actions.toReversed().map((action) => ({
+    name: removalName(session.actions, action),
     icon: Undo,
-    keywords: 'undo delete remove',
+    keywords: 'delete undo take it back this action',
     run: () => session.actions.removeAction(action.id),
   }));
   const events = session.shown.markers.map(({ time, label }) => ({
@@ -275,7 +275,7 @@ function allResults(page: Page): SearchResult[] {
       run: () => scenarios.openExampleTrace(),
     },
     ...events,
-    ...takeBack,
+    ...removals,
     ...settings,
     ...(session.shown.trace ? [] : bugs),
     ...ruleResults(page),

@@ -18,7 +18,8 @@ const page = setPage(new Page());
 const { session, scenarios, story, theme } = page;
 const { playback } = session;
 const query = new URLSearchParams(location.search);
-theme.showOnce(query.get('theme'));
+// A parameter that is appended to a copied link lands in its fragment.
+theme.showOnce(new URLSearchParams(location.hash).get('theme') ?? query.get('theme'));
 
 /**
  * Whether a story's steps fit. Frames from releases up to 0.3.0 (400 by 480 pixels) fail this, and

@@ -149,10 +149,8 @@ const rows = $derived(
               disabled={!up && fault.id === 'pause'}
               data-fault={fault.id}
               data-tip={up ? fault.tip : undefined}
-              onclick={({ detail: clicks }) => {
-                // Ignore the second click of a double click, which would undo the fault.
-                if (clicks < 2) void tool.useOnServer(fault, node, '');
-              }}
+              data-experiment
+              onclick={() => tool.useOnServer(fault, node, '')}
             >
               <Icon />
               {fault.id === 'isolate' && isIsolated(faultContext) ? 'Heal' : name}

@@ -150,7 +150,7 @@ async function handIn(event: SubmitEvent): Promise<void> {
                 <span class="soft small num">{formatTime(time)}</span>
                 <button
                   class="bare"
-                  aria-label="Take back: {label}"
+                  aria-label="Remove: {label}"
                   onclick={() => session.actions.removeAction(id)}
                 >
                   <X />

@@ -8,7 +8,7 @@ import { onMount } from 'svelte';
 import { formatTime, ruleText } from '../../drawing/words';
 import type { CauseView, EventView, MarkerKind } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
-import { takeBackName } from '../../state/commands/command';
+import { removalName } from '../../state/commands/command';
 import { getPage } from '../../state/context';
 import { ACTION_WAITS } from '../../state/session/actions.svelte';
 import { firstEventOf } from '../../state/session/focus.svelte';
@@ -75,10 +75,10 @@ const others = $derived(
     .filter(({ id }, index, all) => all.findIndex((other) => other.id === id) === index),
 );
 
-/** Takes the action back and closes the panel, which then has nothing left to explain. */
-function takeBack(id: number): void {
+/** Removes the action and closes the panel, which then has nothing left to explain. */
+function remove(id: number): void {
   panel.back();
-  void session.actions.removeAction(id);
+  void session.actions.undoOrRemove(id);
 }
 </script>
 
@@ -138,8 +138,8 @@ function takeBack(id: number): void {
       {#if action}
         {@const { id } = action}
         <p class="undo">
-          <button class="quiet" onclick={() => takeBack(id)}>
-            <Undo /> {takeBackName(action)}
+          <button class="quiet" onclick={() => remove(id)}>
+            <Undo /> {removalName(session.actions, action)}
           </button>
         </p>
       {/if}

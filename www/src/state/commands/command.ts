@@ -3,6 +3,7 @@
 import type { ActionView } from '../../engine/core';
 import type { Icon } from '../../ui/icon';
 import type { Page } from '../context';
+import type { Actions } from '../session/actions.svelte';
 
 export interface Command {
   id: string;
@@ -49,5 +50,6 @@ export interface SearchResult extends Searchable {
 
 export const CLUSTER_SIZES = [3, 5, 7] as const;
 
-/** Names the command that undoes an action, such as `Take back: n1 crashed`. */
-export const takeBackName = ({ label }: ActionView): string => `Take back: ${label}`;
+/** Names what `Actions.undoOrRemove` does to an action, such as `Undo: n1 crashed`. */
+export const removalName = (actions: Actions, { id, label }: ActionView): string =>
+  `${actions.isInLastGroup(id) ? 'Undo' : 'Remove'}: ${label}`;

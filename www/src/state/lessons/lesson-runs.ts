@@ -3,7 +3,7 @@
  * This opens them, one request after the other, and keeps each as it was left.
  */
 
-import type { Session } from '../session/session.svelte';
+import type { KeptRun, Session } from '../session/session.svelte';
 import type { Lesson } from './lesson';
 import type { Moment } from './place';
 
@@ -65,14 +65,14 @@ export class LessonRuns {
 
   /**
    * Shows the run of step `at`, at `moment`. Without a moment, a newly opened run starts where its
-   * `Opening` says. With `toml`, the run is that file, and `byHand` names the learner's actions in
+   * `Opening` says. With `toml`, the run is that file, and `own` names the learner's actions in
    * it.
    */
   show(
     at: number,
     moment: Moment | undefined,
     toml?: string,
-    byHand?: readonly number[],
+    own?: Pick<KeptRun, 'byHand' | 'groups'>,
   ): Promise<void> {
     return this.request(async () => {
       const { session, lesson } = this;
@@ -90,8 +90,7 @@ export class LessonRuns {
       // opens while it loads.
       const text = toml ?? this.left.get(opener) ?? scenarioText(opening.scenario);
       this.left.delete(opener);
-      if (!(await session.open(text, { byHand }, undefined, "This lesson can't continue")))
-        return false;
+      if (!(await session.open(text, own, undefined, "This lesson can't continue"))) return false;
 
       this.#shown = { opener, opened: session.shown.opened };
       if (shownOpener !== undefined) session.feedback.notice = '';

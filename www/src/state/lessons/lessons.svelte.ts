@@ -207,7 +207,7 @@ export class Lessons implements StepList {
    */
   async resume(
     place: LessonPlace,
-    { toml, time = 0, step = 0, byHand }: KeptRun,
+    { toml, time = 0, step = 0, byHand, groups }: KeptRun,
   ): Promise<boolean> {
     const lesson = await this.#load(place.id);
     if (lesson === undefined) return false;
@@ -220,7 +220,7 @@ export class Lessons implements StepList {
     for (const [opener, left] of Object.entries(place.runs)) runs.left.set(Number(opener), left);
     this.#goalStart = { ...place.goalStart, key: state.goalKey, actions: [] };
 
-    void runs.show(at, place.goalStart, toml, byHand);
+    void runs.show(at, place.goalStart, toml, { byHand, groups });
     // A goal compares the run with what it was when the goal was set.
     void runs.request(async () => {
       state.contextOf(this.#untrackedRunState());

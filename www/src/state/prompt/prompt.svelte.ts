@@ -90,9 +90,11 @@ export class Prompt {
     const lines = commandsIn(text);
     for (const line of lines)
       if (line !== this.history.at(-1)) this.history = [...this.history, line].slice(-MAX_HISTORY);
-    await this.#loaded;
-    this.open(client).type(lines);
-    await this.#advance();
+    await this.session.queue.whileBusy(async () => {
+      await this.#loaded;
+      this.open(client).type(lines);
+      await this.#advance();
+    });
   }
 
   /**

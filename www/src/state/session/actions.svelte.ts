@@ -1,6 +1,6 @@
 /**
  * Changes the run by hand: adds the visitor's actions, such as a crash or a request, moves them and
- * takes them back.
+ * undoes them.
  */
 
 import type { Action, ActionView } from '../../engine/core';
@@ -11,6 +11,7 @@ import { type CommandQueue, withoutProxies } from './command-queue.svelte';
 import type { Feedback } from './feedback.svelte';
 import type { Playback } from './playback.svelte';
 import type { ShownRun } from './shown-run.svelte';
+import { type StepBookmark, type UndoGroup, UndoHistory } from './undo-history.svelte';
 
 /**
  * The longest that a visitor's action is delayed by other events of the same instant, in
@@ -18,13 +19,21 @@ import type { ShownRun } from './shown-run.svelte';
  */
 export const ACTION_WAITS = 10;
 
-/** An action, or a pause between two actions in microseconds. */
-export type Move = Action | { pause: number };
+/** An action, a pause between two actions in microseconds, or other work between them. */
+export type Move = Action | { pause: number } | (() => Promise<unknown>);
 
 /** An observer of the visitor's actions, which opens the steps that explain their consequences. */
 export interface ActionListener {
   onActed(ids: readonly number[], actions: readonly Action[], isPromised: boolean): Promise<void>;
-  /** Returns the moment to show once an action is taken back, if not the present one. */
+  /** The step that is shown or approached, if a walkthrough is open. */
+  readonly bookmark: StepBookmark | undefined;
+  /** Skips the rest of the motion toward a step. Returns undefined if there is none. */
+  finishMotion(): Promise<void> | undefined;
+  /** Called after an undo, with the step that was shown before the undone gesture. */
+  onUndone(formerStep: StepBookmark | undefined): Promise<void>;
+  /** Leaves a story's "What if". It is undefined in any other run. */
+  readonly leaveWhatIf: (() => Promise<void>) | undefined;
+  /** Returns the moment to show once an action is removed, if not the present one. */
   momentWithout(action: ActionView): number | undefined;
   /** Called before a change that no steps follow. */
   onOutdated(): void;
@@ -33,7 +42,9 @@ export interface ActionListener {
 export class Actions {
   listener: ActionListener | undefined;
   /** Returns further actions that must come first. */
-  actionsBefore: ((actions: readonly Action[]) => Action[]) | undefined;
+  actionsBefore: ((actions: readonly Action[]) => Move[]) | undefined;
+  /** Called with the actions that were undone or removed. */
+  onUndone: ((removed: readonly ActionView[]) => void) | undefined;
   /**
    * Carries out an action on the real cluster, or says why it can't. Only a live recording sets
    * this.
@@ -43,6 +54,13 @@ export class Actions {
   pending: readonly Action[] = [];
   /** The pending action that the core is working on. */
   current: Action | undefined;
+  readonly history: UndoHistory;
+  /** Whether an undo is in progress. The listener hears of it at its end. */
+  isUndoing = false;
+  /** Whether `group` is collecting actions. */
+  #isGrouping = false;
+  /** Settles when the last gesture or undo is done. It is undefined if none is in progress. */
+  #lastChange: Promise<unknown> | undefined;
 
   constructor(
     private readonly shown: ShownRun,
@@ -50,29 +68,79 @@ export class Actions {
     private readonly playback: Playback,
     private readonly branches: Branches,
     private readonly feedback: Feedback,
-  ) {}
+  ) {
+    this.history = new UndoHistory(shown);
+  }
+
+  /**
+   * Makes one undo of all actions and switches of injected bugs that `change` makes. Outside a
+   * group, each call of `act`, `actAndExplain` or `carryOut` is one undo.
+   */
+  group<T>(change: () => Promise<T>): Promise<T> {
+    if (this.#isGrouping) return change();
+    return this.#record(async () => {
+      this.#isGrouping = true;
+      try {
+        await this.listener?.finishMotion();
+        return await change();
+      } finally {
+        this.#isGrouping = false;
+      }
+    });
+  }
+
+  #record<T>(change: () => Promise<T>): Promise<T> {
+    const isOnRealCluster = this.shown.isReplay && this.actOnCluster !== undefined;
+    if (this.#isGrouping || isOnRealCluster) return change();
+    return this.#exclusively(() => {
+      const end = this.history.begin(this.listener?.bookmark);
+      return change().finally(end);
+    });
+  }
+
+  /** Like `#record`, but returns false if another run has opened before the actions' turn. */
+  #recordActions(act: () => Promise<boolean>): Promise<boolean> {
+    const { opened } = this.shown;
+    return this.#record(async () => opened === this.shown.opened && act());
+  }
+
+  /** Keeps changes from interleaving, since scripts and forms don't wait in the input queue. */
+  #exclusively<T>(change: () => Promise<T>): Promise<T> {
+    const done = this.queue
+      .whileBusy(() => this.#lastChange?.then(change, change) ?? change())
+      .finally(() => {
+        if (this.#lastChange === done) this.#lastChange = undefined;
+      });
+    this.#lastChange = done;
+    return done;
+  }
 
   /**
    * Carries out the visitor's actions, and then opens or offers the steps that explain them.
    * Returns whether all worked.
    */
   act(...actions: Action[]): Promise<boolean> {
-    return this.#actAndTell(actions, false);
+    return this.#recordActions(() => this.#actAndTell(actions, false));
   }
 
   /** Like `act`, but pauses the run and always opens the steps, for a button that promises them. */
   actAndExplain(...moves: Move[]): Promise<boolean> {
-    if (this.playback.playing) this.playback.togglePlay();
-    return this.#actAndTell(moves, true);
+    return this.#recordActions(() => this.#actAndTell(moves, true));
   }
 
   async #actAndTell(moves: readonly Move[], isPromised: boolean): Promise<boolean> {
     const actions = moves.filter((move) => 'do' in move);
+    // Act at the step whose text is shown, except on a message, which may have arrived by then.
+    const isOnMessage = actions.some((action) => 'message' in action);
+    const motion = isOnMessage ? undefined : this.listener?.finishMotion();
+    if (motion) await motion;
+    if (isPromised && this.playback.playing) this.playback.togglePlay();
+
     const prerequisites = this.actionsBefore?.(actions) ?? [];
     const { isReplay } = this.shown;
     if (!(await this.#actAll([...prerequisites, ...moves]))) return false;
 
-    const ids = this.#byHand.map(({ id }) => id).sort((a, b) => a - b);
+    const ids = this.history.idsByHand;
     if (!isReplay && actions.length > 0)
       await this.listener?.onActed(ids.slice(-actions.length), actions, isPromised);
     return true;
@@ -82,8 +150,10 @@ export class Actions {
    * Like `act`, but opens no steps. It closes any open ones, because they would no longer be true.
    */
   carryOut(...actions: Action[]): Promise<boolean> {
-    this.listener?.onOutdated();
-    return this.#actAll(actions);
+    return this.#recordActions(() => {
+      this.listener?.onOutdated();
+      return this.#actAll(actions);
+    });
   }
 
   /** Carries out several actions as one change. Stops at the first one that fails. */
@@ -91,7 +161,8 @@ export class Actions {
     if (this.playback.isHeld()) return false;
     this.feedback.clear();
     for (const move of moves.flatMap((move) => this.#withWaking(move))) {
-      if (!('do' in move)) await this.playback.jump(move.pause);
+      if (typeof move === 'function') await move();
+      else if (!('do' in move)) await this.playback.jump(move.pause);
       else if (!(await this.#actOnce(move))) return false;
     }
     return true;
@@ -151,15 +222,26 @@ export class Actions {
     return done ?? false;
   }
 
-  /** Takes an action back. The run continues without it, and the old run stays as a branch. */
-  removeAction(id: number): Promise<void> {
+  /** Removes one action. The run continues without it, and the old run stays as a branch. */
+  async removeAction(id: number): Promise<void> {
     const removed = this.shown.scenario?.actions.find((action) => action.id === id);
     const moment = removed && this.listener?.momentWithout(removed);
-    return this.#changeActions(`Taken back: "${removed?.label}".`, moment, 'removeAction', id);
+    const notice = `Removed: "${removed?.label}".`;
+    const isDone = await this.#changeActions(notice, moment, 'removeAction', id);
+    if (isDone && removed) this.onUndone?.([removed]);
   }
 
-  moveAction(id: number, time: number): Promise<void> {
-    return this.#changeActions('', undefined, 'moveAction', id, time);
+  /** Tells whether an action is among those that undo reverts next. */
+  isInLastGroup(id: number): boolean {
+    return this.history.last?.ids.includes(id) === true;
+  }
+
+  undoOrRemove(id: number): Promise<void> {
+    return this.isInLastGroup(id) ? this.undo() : this.removeAction(id);
+  }
+
+  async moveAction(id: number, time: number): Promise<void> {
+    await this.#changeActions('', undefined, 'moveAction', id, time);
   }
 
   readonly #byHand = $derived.by(
@@ -175,18 +257,45 @@ export class Actions {
     this.#byHand.find(({ time }) => time > this.shown.time && time <= this.shown.headTime),
   );
 
-  async undo(): Promise<void> {
-    const last = this.lastByHand;
-    if (last === undefined) this.feedback.notice = 'There is nothing to take back.';
-    else await this.removeAction(last.id);
+  get canUndo(): boolean {
+    return this.history.last !== undefined || this.listener?.leaveWhatIf !== undefined;
   }
 
-  async #changeActions<M extends 'removeAction' | 'moveAction'>(
+  /** Reverts the visitor's last gesture, and returns to the step at which it was made. */
+  undo(): Promise<void> {
+    return this.#exclusively(async () => {
+      const { last } = this.history;
+      if (last) await this.#revert(last);
+      else if (this.listener?.leaveWhatIf) await this.listener.leaveWhatIf();
+      else this.feedback.notice = 'There is nothing to undo.';
+    });
+  }
+
+  async #revert(group: UndoGroup): Promise<void> {
+    const { ids, formerBugs, formerStep } = group;
+    const undone = this.#byHand.filter(({ id }) => ids.includes(id));
+    const bugs = formerBugs && [...formerBugs];
+    const moment = formerStep?.time ?? this.playback.playsTo;
+    if (moment !== undefined) this.playback.halt();
+
+    this.isUndoing = true;
+    const notice = undoNotice(undone);
+    const isDone = await this.#changeActions(notice, moment, 'undo', Uint32Array.from(ids), bugs);
+    this.isUndoing = false;
+    if (!isDone) return;
+
+    this.history.onUndone(group);
+    this.onUndone?.(undone);
+    await this.listener?.onUndone(formerStep);
+  }
+
+  /** Changes the past, and shows `moment` or else the present one. Returns whether that worked. */
+  async #changeActions<M extends 'removeAction' | 'moveAction' | 'undo'>(
     notice: string,
     moment: number | undefined,
     method: M,
     ...args: Args<M>
-  ): Promise<void> {
+  ): Promise<boolean> {
     const wanted = moment ?? this.playback.target ?? this.shown.time;
     const { playing } = this.playback;
     const { opened } = this.shown;
@@ -196,13 +305,23 @@ export class Actions {
     const seeking = this.playback.seek(wanted);
     const oldBranch = await changed;
     await seeking;
-    if (opened !== this.shown.opened) return;
+    if (opened !== this.shown.opened) return false;
+    if (playing && !this.playback.playing) this.playback.togglePlay();
+    if (oldBranch === undefined) return false;
+
     this.feedback.left = oldBranch;
     // Keep a notice that a later action of the visitor has set meanwhile.
     if (this.feedback.notice === '') this.feedback.notice = notice || branchNotice(oldBranch);
-    if (oldBranch !== undefined) void this.branches.refresh();
-    if (playing && !this.playback.playing) this.playback.togglePlay();
+    void this.branches.refresh();
+    return true;
   }
+}
+
+/** Returns the notice after an undo of these actions. Without any, only a bug was switched. */
+function undoNotice(undone: readonly ActionView[]): string {
+  const last = undone.at(-1);
+  if (last === undefined) return 'Undone: switching the injected bug.';
+  return `Undone: "${last.label}"${undone.length > 1 ? ' and what came with it' : ''}.`;
 }
 
 function forbiddenNotice(allowed: readonly string[]): string {

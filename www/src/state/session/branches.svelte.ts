@@ -49,9 +49,11 @@ export class Branches {
   /** Shows another branch, at the moment at which it was left. */
   async show(id: number): Promise<void> {
     this.switching = true;
-    await this.#switchTo(id).finally(() => {
-      this.switching = false;
-    });
+    await this.queue
+      .whileBusy(() => this.#switchTo(id))
+      .finally(() => {
+        this.switching = false;
+      });
   }
 
   async #switchTo(id: number): Promise<void> {

@@ -89,6 +89,8 @@ export class Playback {
   });
   /** The moment that a search has reached. */
   reached: number | undefined = $state();
+  /** Whether a seek or a search has taken so long that moments on its way are shown. */
+  readonly showsProgress: boolean = $derived(this.reached !== undefined);
   /** Counts the calls of `seek`. */
   seeks = 0;
   #lastSeek: QueuedSeek | undefined;
@@ -305,7 +307,7 @@ export class Playback {
 
   /** Returns the moment shown, or the one that an earlier command leads to. */
   #expectedTime(): number {
-    return this.#pendingSeek()?.time ?? this.target ?? this.shown.time;
+    return this.#pendingSeek()?.time ?? this.target ?? this.playsTo ?? this.shown.time;
   }
 
   /** Moves by a duration. */

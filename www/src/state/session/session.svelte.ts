@@ -20,6 +20,7 @@ import { Playback, STARTED_AT } from './playback.svelte';
 import { publish } from './released';
 import { REPLACED } from './replaced';
 import { ALL_SERVERS, type Selected, ShownRun } from './shown-run.svelte';
+import type { UndoGroup } from './undo-history.svelte';
 
 /** Where and how a run opens. */
 interface Opening {
@@ -34,6 +35,10 @@ interface Opening {
    * scripted.
    */
   byHand?: readonly number[] | undefined;
+  /** How those actions are grouped for undo. */
+  groups?: readonly UndoGroup[] | undefined;
+  /** The completed subjects of the tour, each with the action that completed it. */
+  tour?: readonly { subject: string; action: string }[] | undefined;
   /** Whether the moment is so near that nothing needs to be drawn before it. */
   isNear?: boolean;
 }
@@ -90,6 +95,9 @@ export class Session {
   former: KeptRun | undefined = $state.raw();
   /** The basis that the run was opened with. `Scenarios.basis` also knows that of other runs. */
   basis: string | undefined = $state();
+  tour: Opening['tour'] = $state.raw();
+  /** Whether `open` is waiting for a run's file. */
+  isFetching = $state(false);
   /** Called as soon as another run is shown, with the moment that it will go to. */
   onOpened: ((time: number | undefined) => void) | undefined;
 
@@ -189,16 +197,17 @@ export class Session {
 
   /** The part of `kept` that stays the same while the run plays. */
   get keptWithoutMoment(): KeptRun {
-    const byHand = this.shown.scenario?.actions.filter((action) => action.byHand) ?? [];
-    const idsInOrderDone = byHand.map(({ id }) => id).sort((a, b) => a - b);
+    const { history } = this.actions;
     return {
       toml: this.toml(),
       file: this.recordingOrTrace,
       changed: this.isEdited,
       origin: this.origin,
       basis: this.basis,
+      tour: this.tour,
       // A simulation after a recording opens as that recording, without its actions.
-      byHand: this.recordingOrTrace ? [] : this.shown.actionNumbers(idsInOrderDone),
+      byHand: this.recordingOrTrace ? [] : this.shown.actionNumbers(history.idsByHand),
+      groups: this.recordingOrTrace ? [] : history.saved,
       hasBranches: this.branches.list.length > 1,
     };
   }
@@ -223,7 +232,10 @@ export class Session {
     // unhandled.
     loading.catch(() => undefined);
     const opened = await this.queue.runInTurn(title, async () => {
-      const content = await loading;
+      this.isFetching = true;
+      const content = await loading.finally(() => {
+        this.isFetching = false;
+      });
       // `servers: 0` leaves out the servers' details, which `#showNewRun` fetches once they have
       // started.
       const first = await this.queue.engine.open(content, { servers: 0 });
@@ -234,11 +246,13 @@ export class Session {
       this.#openedChanged = at?.changed ?? false;
       this.#uneditedFiles = at?.changed ? [] : [first.scenarioFile?.toml];
       this.basis = at?.basis;
+      this.tour = at?.tour;
       this.#crashedToml = undefined;
       if (at?.byHand?.length)
         await this.queue.engine.ask('restoreByHand', Uint32Array.from(at.byHand));
 
       await this.#showNewRun(first, selected, at?.isNear ? at.time : undefined);
+      this.actions.history.restore(at?.groups ?? []);
       this.playback.playing = false;
       this.feedback.problem = undefined;
       this.onOpened?.(at?.time);

@@ -23,7 +23,7 @@ export function checkFileSize(name: string, size: number): void {
 export function tooLargeToSave(text: string): string | undefined {
   const size = new TextEncoder().encode(text).length;
   if (size <= MAX_SCENARIO_BYTES) return undefined;
-  return `This run is too large to save or share: ${kib(size)}, and at most ${kib(MAX_SCENARIO_BYTES)} open again. Take back some actions.`;
+  return `This run is too large to save or share: ${kib(size)}, and at most ${kib(MAX_SCENARIO_BYTES)} open again. Remove some actions.`;
 }
 
 /** Throws if the playground would not open this text again. */

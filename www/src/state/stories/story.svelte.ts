@@ -55,8 +55,6 @@ export class Story implements StepList {
   #ready: Promise<void> | undefined;
   /** The step whose motion is being skipped. It stays current until its moment is shown. */
   #skipped: number | undefined = $state();
-  /** The queue of moves forward, so that each of several quick clicks counts. */
-  #moveQueue: Promise<void> = Promise.resolve();
 
   readonly steps: readonly StoryStepView[] = $derived(this.view?.steps ?? []);
   /** The titles of the whole story, whose last step is its "What if". */
@@ -84,14 +82,14 @@ export class Story implements StepList {
   );
   /** The last step that has happened; -1 before the first. */
   readonly reached: number = $derived.by(() => this.#lastStepUntil(this.session.shown.time));
+  /** The index of the step before which the story has stopped at the moment shown, if any. */
+  readonly stoppedAt: number | undefined = $derived.by(() =>
+    this.#stopped?.time === this.session.shown.time ? this.#stopped.at : undefined,
+  );
   /** Which of `steps` the panel shows. */
   readonly #stepIndex: number = $derived.by(() => {
-    const { time } = this.session.shown;
-    const { playsTo } = this.session.playback;
-    if (this.#skipped !== undefined) return this.#skipped;
-    return this.#stopped?.time === time
-      ? this.#stopped.at
-      : Math.max(0, this.#lastStepUntil(playsTo ?? time));
+    const time = this.session.playback.playsTo ?? this.session.shown.time;
+    return this.#skipped ?? this.stoppedAt ?? Math.max(0, this.#lastStepUntil(time));
   });
   /** The index of the shown step among `titles`. */
   readonly at: number = $derived((this.view?.earlier?.length ?? 0) + this.#stepIndex);
@@ -153,7 +151,7 @@ export class Story implements StepList {
     const { shown, queue } = this.session;
     const { scenario } = shown;
     const read = async (): Promise<void> => {
-      const view = shown.hasStory ? await queue.ask('story') : undefined;
+      const view = shown.hasStory ? await queue.whileBusy(() => queue.ask('story')) : undefined;
       if (view === REPLACED) return;
       this.written = view;
       this.#stopped = undefined;
@@ -222,6 +220,15 @@ export class Story implements StepList {
     this.#chosen = { time: this.session.shown.time, position };
   }
 
+  /** Stops before the step with this index, as Next did. Returns false if it isn't the next one. */
+  async stopAt(at: number): Promise<boolean> {
+    await this.#ready;
+    await this.#read();
+    if (at !== this.reached + 1 || this.steps[at] === undefined) return false;
+    this.#stopped = { at, time: this.session.shown.time };
+    return true;
+  }
+
   async show(at: number): Promise<void> {
     const time = this.steps[at]?.time;
     this.#chosen = this.steps[at];
@@ -241,11 +248,16 @@ export class Story implements StepList {
    * Plays to the next step, or stops before its question. It first skips any motion in progress.
    */
   forward(): Promise<void> {
-    const earlier = this.#moveQueue;
-    this.#moveQueue = this.session.queue.whileBusy(() =>
-      earlier.then(() => this.#forward()).catch(reportError),
-    );
-    return this.#moveQueue;
+    return this.session.queue.whileBusy(() => this.#forward());
+  }
+
+  /** Skips the rest of the motion toward a step. Returns undefined if there is none. */
+  finishMotion(): Promise<void> | undefined {
+    if (!this.isOpen || this.session.playback.playsTo === undefined) return undefined;
+    this.#skipped = this.#stepIndex;
+    return this.show(this.#skipped).finally(() => {
+      this.#skipped = undefined;
+    });
   }
 
   async #forward(): Promise<void> {
@@ -253,11 +265,7 @@ export class Story implements StepList {
     // Wait until the first step is reached. The panel already shows it, so the reader means the
     // second.
     if (this.reached < 0) await this.#ready;
-    if (session.playback.playsTo !== undefined) {
-      this.#skipped = this.#stepIndex;
-      await this.show(this.#skipped);
-      this.#skipped = undefined;
-    }
+    await this.finishMotion();
 
     const at = this.reached + 1;
     const next = this.steps[at];
@@ -299,8 +307,10 @@ export class Story implements StepList {
     await this.show(at ?? this.steps.length - 1);
   }
 
-  async #switchRun(method: 'openWhatIf' | 'returnToStory'): Promise<void> {
-    await this.session.switchRun(method);
-    await this.#read();
+  #switchRun(method: 'openWhatIf' | 'returnToStory'): Promise<void> {
+    return this.session.queue.whileBusy(async () => {
+      await this.session.switchRun(method);
+      await this.#read();
+    });
   }
 }

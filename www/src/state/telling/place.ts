@@ -5,6 +5,7 @@
  * - `own.4.5` and `actions.4.5` follow the scenario's actions with these numbers.
  * - `from.1500000.4` begins with the recovery at that time, and follows the fourth action too.
  * - `_2` after either is the step's position among those of its moment.
+ * - `before.2` says that the story has stopped before its second step, as for its question.
  * - `none` says that the scenario's story is closed.
  * - `incident` stands for steps that can't be restored.
  * - `recovery.3.1` is the second stage of n3's latest recovery. Only release 0.6.0 writes it.
@@ -14,7 +15,7 @@ import type { Story } from '../stories/story.svelte';
 import type { Recovery } from './recovery.svelte';
 import type { Telling } from './telling.svelte';
 
-const WITH_NUMBERS = /^(own|actions|from|recovery)((?:\.\d+)+)(?:_(\d+))?$/;
+const WITH_NUMBERS = /^(own|actions|from|recovery|before)((?:\.\d+)+)(?:_(\d+))?$/;
 
 export class WalkthroughPlace {
   constructor(
@@ -29,7 +30,11 @@ export class WalkthroughPlace {
     const { shown } = this.session;
     const { walkthrough } = this.telling;
     if (walkthrough === undefined) return shown.hasStory ? 'none' : undefined;
-    if (walkthrough.of !== 'actions') return walkthrough.of === 'story' ? undefined : 'incident';
+    if (walkthrough.of === 'incident') return 'incident';
+    if (walkthrough.of === 'story') {
+      const { stoppedAt } = this.story;
+      return stoppedAt === undefined ? undefined : `before.${stoppedAt + 1}`;
+    }
 
     const { ids, areOwn, from } = walkthrough;
     const kind = areOwn ? 'own' : 'actions';
@@ -57,6 +62,7 @@ export class WalkthroughPlace {
     const [, kind, list, position = 0] = WITH_NUMBERS.exec(name) ?? [];
     if (list === undefined) return false;
     const numbers = list.slice(1).split('.').map(Number);
+    if (kind === 'before') return this.story.stopAt((numbers[0] ?? 0) - 1);
     if (kind === 'recovery') return this.recovery.openAt(numbers[0] ?? 0, numbers[1] ?? 0);
 
     const from = kind === 'from' ? numbers.shift() : undefined;

@@ -27,12 +27,6 @@ export interface StepList {
 }
 
 export class Steps {
-  /**
-   * The queue of moves. Without it, a key that is pressed during a search would end the search and
-   * be lost.
-   */
-  #moveQueue: Promise<void> = Promise.resolve();
-
   constructor(
     private readonly session: Session,
     private readonly panel: Panel,
@@ -68,7 +62,7 @@ export class Steps {
 
   /** Does what Page Down and Page Up do while presenting. They also turn the steps of a lesson. */
   turn(forward: boolean): Promise<void> {
-    return this.#enqueue(() => {
+    return this.#fromCurrentStep(() => {
       const list = this.#activeList;
       if (list) this.panel.clear();
       if (list === undefined || (list === this.story && this.telling.actionWalkthrough))
@@ -80,11 +74,15 @@ export class Steps {
   /** Does what the buttons beside Play do. Where nothing else happens, they follow one write. */
   move(forward: boolean): Promise<void> {
     if (this.goesByEvents) return this.moveByEvent(forward);
-    return this.#enqueue(() => this.#navigate(forward, true));
+    return this.#fromCurrentStep(() => this.#navigate(forward, true));
   }
 
   /** Handles an arrow key. The stages of a recovery count as events, although they share one. */
   moveByEvent(forward: boolean): Promise<void> {
+    return this.#fromCurrentStep(() => this.#moveByEvent(forward));
+  }
+
+  #moveByEvent(forward: boolean): Promise<void> {
     const { story, session } = this;
     const neighbor = story.steps[story.at + (forward ? 1 : -1)];
     const isStage = story.present?.subject?.recovery && neighbor?.subject?.recovery;
@@ -95,13 +93,15 @@ export class Steps {
 
   /** Handles the key N, which goes to the same steps as `move`, but skips ordinary writes. */
   skip(forward: boolean): Promise<void> {
-    return this.#enqueue(() => this.#navigate(forward, false));
+    return this.#fromCurrentStep(() => this.#navigate(forward, false));
   }
 
-  #enqueue(go: () => Promise<void>): Promise<void> {
-    const earlier = this.#moveQueue;
-    this.#moveQueue = this.session.queue.whileBusy(() => earlier.then(go).catch(reportError));
-    return this.#moveQueue;
+  /** Makes a move, starting from the step that the run is on its way to, if any. */
+  #fromCurrentStep(go: () => Promise<void>): Promise<void> {
+    return this.session.queue.whileBusy(async () => {
+      await this.story.finishMotion();
+      await go();
+    });
   }
 
   /** Goes through the list that is open, and beyond its ends through the steps of the run. */

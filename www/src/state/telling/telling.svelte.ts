@@ -12,6 +12,7 @@ import type { Panel } from '../panel-state.svelte';
 import type { ActionListener } from '../session/actions.svelte';
 import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
+import type { StepBookmark } from '../session/undo-history.svelte';
 import { readSetting, writeSetting } from '../stored-setting';
 import type { Story } from '../stories/story.svelte';
 import type { Views } from '../views.svelte';
@@ -19,6 +20,7 @@ import {
   type Acted,
   type ActionWalkthrough,
   type Input,
+  STORY,
   type Task,
   type TellingState,
   transition,
@@ -36,7 +38,8 @@ const SETTING = 'flotilla.steps';
 export class Telling implements ActionListener {
   #state: TellingState = $state.raw({ task: 'free', walkthrough: undefined, offered: [] });
   #setting: string | null = $state(readSetting(SETTING));
-  #view: SequelView | undefined = $state.raw();
+  /** What the core has found for the last walkthrough of actions. */
+  view: SequelView | undefined = $state.raw();
   /** Counts the changes of the walkthrough. Only the steps of the last one are shown. */
   #generation = 0;
   /** Whether the run is paused only while a message's card is open. */
@@ -49,12 +52,12 @@ export class Telling implements ActionListener {
   );
   /** Whether an action in a paused run opens its steps. */
   readonly opensItself: boolean = $derived(this.#setting !== 'off');
-  readonly needsRescue: boolean = $derived(this.#view?.needsRescue === true);
+  readonly needsRescue: boolean = $derived(this.view?.needsRescue === true);
   /** Whether looking ahead has stopped at its bound, while something was still open. */
-  readonly canContinue: boolean = $derived(this.#view?.canContinue === true);
+  readonly canContinue: boolean = $derived(this.view?.canContinue === true);
   /** What to try after the last step. A lesson or an exercise has its own next task. */
   readonly experiments: readonly NextExperiment[] = $derived(
-    this.task === 'free' ? (this.#view?.experiments ?? []) : [],
+    this.task === 'free' ? (this.view?.experiments ?? []) : [],
   );
   /** The last action by hand, if its steps have not been opened. */
   readonly offered: ActionView | undefined = $derived.by(() =>
@@ -82,10 +85,10 @@ export class Telling implements ActionListener {
       untrack(() => this.onOutdated());
     });
     $effect(() => {
-      const ids = shown.scenario?.actions.map(({ id }) => id) ?? [];
-      // A new action of the visitor comes through `onActed`.
-      if (actions.pending.length === 0)
-        untrack(() => void this.#dispatch({ is: 'actionsChanged', ids }));
+      void shown.scenario;
+      // A new action of the visitor comes through `onActed`, and an undo through `onUndone`.
+      if (actions.pending.length === 0 && !actions.isUndoing)
+        untrack(() => void this.#onActionsChanged());
     });
     // The last step describes its own moment, so it goes when the run plays past it.
     $effect(() => {
@@ -144,7 +147,7 @@ export class Telling implements ActionListener {
       return false;
     }
 
-    this.#view = view;
+    this.view = view;
     this.story.tell({ of: 'actions', ...view });
     return true;
   }
@@ -188,7 +191,7 @@ export class Telling implements ActionListener {
     const { playback } = this.session;
     const opens = this.#whenToOpen(actions);
     const isPlaying = (playback.playing && playback.playsTo === undefined) || this.playsOnLater;
-    const isUnfinished = !this.story.isOver || this.#view?.hasOpenRequest === true;
+    const isUnfinished = !this.story.isOver || this.view?.hasOpenRequest === true;
     if (opens === 'always' && this.task === 'free') this.setOpensItself(true);
     await this.#dispatch({ is: 'acted', ids, opens, isPromised, isPlaying, isUnfinished });
   }
@@ -208,7 +211,42 @@ export class Telling implements ActionListener {
     void this.#dispatch({ is: 'outdated' });
   }
 
-  /** Taking an action back returns to the step at which it was done. */
+  async #onActionsChanged(): Promise<void> {
+    const ids = this.session.shown.scenario?.actions.map(({ id }) => id) ?? [];
+    await this.#dispatch({ is: 'actionsChanged', ids });
+  }
+
+  get bookmark(): StepBookmark | undefined {
+    const { walkthrough, story } = this;
+    if (walkthrough === undefined || walkthrough.of === 'incident') return undefined;
+    const time = story.drawn?.time ?? this.session.shown.time;
+    const step = { time, position: story.drawn?.position ?? 0, stoppedAt: story.stoppedAt };
+    if (walkthrough.of === 'story') return step;
+    const { ids, areOwn, from } = walkthrough;
+    return { ...step, followed: { ids, areOwn, from } };
+  }
+
+  finishMotion(): Promise<void> | undefined {
+    return this.story.finishMotion();
+  }
+
+  async onUndone(formerStep: StepBookmark | undefined): Promise<void> {
+    if (formerStep === undefined) return this.#onActionsChanged();
+    const { followed, position, stoppedAt } = formerStep;
+    this.story.choose(position);
+    await this.open(followed ? { of: 'actions', ...followed } : STORY);
+    if (stoppedAt !== undefined) await this.story.stopAt(stoppedAt);
+  }
+
+  get leaveWhatIf(): (() => Promise<void>) | undefined {
+    if (this.story.written?.run !== 'whatIf' || this.task !== 'free') return undefined;
+    return async () => {
+      await this.open(STORY);
+      await this.story.returnToStory();
+    };
+  }
+
+  /** Removing an action returns to the step at which it was done. */
   momentWithout(action: ActionView): number | undefined {
     const { ids = [], from, before } = this.actionWalkthrough ?? {};
     const isFirst = ids[0] === action.id && from === undefined && before === undefined;

@@ -75,7 +75,8 @@ $effect(() => {
 });
 
 function send(line: string): void {
-  void prompt.send(client.id, line);
+  const sender = client.id;
+  page.inputs.run(() => prompt.send(sender, line));
   commandLine.text = '';
   historyOffset = 0;
   if (!touch.current) focusField();

@@ -183,7 +183,7 @@ const rest = $derived(withoutPadding(sentence.slice(actor.length)));
       <span class="num">{Math.floor(session.playback.progress * 100)}%</span>
     {/if}
   </p>
-  <button class="quiet" onclick={() => session.playback.cancel()}>Cancel</button>
+  <button class="quiet" data-interrupts onclick={() => session.playback.cancel()}>Cancel</button>
 {:else if offline.newer}
   <p role="status">New version available</p>
   <button class="quiet" onclick={() => location.reload()}>Reload</button>

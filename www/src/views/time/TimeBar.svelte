@@ -1,13 +1,14 @@
 <script lang="ts">
 /**
- * The bar at the bottom of the page: Play and the step buttons, the timeline, the speed, and Break
- * something.
+ * The bar at the bottom of the page: Play and the step buttons, the timeline, the speed, Undo and
+ * Break something.
  */
 import ChevronDown from '@lucide/svelte/icons/chevron-down';
 import ChevronLeft from '@lucide/svelte/icons/chevron-left';
 import ChevronRight from '@lucide/svelte/icons/chevron-right';
 import Download from '@lucide/svelte/icons/download';
 import GitBranch from '@lucide/svelte/icons/git-branch';
+import Undo from '@lucide/svelte/icons/undo-2';
 import Zap from '@lucide/svelte/icons/zap';
 import { formatTime, speedText } from '../../drawing/words';
 import { breakMenu, goMenu, liveMenu } from '../../state/commands/menus';
@@ -80,6 +81,18 @@ function nameWithKey(id: string): string {
       </span>
       <ChevronDown />
     </button>
+    {#if !shown.trace}
+      <button
+        class="quiet undo"
+        aria-label="Undo"
+        disabled={!session.actions.canUndo}
+        data-tip={nameWithKey('undo')}
+        onclick={() => session.actions.undo()}
+      >
+        <Undo />
+        <span>Undo</span>
+      </button>
+    {/if}
     {#if shown.trace}
       <button class="quiet" data-break onclick={() => page.scenarios.save()}>
         <Download />
@@ -117,7 +130,7 @@ function nameWithKey(id: string): string {
 <style>
 .bar {
   display: grid;
-  grid-template-columns: 140px minmax(0, 1fr) 394px;
+  grid-template-columns: 140px minmax(0, 1fr) minmax(464px, auto);
   align-items: center;
 }
 @media (min-width: 700px) {
@@ -145,6 +158,26 @@ function nameWithKey(id: string): string {
 .speed {
   line-height: 1.2;
 }
+/* The button keeps its space, so that nothing moves under the pointer when it comes or goes. */
+.undo:disabled {
+  visibility: hidden;
+}
+@media (min-width: 1000px) {
+  .undo :global(svg) {
+    display: none;
+  }
+}
+@media (max-width: 999px) {
+  .undo {
+    justify-content: center;
+    width: var(--target);
+    padding: 0;
+  }
+  .undo span,
+  .recorded .undo:disabled {
+    display: none;
+  }
+}
 .word {
   display: block;
   font-size: 12px;
@@ -160,7 +193,7 @@ function nameWithKey(id: string): string {
     gap: 4px;
   }
   .clock,
-  .right :global(svg) {
+  .right > :not(.undo) :global(svg) {
     display: none;
   }
   .right {

@@ -242,11 +242,13 @@ function onpointerup(event: PointerEvent): void {
   clickedActions = clicked ? actions.sort((a, b) => a.time - b.time) : [];
   if (selection !== undefined) zoom.show(selection);
   else if (clickedActions.length === 0 && drag !== undefined) {
+    const time = timeAt(at);
     if (typeof drag === 'object' && 'action' in drag) {
-      void session.actions.moveAction(drag.action.id, timeAt(at));
+      const { id } = drag.action;
+      page.inputs.run(() => session.actions.moveAction(id, time));
     } else {
       const mark = clicked ? marksAt(event)[0] : undefined;
-      void session.playback.seek(mark?.time ?? timeAt(at));
+      page.inputs.run(() => session.playback.seek(mark?.time ?? time));
     }
   }
   release();
@@ -265,10 +267,13 @@ function onclick(event: MouseEvent): void {
       { heading: `${action.label}, ${formatTime(action.time)}` },
       { name: 'Show the steps', run: () => page.telling.show(action) },
       { name: 'Go to just before it', run: () => session.playback.seek(action.time - 1) },
-      { name: 'Take it back', run: () => session.actions.removeAction(action.id) },
+      { name: removalLabel(action.id), run: () => session.actions.undoOrRemove(action.id) },
     ]),
   };
 }
+
+const removalLabel = (id: number): string =>
+  session.actions.isInLastGroup(id) ? 'Undo' : 'Remove this action';
 
 function release(): void {
   drag = undefined;
@@ -384,7 +389,9 @@ $effect(() => {
     >
       <span class="wide">If you change nothing:</span>
       <span class="name">{label}</span>
-      <button class="quiet" onclick={() => session.actions.removeAction(id)}>Take it back</button>
+      <button class="quiet" onclick={() => session.actions.undoOrRemove(id)}>
+        {removalLabel(id)}
+      </button>
     </p>
   {/if}
   {#if zoom.zoomed}
