@@ -171,10 +171,10 @@ let panelHeight = $state(0);
 /** The part of the stage that a sheet may cover. */
 const sheetPart = $derived.by(() => {
   if (!logsOnStage) return 0.54;
-  if (panel.shown === 'story') return 0.42;
+  if (panel.shown === 'story') return 0.44;
   return isPanelOpen ? 0.46 : 0.42;
 });
-const sheetHeight = $derived(Math.min(sheetPart * height, 400));
+const sheetHeight = $derived(Math.min(Math.round(sheetPart * height), 400));
 /** The most height that the cluster gives up. A sheet that is enlarged further covers it. */
 const maxCovered = $derived(0.6 * height);
 /** The width of the panel's column beside the stage and the logs, in pixels, or 0 without one. */
@@ -343,9 +343,11 @@ function releaseFocus(event: MouseEvent): void {
       <div
         class="strip"
         class:crowded={flat.current && session.shown.nodes.length > 3}
-        style:bottom="{sheets.current && isPanelOpen ? panelHeight : 0}px"
+        bind:clientHeight={logsHeight}
       >
-        <div bind:clientHeight={logsHeight}><LogStrip /></div>
+        <LogStrip
+          covered={sheets.current && story.isShown ? Math.max(0, panelHeight - sheetHeight) : 0}
+        />
       </div>
     {/if}
     {#if inLesson}
@@ -452,12 +454,9 @@ main.has-column {
 .strip {
   position: absolute;
   inset: calc(100% - var(--bottom)) var(--right) auto 0;
-  overflow: hidden auto;
-}
-.strip > div {
   padding: 2px 8px 0;
 }
-.crowded > div > :global(*) {
+.crowded > :global(*) {
   zoom: 0.8;
 }
 .switch {

@@ -34,7 +34,7 @@ function typeAhead(event: KeyboardEvent): void {
   const { hasFocus, openedFor, text } = commandLine;
   if (!hasFocus || !openedFor || event.target !== frame || event.ctrlKey || event.metaKey) return;
   if (event.key === 'Enter') {
-    void prompt.send(openedFor, text);
+    page.inputs.run(() => prompt.send(openedFor, text));
     commandLine.text = '';
   } else if (event.key.length === 1) commandLine.text += event.key;
   else return;
@@ -115,7 +115,7 @@ $effect(() => {
 :global(.sheets) .panel[data-panel="story"]:not(.tall) {
   height: auto;
   min-height: var(--sheet);
-  max-height: max(var(--bottom), 60%);
+  max-height: max(var(--bottom), 66%);
 }
 :global(.sheets) .panel:is([data-panel="edit"], [data-panel="source"]) {
   height: 100%;

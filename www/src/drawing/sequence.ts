@@ -54,7 +54,9 @@ export function layoutDiagram(
     (lane) => !hidden.has(lane),
   );
 
-  const rowMargins = height < FLAT ? LANE_MARGINS.flat : LANE_MARGINS.normal;
+  const { before, after } = LANE_MARGINS.normal;
+  const isFlat = height < Math.max(FLAT, before + after + MAX_BAND * (shown.length - 1));
+  const rowMargins = isFlat ? LANE_MARGINS.flat : LANE_MARGINS.normal;
   const laneMargins = vertical ? LANE_MARGINS.vertical : rowMargins;
   const timeMargins = vertical ? TIME_MARGINS.vertical : TIME_MARGINS.normal;
   const top = laneMargins.before;

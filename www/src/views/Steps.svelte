@@ -261,7 +261,10 @@ footer :global(.link:hover:not(:disabled)) {
     line-height: 20px;
   }
   li {
-    row-gap: 4px;
+    row-gap: 3px;
+  }
+  li :global(p) {
+    line-height: 1.3;
   }
   footer {
     flex-wrap: nowrap;

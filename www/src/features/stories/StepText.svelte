@@ -8,6 +8,8 @@ import Choices from '../../ui/Choices.svelte';
 import Prose from '../../ui/Prose.svelte';
 import TraceStep from './TraceStep.svelte';
 
+/** With `isBrief`, a question goes once it is answered or skipped, to leave room for the text. */
+let { isBrief = false }: { isBrief?: boolean } = $props();
 const { story, session } = getPage();
 const isChanged = $derived(story.view?.run === 'changed');
 </script>
@@ -26,10 +28,12 @@ const isChanged = $derived(story.view?.run === 'changed');
   {@const { ask, choices = [], right, text } = story.current.step}
   {#if ask}
     {@const answer = story.answers.get(ask)}
-    <p><strong>{ask}</strong></p>
+    {#if story.asks || !isBrief}
+      <p><strong>{ask}</strong></p>
+    {/if}
     {#if story.asks}
       <Choices {choices} onchoose={(chosen) => story.answer(ask, choices[chosen] ?? '')} />
-    {:else if story.showsText}
+    {:else if story.showsText && (answer !== undefined || !isBrief)}
       {@const tone = answer === right ? 'good' : 'warn'}
       <p class={answer === undefined ? '' : tone} data-answer>
         {answer === undefined ? '' : `You said: ${answer}.`}

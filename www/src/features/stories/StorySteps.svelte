@@ -82,7 +82,7 @@ function done(): void {
       {#if recovery.phase?.table.length}
         <RecoveryTable table={recovery.phase.table} />
       {/if}
-      <StepText />
+      <StepText isBrief={isSmall} />
       {#if story.showsText && story.current}
         {@const { event, evidence } = story.current}
         {#each page.keys.undrawn as line (line)}
@@ -199,7 +199,6 @@ function done(): void {
 }
 .evidence {
   position: relative;
-  margin-top: 4px;
   border-radius: 10px;
   background: var(--stage);
   box-shadow: inset 0 0 0 1.3px var(--tone);
@@ -208,10 +207,13 @@ function done(): void {
   row-gap: 4px;
   padding-block: 7px;
 }
+.evidence > :global(.strip) {
+  padding-block: 4px;
+}
 .reasons {
   display: flex;
   gap: 16px;
-  min-height: 28px;
+  min-height: 24px;
   font-size: 14px;
 }
 /* It shares its line with Back. */

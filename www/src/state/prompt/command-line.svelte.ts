@@ -46,7 +46,7 @@ export class CommandLine {
   /** The client to type at: the one below the steps, the selected one, or else an idle one. */
   get client(): number | undefined {
     const { selected, clients } = this.session.shown;
-    if (this.panel.shown === 'story' && this.belowSteps) return this.belowSteps.id;
+    if (this.panel.shown === 'story') return (this.belowSteps ?? clients.at(-1))?.id;
     if (selected && 'client' in selected) return selected.client;
     const idle = clients.find(
       (client) => client.current == null && !client.hasWorkload && !client.paused,

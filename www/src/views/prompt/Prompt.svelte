@@ -126,7 +126,7 @@ onMount(() => {
   if (isBelowSteps) return;
   commandLine.openedFor = client.id;
   // The keyboard of a touch screen would cover the cluster and the examples.
-  commandLine.hasFocus ||= !touch.current;
+  commandLine.hasFocus ||= !touch.current && !page.finding;
 });
 $effect(() => {
   if (!commandLine.hasFocus || document.activeElement === field) return;
@@ -355,7 +355,7 @@ code {
   font-size: 12px;
 }
 input::placeholder {
-  font-family: var(--sans);
+  font: 13px var(--sans);
 }
 /*
  * Below the steps, the parts are items of the panel. The replies and the help stand above the

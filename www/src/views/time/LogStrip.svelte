@@ -25,7 +25,12 @@ import Hatch from '../../ui/Hatch.svelte';
 import IndexRuler from './IndexRuler.svelte';
 import LogRow from './LogRow.svelte';
 
-let { explains = false }: { explains?: boolean } = $props();
+interface Props {
+  explains?: boolean;
+  /** The height at the strip's bottom that the sheet of a long step covers, in pixels. */
+  covered?: number;
+}
+let { explains = false, covered = 0 }: Props = $props();
 const page = getPage();
 const { session, panel, tool, recovery, story, subject, keys, lessons, givenLogs } = page;
 const hatch = $props.id();
@@ -45,7 +50,7 @@ const MIN_PITCH = 16;
 const COMPACT_PITCH = 21;
 const NAME_SIZE = 14;
 /** The widths of the column of notes. It takes the first that fits, so that it rarely changes. */
-const NOTE_WIDTHS: readonly number[] = [200, 290, 394];
+const NOTE_WIDTHS: readonly number[] = [240, 300, 394];
 /** The width that the column of notes needs in addition to its text. */
 const NOTE_PADDING = 26;
 const NOTE_SIZE = 13;
@@ -70,7 +75,8 @@ let hovered: number | undefined = $state();
 const count = $derived(session.shown.nodes.length);
 const usualPitch = $derived.by(() => {
   if (count > 5) return MIN_PITCH;
-  return count > 4 ? 22 : 24;
+  if (count > 4) return narrow ? 19 : 22;
+  return 24;
 });
 /** In a run from given logs, the cells show their terms, as the paper's figures do. */
 const table = $derived(recovery.view ? undefined : (session.shown.stage?.table ?? undefined));
@@ -159,16 +165,23 @@ function rowsOf(node: NodeView): LabeledRow[] {
 const textHeight = ({ row, below }: LabeledRow): number =>
   below !== '' || row.applied != null ? TEXT_LINE : 0;
 
-const labeled = $derived(session.shown.nodes.map((node) => ({ node, rows: rowsOf(node) })));
 /** The strip's height throughout a walkthrough. More rows move closer together, and then scroll. */
 const fixedHeight = $derived(
   story.isOpen ? RULER + count * usualPitch + WALKTHROUGH_SPARE_HEIGHT : undefined,
 );
+const room = $derived(fixedHeight === undefined ? Infinity : fixedHeight - covered);
+/** The rows of each server. The lines below them are left out if they don't fit. */
+const labeled = $derived.by(() => {
+  const all = session.shown.nodes.map((node) => ({ node, rows: rowsOf(node) }));
+  const rows = all.flatMap((server) => server.rows);
+  const least = rows.reduce((sum, row) => sum + MIN_PITCH + textHeight(row), RULER);
+  if (least > room) for (const row of rows) row.below = '';
+  return all;
+});
 const pitch = $derived.by(() => {
-  if (fixedHeight === undefined) return usualPitch;
   const rows = labeled.flatMap((server) => server.rows);
-  const room = rows.reduce((left, row) => left - textHeight(row), fixedHeight - RULER);
-  return Math.max(MIN_PITCH, Math.min(usualPitch, Math.floor(room / Math.max(1, rows.length))));
+  const free = rows.reduce((left, row) => left - textHeight(row), room - RULER);
+  return Math.max(MIN_PITCH, Math.min(usualPitch, Math.floor(free / Math.max(1, rows.length))));
 });
 const compact = $derived(pitch < COMPACT_PITCH);
 const cellHeight = $derived(pitch - (compact ? 2 : 4));
@@ -419,6 +432,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
 <div
   class="logs"
   class:overflows={height > (fixedHeight ?? height)}
+  style:visibility={covered > 0 && height > room ? 'hidden' : undefined}
   style:height="{fixedHeight ?? height}px"
   bind:clientWidth={width}
 >
