@@ -98,37 +98,14 @@ test('Page Down leads through the lost lock and into its "What if"', async ({ pa
   await expect(page.locator('[data-lock]')).toHaveCount(2);
 });
 
-test('what a server compared is drawn for a step and for Why?, and covers nothing', async ({
-  page,
-}) => {
+test('what a server compared is in the panel, for a step and for Why?', async ({ page }) => {
   await openStory(page, 'story-crash', 3);
-  const evidence = page.locator('[data-evidence="2"]');
+  const evidence = panel(page).locator('[data-evidence="2"]');
   await expect(evidence.locator('.compared')).toHaveText(['3', '4']);
   await expect(page.locator('[data-log="2"] .command')).toHaveText([
     'SET color red',
     'SET color blue',
   ]);
-
-  const covered = (figure: Element): number => {
-    const a = figure.getBoundingClientRect();
-    return [
-      ...document.querySelectorAll('[data-node] .name, [data-cache], [data-client], [data-log]'),
-    ]
-      .map((element) => element.getBoundingClientRect())
-      .filter((b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom)
-      .length;
-  };
-
-  for (const width of [390, 1000, 1280]) {
-    await page.setViewportSize({ width, height: 844 });
-    if (width === 390) {
-      const inSheet = panel(page).locator('[data-evidence]');
-      await boxOf(inSheet);
-      await inSheet.evaluate((element) => element.scrollIntoView({ block: 'center' }));
-    }
-    await expect(evidence).toBeInViewport({ ratio: 0.99 });
-    await expect.poll(() => evidence.evaluate(covered)).toBe(0);
-  }
 
   await page.getByRole('button', { name: 'Why?' }).click();
   await expect(page.locator('[data-why]')).toBeVisible();
@@ -293,8 +270,8 @@ test('every server has room for a cache, on a laptop and on a phone', () => {
   const laptop = { width: 1248, height: 540, left: 0, right: 0, top: 0, bottom: 0, narrow: false };
   const areas = [
     laptop,
-    { ...laptop, right: 372 },
-    { ...laptop, right: 372, notes: true },
+    { ...laptop, width: 886, panel: true },
+    { ...laptop, width: 886, panel: true, notes: true },
     { ...laptop, width: 374, height: 680, narrow: true },
   ];
   for (const area of areas)

@@ -27,8 +27,8 @@ import { noteBoxes } from './notes';
 import { crosses, grow } from './partition';
 import { type Group, layoutSites } from './sites';
 
-/** The parts of a cache, in pixels. */
-export const CACHE = { title: 21, row: 22, footer: 16, padding: 4 };
+/** The parts of a cache, in pixels. `overhang` is that of a text on its lower edge. */
+export const CACHE = { title: 21, row: 22, footer: 16, padding: 4, overhang: 6 };
 export const MAX_CARDS = 4;
 const GAP = 12;
 const CARD_MARGIN = 20;
@@ -70,7 +70,7 @@ const CARD_COLUMN = { top: 36, topWithSteps: 6, rise: 48, pairGap: 44 };
 const MIN_RING_RISE = 24;
 const HALF_CROWN_WIDTH = 20;
 /** The gap from a cache to its server, by where it stands, and to another cache. */
-const CACHE_GAP = { besideLarge: 20, besideSmall: 10, below: 16, above: 26, toCache: 4 };
+const CACHE_GAP = { besideLarge: 20, besideSmall: 10, below: 16, above: 26, toCache: 6 };
 
 interface CacheSize {
   width: number;
@@ -144,7 +144,10 @@ export function arrangeStage(
     const caches = placeCaches(area, stage, plan);
     if (caches) return { ...stage, caches, cacheRows: plan.size.rows };
   }
-  return plain;
+  if (!area.names || clients > 2) return plain;
+
+  // No caches fit. With the clients' names in a corner, the ring still gets the whole width.
+  return withClientNames(layoutStage(area, servers, 0), roomOf(area), clients);
 }
 
 /** Yields the arrangements to try, best first. */
@@ -233,6 +236,20 @@ export function viewSwitchOf(area: StageArea): Box[] {
   return area.narrow || area.large ? [] : [{ ...room, left, bottom: VIEW_SWITCH.height }];
 }
 
+/** Adds clients that show only their names, in the top left corner of the room. */
+function withClientNames(stage: StageLayout, room: Box, clients: number): StageLayout {
+  const { side, vertical } = NAME_EXTENT;
+  return {
+    ...stage,
+    clients: Array.from({ length: clients }, (_, index) => ({
+      x: room.left + (index + 0.5) * NAME_PITCH,
+      y: room.top + vertical,
+    })),
+    clientSize: 'name',
+    clientRoom: { side, above: vertical, below: vertical },
+  };
+}
+
 /** Places the servers and the clients according to a plan. */
 function placeActors(area: StageArea, plan: Plan, servers: number, clients: number): StageLayout {
   const { indent, ...spare } = plan.margins;
@@ -244,22 +261,7 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
   const stage = layoutWithRadius({ ...area, left, spare }, plan.radius, servers, 0);
   const room = roomOf(area);
 
-  if (plan.clients === 'names') {
-    const positionOf = (index: number): Point => ({
-      x: room.left + (index + 0.5) * NAME_PITCH,
-      y: room.top + NAME_EXTENT.vertical,
-    });
-    return {
-      ...stage,
-      clients: Array.from({ length: clients }, (_, at) => positionOf(at)),
-      clientSize: 'name',
-      clientRoom: {
-        side: NAME_EXTENT.side,
-        above: NAME_EXTENT.vertical,
-        below: NAME_EXTENT.vertical,
-      },
-    };
-  }
+  if (plan.clients === 'names') return withClientNames(stage, room, clients);
 
   const halfWidth = CARD.width / 2;
   const halfHeight = CARD.height / 2;

@@ -30,8 +30,10 @@ interface FigureSize {
 }
 export interface Additions {
   figure: FigureSize | undefined;
-  /** Whether clients without cards get a line each for their commands and answers. */
-  tellsOfClients: boolean;
+  /** Whether steps are told. On a small stage, clients then show only their names. */
+  isTold: boolean;
+  /** Whether such clients get a line each for their commands and answers. */
+  hasClientLines: boolean;
 }
 export interface FigurePlace {
   box: Box;
@@ -92,7 +94,7 @@ export function roomForAll(sizes: readonly FigureSize[]): FigureSize | undefined
 
 /** Arranges the stage with room for a figure and for the clients' lines. */
 export function arrangeWith(
-  { figure, tellsOfClients }: Additions,
+  { figure, isTold, hasClientLines }: Additions,
   area: StageArea,
   servers: number,
   clients: number,
@@ -103,9 +105,9 @@ export function arrangeWith(
     // In a low ring, messages and partition labels would cover the servers, so the clients give up
     // their cards.
     const isLow = ringHeight(layout) < LOW_RING;
-    if (!tellsOfClients || !rest.narrow || (layout.clientSize === 'card' && !isLow))
+    if (!isTold || !rest.narrow || (layout.clientSize === 'card' && !isLow))
       return { layout, place, clientLines: 0 };
-    const clientLines = Math.min(clients, MAX_CLIENT_LINES);
+    const clientLines = hasClientLines ? Math.min(clients, MAX_CLIENT_LINES) : 0;
     const above = { ...rest, names: true, bottom: rest.bottom + clientLines * CLIENT_LINE };
     return { layout: arrangeStage(above, servers, clients, groups), place, clientLines };
   };

@@ -16,6 +16,7 @@ import EntryCell from '../../ui/EntryCell.svelte';
 import PanelBody from '../../ui/PanelBody.svelte';
 import { phone } from '../../ui/phone';
 import Words from '../../ui/Words.svelte';
+import PanelEvidence from '../../views/PanelEvidence.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import ShowRule from '../../views/ShowRule.svelte';
 import Printed from '../../views/trace/Printed.svelte';
@@ -27,7 +28,7 @@ const KEY_EVENTS = 3;
  */
 const NOT_EXPLAINED: ReadonlySet<MarkerKind> = new Set(['request', 'violation', 'alert']);
 
-const { focus, session, panel } = getPage();
+const { focus, session, panel, figure } = getPage();
 const { shown } = session;
 onMount(() => focus.watch());
 /** Returns the most important event of a cause; a vote rather than the new term before it. */
@@ -130,6 +131,11 @@ function remove(id: number): void {
           <p class="detail"><Words text={detail} /></p>
         {/if}
         <p><Words text={event.reason ?? ''} /> {@render rule()}</p>
+        {#if figure.whyEvidence}
+          <div class="decision">
+            <PanelEvidence evidence={figure.whyEvidence} time={figure.time} />
+          </div>
+        {/if}
       {/if}
       <ShowRule {event} look="quiet" />
       {#if shown.trace}
@@ -233,6 +239,9 @@ footer span {
 .detail {
   margin-bottom: 8px;
   font-weight: 600;
+}
+.decision {
+  margin-block: 12px;
 }
 .undo {
   margin-top: 12px;

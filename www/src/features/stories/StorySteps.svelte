@@ -10,16 +10,16 @@ import { copy } from '../../state/share/files';
 import { STORY_ORDER, storyAfter } from '../../state/stories/catalogue';
 import { STORY } from '../../state/telling/transition';
 import { flat, phone } from '../../ui/phone';
+import PanelEvidence from '../../views/PanelEvidence.svelte';
 import Prompt from '../../views/prompt/Prompt.svelte';
 import ShowRule from '../../views/ShowRule.svelte';
 import Steps from '../../views/Steps.svelte';
-import EvidenceCard, { toneOf } from '../../views/stage/EvidenceCard.svelte';
 import Experiments from './Experiments.svelte';
 import RecoveryTable from './RecoveryTable.svelte';
 import StepText from './StepText.svelte';
 
 const page = getPage();
-const { story, telling, recovery, session, scenarios, lessons, panel, views, figure } = page;
+const { story, telling, recovery, session, scenarios, lessons, panel, views } = page;
 /**
  * Which run is shown: the story as written (`told`), its "What if", or one that the visitor has
  * `changed`.
@@ -88,10 +88,8 @@ function done(): void {
         {#each page.keys.undrawn as line (line)}
           <p class="soft" translate="no" data-undrawn-key>{line}</p>
         {/each}
-        {#if evidence && figure.isInPanel}
-          <div class="evidence" style:--tone={toneOf(evidence)} data-figure>
-            <EvidenceCard {evidence} time={undefined} isStrip={isSmall} />
-          </div>
+        {#if evidence}
+          <PanelEvidence {evidence} />
         {/if}
         {#if event}
           <div class="reasons">
@@ -196,19 +194,6 @@ function done(): void {
 }
 .over {
   visibility: hidden;
-}
-.evidence {
-  position: relative;
-  border-radius: 10px;
-  background: var(--stage);
-  box-shadow: inset 0 0 0 1.3px var(--tone);
-}
-.evidence > :global(figure) {
-  row-gap: 4px;
-  padding-block: 7px;
-}
-.evidence > :global(.strip) {
-  padding-block: 4px;
 }
 .reasons {
   display: flex;

@@ -1,6 +1,6 @@
 /**
- * Chooses the figure on the stage for a story's step or for "Why?": evidence (what a server
- * compared), or a chart.
+ * Chooses the figure for a step or for "Why?": evidence (what a server compared), or a chart.
+ * Evidence is drawn on the stage only if no panel shows it.
  */
 import { untrack } from 'svelte';
 import { type Additions, chartSize, evidenceSize, roomForAll } from '../../drawing/figure';
@@ -14,7 +14,7 @@ import type { Story } from './story.svelte';
 export class Figure {
   /** Whether the page has a panel for the steps. An embedded story has none. */
   hasPanel = false;
-  #whyEvidence: Evidence | undefined = $state.raw();
+  whyEvidence: Evidence | undefined = $state.raw();
   /** The event that Why? explains, or the cause of it that the reader has chosen. */
   readonly #explained: EventView | undefined = $derived.by(() => {
     if (this.panel.shown !== 'why' || this.session.shown.trace) return undefined;
@@ -22,14 +22,12 @@ export class Figure {
     const causes = answer?.causes.flatMap(({ events }) => events);
     return causes?.find(({ id }) => id === event) ?? answer?.event;
   });
-  /** Whether a step's card is shown in the panel instead of on the stage. */
-  readonly isInPanel: boolean = $derived.by(() => this.story.isShown && this.hasPanel);
 
   /** The card on the stage. */
   readonly evidence: Evidence | undefined = $derived.by(() => {
     const { isShown, asks, present, single } = this.story;
-    if (this.#explained) return this.#whyEvidence;
-    const isTold = isShown ? !asks && !this.isInPanel : present === single;
+    if (this.#explained) return undefined;
+    const isTold = isShown ? !asks && !this.hasPanel : present === single;
     return isTold ? present?.evidence : undefined;
   });
   /** When the server decided, if the stage shows another moment. */
@@ -44,15 +42,16 @@ export class Figure {
     if (this.hasPanel) return [];
     return this.story.openSteps.flatMap(({ evidence }) => evidence ?? []);
   });
-  /** The card of Why? or of a single step, for which no place is reserved. */
+  /** The card of a single step, for which no place is reserved. */
   readonly #unplanned: Evidence | undefined = $derived.by(() =>
     this.story.isShown ? undefined : this.evidence,
   );
   readonly additions: Additions = $derived.by(() => {
-    const { isShown, isTold, view } = this.story;
+    const { isShown, isTold, view, generated } = this.story;
     const sizes = this.#reserved.concat(this.#unplanned ?? []).map(evidenceSize);
     if (isShown && view?.lag) sizes.unshift(chartSize(view.lag));
-    return { figure: roomForAll(sizes), tellsOfClients: isTold };
+    // Generated steps show each request and reply as a chip.
+    return { figure: roomForAll(sizes), isTold, hasClientLines: generated === undefined };
   });
 
   constructor(
@@ -63,13 +62,13 @@ export class Figure {
   ) {
     $effect(() => {
       const event = this.#explained;
-      this.#whyEvidence = undefined;
+      this.whyEvidence = undefined;
       if (event) untrack(() => void this.#read(event));
     });
   }
 
   async #read(event: EventView): Promise<void> {
     const evidence = await this.session.queue.ask('evidence', event.id);
-    if (evidence !== REPLACED && event === this.#explained) this.#whyEvidence = evidence;
+    if (evidence !== REPLACED && event === this.#explained) this.whyEvidence = evidence;
   }
 }

@@ -9,10 +9,7 @@ export const toneOf = ({ tone }: Evidence): string => `var(--${TONES[tone]})`;
 import { STRIP_ROWS } from '../../drawing/figure';
 import { termClass } from '../../drawing/geometry';
 import { formatTime } from '../../drawing/words';
-/**
- * A card on the stage, for a story's step or "Why?": what a server asked itself, compared and
- * decided.
- */
+/** The decision card of a step or of "Why?": what a server asked itself, compared and decided. */
 import type { Evidence } from '../../engine/core';
 
 interface Props {

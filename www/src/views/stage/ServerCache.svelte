@@ -102,7 +102,16 @@ const cell = $derived({
   {:else if hasFooter}
     <text x={inset} y={height - 7} font-size="12" data-more>{formatCount(hidden, 'more key')}</text>
   {:else if hidden > 0 && hasRoomBelow}
-    <text class="over edge" x={inset} y={height + 11} font-size="12" data-more>{hidden} more</text>
+    <text
+      class="over edge"
+      x={width - inset}
+      y={height + 5}
+      text-anchor="end"
+      font-size="12"
+      data-more
+    >
+      {hidden} more
+    </text>
   {/if}
 </g>
 

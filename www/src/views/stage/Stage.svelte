@@ -91,6 +91,7 @@ const MAX_LABELS_ON_PHONES = 4;
 const MAX_CLIENTS = 64;
 /** The height of a notice above the caption. */
 const NOTICE_HEIGHT = 34;
+const KEY_LINE_HEIGHT = 12;
 
 let width = $state(0);
 let height = $state(0);
@@ -175,6 +176,14 @@ const fitted = $derived(
       ),
 );
 const arranged = $derived(fitted.layout);
+const hasKeyLine = $derived(
+  arranged.caches.length === 0 &&
+    !shown.trace &&
+    !figure.lag &&
+    Boolean(story.isShown || lessons.key),
+);
+/** Where the lines of text below the cluster begin. */
+const linesTop = $derived(arranged.bottom - (hasKeyLine ? KEY_LINE_HEIGHT : 0));
 const partition = $derived(network?.sides ?? []);
 /**
  * The sides as JSON. They are new objects in each frame, and placing their labels is slow, so the
@@ -188,6 +197,7 @@ const { layout, groupLabels } = $derived.by(() => {
   const sides = untrack(() => partition);
   const room = roomOf(area);
   if (!narrow && !story.isOpen) room.bottom -= NOTICE_HEIGHT;
+  room.bottom = Math.min(room.bottom, linesTop);
   const viewSwitch = viewSwitchOf(area);
   const caches = [...arranged.caches, ...viewSwitch, ...(fitted.place ? [fitted.place.box] : [])];
   const labels = placeGroupLabels(sides, { ...arranged, caches }, room, narrow);
@@ -309,6 +319,7 @@ const placedMessages = $derived(manyMessages ? placeMessages(messages, routeOf, 
 /** The other texts on the stage, which the labels and chips of messages avoid. */
 const textBoxes: readonly Box[] = $derived([
   ...viewSwitchOf(area),
+  { left: 0, right: width, top: linesTop, bottom: height },
   ...(hasModel ? [modelBox(stage.model)] : []),
   ...(fitted.place && (figure.evidence || figure.lag) ? [fitted.place.box] : []),
   ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
@@ -493,10 +504,7 @@ function onkeydown(event: KeyboardEvent): void {
         {/if}
       {/each}
       <ClientLines clients={clientReplies.slice(0, fitted.clientLines)} {stage} />
-      {#if stage.caches.length === 0 &&
-        !shown.trace &&
-        !figure.lag &&
-        (story.isShown || lessons.key)}
+      {#if hasKeyLine}
         <KeyLine {stage} />
       {/if}
       {#if conflict && stage.clientSize === 'card'}
@@ -572,7 +580,7 @@ function onkeydown(event: KeyboardEvent): void {
             keys={keys.shown}
             {room}
             maxRows={layout.cacheRows}
-            hasRoomBelow={!explains && room.bottom + CACHE.footer <= height - inset.bottom}
+            hasRoomBelow={!explains && room.bottom + CACHE.overhang <= stage.bottom}
             {server}
             onfollow={keys.follow}
           />

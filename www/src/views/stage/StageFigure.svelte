@@ -39,7 +39,7 @@ const height = $derived(box.bottom - box.top);
   data-figure
 >
   {#if evidence}
-    <EvidenceCard {evidence} time={figure.time} {isStrip} />
+    <EvidenceCard {evidence} time={undefined} {isStrip} />
   {:else if lag}
     <LagChart {lag} now={session.shown.time} {width} {height} />
   {/if}
