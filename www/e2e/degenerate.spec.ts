@@ -1,9 +1,9 @@
 /** Coordinates stay finite when a distance or a duration is zero. Computed without a page. */
 import { expect, test } from '@playwright/test';
 import { layoutChart } from '../src/drawing/charts';
-import { restingProgress } from '../src/drawing/chips';
 import { pointerTo } from '../src/drawing/figure';
 import { layoutStage } from '../src/drawing/geometry';
+import { progressInOrder } from '../src/drawing/message-stops';
 import { cutOnRoute } from '../src/drawing/partition';
 import type { ChartView, MessageView } from '../src/engine/core';
 
@@ -27,9 +27,10 @@ test('a route that never meets the dividing line is cut in its middle', () => {
 });
 
 test('a message that rests as soon as it is sent has a position before that', () => {
-  const message = { sentAt: 10, arrivesAt: 20 } as MessageView;
+  const view = { id: 1, sentAt: 10, arrivesAt: 20 } as MessageView;
+  const stop = { from: 10, until: 10, state: 'inFlight' } as const;
 
-  expect(restingProgress(message, { from: 10, until: 10 }, 9)).toBe(0);
+  expect(progressInOrder([{ view, stops: [stop] }], 9).get(1)).toBe(0);
 });
 
 test('a chart of a single instant has a valid path', () => {

@@ -2,15 +2,20 @@
 
 mod labels;
 
+pub(super) use labels::{heartbeat_news, label};
+
 use super::explain::cache::{answer_text, command_text, found_text};
 use super::explain::server::{busy_text, staleness_text};
 use super::explain::{count, ends, entries, entry};
-use super::model::{Field, MessageDetail, MessageKind, MessageView};
+use super::model::{
+    Field, ForwardedMessage, MessageDetail, MessageKind, MessageState, MessageView,
+};
 use flotilla_raft::{AppendOutcome, Message, SnapshotOutcome};
 use flotilla_replica::{Consistency, Outcome, RequestBody, Scored};
 use flotilla_sim::internal::{SimEventKind, Step};
-use flotilla_sim::{InFlight, MessageId, Payload, World};
-use labels::{label, query_text};
+use flotilla_sim::{Address, InFlight, LossReason, MessageId, Payload, World};
+use flotilla_types::NodeId;
+use labels::query_text;
 use std::sync::Arc;
 
 pub(super) fn message(world: &World, message: &InFlight, kind: MessageKind) -> MessageView {
@@ -30,17 +35,59 @@ pub(super) fn message(world: &World, message: &InFlight, kind: MessageKind) -> M
     }
 }
 
-/// Returns the labels of the messages that a step has put on the network.
-pub(super) fn new_labels(
-    world: &World,
-    step: &Step,
-) -> impl Iterator<Item = (MessageId, Arc<str>)> {
-    let sent = step.events.iter().filter_map(|event| match event.kind {
+/// Tells whether a message on the network is in flight or blocked. One for a server that is down
+/// travels all the way, and so does one in a recording, which doesn't say where it was lost.
+pub(super) fn state(world: &World, message: &InFlight) -> MessageState {
+    if world.is_replay() {
+        return MessageState::InFlight;
+    }
+    match world.loss_reason(message) {
+        Some(LossReason::Cut | LossReason::Network) => MessageState::Blocked,
+        _ => MessageState::InFlight,
+    }
+}
+
+/// Returns the ids of the blocked messages.
+pub(super) fn blocked(world: &World) -> Vec<u64> {
+    let messages = world.network().in_flight();
+    let blocked = messages.filter(|message| state(world, message) == MessageState::Blocked);
+    blocked.map(|message| message.id.0).collect()
+}
+
+/// Returns the server that sends or receives a message on a client's behalf.
+pub(super) fn forwarder(world: &World, message: &InFlight) -> Option<NodeId> {
+    match &message.payload {
+        Payload::Request(request) => world.server_of_request(request.client, request.id),
+        Payload::Response(response) => world.server_of_request(response.client, response.id),
+        Payload::Peer(_) | Payload::Question(_) | Payload::Advice(_) => None,
+    }
+}
+
+/// Returns the two servers between which a message travels, if a client's server has forwarded it
+/// or receives it. The simulator addresses such a message as the client's own.
+pub(super) fn forwarded(world: &World, message: &InFlight) -> Option<ForwardedMessage> {
+    let server = Address::Node(forwarder(world, message)?);
+    let (from, to) = match message.from {
+        Address::Client(_) => (server, message.to),
+        from => (from, server),
+    };
+    if from == to {
+        return None;
+    }
+    Some(ForwardedMessage {
+        id: message.id.0,
+        from: from.to_string(),
+        to: to.to_string(),
+    })
+}
+
+/// Returns the messages that a step has put on the network, including copies.
+pub(super) fn sent_in<'w>(world: &'w World, step: &Step) -> impl Iterator<Item = &'w InFlight> {
+    step.events.iter().filter_map(|event| match event.kind {
         SimEventKind::Sent { message, .. }
         | SimEventKind::MessageDuplicated { copy: message, .. } => world.network().get(message),
         _ => None,
-    });
-    sent.map(|message| labeled(world, message))
+    })
 }
 
 pub(super) fn labeled(world: &World, message: &InFlight) -> (MessageId, Arc<str>) {

@@ -93,8 +93,8 @@ pub use stage::{
     StageView, ValueState,
 };
 pub use steps::{
-    CarriedSnapshot, NeededEntry, NextExperiment, RecoveryStage, RemovedEntries, SequelView,
-    StepMessage, StepSubject,
+    CarriedSnapshot, MessageState, NeededEntry, NextExperiment, RecoveryStage, RemovedEntries,
+    SequelView, SnapshotChunk, StepMessage, StepSubject,
 };
 pub use story::{LagPoint, LagView, StoryRun, StoryStepView, StoryView};
 pub use summary::{

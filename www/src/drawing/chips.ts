@@ -1,5 +1,5 @@
 /** Chips, which draw the messages of a step with their content: what they say, and where. */
-import type { MessageView, StageView, StepMessage } from '../engine/core';
+import type { StageView, StepMessage } from '../engine/core';
 import { cutTo, widthOf } from './fit';
 import { around, type Box, type Point } from './geometry';
 import { labelTexts } from './labels';
@@ -33,28 +33,11 @@ interface Choice {
 
 /** The sizes of a chip, in pixels. */
 export const CHIP = { line: 22, padding: 8, fontSize: 13, maxText: 150, maxValue: 64 };
-/** The progress at which a step shows its messages. */
-export const MID_LINK = 0.5;
 /** An append with more entries than this shows only their range. */
 const MAX_ENTRY_LINES = 3;
 const MAX_LETTERS = 28;
 /** How much worse it is for a chip to be cut off than to cover something. */
 const OUTSIDE_WEIGHT = 10;
-
-/** The times between which a message rests in the middle of its link. */
-export interface Rest {
-  from: number;
-  until: number;
-}
-
-/** Returns how far a message that rests for a step has come. It never falls as time passes. */
-export function restingProgress(message: MessageView, rest: Rest, time: number): number {
-  if (time < rest.from && time <= message.sentAt) return 0;
-  if (time < rest.from) return (MID_LINK * (time - message.sentAt)) / (rest.from - message.sentAt);
-  if (time <= rest.until) return MID_LINK;
-  const share = (time - rest.until) / Math.max(1, message.arrivesAt - rest.until);
-  return MID_LINK + (1 - MID_LINK) * Math.min(1, share);
-}
 
 const fitted = (text: string, room: number = CHIP.maxText): string =>
   cutTo(withoutPadding(text), room, CHIP.fontSize);
@@ -95,10 +78,17 @@ function entryForms(groups: StepMessage['entries'], stage: StageView | undefined
 }
 
 function snapshotForms(
-  { last, bytes }: NonNullable<StepMessage['snapshot']>,
+  { last, bytes, chunk }: NonNullable<StepMessage['snapshot']>,
   stage: StageView | undefined,
 ): ChipForm[] {
   const title: ChipLine = { lead: `snapshot to ${last}`, text: '' };
+  if (chunk) {
+    const size = formatBytes(chunk.end - chunk.offset);
+    const part = chunk.offset === 0 ? `first ${size}` : `${size} at ${formatBytes(chunk.offset)}`;
+    const line: ChipLine = { text: `${part} of ${formatBytes(bytes)}` };
+    return [[title, line], [line], [{ text: chunk.offset === 0 ? 'first chunk' : 'chunk' }]];
+  }
+
   const withSize = [{ ...title, text: formatBytes(bytes) }];
   const content = stage?.snapshots.find(
     (snapshot) => snapshot.last === last && !snapshot.isForeign,

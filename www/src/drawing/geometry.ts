@@ -477,7 +477,7 @@ export interface Route {
   bend?: Point;
   /** The corners of the line between two sites, which is used instead of `bend`. */
   via?: readonly Point[];
-  /** Where the link is cut, from 0 to 1. Messages are lost at this point. */
+  /** Where a blocked message stops, from 0 to 1. */
   cut?: number;
 }
 
@@ -576,7 +576,7 @@ export const interpolate = (a: Point, b: Point, part: number): Point => ({
   y: a.y + (b.y - a.y) * part,
 });
 
-export const isLost = ({ cut }: Route, progress: number): boolean =>
+export const hasStopped = ({ cut }: Route, progress: number): boolean =>
   cut !== undefined && progress >= cut;
 
 /** Returns a message's position. `progress` is 0 at the start of the route and 1 at its end. */

@@ -1,7 +1,7 @@
 /** Where messages are on the stage, and which one is at a point. */
 import type { MessageView } from '../engine/core';
 import { flightProgress } from './drag';
-import { isLost, type Point, pointOnRoute, type Route } from './geometry';
+import { hasStopped, type Point, pointOnRoute, type Route } from './geometry';
 
 export interface PlacedMessage {
   message: MessageView;
@@ -10,8 +10,8 @@ export interface PlacedMessage {
 }
 
 /**
- * Places the messages at `time`. Leaves out lost messages, and those from or to a client that is
- * not drawn.
+ * Places the messages at `time`. Leaves out those that have stopped at a cut, and those from or to
+ * a client that is not drawn.
  */
 export function placeMessages(
   messages: readonly MessageView[],
@@ -21,7 +21,7 @@ export function placeMessages(
   return messages.flatMap((message) => {
     const route = routeOf(message);
     const progress = flightProgress(time, message.sentAt, message.arrivesAt);
-    if (route === undefined || isLost(route, progress)) return [];
+    if (route === undefined || hasStopped(route, progress)) return [];
     return { message, route, at: pointOnRoute(route, progress) };
   });
 }

@@ -23,8 +23,6 @@ interface RouteContext {
   stage: StageLayout;
   narrow: boolean;
   showsNotes: boolean;
-  /** The directions that are cut, such as `n1>n2`. */
-  cutLinks: ReadonlySet<string>;
   divider: ReturnType<typeof dividingLine>;
   betweenSites: ReturnType<typeof siteLines>;
 }
@@ -41,7 +39,7 @@ function placeOf(address: string, { stage, narrow, showsNotes }: RouteContext): 
 }
 
 function findRoute(from: string, to: string, context: RouteContext): Route | undefined {
-  const { stage, cutLinks, divider, betweenSites } = context;
+  const { stage, betweenSites } = context;
   const a = placeOf(from, context);
   const b = placeOf(to, context);
   // A message to its own sender, which a trace can have, gets no route.
@@ -49,8 +47,7 @@ function findRoute(from: string, to: string, context: RouteContext): Route | und
 
   if (from.startsWith('n') && to.startsWith('n')) {
     const pipe = betweenSites.bends(Number(from.slice(1)), Number(to.slice(1)));
-    const route = pipe ? routeThrough(a, b, pipe) : straightRoute(a, b);
-    return cutLinks.has(`${from}>${to}`) ? { ...route, cut: cutOnRoute(route, divider) } : route;
+    return pipe ? routeThrough(a, b, pipe) : straightRoute(a, b);
   }
 
   const others = stage.nodes.filter((node) => node !== a.at && node !== b.at);
@@ -65,16 +62,18 @@ function findRoute(from: string, to: string, context: RouteContext): Route | und
 }
 
 /**
- * Returns a function that finds a message's route. Routes depend only on the layout and on cuts, so
- * each is computed once.
+ * Returns a function that finds a message's route. That of a blocked message has a `cut`. Routes
+ * depend only on the layout, so each is computed once.
  */
 export function routesIn(
   context: RouteContext,
-): (ends: Pick<MessageView, 'from' | 'to'>) => Route | undefined {
+): (ends: Pick<MessageView, 'from' | 'to'>, isBlocked?: boolean) => Route | undefined {
   const cache = new Map<string, Route | undefined>();
-  return ({ from, to }) => {
+  return ({ from, to }, isBlocked = false) => {
     const key = `${from}>${to}`;
     if (!cache.has(key)) cache.set(key, findRoute(from, to, context));
-    return cache.get(key);
+    const route = cache.get(key);
+    if (route === undefined || !isBlocked) return route;
+    return { ...route, cut: Math.max(0, Math.min(1, cutOnRoute(route, context.divider))) };
   };
 }

@@ -96,9 +96,9 @@ export function readableValue(kind: SettingKind, text: string): string | undefin
 }
 
 /** Returns the color of an answer. Only OK is green, because a value that was read may be stale. */
-export function answerColor({ told, tone }: StageClient): string {
+export function answerColor({ isOk, tone }: StageClient): string {
   if (tone !== 'plain') return `var(--${tone})`;
-  return told === 'OK' ? 'var(--good)' : 'var(--ink)';
+  return isOk ? 'var(--good)' : 'var(--ink)';
 }
 
 /** The first formatter takes long to make, so this one is made while the core downloads. */

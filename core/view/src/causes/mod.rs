@@ -15,7 +15,7 @@ pub(crate) use link::{Hindrance, Link, Reason, SentMessage};
 pub(crate) use open_causes::{OpenCauses, RunObserver};
 
 use super::explain::{actions, causes as words};
-use super::messages::new_labels;
+use super::messages::sent_in;
 use super::model::{
     CauseView, CommitView, EventView, MarkerKind, MessageKind, ReasonView, VoterView, Weight,
     WhyView,
@@ -29,7 +29,6 @@ use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_sim::internal::{Action, Cause, SimEvent, SimEventKind, Step, Timeline};
 use flotilla_sim::{Address, ClientEvent, MessageId, OperationResult, Place, World};
 use flotilla_types::{Index, SmallMap};
-use std::sync::Arc;
 
 /// How many steps one replay keeps. Most causes are close to their effects.
 const REPLAY_STEPS: u64 = 256;
@@ -45,8 +44,8 @@ const MAX_EVENTS: usize = 5;
 struct ReplayedStep {
     step: Step,
     links: Vec<Link>,
-    /// The labels of the messages that the step sent.
-    sent: SmallMap<MessageId, Arc<str>>,
+    /// A few words about each message that the step sent.
+    sent: SmallMap<MessageId, String>,
     commit: Option<CommitView>,
     /// Whether it is an action that was done by hand.
     by_hand: bool,
@@ -116,10 +115,14 @@ impl Reader<'_> {
             self.replayed += number - timeline.checkpoint_before(after + 1);
             timeline.replay_observed(after, number, &mut |world, observer, step| {
                 let links = links(timeline, observer, step);
+                let sent = sent_in(world, step).map(|message| {
+                    let kind = observer.open_causes.kind(message);
+                    (message.id, words::short_message(world, message, kind))
+                });
                 let replayed = ReplayedStep {
                     step: step.clone(),
                     links,
-                    sent: new_labels(world, step).collect(),
+                    sent: sent.collect(),
                     commit: commit(world, step),
                     log_end: log_end(world, step),
                     context: observer.context.clone(),
@@ -301,16 +304,15 @@ fn short(replayed: &ReplayedStep, reasons: &[Reason]) -> String {
     // Skip alerts: they are raised in whichever step notices them, and cause nothing.
     let mut markers = step.events.iter().filter_map(|event| marker(step, event));
     let marker = markers.find(|marker| marker.kind != MarkerKind::Alert);
-    let label = |message: &SentMessage| replayed.sent.get(&message.id).map_or("", |label| &**label);
     let sent = reasons.iter().find_map(|reason| match reason {
-        Reason::Sent(message) | Reason::InFlight(message) => Some((message, label(message))),
+        Reason::Sent(message) | Reason::InFlight(message) => Some(message),
         _ => None,
     });
-    let sent = sent.map(|(message, label)| match &replayed.commit {
+    let sent = sent.and_then(|message| match &replayed.commit {
         Some(commit) if message.kind == MessageKind::Response => {
-            words::committed_and_answered(message, commit.index)
+            Some(words::committed_and_answered(message, commit.index))
         }
-        _ => words::short_message(message, label),
+        _ => replayed.sent.get(&message.id).cloned(),
     });
 
     let command = match &step.cause {

@@ -2,7 +2,7 @@
 
 use super::{Link, Reason, RunObserver, why};
 use crate::Session;
-use crate::messages::new_labels;
+use crate::messages::sent_in;
 use crate::model::{CauseView, ReasonKind, WhyView};
 use crate::session::views;
 use expect_test::expect;
@@ -10,7 +10,7 @@ use flotilla_raft::CommitReason;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_sim::internal::{Action, Cause, Scenario, SimEvent, SimEventKind, Step, Timeline};
-use flotilla_sim::{Address, LossReason, MessageId, Place};
+use flotilla_sim::{Address, LossReason, MessageId, MessageKind, Place};
 use flotilla_types::internal::with_header;
 use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -596,14 +596,45 @@ fn each_cause_is_told_in_a_few_words() {
     .assert_eq(&short.join("\n"));
 }
 
-/// Without its label, a vote would be told as a refusal.
 #[test]
-fn every_message_has_a_label_from_the_start_copies_too() {
+fn a_follower_whose_disk_hangs_is_still_storing() {
+    let (timeline, steps) = run(with_header!(
+        r#"name = "hanging"
+        seed = 856
+        end = "900ms"
+        nodes = 3
+        actions = [
+          { at = "500ms", do = "hang_disk", node = 2 },
+          { at = "510ms", do = "put", client = 1, key = "pet", value = "cat" },
+        ]"#
+    ));
+    let is_from_n2 = |event: &SimEvent| {
+        matches!(
+            event.kind,
+            SimEventKind::Delivered {
+                from: Address::Node(NodeId(2)),
+                kind: MessageKind::AppendResponse,
+                ..
+            }
+        )
+    };
+    let (response, _) = steps
+        .iter()
+        .rfind(|(step, _)| step.events.iter().any(is_from_n2))
+        .expect("n2 responds");
+
+    let why = why(&timeline, (response.number, 0), 1).expect("there is such an event");
+
+    assert_eq!(why.causes[0].short, "n2 told n1 that it is still storing");
+}
+
+#[test]
+fn every_message_is_known_from_the_start_copies_too() {
     let (timeline, steps) = run(ROUGH);
     let mut known = BTreeSet::new();
     let mut copies = 0;
     timeline.replay_observed(0, steps.len() as u64, &mut |world, _, step| {
-        known.extend(new_labels(world, step).map(|(message, _)| message));
+        known.extend(sent_in(world, step).map(|message| message.id));
         for message in world.network().in_flight() {
             copies += u64::from(message.copy_of.is_some());
             assert!(known.contains(&message.id), "{message:?}");

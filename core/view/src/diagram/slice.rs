@@ -3,7 +3,7 @@
 
 use crate::causes::{RunObserver, SentMessage};
 use crate::explain::explain;
-use crate::messages::{labeled, new_labels};
+use crate::messages::{labeled, sent_in};
 use crate::model::{BandRole, MessageKind, Weight};
 use flotilla_raft::Role;
 use flotilla_raft::internal::Event as RaftEvent;
@@ -269,7 +269,8 @@ impl Writer {
             self.slice.arrows.push(arrow);
         }
 
-        self.labels.extend(new_labels(world, step));
+        self.labels
+            .extend(sent_in(world, step).map(|message| labeled(world, message)));
         for (index, event) in step.events.iter().enumerate() {
             self.mark(step, index, event);
         }

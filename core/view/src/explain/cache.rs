@@ -112,6 +112,19 @@ pub(crate) fn told_answer(answer: &Answer) -> (String, Tone) {
     (text, Tone::Plain)
 }
 
+/// The encoded status reply `OK`.
+pub(crate) const OK_REPLY: &[u8] = b"+OK\r\n";
+
+/// Tells whether an answer only confirms its request.
+pub(crate) fn is_ok(answer: &Answer) -> bool {
+    match answer {
+        Answer::Reply(reply) => reply[..] == *OK_REPLY,
+        Answer::Written { .. } | Answer::Batch(_) | Answer::Configured => true,
+        Answer::Series(all) => matches!(&all[..], [only] if is_ok(only)),
+        _ => false,
+    }
+}
+
 pub(crate) fn told_reply(reply: &[u8]) -> (String, Tone) {
     let tone = if reply.starts_with(b"-") {
         Tone::Warn

@@ -1,12 +1,15 @@
 //! How one step led to another, in words.
 
-use super::ms;
 use super::world::a_message;
+use super::{entries, ms};
 use crate::causes::{Hindrance, Reason, SentMessage};
+use crate::messages::label;
 use crate::model::{MessageKind, ReasonKind};
 use flotilla_raft::internal::Event as RaftEvent;
+use flotilla_raft::{AppendOutcome, Message};
 use flotilla_replica::internal::Event as ReplicaEvent;
 use flotilla_sim::internal::{Cause, SimEvent, SimEventKind};
+use flotilla_sim::{InFlight, Payload, World};
 use flotilla_types::{Instant, NodeId};
 
 /// Returns the kind of a causal link, the id of its message if it has one, and the sentence that is
@@ -150,36 +153,37 @@ fn sent(message: &SentMessage) -> String {
     format!("{from} sent {to} {}", a_message(message.kind))
 }
 
-/// Describes a step in a few words by the message that it sent: `n3 stored entry 13`. `label` is
-/// the message's label on the stage, such as `append 13` or `stored 13`. That of a refused vote
-/// begins with `no`.
-pub(crate) fn short_message(message: &SentMessage, label: &str) -> String {
-    let from = message.from;
-    let to = message.to;
-    let granted = !label.starts_with("no ");
-    match message.kind {
-        MessageKind::PreVoteRequest => format!("{from} asked {to} for a pre-vote"),
-        MessageKind::PreVoteResponse if granted => format!("{from} gave {to} a pre-vote"),
-        MessageKind::PreVoteResponse => format!("{from} refused {to} a pre-vote"),
-        MessageKind::VoteRequest => format!("{from} asked {to} for its vote"),
-        MessageKind::VoteResponse if granted => format!("{from} voted for {to}"),
-        MessageKind::VoteResponse => format!("{from} refused {to} its vote"),
-        MessageKind::Append => {
-            let indexes = label.trim_start_matches("append ");
-            let what = if indexes.contains(' ') {
-                "entries"
-            } else {
-                "entry"
-            };
-            format!("{from} sent {what} {indexes}")
+/// Describes a step in a few words by the message that it sent: `n3 stored entry 13`. `kind` tells
+/// the response to a heartbeat from that to an append.
+pub(crate) fn short_message(world: &World, message: &InFlight, kind: MessageKind) -> String {
+    let InFlight { from, to, .. } = message;
+    let by_kind = || format!("{from} sent {}", a_message(kind));
+    let envelope = match &message.payload {
+        Payload::Request(_) => return format!("{from} asked: {}", label(world, message)),
+        Payload::Response(_) => return format!("{from} answered {to}"),
+        Payload::Question(_) | Payload::Advice(_) => return by_kind(),
+        Payload::Peer(envelope) => envelope,
+    };
+
+    match &envelope.message {
+        Message::PreVoteRequest(_) => format!("{from} asked {to} for a pre-vote"),
+        Message::PreVoteResponse(vote) if vote.granted => format!("{from} gave {to} a pre-vote"),
+        Message::PreVoteResponse(_) => format!("{from} refused {to} a pre-vote"),
+        Message::VoteRequest(_) => format!("{from} asked {to} for its vote"),
+        Message::VoteResponse(vote) if vote.granted => format!("{from} voted for {to}"),
+        Message::VoteResponse(_) => format!("{from} refused {to} its vote"),
+        Message::AppendRequest(append) if !append.entries.is_empty() => {
+            let previous = append.previous.index;
+            let last = previous.plus(append.entries.len() as u64);
+            format!("{from} sent {}", entries(previous.next(), last))
         }
-        MessageKind::AppendResponse => match label.strip_prefix("stored ") {
-            Some(index) => format!("{from} stored entry {index}"),
-            None => format!("{from} rejected a message from {to}"),
+        Message::AppendResponse(response) => match response.outcome {
+            AppendOutcome::Accepted { .. } if kind == MessageKind::HeartbeatResponse => by_kind(),
+            AppendOutcome::Accepted { matched } => format!("{from} stored entry {matched}"),
+            AppendOutcome::Storing => format!("{from} told {to} that it is still storing"),
+            AppendOutcome::Rejected(_) => format!("{from} rejected a message from {to}"),
         },
-        MessageKind::Request => format!("{from} asked: {label}"),
-        MessageKind::Response => format!("{from} answered {to}"),
-        kind => format!("{from} sent {}", a_message(kind)),
+        _ => by_kind(),
     }
 }
 
@@ -205,7 +209,7 @@ pub(crate) fn received(event: &SimEvent) -> Option<String> {
 /// Describes the earlier step of a link in a few words.
 pub(crate) fn short(reason: &Reason) -> String {
     match reason {
-        Reason::Sent(message) | Reason::InFlight(message) => short_message(message, ""),
+        Reason::Sent(message) | Reason::InFlight(message) => sent(message),
         Reason::Delayed(message) => format!("message {message} delayed"),
         Reason::DeliveredNow(message) => format!("message {message} delivered early"),
         Reason::Written { node, .. } => format!("{node} started a disk write"),

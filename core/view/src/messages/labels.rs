@@ -6,21 +6,40 @@
 use crate::explain::cache::{found_text, told_answer};
 use crate::explain::ends_at;
 use flotilla_cache::{Command, Operation, Query};
-use flotilla_raft::{AppendOutcome, AppendRequest, Conflict, Message, Raft, SnapshotOutcome};
-use flotilla_replica::{Outcome, Replica, RequestBody};
+use flotilla_raft::{AppendOutcome, AppendRequest, Conflict, Message, SnapshotOutcome};
+use flotilla_replica::{Outcome, RequestBody};
 use flotilla_sim::internal::AsCommand;
 use flotilla_sim::{Address, InFlight, Payload, World};
-use flotilla_types::Term;
+use flotilla_types::{Index, Position, Term};
 
-pub(super) fn label(world: &World, message: &InFlight) -> String {
+/// What a heartbeat does besides resetting its receiver's timer.
+pub(crate) enum HeartbeatNews {
+    /// It follows this entry, which the receiver lacks.
+    Probe(Index),
+    /// It raises the receiver's commit index to this.
+    Commit(Index),
+}
+
+pub(crate) fn heartbeat_news(
+    world: &World,
+    to: Address,
+    heartbeat: &AppendRequest,
+) -> Option<HeartbeatNews> {
+    let Address::Node(to) = to else {
+        return None;
+    };
+    let receiver = world.node(to).replica()?.raft();
+    let Position { term, index } = heartbeat.previous;
+    if index > receiver.commit() && receiver.log().term_at(index) != Some(term) {
+        return Some(HeartbeatNews::Probe(index));
+    }
+    let committed = heartbeat.commit.min(index);
+    (committed > receiver.commit()).then_some(HeartbeatNews::Commit(committed))
+}
+
+pub(crate) fn label(world: &World, message: &InFlight) -> String {
     match &message.payload {
-        Payload::Peer(envelope) => {
-            let receiver = match message.to {
-                Address::Node(id) => world.node(id).replica().map(Replica::raft),
-                _ => None,
-            };
-            peer_label(&envelope.message, receiver)
-        }
+        Payload::Peer(envelope) => peer_label(world, message.to, &envelope.message),
         Payload::Request(request) if world.is_own_read(request) => "anything to pop?".into(),
         Payload::Request(request) => request_label(&request.body),
         Payload::Response(response) => outcome_label(&response.outcome),
@@ -32,7 +51,7 @@ pub(super) fn label(world: &World, message: &InFlight) -> String {
     }
 }
 
-fn peer_label(message: &Message, receiver: Option<&Raft>) -> String {
+fn peer_label(world: &World, to: Address, message: &Message) -> String {
     match message {
         Message::PreVoteRequest(request) => {
             format!("pre-vote? my log {}", ends_at(request.last.index))
@@ -49,7 +68,7 @@ fn peer_label(message: &Message, receiver: Option<&Raft>) -> String {
             let vote = if response.granted { "vote" } else { "no vote" };
             format!("{vote}, term {}", response.term)
         }
-        Message::AppendRequest(request) => append_label(request, receiver),
+        Message::AppendRequest(request) => append_label(world, to, request),
         Message::AppendResponse(response) => match &response.outcome {
             AppendOutcome::Accepted { matched } => format!("stored {matched}"),
             AppendOutcome::Rejected(conflict) => rejection_label(conflict, response.term),
@@ -77,22 +96,19 @@ fn peer_label(message: &Message, receiver: Option<&Raft>) -> String {
     }
 }
 
-/// Labels an append request. A heartbeat has a label only if it does more than reset its receiver's
-/// timer.
-fn append_label(request: &AppendRequest, receiver: Option<&Raft>) -> String {
-    let previous = request.previous;
-    let first = previous.index.next();
-    let last = previous.index.plus(request.entries.len() as u64);
-    let committed = request.commit.min(last);
-    match (request.entries.len(), receiver) {
-        (1, _) => format!("append {last}"),
-        (2, _) => format!("append {first} and {last}"),
-        (3.., _) => format!("append {first} to {last}"),
-        (0, Some(to)) if last > to.commit() && to.log().term_at(last) != Some(previous.term) => {
-            format!("do you have {last}?")
-        }
-        (0, Some(to)) if committed > to.commit() => format!("{committed} is committed"),
-        (0, _) => String::new(),
+/// Labels an append request. A heartbeat has a label only if it has news.
+fn append_label(world: &World, to: Address, request: &AppendRequest) -> String {
+    let first = request.previous.index.next();
+    let last = request.previous.index.plus(request.entries.len() as u64);
+    match request.entries.len() {
+        0 => match heartbeat_news(world, to, request) {
+            Some(HeartbeatNews::Probe(index)) => format!("do you have {index}?"),
+            Some(HeartbeatNews::Commit(index)) => format!("{index} is committed"),
+            None => String::new(),
+        },
+        1 => format!("append {last}"),
+        2 => format!("append {first} and {last}"),
+        _ => format!("append {first} to {last}"),
     }
 }
 

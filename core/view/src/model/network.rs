@@ -16,6 +16,8 @@ border! {
         /// The sides of a partition, sorted by their first servers. Empty unless all links between
         /// the sides fail, and none within a side.
         pub sides: Vec<StageSide>,
+        /// The ids of the messages in flight that are [blocked](super::MessageState::Blocked).
+        pub blocked: Vec<u64>,
     }
 
     #[non_exhaustive]

@@ -144,6 +144,8 @@ border! {
         pub key: Option<KeyName>,
         /// The reply, or what it waits for.
         pub told: String,
+        /// Whether the reply is the status `OK`, and not a value with that text.
+        pub is_ok: bool,
         pub waits: bool,
         pub tone: Tone,
         /// While the client waits: the reply to its previous command, if that came just before.

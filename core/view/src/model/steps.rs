@@ -1,7 +1,7 @@
 //! The playground's data for a walkthrough: the steps that explain what followed from a reader's
 //! action.
 
-use super::{EntriesView, KeyName, MessageView, StoryStepView, border};
+use super::{EntriesView, ForwardedMessage, KeyName, MessageView, StoryStepView, border};
 use serde::Serialize;
 
 border! {
@@ -48,14 +48,39 @@ border! {
         pub view: MessageView,
         pub entries: Vec<EntriesView>,
         pub snapshot: Option<CarriedSnapshot>,
+        pub state: MessageState,
+        pub forwarded: Option<ForwardedMessage>,
     }
 
-    /// The snapshot of which a message carries a piece, or all.
+    /// Where a message is at the moment of its step.
+    #[derive(Copy)]
+    #[non_exhaustive]
+    pub enum MessageState {
+        /// It waits for its sender's disk.
+        Unsent,
+        InFlight,
+        /// Its link will lose it, whether or not it has left yet. The simulator decides that on
+        /// delivery, so healing a cut in time still lets it arrive.
+        Blocked,
+        Lost,
+        Arrived,
+    }
+
+    /// The snapshot that a message carries, whole or in part.
     #[non_exhaustive]
     pub struct CarriedSnapshot {
         /// The last index that it covers.
         pub last: u64,
         pub bytes: u64,
+        /// The part that the message carries, unless it has the whole snapshot.
+        pub chunk: Option<SnapshotChunk>,
+    }
+
+    /// A range of a snapshot's bytes.
+    #[non_exhaustive]
+    pub struct SnapshotChunk {
+        pub offset: u64,
+        pub end: u64,
     }
 
     /// The entry after the end of a follower's log, which the leader's log no longer has.

@@ -328,28 +328,25 @@ fn compare(
     }
 
     let has_data = !files.snapshots.is_empty() || !files.segments.is_empty();
+    // Nothing is called right that any file has wrong, even a file that no difference names.
+    let is_own_server = files.owners().all(|owner| owner.node == identity.node);
+    let is_own_cluster = files
+        .owners()
+        .all(|owner| owner.cluster == identity.cluster);
     let standard_rows = [
-        ("checksums", "right".into()),
-        ("server", identity.node.to_string()),
-        ("cluster", short_name(identity.cluster)),
+        ("checksums", "right".into(), files.is_intact()),
+        ("server", identity.node.to_string(), is_own_server),
+        ("cluster", short_name(identity.cluster), is_own_cluster),
     ];
     let most_severe = &differences[0];
-    // Nothing is called right that any file has wrong, even a file that no difference names.
-    let holds_for_all_files = |what: &str| match what {
-        "server" => files.owners().all(|owner| owner.node == identity.node),
-        "cluster" => files
-            .owners()
-            .all(|owner| owner.cluster == identity.cluster),
-        _ => files.is_intact(),
-    };
-    let matching = standard_rows.into_iter().filter(|(what, _)| {
+    let matching = standard_rows.into_iter().filter(|(what, _, holds)| {
         has_data
-            && holds_for_all_files(what)
+            && *holds
             && differences
                 .iter()
                 .all(|difference| difference.compared.what != *what)
     });
-    let matching = matching.map(|(what, value): (&str, String)| ComparedView {
+    let matching = matching.map(|(what, value, _)| ComparedView {
         what: what.into(),
         found: value.clone(),
         expected: value,
@@ -360,9 +357,8 @@ fn compare(
         .snapshots
         .iter()
         .find(|snapshot| files.is_foreign(snapshot));
-    let is_about_cluster = most_severe.compared.what == "cluster";
     let why = match (most_severe.case, foreign) {
-        (Case::OtherCluster | Case::SnapshotForeign, Some(newest)) if is_about_cluster => {
+        (Case::OtherCluster | Case::SnapshotForeign, Some(newest)) if !is_own_cluster => {
             let last = newest.covers.index;
             format!("Entry {last} of another cluster says nothing about the entries of this one.")
         }

@@ -1,9 +1,9 @@
 //! What the playground draws of the clients' connections.
 
 use super::Session;
-use crate::model::{ConnectionsView, ForwardedMessage};
+use crate::messages::forwarded;
+use crate::model::ConnectionsView;
 use flotilla_sim::internal::Action;
-use flotilla_sim::{Address, InFlight, Payload, World};
 
 impl Session {
     /// Describes the clients' connections at the moment shown.
@@ -36,23 +36,4 @@ impl Session {
         let mut actions = self.timeline.world().current_scenario().actions.iter();
         actions.any(|timed| matches!(timed.action, Action::RunApplication { .. }))
     }
-}
-
-/// Returns the two servers between which a message travels, if a client's server has forwarded it
-/// or receives it. The simulator addresses such a message as the client's own.
-fn forwarded(world: &World, message: &InFlight) -> Option<ForwardedMessage> {
-    let server = |client, id| world.server_of_request(client, id).map(Address::Node);
-    let (from, to) = match &message.payload {
-        Payload::Request(request) => (server(request.client, request.id)?, message.to),
-        Payload::Response(response) => (message.from, server(response.client, response.id)?),
-        _ => return None,
-    };
-    if from == to {
-        return None;
-    }
-    Some(ForwardedMessage {
-        id: message.id.0,
-        from: from.to_string(),
-        to: to.to_string(),
-    })
 }

@@ -12,7 +12,7 @@ pub(crate) mod network;
 pub(crate) mod partition;
 mod recent;
 
-use crate::explain::cache::{command_text, told};
+use crate::explain::cache::{command_text, is_ok, told};
 use crate::explain::membership::on_hold;
 use crate::explain::requests::short;
 use crate::key::{Key, requests};
@@ -21,7 +21,7 @@ use flotilla_cache::Operation;
 use flotilla_cache::internal::{LogCommand, StampedCommand};
 use flotilla_raft::{Entry, Membership, Payload};
 use flotilla_sim::internal::AsCommand;
-use flotilla_sim::{Client, Operation as Request, World};
+use flotilla_sim::{Client, Operation as Request, OperationResult, World};
 use flotilla_types::{Index, NodeId, SmallMap};
 pub(crate) use recent::Recent;
 
@@ -294,6 +294,9 @@ pub(crate) fn client(client: &Client, target: NodeId) -> StageClient {
         }
     } else {
         (view.told, view.tone) = reply.unwrap_or_default();
+        if let Some(OperationResult::Applied { answer, .. }) = last.map(|last| &last.result) {
+            view.is_ok = is_ok(answer);
+        }
     }
     view
 }

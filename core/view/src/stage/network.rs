@@ -51,6 +51,7 @@ pub(crate) fn view(world: &World, now: Instant) -> StageNetwork {
         usual: values(&usual),
         sites: sites.iter().map(labeled).collect(),
         sides,
+        blocked: crate::messages::blocked(world),
     }
 }
 

@@ -141,6 +141,23 @@ fn start(moment: &Moment, server: NodeId) -> Option<Fact> {
     })
 }
 
+/// Says why a server's cache lags behind its own log, if `headline` completes its start.
+pub(super) fn awaited_commit(moment: &Moment, headline: &Fact) -> Option<Fact> {
+    let (Fact::Restarts { server, .. }
+    | Fact::Recovers {
+        server, stage: 2, ..
+    }) = *headline
+    else {
+        return None;
+    };
+    let replica = moment.replica(server)?;
+    let entries = Entries {
+        first: replica.raft().commit().max(replica.applied().index).next(),
+        last: replica.raft().log().last().index,
+    };
+    (entries.first <= entries.last).then_some(Fact::AwaitsCommit { server, entries })
+}
+
 /// Returns a note for each stage of a recovery, if a server starts with an unusual disk at this
 /// moment.
 pub(super) fn recovery_stages(moment: &Moment) -> Vec<Note> {

@@ -55,6 +55,12 @@ pub enum Fact {
         term: Term,
         last: Index,
     },
+    /// A server's log ends with these entries, which it has not applied because it doesn't know
+    /// them to be committed.
+    AwaitsCommit {
+        server: NodeId,
+        entries: Entries,
+    },
     /// One of the three stages in which a starting server deals with an unusual disk: it reads,
     /// compares and decides. `recovery/` words them from the disk and the recovery's report.
     Recovers {
@@ -167,6 +173,11 @@ pub enum Fact {
     /// The first piece of a snapshot leaves the leader, for a follower that can receive it.
     SendsSnapshot {
         message: Message,
+    },
+    /// The follower installs a snapshot this much later.
+    TransferTakes {
+        follower: NodeId,
+        took: Duration,
     },
     /// The entry after the end of a follower's log is no longer in the leader's log.
     Needs {
@@ -509,6 +520,7 @@ pub enum Content {
         covers: Index,
         offset: u64,
         end: u64,
+        total: u64,
     },
     /// A client's request, by its number.
     Request(u64),

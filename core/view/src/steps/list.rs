@@ -2,17 +2,18 @@
 //! moment are joined, consecutive similar notes share a step, and a repetition is only counted. A
 //! moment is one step of the simulator.
 
-use super::fact::{Claim, Fact};
+use super::fact::{Claim, CommitCause, Content, Fact};
 use super::note::{Note, Rank};
-use super::subject::Announced;
+use super::subject::{Announced, Arrivals};
 use super::words::{Words, paragraph};
 use super::{Moment, events, reaction_time};
 use crate::explain::list;
-use crate::model::{EventView, Evidence, StepSubject, StoryStepView};
+use crate::messages;
+use crate::model::{EventView, Evidence, MessageState, StepSubject, StoryStepView};
 use crate::session::{evidence_at, views};
 use core::cmp::Reverse;
-use flotilla_sim::StoryStep;
-use flotilla_types::{Duration, Instant};
+use flotilla_sim::{Address, InFlight, StoryStep};
+use flotilla_types::{Duration, Index, Instant, NodeId};
 
 /// How long a topic is remembered, in multiples of `reaction_time`. After that, it counts as new
 /// again.
@@ -50,6 +51,7 @@ pub(super) struct StepList {
     /// The steps, in the order of their ids.
     steps: Vec<ChosenStep>,
     topics: Vec<SeenTopic>,
+    arrivals: Arrivals,
 }
 
 /// A topic that has its step already.
@@ -79,6 +81,13 @@ impl StepList {
     /// Adds the notes of one moment. Of those that stand alone, an action's stages and a
     /// message's arrival come before the step that joins the others, and the rest after it.
     pub fn add(&mut self, moment: &Moment, notes: Vec<Note>) {
+        self.arrivals.observe(moment);
+        for note in &notes {
+            if let Fact::Installs { follower, covers } = note.headline {
+                self.add_transfer_time(follower, covers, moment.step.time);
+            }
+        }
+
         let (alone, others): (Vec<_>, Vec<_>) =
             notes.into_iter().partition(|note| note.stands_alone);
         let is_cause = |note: &Note| {
@@ -122,16 +131,76 @@ impl StepList {
             step.evidence = evidence_at(moment.earlier.clone(), event);
         }
         step.data.add_removed(moment.earlier, moment.step);
+        self.add_round_trip(moment, &mut step);
 
         let raft = &moment.world.current_scenario().server.raft;
         let is_similar = |last: &mut ChosenStep| {
             step.id.time.since(last.id.time) < raft.election_timeout_min && step.resembles(last)
         };
-        if let Some(last) = self.steps.pop_if(is_similar) {
+        if let Some(mut last) = self.steps.pop_if(is_similar) {
+            last.data.update_messages(moment.world, &self.arrivals);
             step.absorb(last);
         }
         step.id = StepId::after(&self.steps, step.id.time);
         self.steps.push(step);
+    }
+
+    /// Adds the messages that have led to a request's stage: the acknowledgments to a commit, and
+    /// the reply to an answer. An append gets the request only if no step has shown it leaving.
+    fn add_round_trip(&self, moment: &Moment, step: &mut ChosenStep) {
+        let is_shown = |sent: &InFlight| {
+            let mut shown = self.steps.iter().flat_map(|step| &step.data.messages);
+            shown.any(|message| message.view.id == sent.id.0)
+        };
+        let arrival = |client| {
+            self.arrivals
+                .of_client(Address::Client(client), moment.step.time)
+        };
+
+        let arrived = match &step.note.headline {
+            Fact::Appends { request, .. } => arrival(request.client).filter(|sent| !is_shown(sent)),
+            Fact::GetsAnswer { request, .. } => arrival(request.client),
+            Fact::Commits {
+                leader,
+                entry,
+                why: CommitCause::Counted(count),
+                ..
+            } => {
+                step.awaited =
+                    step.data
+                        .add_replication(moment, &self.arrivals, *leader, *entry, count);
+                None
+            }
+            _ => None,
+        };
+        if let Some(sent) = arrived {
+            step.data
+                .add_message(moment.world, sent, MessageState::Arrived);
+        }
+    }
+
+    /// Adds the duration of a transfer that ends `now` to the step that has sent its first chunk. A
+    /// snapshot that fits into one message needs none.
+    fn add_transfer_time(&mut self, follower: NodeId, covers: Index, now: Instant) {
+        for step in self.steps.iter_mut().rev() {
+            if let Fact::SendsSnapshot { message } = step.note.headline
+                && let Content::Snapshot {
+                    covers: sent,
+                    end,
+                    total,
+                    ..
+                } = message.content
+                && message.to == Address::Node(follower)
+            {
+                if sent == covers && end < total {
+                    let took = now.since(step.id.time);
+                    step.note
+                        .details
+                        .insert(0, Fact::TransferTakes { follower, took });
+                }
+                return;
+            }
+        }
     }
 
     /// Counts a note that repeats a recent topic. Returns false if the topic is new, and remembers
@@ -225,21 +294,30 @@ fn step_of<'a>(steps: &'a mut [ChosenStep], seen: &SeenTopic) -> Option<&'a mut 
 
 /// Joins the notes of one moment. The highest in rank keeps its text, and mentions the other
 /// important ones. What an injected bug does is always important, because it breaks the rule that
-/// the step teaches.
-fn joined(mut notes: Vec<Note>) -> Option<Note> {
+/// the step teaches. Sending a follower what it has missed keeps a note of its own, or the data would
+/// seem to come from nowhere.
+fn joined(mut notes: Vec<Note>) -> Vec<Note> {
     notes.sort_by_key(|note| Reverse(note.rank));
-    notes.into_iter().reduce(|mut first, other| {
+    let mut transfers = Vec::new();
+    let first = notes.into_iter().reduce(|mut first, other| {
         if other.headline == first.headline {
             return first;
         }
-        if events::is_deviation(&other.headline) && first.rank != Rank::Action {
+        let is_transfer = matches!(
+            other.headline,
+            Fact::SendsSnapshot { .. } | Fact::SendsMissing { .. }
+        );
+        if is_transfer && other.headline.message() != first.headline.message() {
+            transfers.push(other);
+        } else if events::is_deviation(&other.headline) && first.rank != Rank::Action {
             first.details.push(other.headline);
         } else if other.rank > Rank::Usual {
             first.may_end |= other.may_end;
             first.mentions.push(other.headline);
         }
         first
-    })
+    });
+    first.into_iter().chain(transfers).collect()
 }
 
 impl ChosenStep {
@@ -252,13 +330,15 @@ impl ChosenStep {
             event.caption = format!("{}.", note.headline.words().title);
         }
 
-        // A message that has just been dropped or delivered is only in the earlier state.
         let mut data = StepSubject::default();
         let facts = [&note.headline].into_iter().chain(&note.details);
         for message in facts.filter_map(Fact::message) {
-            let mut worlds = [moment.world, moment.earlier].into_iter();
-            if let Some(sent) = worlds.find_map(|world| world.network().get(message.id)) {
+            if let Some(sent) = moment.world.network().get(message.id) {
                 data.add_sent(moment.world, sent);
+            } else if moment.loses(message.id)
+                && let Some(sent) = moment.earlier.network().get(message.id)
+            {
+                data.add_message(moment.world, sent, MessageState::Lost);
             }
         }
 
@@ -288,7 +368,11 @@ impl ChosenStep {
         self.awaited.retain(|announced| {
             let mut has_left = false;
             for sent in moment.sent().filter(|sent| announced.includes(sent)) {
-                self.data.add_sent(moment.world, sent);
+                let state = match messages::state(moment.world, sent) {
+                    MessageState::InFlight if sent.sent_at > self.id.time => MessageState::Unsent,
+                    state => state,
+                };
+                self.data.add_message(moment.world, sent, state);
                 has_left = true;
             }
             !has_left && announced.may_wait()

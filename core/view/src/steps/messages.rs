@@ -87,6 +87,7 @@ impl Content {
                 covers: piece.covers.index,
                 offset: piece.offset,
                 end: piece.offset + piece.data.len() as u64,
+                total: piece.total,
             },
             // A piece without data is the heartbeat for a follower that gets a snapshot.
             RaftMessage::SnapshotRequest(_) => Content::Other(MessageKind::Heartbeat),

@@ -168,6 +168,10 @@ impl Chooser {
         if self.followed.has_stages {
             replace_start(&mut notes, actions::recovery_stages(&moment));
         }
+        for note in &mut notes {
+            note.details
+                .splice(..0, actions::awaited_commit(&moment, &note.headline));
+        }
         self.watched.follow(&moment, &mut notes);
         self.steps.add(&moment, notes);
 

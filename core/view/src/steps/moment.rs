@@ -5,7 +5,7 @@ use super::fact::{Count, Fact, ServerState};
 use crate::causes::{Reason, RunObserver};
 use flotilla_replica::{Replica, RoleKind};
 use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
-use flotilla_sim::{InFlight, Node, World};
+use flotilla_sim::{InFlight, MessageId, Node, World};
 use flotilla_types::{Index, NodeId, Position, Term};
 
 pub(super) struct Moment<'a> {
@@ -97,6 +97,14 @@ impl Moment<'_> {
                 SimEventKind::Sent { message, .. } => self.world.network().get(message),
                 _ => None,
             })
+    }
+
+    /// Tells whether a message is lost at this moment.
+    pub fn loses(&self, id: MessageId) -> bool {
+        self.step.events.iter().any(|event| match event.kind {
+            SimEventKind::MessageLost { message, .. } => message == id,
+            _ => false,
+        })
     }
 
     /// Returns what a server is, or believes. Returns `None` if a recording lacks it.

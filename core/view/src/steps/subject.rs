@@ -1,10 +1,13 @@
 //! Says what a step is about, so that the drawing can show it. This file reads a generated step's
 //! facts, `written.rs` reads a story's words, and `data.rs` adds what moves in either.
+//! `round_trip.rs` adds the messages that have led to a request's step.
 
 mod data;
+mod round_trip;
 mod written;
 
 pub(super) use data::Announced;
+pub(super) use round_trip::Arrivals;
 pub(crate) use written::Scene;
 
 use super::fact::{
@@ -84,6 +87,10 @@ impl StepSubject {
 
             Fact::Is { server, .. }
             | Fact::Crashes { server, .. }
+            | Fact::AwaitsCommit { server, .. }
+            | Fact::TransferTakes {
+                follower: server, ..
+            }
             | Fact::TimesOut { server, .. }
             | Fact::Campaigns { server, .. }
             | Fact::Compacts { server, .. }
@@ -256,7 +263,9 @@ impl StepSubject {
         match &event.kind {
             SimEventKind::Replica(Event::SnapshotTaken { covers, .. }) => self.entry(covers.index),
             SimEventKind::Replica(Event::Raft(raft)) => match raft {
-                RaftEvent::MembershipCommitted { index, .. } => self.entry(*index),
+                RaftEvent::MembershipCommitted {
+                    index, membership, ..
+                } => self.servers(&membership.members()).entry(*index),
                 RaftEvent::IncarnationHeard { from: address, .. }
                 | RaftEvent::VoteRestored { address, .. } => self.server(address.node),
                 _ => self,

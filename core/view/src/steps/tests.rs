@@ -66,6 +66,32 @@ fn only_a_request_of_the_visitor_keeps_the_steps_open_for_the_next_action() {
 }
 
 #[test]
+fn a_change_of_the_voters_is_about_all_of_them() {
+    let steps = idle().act("'add_server'").steps().steps;
+
+    let change = &steps[steps.len() - 2];
+    assert_eq!(change.step.title, "The voters are now n1, n2, n3 and n4");
+    assert_eq!(
+        change.subject.as_ref().expect("a subject").servers,
+        [1, 2, 3, 4]
+    );
+}
+
+#[test]
+fn a_value_that_reads_ok_confirms_nothing() {
+    let mut visitor = idle();
+    for (action, is_ok) in [
+        ("'put', client = 2, key = 'a', value = 'OK'", true),
+        ("'get', client = 2, key = 'a'", false),
+        ("'send', client = 2, lines = ['SET a OK']", true),
+        ("'send', client = 2, lines = ['GET a']", false),
+    ] {
+        let stage = visitor.act(action).wait(200).session.stage();
+        assert_eq!(stage.clients[1].is_ok, is_ok, "{action}");
+    }
+}
+
+#[test]
 fn an_exercise_has_no_steps_before_its_questions_are_answered() {
     let text = include_str!("../../../../www/src/state/exercises/files/predict-a-partition.toml");
     let mut session = Session::parse(text).expect("an exercise");

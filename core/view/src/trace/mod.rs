@@ -215,7 +215,9 @@ impl TraceSession {
 
     #[must_use]
     pub fn stage(&self) -> StageView {
-        screen::stage(&self.run, self.step(), &self.network.cuts_at(self.time))
+        let cuts = self.network.cuts_at(self.time);
+        let blocked = self.network.blocked(&self.run, self.time);
+        screen::stage(&self.run, self.step(), &cuts, blocked)
     }
 
     pub fn changed_logs(&mut self) -> Option<&LogsView> {

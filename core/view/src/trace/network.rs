@@ -66,16 +66,23 @@ impl Network {
     }
 
     pub fn cuts_at(&self, time: u64) -> Vec<CutView> {
-        let is_cut = |spans: &[Range<u64>]| {
-            let next = spans.get(spans.partition_point(|span| span.end <= time));
-            next.is_some_and(|span| span.contains(&time))
-        };
-        let links = self.cuts.iter().filter(|(_, spans)| is_cut(spans));
+        let links = self.cuts.iter().filter(|(_, spans)| includes(spans, time));
         let view = |(from, to): (usize, usize)| CutView {
             from: from as u32 + 1,
             to: to as u32 + 1,
         };
         links.map(|(link, _)| view(*link)).collect()
+    }
+
+    /// Returns the ids of the messages in flight whose link is cut, and that no step receives.
+    pub fn blocked(&self, run: &Run, time: u64) -> Vec<u64> {
+        let is_blocked = |(flight, message): (&Flight, &Message)| {
+            let spans = self.cuts.get(&(message.from, message.to));
+            flight.received.is_none() && spans.is_some_and(|spans| includes(spans, time))
+        };
+        let mut ids = self.in_flight(time);
+        ids.retain(|id| self.flight(run, *id).is_some_and(is_blocked));
+        ids
     }
 
     fn flight<'a>(&'a self, run: &'a Run, id: u64) -> Option<(&'a Flight, &'a Message)> {
@@ -126,6 +133,12 @@ impl Network {
             fields: Vec::from_iter(body),
         })
     }
+}
+
+/// Tells whether one of the sorted `spans` contains `time`.
+fn includes(spans: &[Range<u64>], time: u64) -> bool {
+    let next = spans.get(spans.partition_point(|span| span.end <= time));
+    next.is_some_and(|span| span.contains(&time))
 }
 
 /// Builds the flights of all messages. Nothing tells what became of a message without an id, so it

@@ -112,7 +112,7 @@ fn servers(run: &Run, step: usize) -> impl Iterator<Item = &Server> {
     (0..run.names().len()).map(move |node| run.trace.before(node, step))
 }
 
-pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
+pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView], blocked: Vec<u64>) -> StageView {
     // In a faulty Raft, logs can have different commands at one index and term. Such an entry
     // becomes `None`, and is drawn without a command.
     let mut commands: BTreeMap<(u64, u64), Option<String>> = BTreeMap::new();
@@ -160,6 +160,7 @@ pub(super) fn stage(run: &Run, step: usize, cuts: &[CutView]) -> StageView {
             sites: Vec::new(),
             links: Vec::new(),
             usual: LinkValues::default(),
+            blocked,
             // Only cuts break a trace's links. The time matters only for leader stickiness, which a
             // trace doesn't report.
             sides: partition::sides(voters, cuts, |_, _| false, Instant::ZERO),

@@ -54,14 +54,14 @@ const hintOf = (metric: string): string | undefined =>
   metrics.find((row) => row.name === metric)?.hint;
 const timeLeft = (until = 0): string | undefined =>
   until > shown.time ? formatDuration(until - shown.time) : undefined;
-/** The numbers on the card, each as its name, value and explanation. */
+/** The numbers on the card, each as its name, value, explanation and whether it shows a bug. */
 const numbers = $derived(
   (
     [
       ['Last entry', node.last, hintOf('Last entry')],
       ['Stored', node.durable, hintOf('Stored')],
       ['Committed', node.commit, hintOf('Committed')],
-      ['Applied', node.applied, hintOf('Applied')],
+      ['Applied', node.applied, hintOf('Applied'), node.applied > node.commit],
       node.lease
         ? ['Lease', timeLeft(node.lease.until) ?? 'ended', hintOf('Lease left')]
         : [
@@ -212,9 +212,9 @@ const rows = $derived(
       {/if}
       {#if up}
         <dl class="numbers">
-          {#each numbers as [name, value, hint] (name)}
+          {#each numbers as [name, value, hint, isWrong] (name)}
             <div data-tip={hint}>
-              <dd class:bad={name === 'Applied' && node.applied > node.commit}>{value}</dd>
+              <dd class:bad={isWrong}>{value}</dd>
               <dt>{name}</dt>
             </div>
           {/each}

@@ -1,6 +1,7 @@
 /** What the current step is about. The stage and the logs show that, and mute the rest. */
 import { untrack } from 'svelte';
-import { type Rest, restingProgress } from '../../drawing/chips';
+import { isHeartbeat } from '../../drawing/kinds';
+import { type Journey, progressInOrder, RESTS_AT } from '../../drawing/message-stops';
 import type {
   KeyName,
   MessageView,
@@ -14,47 +15,51 @@ import type { Story } from './story.svelte';
 
 /** A message that is drawn with its content. */
 export interface Chip extends StepMessage {
-  /** An `unsent` message leaves after the moment shown, as a vote that waits for a disk. */
-  state: 'unsent' | 'inFlight' | 'lost';
+  /** How far it has come, from 0 to 1. */
   progress: number;
-  /** Whether its step has no time in which it could travel to the middle of its link. */
+  /** Its progress at its step. */
+  restsAt: number;
+  /** Whether its step has no time in which it could travel there. */
   startsAtRest: boolean;
 }
 
-interface RestingMessage extends Rest {
-  message: StepMessage;
-}
+type StepJourney = StepMessage & Journey;
 
 const isSameKey = (a: KeyName, b: KeyName): boolean =>
   a.name === b.name && a.database === b.database;
 
-/** Returns the messages of a step that have not arrived by its moment, one for each link. */
+/** Returns the messages of a step, one for each link. */
 function messagesOf(step: StoryStepView | undefined): StepMessage[] {
   const byLink = new Map<string, StepMessage>();
   for (const message of step?.subject?.messages ?? []) {
-    const { from, to, arrivesAt } = message.view;
+    const { from, to } = message.forwarded ?? message.view;
     const link = [from, to].sort().join();
-    if (arrivesAt > (step?.time ?? 0) && !byLink.has(link)) byLink.set(link, message);
+    if (!byLink.has(link)) byLink.set(link, message);
   }
   return [...byLink.values()];
 }
 
-/** Lets each message rest from the first step that shows it until the last. */
-function restsOf(steps: readonly StoryStepView[]): Map<number, RestingMessage> {
-  const rests = new Map<number, RestingMessage>();
+/** Gives each message a stop at every step that shows it. */
+function journeysOf(steps: readonly StoryStepView[]): Map<number, StepJourney> {
+  const journeys = new Map<number, StepJourney>();
   for (const step of steps) {
     const time = step.time ?? 0;
     for (const message of messagesOf(step)) {
-      const { id, sentAt } = message.view;
-      rests.set(id, { message, from: rests.get(id)?.from ?? time, until: Math.max(time, sentAt) });
+      const { id, sentAt, arrivesAt } = message.view;
+      const stop = {
+        from: Math.min(time, arrivesAt),
+        until: Math.max(time, sentAt),
+        state: message.state,
+      };
+      journeys.set(id, { ...message, stops: [...(journeys.get(id)?.stops ?? []), stop] });
     }
   }
-  return rests;
+  return journeys;
 }
 
 export class Subject {
-  /** The resting messages by id. They outlast their steps, so that none moves back on Play. */
-  #rests: ReadonlyMap<number, RestingMessage> = $state.raw(new Map());
+  /** The messages of all steps by id. They outlast their steps, so that none moves back on Play. */
+  #journeys: ReadonlyMap<number, StepJourney> = $state.raw(new Map());
 
   /** The subject of the step that is shown or approached. The steps of a trace have only marks. */
   readonly named: StepSubject | undefined = $derived.by(
@@ -75,25 +80,60 @@ export class Subject {
       this.marks.flatMap((mark) => (mark.startsWith('entry ') ? Number(mark.split(' ')[1]) : [])),
   );
 
+  readonly #blocked: ReadonlySet<number> = $derived.by(
+    () => new Set(this.shown.stage?.network.blocked),
+  );
+  /**
+   * The steps' messages that can be drawn now: those on the network, in their present state, and
+   * those that a step shows before they leave or after their end.
+   */
+  readonly #visible: readonly StepJourney[] = $derived.by(() => {
+    const { messages, time } = this.shown;
+    return [...this.#journeys].flatMap(([id, journey]): StepJourney | [] => {
+      const view = messages.find((message) => message.id === id);
+      if (view) return { ...journey, view, state: this.#blocked.has(id) ? 'blocked' : 'inFlight' };
+      const stop = journey.stops.find(({ from, until }) => from <= time && time <= until);
+      return stop ? { ...journey, state: stop.state } : [];
+    });
+  });
+  /** The progress of each message by id. It is empty while no step affects any. */
+  readonly #progress: ReadonlyMap<number, number> = $derived.by(() => {
+    if (this.#visible.length === 0) return new Map();
+    const { messages, time } = this.shown;
+    const others = messages.filter(({ id }) => !this.#journeys.has(id));
+    return progressInOrder(
+      [...this.#visible, ...others.map((view) => ({ view, stops: [] }))],
+      time,
+    );
+  });
+
   /** The messages of the current step, and on the way to it those of earlier steps too. */
   readonly chips: readonly Chip[] = $derived.by(() => {
     const { isOpen, drawn, present, current } = this.story;
-    if (drawn !== present) return [...this.#rests.keys()].flatMap((id) => this.#chipOf(id) ?? []);
-    const step = present ?? (isOpen ? current : undefined);
-    return messagesOf(step).flatMap(({ view }) => this.#chipOf(view.id) ?? []);
+    const ids = messagesOf(present ?? (isOpen ? current : undefined)).map(({ view }) => view.id);
+    return this.#visible
+      .filter(({ view }) => drawn !== present || ids.includes(view.id))
+      .map((journey) => this.#chipOf(journey));
   });
 
-  /** The messages without a chip. One that has rested is dated back, to go on from that place. */
+  /**
+   * The messages without a chip, but no heartbeats at a step's moment. The stage places them by
+   * their times, so each gets the `sentAt` that corresponds to its progress.
+   */
   readonly otherMessages: readonly MessageView[] = $derived.by(() => {
-    const { messages, time } = this.shown;
-    if (this.#rests.size === 0) return messages;
-    const others = messages.filter(({ id }) => this.chips.every(({ view }) => view.id !== id));
-    return others.map((message) => {
-      const rest = this.#rests.get(message.id);
-      if (rest?.message.view.sentAt !== message.sentAt || time >= message.arrivesAt) return message;
-      const flight = (message.arrivesAt - time) / (1 - restingProgress(message, rest, time));
-      return { ...message, sentAt: message.arrivesAt - flight };
-    });
+    const { messages, time, message: selected } = this.shown;
+    const isLeftOut = ({ id, kind }: MessageView): boolean =>
+      this.chips.some(({ view }) => view.id === id) ||
+      (this.reached !== undefined && isHeartbeat(kind) && id !== selected?.view.id);
+
+    return messages
+      .filter((message) => !isLeftOut(message))
+      .map((message) => {
+        const progress = this.#progress.get(message.id) ?? 1;
+        if (progress === 1) return message;
+        const flight = (message.arrivesAt - time) / (1 - progress);
+        return { ...message, sentAt: message.arrivesAt - flight };
+      });
   });
 
   constructor(
@@ -102,27 +142,38 @@ export class Subject {
   ) {
     $effect.pre(() => {
       const steps = [...story.openSteps, ...(story.single ? [story.single] : [])];
-      const inFlight = untrack(() => shown.messages.map(({ id }) => id));
-      const earlier = untrack(() => [...this.#rests]).filter(([id]) => inFlight.includes(id));
-      this.#rests = new Map([...earlier, ...restsOf(steps)]);
+      this.#journeys = new Map([...untrack(() => this.#begunJourneys()), ...journeysOf(steps)]);
     });
   }
 
-  #chipOf(id: number): Chip | undefined {
+  /** Returns the journeys of the messages in flight, without the stops that are still ahead. */
+  #begunJourneys(): [number, StepJourney][] {
     const { messages, time } = this.shown;
-    const rest = this.#rests.get(id);
-    if (rest === undefined) return undefined;
+    return messages.flatMap(({ id, sentAt }): [number, StepJourney][] => {
+      const journey = this.#journeys.get(id);
+      // On another branch, the same id can name another message.
+      if (journey?.view.sentAt !== sentAt) return [];
+      const stops = journey.stops.filter(({ from }) => from <= time);
+      return stops.length > 0 ? [[id, { ...journey, stops }]] : [];
+    });
+  }
 
-    const inFlight = messages.find((message) => message.id === id);
-    if (inFlight === undefined && (time < rest.from || time > rest.until)) return undefined;
-    const view = inFlight ?? rest.message.view;
-    const absence = time < view.sentAt ? 'unsent' : 'lost';
+  #chipOf({ stops, ...message }: StepJourney): Chip {
+    const { view, forwarded } = message;
+    const stop = stops.find(({ until }) => this.shown.time <= until) ?? stops.at(-1);
     return {
-      ...rest.message,
-      state: inFlight ? 'inFlight' : absence,
-      progress: restingProgress(view, rest, time),
-      startsAtRest: rest.from <= view.sentAt,
+      ...message,
+      view: { ...view, ...forwarded },
+      progress: this.#progress.get(view.id) ?? 0,
+      restsAt: RESTS_AT[(stop ?? message).state],
+      startsAtRest: stop !== undefined && stop.from <= view.sentAt,
     };
+  }
+
+  /** Tells whether the core says that a message can't get through its link. */
+  isBlocked(id: number): boolean {
+    const chip = this.chips.find(({ view }) => view.id === id);
+    return chip ? chip.state === 'blocked' : this.#blocked.has(id);
   }
 
   /** Tells whether a server is muted. A step that names none is about the whole cluster. */

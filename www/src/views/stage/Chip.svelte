@@ -3,10 +3,9 @@
 import { untrack } from 'svelte';
 import { cubicOut } from 'svelte/easing';
 import { prefersReducedMotion, Tween } from 'svelte/motion';
-import { CHIP, type ChipShape, MID_LINK } from '../../drawing/chips';
+import { CHIP, type ChipShape } from '../../drawing/chips';
 import {
   directionOnRoute,
-  isLost,
   type Point,
   pointOnRoute,
   type Route,
@@ -30,10 +29,12 @@ const ARROW_STEP = 0.01;
 const TIPS: Record<Chip['state'], string> = {
   unsent: 'It has not left yet. Click to drop or delay it',
   inFlight: 'Click to drop or delay it',
+  blocked: "It can't get through",
   lost: 'It is lost',
+  arrived: 'It has arrived',
 };
 
-const departs = untrack(() => chip.startsAtRest && chip.progress === MID_LINK);
+const departs = untrack(() => chip.startsAtRest && chip.progress === chip.restsAt);
 const departure = new Tween(departs && !prefersReducedMotion.current ? 0 : 1, {
   duration: DEPARTURE_TIME,
   easing: cubicOut,
@@ -44,7 +45,7 @@ const { view } = $derived(chip);
 const { lines, width, height, shift } = $derived(shape);
 const progress = $derived(chip.progress * departure.current);
 const at = $derived(pointOnRoute(route, progress));
-const lost = $derived(chip.state === 'lost' || isLost(route, progress));
+const lost = $derived(chip.state === 'lost');
 /** The transform of the arrow, which stands where the link leaves the chip. */
 const arrow = $derived.by((): string => {
   const uncut: Route = { ...route, cut: 1 };

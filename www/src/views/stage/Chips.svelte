@@ -1,6 +1,6 @@
 <script lang="ts">
 /** The messages that a step is about, each as a chip on its highlighted link. */
-import { chipForms, MID_LINK, shapeChips } from '../../drawing/chips';
+import { chipForms, shapeChips } from '../../drawing/chips';
 import {
   around,
   type Box,
@@ -48,7 +48,7 @@ const obstacles = $derived.by((): Box[] => {
 const shapes = $derived.by(() => {
   const chips = routed.map(({ chip, route }) => ({
     id: chip.view.id,
-    at: pointOnRoute(route, MID_LINK),
+    at: pointOnRoute(route, chip.restsAt),
     forms: chipForms(chip, session.shown.stage).filter((lines) => !narrow || lines.length === 1),
   }));
   return shapeChips(chips, obstacles, stage);

@@ -2,7 +2,7 @@
 import { flightProgress } from '../../drawing/drag';
 import {
   directionOnRoute,
-  isLost,
+  hasStopped,
   pointOnRoute,
   type Route,
   type StageLayout,
@@ -33,7 +33,7 @@ let { message, nameOf, route, time, selected, muted, readable, stage }: Props = 
 
 const look = $derived(MESSAGE_SHAPES[message.kind]);
 const progress = $derived(flightProgress(time, message.sentAt, message.arrivesAt));
-const lost = $derived(isLost(route, progress));
+const blocked = $derived(hasStopped(route, progress));
 const at = $derived(pointOnRoute(route, progress));
 const direction = $derived(directionOnRoute(route, progress));
 const angle = $derived((Math.atan2(direction.y, direction.x) * 180) / Math.PI);
@@ -49,7 +49,7 @@ const color = $derived(termClass(message.term ?? 0));
   class="message {color}"
   class:labeled={readable}
   class:selected
-  class:lost
+  class:blocked
   class:muted
   transform="translate({at.x} {at.y})"
   role="button"
@@ -68,8 +68,8 @@ const color = $derived(termClass(message.term ?? 0));
     transform="rotate({angle})"
   />
   <path class="shape" class:answer={look.answer} class:plain={message.term == null} d={look.path} />
-  {#if lost}
-    <path class="cross" d="M-6-6L6 6M6-6L-6 6" />
+  {#if blocked}
+    <path class="barrier" d="M11-9V9" transform="rotate({angle})" />
   {/if}
   {#if label.text !== ''}
     {#each label.text.split('\n').toReversed() as line, row (row)}
@@ -87,10 +87,10 @@ const color = $derived(termClass(message.term ?? 0));
 .muted:where(:not(:hover, .selected)) :is(rect, .shape) {
   opacity: 0.35;
 }
-.lost :is(rect, .shape) {
-  opacity: 0.25;
+.blocked :is(rect, .shape) {
+  opacity: 0.5;
 }
-.cross {
+.barrier {
   stroke: var(--bad);
   stroke-width: 2.5;
   stroke-linecap: round;

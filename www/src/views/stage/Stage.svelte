@@ -280,16 +280,14 @@ const cutLinks = $derived(new Set(cutNames.split(',')));
 const betweenSites = $derived(siteLines(groups, stage, (a, b) => cutLinks.has(`n${a}>n${b}`)));
 const divider = $derived(hasSites ? undefined : dividingLine(partition, stage));
 
-const routeBetween = $derived(
-  routesIn({ stage, narrow, showsNotes, cutLinks, divider, betweenSites }),
-);
+const routeBetween = $derived(routesIn({ stage, narrow, showsNotes, divider, betweenSites }));
 
 /** The real ends of the messages that a server exchanges on a client's behalf, by message id. */
 const forwarded = $derived(
   new Map(shown.connections?.forwarded.map((message) => [message.id, message])),
 );
 const routeOf = (message: MessageView): Route | undefined =>
-  routeBetween(forwarded.get(message.id) ?? message);
+  routeBetween(forwarded.get(message.id) ?? message, subject.isBlocked(message.id));
 const promptOf = (id: number): PromptState | undefined =>
   shown.connections?.prompts.find(({ client }) => client === id);
 /**

@@ -3,7 +3,7 @@
 
 use super::{LineKind, commands, waiting};
 use crate::Session;
-use crate::explain::cache::told_reply;
+use crate::explain::cache::{OK_REPLY, told_reply};
 use crate::key::Key;
 use crate::model::{Awaited, StageClient, Tone};
 use flotilla_cache::{Operation, RedisCommand};
@@ -18,6 +18,7 @@ impl Session {
         let lines = self.log.transcripts.until(client.id(), step);
         let command = waiting(lines, step).or_else(|| commands(lines).next())?;
 
+        let mut is_ok = false;
         // `told` is the text below the command: the latest message or reply, or what the client
         // waits for.
         let (told, tone) = match (&command.ended, &lines.last()?.kind) {
@@ -29,11 +30,9 @@ impl Session {
                 {
                     return None;
                 }
-                let reply = end
-                    .reply
-                    .as_ref()
-                    .map(|reply| told_reply(&reply.output.encoded));
-                reply.unwrap_or(("no answer".into(), Tone::Warn))
+                let reply = end.reply.as_ref().map(|reply| &reply.output.encoded[..]);
+                is_ok = reply == Some(OK_REPLY);
+                reply.map_or(("no answer".into(), Tone::Warn), told_reply)
             }
             _ if command.awaited(step) == Awaited::Reply => {
                 ("waiting for a reply".into(), Tone::Plain)
@@ -48,6 +47,7 @@ impl Session {
             key: Key::all_of(&Operation::Redis(sent)).first().map(Key::name),
             told,
             tone,
+            is_ok,
             waits: command.waits(step),
             ..StageClient::default()
         })

@@ -1,10 +1,12 @@
 //! The data that moves in a step: the messages that it sends, and the entries that it removes.
 
+use super::round_trip::acknowledged;
 use crate::messages;
 use crate::model::{
-    CarriedSnapshot, EntriesLook, EntriesView, RemovedEntries, StepMessage, StepSubject,
+    CarriedSnapshot, EntriesLook, EntriesView, MessageState, RemovedEntries, SnapshotChunk,
+    StepMessage, StepSubject,
 };
-use crate::steps::fact::{Content, Fact, Message};
+use crate::steps::fact::{Asked, Content, Fact, Message};
 use crate::steps::replay_to_before;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{Log, Message as RaftMessage};
@@ -20,7 +22,7 @@ pub(in crate::steps) struct Announced {
     from: Address,
     kind: MessageKind,
     to: Option<NodeId>,
-    /// An entry that the messages must carry.
+    /// An entry that the messages must carry or acknowledge.
     entry: Option<Index>,
 }
 
@@ -34,7 +36,21 @@ impl Announced {
         }
     }
 
-    fn only_to(self, server: NodeId) -> Announced {
+    pub(super) fn append(leader: NodeId, entry: Index) -> Announced {
+        Announced {
+            entry: Some(entry),
+            ..Announced::by(leader, MessageKind::Append)
+        }
+    }
+
+    pub(super) fn acknowledgment(follower: NodeId, leader: NodeId, entry: Index) -> Announced {
+        Announced {
+            entry: Some(entry),
+            ..Announced::by(follower, MessageKind::AppendResponse).only_to(leader)
+        }
+    }
+
+    pub(super) fn only_to(self, server: NodeId) -> Announced {
         Announced {
             to: Some(server),
             ..self
@@ -65,12 +81,14 @@ impl Announced {
                 Announced::by(*follower, MessageKind::AppendResponse)
             }
             Fact::ConfirmsRead { leader, .. } => Announced::by(*leader, MessageKind::Heartbeat),
-            Fact::Appends { leader, entry, .. } => Announced {
-                entry: Some(entry.index),
-                ..Announced::by(*leader, MessageKind::Append)
-            },
-            Fact::Sends(request) => Announced {
-                from: Address::Client(request.client),
+            Fact::Appends { leader, entry, .. } => Announced::append(*leader, entry.index),
+            Fact::Accepts {
+                follower,
+                leader,
+                entries,
+            } => Announced::acknowledgment(*follower, *leader, entries.last),
+            Fact::Sends(Asked { client, .. }) | Fact::GetsSession { client, .. } => Announced {
+                from: Address::Client(*client),
                 kind: MessageKind::Request,
                 to: None,
                 entry: None,
@@ -106,7 +124,7 @@ impl Announced {
     pub fn includes(&self, sent: &InFlight) -> bool {
         let carries = |index| match Message::of(sent).content {
             Content::Entries(entries) => (entries.first..=entries.last).contains(&index),
-            _ => false,
+            _ => acknowledged(sent) >= Some(index),
         };
         sent.from == self.from
             && sent.payload.kind() == self.kind
@@ -116,12 +134,24 @@ impl Announced {
 }
 
 impl StepSubject {
-    /// Adds a message with its content, its sender and its receiver.
+    /// Adds a message that is on the network.
     pub(in crate::steps) fn add_sent(&mut self, world: &World, sent: &InFlight) {
+        self.add_message(world, sent, messages::state(world, sent));
+    }
+
+    /// Adds a message with its content, its sender and its receiver.
+    pub(in crate::steps) fn add_message(
+        &mut self,
+        world: &World,
+        sent: &InFlight,
+        state: MessageState,
+    ) {
         let mut message = StepMessage {
             view: messages::message(world, sent, sent.payload.kind()),
             entries: Vec::new(),
             snapshot: None,
+            state,
+            forwarded: messages::forwarded(world, sent),
         };
         if let Payload::Peer(envelope) = &sent.payload {
             match &envelope.message {
@@ -129,9 +159,14 @@ impl StepSubject {
                     message.entries = by_term(append.entries.iter().map(|entry| entry.position));
                 }
                 RaftMessage::SnapshotRequest(piece) if !piece.data.is_empty() => {
+                    let length = piece.data.len() as u64;
                     message.snapshot = Some(CarriedSnapshot {
                         last: piece.covers.index.0,
                         bytes: piece.total,
+                        chunk: (length < piece.total).then_some(SnapshotChunk {
+                            offset: piece.offset,
+                            end: piece.offset + length,
+                        }),
                     });
                 }
                 _ => {}
@@ -140,6 +175,7 @@ impl StepSubject {
 
         super::include(&mut self.messages, message);
         self.place(sent.from.into()).place(sent.to.into());
+        self.servers(messages::forwarder(world, sent).as_slice());
     }
 
     /// Adds the entries that a step of the simulator has truncated or compacted. `earlier` is any

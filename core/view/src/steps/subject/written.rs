@@ -1,7 +1,7 @@
 //! Finds the subject of a story's step, which has an author's words in place of facts.
 
 use crate::key::Key;
-use crate::messages::labeled;
+use crate::messages::heartbeat_news;
 use crate::model::{NeededEntry, StepSubject};
 use crate::steps::moment::{compacted_next, running};
 use flotilla_raft::{AppendOutcome, Message};
@@ -156,10 +156,10 @@ impl StepSubject {
             Message::AppendResponse(response) => {
                 matches!(response.outcome, AppendOutcome::Rejected(_)) || scene.has_caused(sent)
             }
-            _ => {
-                let (_, label) = labeled(scene.world, sent);
-                !label.is_empty()
+            Message::AppendRequest(append) if append.entries.is_empty() => {
+                heartbeat_news(scene.world, sent.to, append).is_some()
             }
+            _ => true,
         };
         has_news && ends.iter().any(is_named)
     }

@@ -2,7 +2,7 @@
 //! their words. Together they contain every kind of fact.
 
 use super::visitor::Visitor;
-use crate::model::{SequelView, StepSubject};
+use crate::model::{MessageState, SequelView, StepSubject};
 use crate::steps::Fact;
 use expect_test::expect_file;
 use flotilla_raft::Message;
@@ -151,6 +151,14 @@ cases! {
         run.act("'take_snapshot', node = 2").wait(200);
         run.also("'restart', node = 1")
     };
+    a_snapshot_for_a_wiped_server_has_a_sending_step(run = behind_a_snapshot()) =>
+        run.act("'wipe_disk', node = 3").act("'restart', node = 3");
+    a_large_snapshot_is_sent_in_chunks(run = idle_with("raft.snapshot_chunk_bytes = 128")) => {
+        run.act("'crash', node = 3").act(PUT).wait(500);
+        run.act("'take_snapshot', node = 1").wait(100).act("'restart', node = 3")
+    };
+    a_restarted_leader_must_learn_what_is_committed(run = idle()) =>
+        run.act(PUT).finish().act("'crash', node = 1").finish().act("'restart', node = 1");
     a_wiped_server_gets_its_vote_back(run = idle()) =>
         run.act("'crash', node = 3").act("'wipe_disk', node = 3").act("'restart', node = 3");
     the_stages_of_a_recovery_stand_among_the_steps_of_an_election(run = idle()) => {
@@ -177,6 +185,12 @@ cases! {
         run.act("'time_out', node = 1").finish().act("'crash', node = 1");
 
     // Messages.
+    a_blocked_append_arrives_if_its_link_heals_in_time(run = idle()) => {
+        run.act("'isolate', node = 1").also(PUT);
+        run.await_message(|sent| is_to_n3(sent, MessageKind::Append));
+        run.steps();
+        run.also("'heal'")
+    };
     a_dropped_append_is_resent(run = tamper("'drop'", |sent| is_to_n3(sent, MessageKind::Append))) => {};
     a_duplicated_append_adds_nothing(run =
         tamper("'duplicate'", |sent| is_to_n3(sent, MessageKind::Append))) => {};
@@ -221,7 +235,14 @@ fn moving_data(subject: &StepSubject) -> Vec<String> {
     let mut lines = Vec::new();
     for message in &subject.messages {
         let view = &message.view;
-        lines.push(format!("  [{} to {}: {}]", view.from, view.to, view.label));
+        let state = match message.state {
+            MessageState::InFlight => String::new(),
+            other => format!(" {other:?}"),
+        };
+        lines.push(format!(
+            "  [{} to {}: {}]{state}",
+            view.from, view.to, view.label
+        ));
     }
     for needed in &subject.needed {
         lines.push(format!("  [n{} needs {}]", needed.server, needed.index));

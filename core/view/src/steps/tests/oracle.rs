@@ -3,6 +3,7 @@
 //! The oracle reads only the simulator's state, messages and events, and shares no code with the
 //! narrator. [`is_true`] has an arm for every kind of fact.
 
+pub(super) mod picture;
 mod scene;
 
 use crate::steps::fact::*;
@@ -133,6 +134,13 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                 && raft.term() == *term
                 && raft.log().last().index == *last
                 && matches!(raft.role(), Role::Follower(_))
+        }
+        Fact::AwaitsCommit { server, entries } => {
+            let raft = scene.raft(*server)?;
+            raft.log().last().index == entries.last
+                && raft.log().get(entries.first).is_some()
+                && raft.commit() < entries.first
+                && scene.replica(*server)?.applied().index < entries.first
         }
         Fact::Recovers { server, stage, .. } => {
             let start = world.node(*server).last_start()?;
@@ -355,6 +363,17 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             matches!(message.content, Content::Snapshot { offset: 0, .. })
                 && scene.is_sent_now(message)?
                 && scene.can_arrive(message)?
+        }
+        Fact::TransferTakes { follower, took } => {
+            let end = world.now() + *took;
+            let installed = |time| {
+                scene
+                    .run_until(time)
+                    .0
+                    .node(*follower)
+                    .snapshots_installed()
+            };
+            installed(Instant(end.0 - 1)) < installed(end)
         }
         Fact::Needs {
             follower,

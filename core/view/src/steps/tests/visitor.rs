@@ -99,7 +99,9 @@ impl Visitor {
         let claims = Vec::from_iter(steps.iter().flat_map(|step| step.claims()).chain(ending));
 
         let scenario = Arc::clone(self.world().current_scenario());
-        let errors = oracle::errors(scenario, &claims, span);
+        let view = self.session.sequel().expect("steps");
+        let mut errors = oracle::errors(scenario, &claims, span);
+        errors.extend(oracle::picture::errors(&self.session, &view.steps));
         assert!(
             errors.is_empty(),
             "{}\n\nafter the actions {:?} of\n{}",
@@ -108,7 +110,7 @@ impl Visitor {
             self.session.toml()
         );
         self.claims.extend(claims);
-        self.session.sequel().expect("steps")
+        view
     }
 
     /// Opens the steps, and goes to the last one.

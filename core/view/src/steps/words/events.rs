@@ -11,7 +11,7 @@ use flotilla_sim::internal::{SimEvent, SimEventKind};
 use flotilla_types::{Duration, Index};
 
 const CUT: &str = "Messages on a cut link are lost. No server is told: it only notices silence.";
-const HEALED: &str = "Messages arrive again. Those that were lost stay lost.";
+const HEALED: &str = "Messages arrive again, including any that are still on their way.";
 
 pub(super) fn words(event: &SimEvent) -> Words {
     let mut explanation = explain(event);

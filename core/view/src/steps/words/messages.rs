@@ -41,13 +41,21 @@ pub(super) fn content(message: &Message) -> Words {
 }
 
 pub(super) fn snapshot(message: &Message) -> Words {
-    let text = match message.content {
-        Content::Snapshot { covers, .. } => {
-            format!("The snapshot has the whole cache as of entry {covers}.")
-        }
-        _ => String::new(),
+    let words = Words::title(sending(message));
+    let Content::Snapshot {
+        covers, end, total, ..
+    } = message.content
+    else {
+        return words;
     };
-    Words::new(sending(message), text)
+
+    let words = words.and(format!(
+        "The snapshot has the whole cache as of entry {covers}."
+    ));
+    if end == total {
+        return words;
+    }
+    words.and("It is too large for one message, so this is only its first chunk.")
 }
 
 pub(super) fn resend(message: &Message) -> Words {

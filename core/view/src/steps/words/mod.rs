@@ -160,6 +160,7 @@ impl Fact {
                     ends_at(*last)
                 ),
             ),
+            Fact::AwaitsCommit { server, entries } => servers::awaited_commit(*server, *entries),
             Fact::Recovers {
                 server,
                 stage,
@@ -299,6 +300,9 @@ impl Fact {
                 replaced_by,
             } => servers::truncation(*follower, *entries, *held, *replaced_by),
             Fact::SendsSnapshot { message } => messages::snapshot(message),
+            Fact::TransferTakes { took, .. } => {
+                Words::title(format!("The whole transfer takes {}", span(*took)))
+            }
             Fact::Needs {
                 follower,
                 leader,

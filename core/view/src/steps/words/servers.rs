@@ -37,6 +37,18 @@ pub(super) fn crash(server: NodeId, was_leader: bool, unstored: Option<Entries>)
     words
 }
 
+pub(super) fn awaited_commit(server: NodeId, entries: Entries) -> Words {
+    let (they_are, them) = if entries.first == entries.last {
+        ("it is", "it")
+    } else {
+        ("they are", "them")
+    };
+    Words::new(
+        format!("{server} has {entries}, but must learn whether {they_are} committed"),
+        format!("Until then, its cache doesn't reflect {them}."),
+    )
+}
+
 pub(super) fn recovery(server: NodeId, stage: usize, phase: &RecoveryPhase) -> Words {
     let text = paragraph(phase.text.iter().cloned());
     match stage {

@@ -221,10 +221,21 @@ impl Past {
                 entries == Entries { first, last }
             }
             (
-                Content::Snapshot { covers, offset, .. },
+                Content::Snapshot {
+                    covers,
+                    offset,
+                    end,
+                    total,
+                },
                 _,
                 Some(RaftMessage::SnapshotRequest(own)),
-            ) => own.covers.index == covers && own.offset == offset && !own.data.is_empty(),
+            ) => {
+                own.covers.index == covers
+                    && own.offset == offset
+                    && !own.data.is_empty()
+                    && own.data.len() as u64 == end - offset
+                    && own.total == total
+            }
             (Content::Other(_), _, Some(RaftMessage::SnapshotRequest(own))) => own.data.is_empty(),
             (Content::Other(kind), payload, _) => payload.kind() == kind,
             _ => false,
