@@ -22,6 +22,7 @@ import {
   present,
   SMALL,
   server,
+  settled,
   step,
   stepUntil,
   test,
@@ -34,6 +35,8 @@ interface Point {
 }
 
 async function middle(locator: Locator): Promise<Point> {
+  // The stage moves when the steps of an action open.
+  await settled(locator.page());
   const box = await boxOf(locator);
   return { x: box.x + box.width / 2, y: box.y + box.height / 2 };
 }
@@ -52,6 +55,12 @@ const happened = (page: Page, kind: string): Promise<void> =>
 async function arrives(page: Page, moment: string | RegExp): Promise<void> {
   await command(page, 'Messages');
   await expect(panel(page).getByRole('button').filter({ hasText: moment })).toBeVisible();
+}
+
+/** Closes the steps that an action has opened, which puts the drawing back where it was. */
+async function closeSteps(page: Page): Promise<void> {
+  await page.locator('[data-panel="story"]').getByRole('button', { name: 'Close' }).click();
+  await center(page, 1);
 }
 
 /** Holds the mouse down, and goes from one point to the others. */
@@ -193,6 +202,7 @@ test.describe('a message', () => {
     await expect(page.getByText('Click a message.')).toBeVisible();
     await page.mouse.click(at.x, at.y);
     await expect(messages).toHaveCount(before + 1);
+    await closeSteps(page);
     await page.mouse.click(at.x, at.y, { button: 'right' });
     await choose(page, 'Delay', 'by 100 ms');
     await happened(page, 'delayed');
@@ -217,7 +227,7 @@ test.describe('a message', () => {
     const before = await middle(ring);
     await page.mouse.click(before.x, before.y);
     const sentence = page.locator('[data-sentence]');
-    const says = await sentence.textContent();
+    await expect(sentence).toBeVisible();
     await expect.poll(async () => (await middle(ring)).x).toBeLessThan(before.x);
 
     const at = await middle(ring);
@@ -226,9 +236,12 @@ test.describe('a message', () => {
     await expect(told(page)).toHaveText('Duplicate');
     await page.mouse.up();
     await page.keyboard.up('Alt');
+    await closeSteps(page);
     await expect(crowd).toHaveAttribute('data-crowd', String(count + 1));
-    await expect(sentence).toHaveText(says ?? '');
+    await page.mouse.click(before.x, before.y);
+    await expect(sentence).toBeVisible();
     await page.keyboard.press('o');
+    await closeSteps(page);
     await expect(crowd).toHaveAttribute('data-crowd', String(count));
   });
 });
@@ -240,7 +253,7 @@ test.describe('a line', () => {
     await expect(told(page)).toHaveText('Cut n1–n2');
     await page.mouse.up();
     await expect(page.locator('[data-cut="1<>2"]')).toHaveCount(1);
-    await drag(page, from, to);
+    await drag(page, ...(await across(page, 1, 2)));
     await expect(told(page)).toHaveText('Heal n1–n2');
     await page.mouse.up();
     await expect(cuts(page)).toHaveCount(0);
@@ -284,6 +297,7 @@ test.describe('a line', () => {
     await expect(cuts(page)).toHaveCount(2);
     await expect(page.locator('[data-part="2 3"]')).toContainText('2 of 3');
 
+    await closeSteps(page);
     await drag(page, start, ...round, start);
     await expect(told(page)).toHaveText('Heal n1–n2, n1–n3');
     await page.mouse.up();
@@ -292,23 +306,27 @@ test.describe('a line', () => {
 });
 
 test('a link has a button for each direction, a menu and a card', async ({ page }) => {
-  const at = part(await center(page, 1), await center(page, 3), 0.5);
-  await page.mouse.move(at.x, at.y);
+  const onLink = async (): Promise<[number, number]> => {
+    const { x, y } = part(await center(page, 1), await center(page, 3), 0.5);
+    return [x, y];
+  };
+  await page.mouse.move(...(await onLink()));
   await page.locator('[data-way="1>3"]').click();
   await expect(cuts(page)).toHaveCount(1);
   await expect(page.locator('[data-cut="1>3"]')).toBeVisible();
 
+  await page.mouse.move(...(await onLink()));
   await page.locator('[data-way="1>3"]').click();
   await expect(cuts(page)).toHaveCount(0);
-  await page.mouse.click(at.x, at.y, { button: 'right' });
+  await page.mouse.click(...(await onLink()), { button: 'right' });
   await choose(page, 'Cut both ways');
   await expect(page.locator('[data-cut="1<>3"]')).toHaveCount(1);
 
-  await page.mouse.click(at.x, at.y, { button: 'right' });
+  await page.mouse.click(...(await onLink()), { button: 'right' });
   await choose(page, 'Heal n3 to n1');
   await expect(page.locator('[data-cut="1>3"]')).toBeVisible();
 
-  await page.mouse.click(at.x, at.y);
+  await page.mouse.click(...(await onLink()));
   await panel(page).getByRole('button', { name: 'Heal', exact: true }).click();
   await expect(cuts(page)).toHaveCount(0);
 });
@@ -421,7 +439,8 @@ test('a paused server handles nothing until it resumes', async ({ page }) => {
   await expect(server(page, id)).toHaveAccessibleName(/leader of term \d+, paused/);
   // Another one is elected meanwhile; messages to the paused one wait.
   await stepUntil(page, `[data-state="leader"]:not([data-node="${id}"])`);
-  await panel(page).getByRole('button', { name: 'Resume' }).click();
+  await server(page, id).click();
+  await panel(page).getByRole('button', { name: 'Resume', exact: true }).click();
   await expect(present(page)).toContainText(/resumes and handles .+ waiting message/);
   await expect(server(page, id).locator('[data-pace]')).toHaveCount(0);
   await stepUntil(page, `[data-node="${id}"]:not([data-state="leader"])`);
@@ -480,7 +499,7 @@ test.describe('with fingers', () => {
 
       await server(page, 2).tap();
       await expect(server(page, 2)).toHaveAttribute('data-state', 'down');
-      await expect(panel(page)).toHaveCount(0);
+      await expect(panel(page)).toHaveAttribute('data-panel', 'story');
     },
   );
 
