@@ -70,13 +70,19 @@ export async function burst(page: Page, give: () => Promise<unknown>): Promise<v
   await settled(page);
   const release = await page.evaluateHandle(() => {
     const { postMessage } = Worker.prototype;
-    const held: (() => void)[] = [];
+    const held: { worker: Worker; message: unknown }[] = [];
     Worker.prototype.postMessage = function (message: unknown) {
-      held.push(() => postMessage.call(this, message));
+      held.push({ worker: this, message });
     };
+    // The page gives up on a worker that stays silent.
+    const keepAlive = setInterval(() => {
+      held[0]?.worker.dispatchEvent(new MessageEvent('message', { data: { ready: true } }));
+    }, 1_000);
+
     return () => {
       Worker.prototype.postMessage = postMessage;
-      for (const send of held) send();
+      clearInterval(keepAlive);
+      for (const { worker, message } of held) worker.postMessage(message);
     };
   });
   await give().finally(() => release.evaluate((sendAll) => sendAll()));

@@ -21,6 +21,7 @@ import {
   play,
   present,
   SMALL,
+  STEPS_OFF,
   server,
   settled,
   step,
@@ -49,8 +50,13 @@ const part = (a: Point, b: Point, share: number): Point => ({
 });
 /** The text that says what releasing the pointer would do. */
 const told = (page: Page): Locator => page.locator('p.told');
-const happened = (page: Page, kind: string): Promise<void> =>
-  expect(present(page)).toHaveAttribute('data-present', kind);
+/** Returns the caption of the last action, which is hidden until its steps are closed. */
+async function outcome(page: Page): Promise<Locator> {
+  await closeSteps(page);
+  return present(page);
+}
+const happened = async (page: Page, kind: string): Promise<void> =>
+  expect(await outcome(page)).toHaveAttribute('data-present', kind);
 /** Asserts that the list of messages has this time of arrival. */
 async function arrives(page: Page, moment: string | RegExp): Promise<void> {
   await command(page, 'Messages');
@@ -59,6 +65,7 @@ async function arrives(page: Page, moment: string | RegExp): Promise<void> {
 
 /** Closes the steps that an action has opened, which puts the drawing back where it was. */
 async function closeSteps(page: Page): Promise<void> {
+  await settled(page);
   await page.locator('[data-panel="story"]').getByRole('button', { name: 'Close' }).click();
   await center(page, 1);
 }
@@ -186,6 +193,9 @@ test.describe('a message', () => {
     await page.mouse.move(at.x + 9, at.y + 9, { steps: 3 });
     await plays('Play');
     await page.mouse.up();
+    // A visitor's first action pauses the run for its steps.
+    await closeSteps(page);
+    await play(page, 'Play').click();
     await plays('Pause');
     // Without `force`, the click would wait for the message to stop.
     await message.locator('.reach').click({ force: true });
@@ -207,6 +217,11 @@ test.describe('a message', () => {
     await choose(page, 'Delay', 'by 100 ms');
     await happened(page, 'delayed');
   });
+});
+
+test.describe('a message in a busy run', () => {
+  // Finding the steps of each action would take most of this test's time.
+  test.use(STEPS_OFF);
 
   test('is found, opened, dragged and dropped among hundreds', async ({ page }) => {
     await drop(page, 'crowd.toml', CROWD);
@@ -227,7 +242,7 @@ test.describe('a message', () => {
     const before = await middle(ring);
     await page.mouse.click(before.x, before.y);
     const sentence = page.locator('[data-sentence]');
-    await expect(sentence).toBeVisible();
+    const says = await sentence.textContent();
     await expect.poll(async () => (await middle(ring)).x).toBeLessThan(before.x);
 
     const at = await middle(ring);
@@ -236,12 +251,9 @@ test.describe('a message', () => {
     await expect(told(page)).toHaveText('Duplicate');
     await page.mouse.up();
     await page.keyboard.up('Alt');
-    await closeSteps(page);
     await expect(crowd).toHaveAttribute('data-crowd', String(count + 1));
-    await page.mouse.click(before.x, before.y);
-    await expect(sentence).toBeVisible();
+    await expect(sentence).toHaveText(says ?? '');
     await page.keyboard.press('o');
-    await closeSteps(page);
     await expect(crowd).toHaveAttribute('data-crowd', String(count));
   });
 });
@@ -347,12 +359,12 @@ test('the stage has a menu: partition, heal, election timers, messages', async (
   await expect(cuts(page)).toHaveCount(0);
 
   await pick('Align election timers');
-  await expect(present(page)).toContainText('run out together');
+  await expect(await outcome(page)).toContainText('run out together');
   await pick('Spread election timers');
-  await expect(present(page)).toContainText('run out one after the other');
+  await expect(await outcome(page)).toContainText('run out one after the other');
 
   await page.keyboard.press('a');
-  await expect(present(page)).toContainText('run out together');
+  await expect(await outcome(page)).toContainText('run out together');
   await pick('Messages');
   await expect(panel(page).getByRole('listitem')).not.toHaveCount(0);
 });
@@ -386,7 +398,7 @@ test('a fault is picked, a server is clicked, and Esc puts the fault down', asyn
   await page.keyboard.press('l');
   await page.getByRole('combobox', { name: 'Slow down' }).selectOption('20 ms per message');
   await page.keyboard.press('3');
-  await expect(present(page)).toContainText('it needs 20 ms for each message');
+  await expect(await outcome(page)).toContainText('it needs 20 ms for each message');
   await expect(server(page, 3).locator('[data-pace="slow"]')).toBeVisible();
   await server(page, 3).click({ button: 'right' });
   await choose(page, 'Slow down', 'normal speed');
@@ -402,7 +414,7 @@ test('a right click on a server offers every fault', async ({ page }) => {
     await choose(page, ...names);
     // What an earlier fault has shown says nothing about this one.
     await expect.poll(() => step(page)).toBeGreaterThan(before);
-    await expect(present(page), names.join()).toContainText(says);
+    await expect(await outcome(page), names.join()).toContainText(says);
   };
 
   await use(['Isolate'], 'isolated');
@@ -434,14 +446,14 @@ test('a paused server handles nothing until it resumes', async ({ page }) => {
   const id = Number(await leader(page).getAttribute('data-node'));
   await leader(page).click();
   await page.keyboard.press('z');
-  await expect(present(page)).toContainText(`n${id} pauses`);
+  await expect(await outcome(page)).toContainText(`n${id} pauses`);
   await expect(server(page, id).locator('[data-pace="paused"]')).toBeVisible();
   await expect(server(page, id)).toHaveAccessibleName(/leader of term \d+, paused/);
   // Another one is elected meanwhile; messages to the paused one wait.
   await stepUntil(page, `[data-state="leader"]:not([data-node="${id}"])`);
   await server(page, id).click();
   await panel(page).getByRole('button', { name: 'Resume', exact: true }).click();
-  await expect(present(page)).toContainText(/resumes and handles .+ waiting message/);
+  await expect(await outcome(page)).toContainText(/resumes and handles .+ waiting message/);
   await expect(server(page, id).locator('[data-pace]')).toHaveCount(0);
   await stepUntil(page, `[data-node="${id}"]:not([data-state="leader"])`);
 });

@@ -131,8 +131,8 @@ async function typeCommands(page: Page, draw: () => number): Promise<void> {
 const defectsOf = (page: Page): Promise<string[]> =>
   page.evaluate(async () => {
     const hasEmptyPanel = () => document.querySelector('[data-panel]:not([inert], :has(h1, h2))');
+    if (flotilla.playing) flotilla.togglePlay();
     for (let looks = 0; looks < 5_000; looks += 1) {
-      if (flotilla.busy === 0 && flotilla.playing) flotilla.togglePlay();
       if (flotilla.busy === 0 && !hasEmptyPanel()) {
         const text = document.body.textContent ?? '';
         return text.match(/The simulation stopped|must be an action of this run/g) ?? [];

@@ -85,6 +85,8 @@ export function keepInputInOrder({ inputs, session, commands }: Page): void {
     handle: (event: WindowEventMap[Type], target: Element) => void,
   ): void {
     const listener = (event: WindowEventMap[Type]): void => {
+      // The queue may have dropped its inputs.
+      if (!inputs.mustWait) waitingKeys = 0;
       if (!inputs.isReplaying && event.target instanceof Element) handle(event, event.target);
     };
     $effect(() => on(window, type, listener, { capture: true }));

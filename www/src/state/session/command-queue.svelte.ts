@@ -20,6 +20,8 @@ import type { ShownRun } from './shown-run.svelte';
 export class CommandQueue {
   /** The number of commands in progress or in the queue. */
   busy = $state(0);
+  /** How many of them are doing work that may take many seconds. */
+  slow = $state(0);
 
   /** Resolves `firstRun`. */
   onRunRequested: (() => void) | undefined;
@@ -146,6 +148,16 @@ export class CommandQueue {
       return await work();
     } finally {
       this.busy -= 1;
+    }
+  }
+
+  /** Marks a part of a command as possibly slow, so that input waits for it only briefly. */
+  async whileSlow<T>(work: () => Promise<T>): Promise<T> {
+    this.slow += 1;
+    try {
+      return await work();
+    } finally {
+      this.slow -= 1;
     }
   }
 

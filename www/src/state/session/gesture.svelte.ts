@@ -105,16 +105,15 @@ export class Gesture {
   /** Ends the gesture and applies its effect. */
   async release(): Promise<void> {
     const { drag, stroke } = this;
-    const wasPlaying = this.#wasPlaying;
-    this.cancel(false);
+    // A run that was playing resumes first, so that the action's steps treat it as such.
+    this.cancel();
     if (stroke) await this.#applyStroke(stroke.effect);
     if (drag) await this.#applyDrag(drag);
-    if (drag && wasPlaying && !this.#session.playback.playing) this.#session.playback.togglePlay();
   }
 
   /** Ends the gesture without an effect. */
-  cancel(resume = true): void {
-    const resumes = resume && this.#wasPlaying && this.drag !== undefined;
+  cancel(): void {
+    const resumes = this.#wasPlaying && this.drag !== undefined;
     this.#pressedAt = undefined;
     this.drag = undefined;
     this.stroke = undefined;

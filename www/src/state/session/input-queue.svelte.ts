@@ -4,7 +4,7 @@
  */
 import type { Session } from './session.svelte';
 
-/** How long a seek, a search or a download may hold up input, in milliseconds. */
+/** How long slow work, such as a seek or a download, may hold up input, in milliseconds. */
 const MAX_WAIT = 2_000;
 
 export class InputQueue {
@@ -12,7 +12,7 @@ export class InputQueue {
   #waiting: readonly (() => unknown)[] = $state.raw([]);
   /** Whether the work in progress can take arbitrarily long. */
   readonly #isOpenEnded: boolean = $derived.by(
-    () => this.session.playback.showsProgress || this.session.isFetching,
+    () => this.session.playback.showsProgress || this.session.queue.slow > 0,
   );
   /** Whether such work has exceeded `MAX_WAIT`. Input then proceeds, and may interrupt it. */
   #isOverdue = $state(false);
@@ -63,6 +63,8 @@ export class InputQueue {
     if (handle === undefined || !this.#isReady) return;
     this.#waiting = later;
     this.session.queue.busy -= 1;
+    // Input for a core that has stopped would land in the dialog that reports it.
+    if (this.session.panic) return;
 
     this.isReplaying = true;
     try {

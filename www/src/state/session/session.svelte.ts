@@ -96,8 +96,6 @@ export class Session {
   /** The basis that the run was opened with. `Scenarios.basis` also knows that of other runs. */
   basis: string | undefined = $state();
   tour: Opening['tour'] = $state.raw();
-  /** Whether `open` is waiting for a run's file. */
-  isFetching = $state(false);
   /** Called as soon as another run is shown, with the moment that it will go to. */
   onOpened: ((time: number | undefined) => void) | undefined;
 
@@ -232,10 +230,7 @@ export class Session {
     // unhandled.
     loading.catch(() => undefined);
     const opened = await this.queue.runInTurn(title, async () => {
-      this.isFetching = true;
-      const content = await loading.finally(() => {
-        this.isFetching = false;
-      });
+      const content = await this.queue.whileSlow(() => loading);
       // `servers: 0` leaves out the servers' details, which `#showNewRun` fetches once they have
       // started.
       const first = await this.queue.engine.open(content, { servers: 0 });

@@ -29,6 +29,8 @@ import {
 
 /** How many simulation steps one call looks ahead. The core answers other queries between calls. */
 const STEPS_PER_CALL = 1_000;
+/** Only a run with heavy traffic needs more calls than this. */
+const USUAL_CALLS = 5;
 /**
  * The stored choice whether steps open by themselves: `on`, `off`, or absent until the visitor's
  * first action.
@@ -133,12 +135,18 @@ export class Telling implements ActionListener {
   async #lookAhead(begin: () => Promise<unknown>): Promise<boolean> {
     const { queue } = this.session;
     const generation = this.#generation;
+    const endsWithin = async (calls: number): Promise<boolean> => {
+      for (let call = 0; call < calls; call += 1) {
+        if (generation !== this.#generation) return true;
+        if (await queue.ask('lookAhead', STEPS_PER_CALL)) return true;
+      }
+      return false;
+    };
+
     const view = await queue.whileBusy(async () => {
       await begin();
-      while (generation === this.#generation) {
-        const isDone = await queue.ask('lookAhead', STEPS_PER_CALL);
-        if (isDone) break;
-      }
+      if (!(await endsWithin(USUAL_CALLS)))
+        await queue.whileSlow(() => endsWithin(Number.POSITIVE_INFINITY));
       return queue.ask('sequel');
     });
     if (generation !== this.#generation) return false;
