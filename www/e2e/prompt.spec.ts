@@ -137,7 +137,7 @@ test('at level 1 the prompt asks before it raises the level', async ({ page }) =
   await enter(page, 'SWAPDB 0 1');
   await button(page, 'Raise the level').click();
   await expect(inputs(page)).toHaveText(['c1> CONFIG SET level 2', 'c1> SWAPDB 0 1']);
-  await settled(page);
+  await button(page, 'Skip to reply').click();
   await expect(replies(page).last()).toContainText('CONFIG SET level 3');
   await type(page, 'CONFIG SET level 3', 'OK');
   await type(page, 'SWAPDB 0 1', 'OK');
@@ -162,11 +162,9 @@ test('a client waits and listens, and its connection ends with its server', asyn
   await client(page, 2).click();
   await expect(panel(page)).toContainText('n2 is down, so the connection was closed.');
   await type(page, 'RPUSH jobs mail', '(integer) 1');
-  await goToLastStep(page);
+  await button(page, 'Resume run').click();
   await expect(client(page, 1)).toContainText('listening');
-  await expect(play(page, 'Play')).toBeVisible();
   await type(page, 'PUBLISH news hello', /integer/);
-  await goToLastStep(page);
   await client(page, 1).click();
   await expect(replies(page)).toContainText(['"mail"', '"subscribe"', '"hello"']);
   await button(page, 'Stop listening').click();
@@ -259,6 +257,10 @@ test('commands go through the cluster, and are actions of the run', async ({ pag
   await field(page).press('ControlOrMeta+v');
   await expect(replies(page).last()).toHaveText('1) (integer) 6');
   await expect(play(page, 'Play')).toBeVisible();
+  // These have more steps than are listed at first.
+  await page.evaluate(() => navigator.clipboard.writeText('> INCR n\n> GET n\n'.repeat(4)));
+  await field(page).press('ControlOrMeta+v');
+  await expect(replies(page).last()).toHaveText('"10"');
   await accessible(page, 'prompt', '[data-panel]');
 
   const sent = await replies(page).allTextContents();

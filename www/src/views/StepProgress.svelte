@@ -11,7 +11,7 @@ interface Props {
 let { at, count, showsAll = $bindable() }: Props = $props();
 </script>
 
-<div class="progress soft small" style:visibility={count === 0 ? 'hidden' : undefined}>
+<div class="progress soft small" class:unneeded={count < 2}>
   <div class="bar" style:gap="{count > 20 ? 1 : 4}px" aria-hidden="true">
     {#each { length: count } as _, place (place)}
       <span class:reached={place <= at}></span>
@@ -30,6 +30,9 @@ let { at, count, showsAll = $bindable() }: Props = $props();
   align-items: center;
   justify-content: space-between;
   padding: 0 20px;
+}
+.unneeded {
+  display: none;
 }
 .bar {
   display: flex;
@@ -60,6 +63,10 @@ button :global(svg) {
 @media (max-width: 699px), (max-height: 499px) {
   .progress {
     padding-right: 60px;
+  }
+  .unneeded {
+    display: flex;
+    visibility: hidden;
   }
   .bar {
     display: none;

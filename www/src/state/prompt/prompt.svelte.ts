@@ -132,7 +132,7 @@ export class Prompt {
         last = next;
         const isPipelined = await next.advance();
         // A visitor who types on without waiting wants the replies, so go to the outcome.
-        if (isPipelined && this.#hasSteps) await this.story.show(this.story.steps.length - 1);
+        if (isPipelined && this.#hasSteps) await this.#showOutcome(next);
       }
     } finally {
       this.holdsTime = false;
@@ -149,6 +149,16 @@ export class Prompt {
     if (session.playback.playing) return;
     session.playback.togglePlay();
     this.#pausesAgain = true;
+  }
+
+  /** Goes to the last step, and looks further ahead for as long as that brings more replies. */
+  async #showOutcome(terminal: Terminal): Promise<void> {
+    const before = terminal.state?.changedAt;
+    await this.story.show(this.story.steps.length - 1);
+    const { open, changedAt } = terminal.state ?? {};
+    if (open?.waitsFor !== 'reply' || changedAt === before || !this.telling.canContinue) return;
+    await this.telling.lookFurther();
+    await this.#showOutcome(terminal);
   }
 
   #stopFollowing(): void {

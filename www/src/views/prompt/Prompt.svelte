@@ -41,11 +41,18 @@ let historyOffset = 0;
 let draft = '';
 
 const terminal = $derived(prompt.of(client.id));
+/** Whether these steps opened during typing, or a line was entered since. */
+let hasTyped = $derived.by(() => {
+  void page.telling.walkthrough;
+  return untrack(() => commandLine.hasFocus);
+});
 const lines = $derived.by(() => {
   const all = terminal?.lines ?? [];
   if (!isBelowSteps) return all;
-  // A story's own commands are on the stage already.
-  if (commandLine.openedFor === undefined && !page.telling.actionWalkthrough) return [];
+  // Replies from before these steps leave their room to the text.
+  const firstStep = page.story.generated?.steps[0]?.event?.step ?? Infinity;
+  const isRecent = (all.at(-1)?.step ?? 0) >= firstStep;
+  if (!isRecent && !hasTyped) return [];
   return all.filter(({ input, output }, place) => input || output || place === all.length - 1);
 });
 /** The lines that were entered and are not sent yet. */
@@ -75,6 +82,7 @@ $effect(() => {
 });
 
 function send(line: string): void {
+  hasTyped = true;
   const sender = client.id;
   page.inputs.run(() => prompt.send(sender, line));
   commandLine.text = '';
@@ -396,6 +404,11 @@ input::placeholder {
 :global(.sheets) .prompt {
   gap: 4px;
   padding-bottom: 8px;
+}
+@media (min-width: 700px) and (min-height: 800px) {
+  .compact .lines {
+    flex-basis: 108px;
+  }
 }
 @media (max-height: 499px) {
   .help {

@@ -76,14 +76,7 @@ const radius = $derived(height < 16 ? 4 : 5);
   <text x={x + width / 2} y={baseline}>{text}</text>
 {/snippet}
 
-<g
-  class="{row.kind} {row.tone}"
-  class:pale
-  class:muted
-  class:aside
-  class:removed
-  class:undecided={row.commit == null && !removed}
->
+<g class="{row.kind} {row.tone}" class:pale class:muted class:aside class:removed>
   {#each bars as bar (bar.first)}
     {@const { x, width, free, text, percent } = bar}
     {@const middle = free - Math.min(free - x, textWidth(text) + 20) / 2}
@@ -289,10 +282,9 @@ text {
 .stored:where(.pale *, .muted :not(.marked)):where(:not(.committed)) {
   --text: var(--soft);
 }
-/* A log on disk, such as that of a crashed server, doesn't say what is committed. */
-.stored:where(.undecided *) {
-  --fill: color-mix(in srgb, var(--term) 20%, var(--ground));
-  --outline: var(--wire);
+.stored:where(.pale :not(.committed)) {
+  --fill: var(--ground);
+  --thick: 1;
 }
 .skipped {
   --fill: color-mix(in srgb, var(--term) 22%, var(--ground));

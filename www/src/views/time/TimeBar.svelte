@@ -203,6 +203,16 @@ function nameWithKey(id: string): string {
     min-width: var(--target);
     padding: 0 4px;
   }
+  .keys {
+    gap: 0;
+  }
+  [data-break] {
+    flex: 0 1 auto;
+    padding: 0 8px;
+    font-size: 14px;
+    line-height: 1.1;
+    white-space: normal;
+  }
 }
 @media (min-width: 700px) and (max-width: 999px) {
   .bar {
