@@ -7,6 +7,7 @@ import {
   around,
   BADGE_OVERHANG,
   type Box,
+  badgeOf,
   CARD,
   CROWN_HEIGHT,
   crownScale,
@@ -298,12 +299,28 @@ function placeActors(area: StageArea, plan: Plan, servers: number, clients: numb
   };
 }
 
+/** Returns the boxes of a server's crown and of its term's badge. */
+export function serverBoxes(at: Point, radius: number): Box[] {
+  const crown = crownScale(radius);
+  const { scale, width } = badgeOf(radius);
+  return [
+    around(at, HALF_CROWN_WIDTH * crown, radius + CROWN_HEIGHT * crown, 0),
+    around(at, (width / 2) * scale, 0, radius + BADGE_OVERHANG * scale),
+  ];
+}
+
+export function clientBox(at: Point, { clientSize, clientRoom }: StageLayout): Box {
+  return clientSize === 'name' || clientSize === 'dot'
+    ? around(at, NAME_EXTENT.sideWithMargin, NAME_EXTENT.vertical, NAME_EXTENT.vertical)
+    : around(at, clientRoom.side, clientRoom.above, clientRoom.below);
+}
+
 /**
  * Returns a box for each cache, or undefined unless all fit, because a server without a cache looks
  * crashed.
  */
 function placeCaches(area: StageArea, stage: StageLayout, plan: Plan): Box[] | undefined {
-  const { nodes, radius, clientRoom, clientSize } = stage;
+  const { nodes, radius, clientSize } = stage;
   const room = roomOf(area);
   const links = nodes.flatMap((node, index) =>
     nodes.slice(index + 1).map((other) => [node, other] as const),
@@ -325,14 +342,7 @@ function placeCaches(area: StageArea, stage: StageLayout, plan: Plan): Box[] | u
   if (area.notes && notes.length === 0) return undefined;
 
   const obstacles = [
-    ...nodes.map((at) =>
-      around(
-        at,
-        HALF_CROWN_WIDTH,
-        radius + CROWN_HEIGHT * crownScale(radius),
-        radius + BADGE_OVERHANG,
-      ),
-    ),
+    ...nodes.flatMap((at) => serverBoxes(at, radius)),
     ...notes,
     ...model,
     ...viewSwitchOf(area),
@@ -349,10 +359,7 @@ function placeCaches(area: StageArea, stage: StageLayout, plan: Plan): Box[] | u
 
   const clientBoxes: Box[] = [];
   for (const at of stage.clients) {
-    const isTiny = clientSize === 'name' || clientSize === 'dot';
-    const box = isTiny
-      ? around(at, NAME_EXTENT.sideWithMargin, NAME_EXTENT.vertical, NAME_EXTENT.vertical)
-      : around(at, clientRoom.side, clientRoom.above, clientRoom.below);
+    const box = clientBox(at, stage);
     if (
       clientSize === 'card' &&
       !isFree(box, area.narrow ? CARD_CLEARANCE.narrow : CARD_CLEARANCE.wide)

@@ -3,29 +3,29 @@
 import { untrack } from 'svelte';
 import { cubicOut } from 'svelte/easing';
 import { prefersReducedMotion, Tween } from 'svelte/motion';
-import { CHIP, type ChipShape } from '../../drawing/chips';
-import {
-  directionOnRoute,
-  type Point,
-  pointOnRoute,
-  type Route,
-  termClass,
-} from '../../drawing/geometry';
+import { arrowProgress, type ChipPlace } from '../../drawing/chip-places';
+import { CHIP } from '../../drawing/chips';
+import { directionOnRoute, pointOnRoute, type Route, termClass } from '../../drawing/geometry';
 import { KIND_NAMES } from '../../drawing/words';
 import { getPage } from '../../state/context';
 import type { Chip } from '../../state/stories/subject.svelte';
 import { press } from '../../ui/press';
 
-let { chip, route, shape }: { chip: Chip; route: Route; shape: ChipShape } = $props();
+interface Props {
+  chip: Chip;
+  route: Route;
+  place: ChipPlace;
+  /** Whether it is an acknowledgment that has arrived. */
+  confirms: boolean;
+}
+let { chip, route, place, confirms }: Props = $props();
 const page = getPage();
 const { shown, playback } = page.session;
 
-/** How long a chip takes to the middle of its link while time stands still, in milliseconds. */
+/** How long a chip takes to its place while time stands still, in milliseconds. */
 const DEPARTURE_TIME = 600;
-/** The distance from the chip's edge to its arrow, in pixels. */
-const ARROW_GAP = 8;
-/** The precision of the arrow's place, as a share of the link. */
-const ARROW_STEP = 0.01;
+const ARROW = 'M-5-6L6 0L-5 6Z';
+const CROSS = 'M-5-5L5 5M5-5L-5 5';
 const TIPS: Record<Chip['state'], string> = {
   unsent: 'It has not left yet. Click to drop or delay it',
   inFlight: 'Click to drop or delay it',
@@ -42,29 +42,29 @@ const departure = new Tween(departs && !prefersReducedMotion.current ? 0 : 1, {
 if (departure.current === 0) departure.target = 1;
 
 const { view } = $derived(chip);
-const { lines, width, height, shift } = $derived(shape);
-const progress = $derived(chip.progress * departure.current);
-const at = $derived(pointOnRoute(route, progress));
-const lost = $derived(chip.state === 'lost');
-/** The transform of the arrow, which stands where the link leaves the chip. */
-const arrow = $derived.by((): string => {
-  const uncut: Route = { ...route, cut: 1 };
-  const isClear = ({ x, y }: Point): boolean =>
-    Math.abs(x - at.x - shift) > width / 2 + ARROW_GAP ||
-    Math.abs(y - at.y) > height / 2 + ARROW_GAP;
-  let ahead = progress;
-  while (ahead < 1 && !isClear(pointOnRoute(uncut, ahead))) ahead += ARROW_STEP;
-
-  const place = pointOnRoute(uncut, ahead);
-  const { x, y } = directionOnRoute(uncut, ahead);
-  return `translate(${place.x - at.x} ${place.y - at.y}) rotate(${(Math.atan2(y, x) * 180) / Math.PI})`;
+const { lines, width, height, along, offset } = $derived(place);
+/** The position on the route, scaled so that the chip rests at its place. A blocked one stays. */
+const progress = $derived.by((): number => {
+  const { restsAt, state } = chip;
+  const unscaled = chip.progress * departure.current;
+  if (unscaled <= restsAt) return (along * unscaled) / restsAt;
+  return state === 'blocked' ? along : along + ((1 - along) * (unscaled - restsAt)) / (1 - restsAt);
 });
+const at = $derived(pointOnRoute(route, progress));
+const arrowAt = $derived(arrowProgress(route, place, progress));
+
+/** Returns the transform of a mark on the route, which points toward the receiver. */
+function markAt(share: number): string {
+  const point = pointOnRoute(route, share);
+  const { x, y } = directionOnRoute(route, share);
+  return `translate(${point.x - at.x} ${point.y - at.y}) rotate(${(Math.atan2(y, x) * 180) / Math.PI})`;
+}
 
 /** Opens the message's card. One that is still unsent has a card from the moment it leaves. */
 async function open(): Promise<void> {
   const message = view;
-  if (chip.state === 'lost') return;
-  if (chip.state === 'unsent') await playback.seek(message.sentAt);
+  if (chip.state === 'lost' || chip.state === 'arrived') return;
+  if (shown.time < message.sentAt) await playback.seek(message.sentAt);
   if (!page.tool.clickMessage(message)) page.openMessage(message.id);
 }
 </script>
@@ -72,7 +72,7 @@ async function open(): Promise<void> {
 <g
   class="message {chip.state} {termClass(view.term ?? 0)}"
   class:snapshot={chip.snapshot}
-  class:lost
+  class:confirms
   class:passive={page.tool.fault && page.tool.fault.on !== 'message'}
   class:selected={shown.message?.view.id === view.id}
   transform="translate({at.x} {at.y})"
@@ -87,8 +87,16 @@ async function open(): Promise<void> {
   onclick={open}
   onkeydown={press(open)}
 >
-  <path class="arrow" d={lost ? 'M-5-5L5 5M5-5L-5 5' : 'M-5-6L6 0L-5 6Z'} transform={arrow} />
-  <g transform="translate({shift - width / 2} {-height / 2})">
+  <!-- A chip that has no room on its route is tied to it by a line. -->
+  <path class="tie" d="M0 0L{offset.x} {offset.y}" />
+  {#if route.cut === undefined || arrowAt < route.cut}
+    <path class="arrow" d={chip.state === 'lost' ? CROSS : ARROW} transform={markAt(arrowAt)} />
+  {/if}
+  {#if route.cut !== undefined}
+    {@const cut = pointOnRoute(route, route.cut)}
+    <path class="cross" d={CROSS} transform="translate({cut.x - at.x} {cut.y - at.y})" />
+  {/if}
+  <g transform="translate({offset.x - width / 2} {offset.y - height / 2})">
     <rect class="ground" {width} {height} rx="6" />
     {#each lines as { lead, text, value, term }, row (row)}
       <g class={term ? `entry ${termClass(term)}` : ''} transform="translate(0 {row * CHIP.line})">
@@ -121,20 +129,35 @@ async function open(): Promise<void> {
 .passive {
   pointer-events: none;
 }
-.arrow {
-  fill: var(--edge);
+.lost,
+.arrived {
+  cursor: default;
+}
+.confirms {
+  --tone: var(--good);
+}
+.blocked {
+  --tone: var(--bad);
+}
+path {
   pointer-events: none;
+}
+.tie {
+  stroke: var(--soft);
+}
+.arrow {
+  fill: var(--tone, var(--edge));
 }
 .ground {
   fill: var(--card);
 }
 .reach {
   fill: transparent;
-  stroke: var(--ink);
+  stroke: var(--tone, var(--ink));
   stroke-width: 1.6;
 }
 text {
-  fill: var(--ink);
+  fill: var(--tone, var(--ink));
 }
 tspan,
 .value {
@@ -160,9 +183,10 @@ tspan,
   stroke-dasharray: 4 3;
 }
 .selected .reach,
-.message:hover .reach {
+.message:not(.lost, .arrived):hover .reach {
   stroke-width: 3;
 }
+.cross,
 .lost :is(.reach, .arrow) {
   stroke: var(--bad);
   stroke-width: 2.2;

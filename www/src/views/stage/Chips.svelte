@@ -1,11 +1,10 @@
 <script lang="ts">
 /** The messages that a step is about, each as a chip on its highlighted link. */
-import { chipForms, shapeChips } from '../../drawing/chips';
+import { CACHE, clientBox, serverBoxes } from '../../drawing/arrangement';
+import { placeChips } from '../../drawing/chip-places';
+import { type ChipForm, chipForms } from '../../drawing/chips';
 import {
-  around,
   type Box,
-  CARD,
-  pointOnRoute,
   type Route,
   routePath,
   type StageLayout,
@@ -26,44 +25,45 @@ interface Props {
 let { stage, routeOf, taken, narrow }: Props = $props();
 const { subject, session } = getPage();
 
-/** The share of a server's radius that its name and role need. A chip may cover the rim. */
-const SERVER_TEXT = 0.8;
+/** How far a server's ring reaches beyond its radius, in pixels. */
+const RING_OVERHANG = 4;
+
+const withCheckMark = (lines: ChipForm): ChipForm => lines.map((line) => ({ ...line, lead: '✓' }));
 
 const routed = $derived(
   subject.chips.flatMap((chip) => {
     const route = routeOf(chip.view);
-    return route ? { chip, route } : [];
+    if (route === undefined) return [];
+    const confirms = chip.state === 'arrived' && chip.view.kind === 'appendResponse';
+    const forms = chipForms(chip, session.shown.stage)
+      .filter((lines) => !narrow || lines.length === 1)
+      .map((lines) => (confirms ? withCheckMark(lines) : lines));
+    return { chip, route, restsAt: chip.restsAt, forms, confirms };
   }),
 );
-const obstacles = $derived.by((): Box[] => {
-  const reach = stage.radius * SERVER_TEXT;
-  const { width, height } = stage.clientSize === 'card' ? CARD : { width: 44, height: 28 };
-  return [
-    ...taken,
-    ...stage.caches,
-    ...stage.nodes.map((at) => around(at, reach, reach, reach)),
-    ...stage.clients.map((at) => around(at, width / 2, height / 2, height / 2)),
-  ];
-});
-const shapes = $derived.by(() => {
-  const chips = routed.map(({ chip, route }) => ({
-    id: chip.view.id,
-    at: pointOnRoute(route, chip.restsAt),
-    forms: chipForms(chip, session.shown.stage).filter((lines) => !narrow || lines.length === 1),
-  }));
-  return shapeChips(chips, obstacles, stage);
-});
+const boxes: Box[] = $derived([
+  ...taken,
+  ...stage.caches.map((box) => ({ ...box, bottom: box.bottom + CACHE.overhang })),
+  ...stage.nodes.flatMap((at) => serverBoxes(at, stage.radius)),
+  ...stage.clients.map((at) => clientBox(at, stage)),
+]);
+const places = $derived(
+  placeChips(routed, {
+    servers: stage.nodes,
+    radius: stage.radius + RING_OVERHANG,
+    boxes,
+    room: stage,
+  }),
+);
 </script>
 
 {#each routed as { chip, route } (chip.view.id)}
-  {#if route.cut === undefined}
-    <path class={termClass(chip.view.term ?? 0)} d={routePath(route)} />
-  {/if}
+  <path class="{chip.state} {termClass(chip.view.term ?? 0)}" d={routePath(route)} />
 {/each}
-{#each routed as { chip, route } (chip.view.id)}
-  {@const shape = shapes.get(chip.view.id)}
-  {#if shape}
-    <Chip {chip} {route} {shape} />
+{#each routed as { chip, route, confirms }, at (chip.view.id)}
+  {@const place = places[at]}
+  {#if place}
+    <Chip {chip} {route} {place} {confirms} />
   {/if}
 {/each}
 
@@ -74,5 +74,10 @@ path {
   stroke-width: 2.5;
   stroke-linecap: round;
   pointer-events: none;
+}
+.blocked {
+  stroke: var(--bad);
+  stroke-width: 1.5;
+  stroke-dasharray: 1 6;
 }
 </style>
