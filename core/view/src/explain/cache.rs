@@ -27,7 +27,7 @@ pub(crate) fn command_text(command: &LogCommand) -> String {
             format!("record that the log's time is {by} ahead of the calendar")
         }
         LogCommand::Evict(chosen) => {
-            format!("evict {} that the model suggested", key_count(chosen.len()))
+            format!("evict {}", key_count(chosen.len()))
         }
         LogCommand::Configure(Configure { policy, capacity }) => {
             let policy = policy.map(|policy| format!("evict by {policy}"));

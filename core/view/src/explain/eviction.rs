@@ -5,7 +5,7 @@ use super::{
     Explanation, count, detail, dissertation, list, ms, number, span, story, truncate_words,
 };
 use flotilla_cache::eviction::Parameters;
-use flotilla_cache::internal::{RemovalReason, Removed};
+use flotilla_cache::internal::{EvictionPolicy, RemovalReason, Removed};
 use flotilla_cache::{SessionId, text};
 use flotilla_replica::AnswerFlaw;
 use flotilla_types::{Duration, Index, NodeId};
@@ -46,7 +46,7 @@ pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explan
     let parts = parts.iter().filter(|(_, removals)| !removals.is_empty());
     let parts = parts.map(|(what, removals)| {
         let by = match removals[0].why {
-            RemovalReason::Evicted(policy) => format!(" by {policy}"),
+            RemovalReason::Evicted(policy) => format!(" by {}", deciding_policy(policy)),
             RemovalReason::Expired | RemovalReason::EvictedByModel => String::new(),
         };
         format!("{what}{by}: {}.", names(removals))
@@ -62,6 +62,14 @@ pub(super) fn removed(node: NodeId, index: Index, removed: &[Removed]) -> Explan
         _ => "Eviction depends on the log alone",
     };
     detail("removed", caption, Some(reason)).by(rule, "docs/how/cache.md")
+}
+
+/// Returns the policy that picks a key when no model does. The learned policy uses S3-FIFO then.
+pub(crate) fn deciding_policy(configured: EvictionPolicy) -> EvictionPolicy {
+    match configured {
+        EvictionPolicy::Learned => EvictionPolicy::S3Fifo,
+        other => other,
+    }
 }
 
 /// Names one key, or counts several: `key-7`, or `three keys`.

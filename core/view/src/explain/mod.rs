@@ -11,7 +11,7 @@ pub(crate) mod causes;
 mod comparison;
 mod connections;
 mod consensus;
-mod eviction;
+pub(crate) mod eviction;
 pub(crate) mod faults;
 pub(crate) mod harm;
 mod known_bugs;

@@ -43,7 +43,7 @@ pub(crate) fn label(world: &World, message: &InFlight) -> String {
         Payload::Request(request) if world.is_own_read(request) => "anything to pop?".into(),
         Payload::Request(request) => request_label(&request.body),
         Payload::Response(response) => outcome_label(&response.outcome),
-        Payload::Question(question) => format!("{} keys?", question.candidates.len()),
+        Payload::Question(_) => "which keys to evict?".into(),
         Payload::Advice(advice) => match &advice.scores {
             Ok(scores) => format!("{} scores", scores.len()),
             Err(_) => "unreachable".into(),

@@ -240,11 +240,12 @@ fn the_events_that_steps_mention_happen() {
     check_events(
         "concurrent-writes",
         &[
-            (531_523, "n3 applies entry 6: SET c-1"),
-            (536_760, "n3 applies entry 7: SET b-1"),
-            (537_879, "n3 applies entry 8: SET a-1"),
-            (1_320_119, "loses an answer from n3 to c2"),
-            (1_819_411, "n3 skips entry 103"),
+            (1_012_482, "n2 applies entry 10: SET color blue"),
+            (1_012_483, "n2 applies entry 11: SET color red"),
+            (1_016_025, "n2 applies entry 12: SET color gold"),
+            (1_016_026, "n2 applies entry 13: SET color green"),
+            (1_015_294, "loses an answer from n2 to c3"),
+            (1_517_064, "n2 skips entry 14"),
         ],
     );
     check_events(
@@ -262,13 +263,14 @@ fn the_events_that_steps_mention_happen() {
     check_events(
         "rolling-restart",
         &[
-            (1_004_524, "n1 applies entry 61: SET a-29"),
-            (1_005_024, "n1 applies entry 62: SET b-30"),
-            (1_014_238, "n1 votes for n3"),
-            (1_022_600, "n3 wins"),
-            (1_041_641, "from c1 to n1 is lost: n1 is down"),
-            (1_537_689, "c1 got no answer"),
-            (1_555_907, "n3 applies entry 65: SET a-30"),
+            (1_047_657, "n1 applies entry 43: SET b-20"),
+            (1_048_374, "n1 applies entry 44: SET a-21"),
+            (1_055_374, "c1 gets its answer after 24 ms"),
+            (1_061_657, "n1 sends c2 to n2"),
+            (1_062_374, "n1 sends c1 to n2"),
+            (1_066_020, "n2 wins"),
+            (1_067_624, "n1 has shut down"),
+            (1_099_724, "c1 gets its answer after 44 ms"),
         ],
     );
 }

@@ -1,6 +1,7 @@
 //! Renders the facts about keys, caches and absent servers, with which walkthroughs end.
 
 use super::{Words, agree, quoted, share};
+use crate::explain::eviction::deciding_policy;
 use crate::explain::{list, number, size, span};
 use crate::model::KeyName;
 use crate::steps::fact::Absence;
@@ -40,8 +41,9 @@ pub(super) fn removal(
             format!("{server} evicts {names}"),
             format!(
                 "The setting {setting} limits the cache to {}, so entry {index} needs room. The \
-                 policy {policy} picks {them}.",
-                size(limit)
+                 policy {} picks {them}.",
+                size(limit),
+                deciding_policy(policy)
             ),
         ),
         RemovalReason::EvictedByModel => Words::new(
