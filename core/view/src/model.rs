@@ -34,6 +34,7 @@ mod steps;
 mod story;
 mod summary;
 mod time;
+mod tour;
 pub(crate) mod trace;
 mod transcript;
 
@@ -104,6 +105,7 @@ pub use summary::{
 pub use time::{
     BranchComparison, BranchView, OwnAction, SearchResult, ServerDifference, ServerState, SideView,
 };
+pub use tour::{TourOffer, TourSubject, TourView};
 pub use transcript::{
     Awaited, ConnectionsView, ForwardedMessage, OpenCommand, PromptState, TranscriptLine,
 };

@@ -41,6 +41,8 @@ import { WalkthroughPlace } from '../state/telling/place';
 import { Recovery } from '../state/telling/recovery.svelte';
 import { Steps } from '../state/telling/steps';
 import { Telling } from '../state/telling/telling.svelte';
+import { Plans } from '../state/tour/plans';
+import { Tour } from '../state/tour/tour.svelte';
 import { Views } from '../state/views.svelte';
 import { commandTable } from './commands/commands';
 import { keepInputInOrder } from './input-order.svelte';
@@ -79,7 +81,15 @@ export class Page {
   );
   readonly locator = new Locator(this.session, this.lessons, this.#walkthrough, this.views);
   readonly scenarios = new Scenarios(this.session, this.locator);
-  readonly ownWrites = new OwnWrites(this.session, this.scenarios, this.telling);
+  readonly ownWrites = new OwnWrites(this.session, this.scenarios, this.story, this.telling);
+  readonly #plans = new Plans(
+    this.session,
+    this.story,
+    this.telling,
+    this.recovery,
+    this.ownWrites,
+  );
+  readonly tour = new Tour(this.session, this.story, this.telling, this.#plans);
   readonly rules = new OwnRules(this.session, this.panel);
   readonly exercises = new Exercises(this.session, this.panel, this.views, this.rules);
   readonly draft = new Draft();

@@ -1,7 +1,7 @@
 //! The playground's data for a walkthrough: the steps that explain what followed from a reader's
 //! action.
 
-use super::{EntriesView, ForwardedMessage, KeyName, MessageView, StoryStepView, border};
+use super::{EntriesView, ForwardedMessage, KeyName, MessageView, StoryStepView, TourView, border};
 use serde::Serialize;
 
 border! {
@@ -22,6 +22,7 @@ border! {
         pub can_continue: bool,
         /// The keys that the caches show throughout, in the order of their rows.
         pub rows: Vec<KeyName>,
+        pub tour: TourView,
         /// What the reader might try after the last step.
         pub experiments: Vec<NextExperiment>,
     }
@@ -135,4 +136,20 @@ pub enum NextExperiment {
         server: u32,
     },
     Heal,
+    /// The server misses some writes, and then restarts.
+    #[serde(rename_all = "camelCase")]
+    CatchUp {
+        server: u32,
+        /// Whether it is running, and must be crashed first.
+        crashes: bool,
+        writes: u64,
+        /// The leader, if it takes a snapshot before the restart.
+        snapshot_on: Option<u32>,
+    },
+    /// The server's restart at `time` is repeated with the injected bug that trusts any snapshot,
+    /// and a write follows.
+    TrustSnapshot {
+        server: u32,
+        time: u64,
+    },
 }

@@ -42,6 +42,7 @@ pub(super) fn done_by_reader(action: &Action) -> Option<String> {
         Action::Partition { .. } | Action::Cut { .. } => "cut the network".into(),
         Action::Heal {} | Action::Mend { .. } => "healed the network".into(),
         Action::TakeSnapshot { node } => format!("took a snapshot on {node}"),
+        Action::AddForeignSnapshot { node } => format!("gave {node} another cluster's snapshot"),
         Action::HangDisk { node } => format!("made {node}'s disk hang"),
         Action::Drop { .. } => "dropped a message".into(),
         Action::Delay { .. } => "delayed a message".into(),

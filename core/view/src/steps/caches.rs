@@ -34,11 +34,12 @@ fn have_same_data(one: &Replica, other: &Replica) -> bool {
 }
 
 /// Finds a key in which two caches differ, although the one that lacks its newest value claims to
-/// have applied the entry that wrote it.
+/// have applied the entry that wrote it. It prefers the key that was written last.
 fn wrong_key(server: &Replica, reference: &Replica) -> Option<Key> {
     let applied = server.applied().index;
-    let mut missed = unmatched(reference.cache(), server.cache());
-    if let Some(entry) = missed.find(|entry| entry.version <= applied.0) {
+    let missed = unmatched(reference.cache(), server.cache());
+    let claimed = missed.filter(|entry| entry.version <= applied.0);
+    if let Some(entry) = claimed.max_by_key(|entry| entry.version) {
         return Some(key_of(entry));
     }
 

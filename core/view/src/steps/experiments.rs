@@ -27,6 +27,9 @@ pub(super) fn offered(world: &World) -> Vec<NextExperiment> {
         if let Some(down) = members(world).find(|node| matches!(node.status(), Status::Down)) {
             add_catch_up(&mut experiments, world, leader, down);
         }
+        if is_healthy && can_write(world) && skips_writes(world, leader) {
+            experiments.push(NextExperiment::Write);
+        }
         experiments.push(NextExperiment::CrashLeader {
             server: leader.id().0,
         });
@@ -54,7 +57,7 @@ fn members(world: &World) -> impl Iterator<Item = &Node> {
     })
 }
 
-fn repairs(world: &World) -> Vec<NextExperiment> {
+pub(super) fn repairs(world: &World) -> Vec<NextExperiment> {
     let mut repairs = Vec::new();
     if world.network().cuts().next().is_some() {
         repairs.push(NextExperiment::Heal);
@@ -79,16 +82,13 @@ fn add_catch_up(
     leader: &Replica,
     down: &Node,
 ) {
-    let stored = down.device().stored();
-    let last = stored.map_or(Index::ZERO, |disk| disk.last().index);
-    let log = leader.raft().log();
-    if last.next() < log.first() {
+    let last = last_stored(down);
+    if last.next() < leader.raft().log().first() {
         // A plain restart already brings it a snapshot.
         return;
     }
 
-    let mut missed = log.range(last, log.last().index).filter_map(command_of);
-    if can_write(world) && missed.all(|command| requests(&command).is_empty()) {
+    if can_write(world) && !has_missed_write(leader, last) {
         experiments.insert(0, NextExperiment::Write);
     }
 
@@ -101,8 +101,28 @@ fn add_catch_up(
     }
 }
 
+/// Returns the index of the last entry on a server's disk.
+pub(super) fn last_stored(node: &Node) -> Index {
+    let stored = node.device().stored();
+    stored.map_or(Index::ZERO, |disk| disk.last().index)
+}
+
+/// Tells whether the leader's log has a client's write after the entry `last`.
+pub(super) fn has_missed_write(leader: &Replica, last: Index) -> bool {
+    let log = leader.raft().log();
+    let mut missed = log.range(last, log.last().index).filter_map(command_of);
+    missed.any(|command| !requests(&command).is_empty())
+}
+
+/// Tells whether a server would skip the next write, because it has trusted a snapshot that is
+/// ahead of the log.
+pub(super) fn skips_writes(world: &World, leader: &Replica) -> bool {
+    let last = leader.raft().log().last().index;
+    served(world, leader).any(|replica| replica.applied().index > last)
+}
+
 /// Tells whether the last client, which sends the visitor's writes, has nothing else to do.
-fn can_write(world: &World) -> bool {
+pub(super) fn can_write(world: &World) -> bool {
     let client = world.clients().last();
     client.is_some_and(|client| client.in_flight() + client.queued() == 0 && !client.has_workload())
 }

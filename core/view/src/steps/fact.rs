@@ -295,6 +295,13 @@ pub enum Fact {
         index: Index,
         claims: Index,
     },
+    /// A server has not applied the request's entry, but the `appliers` have.
+    Misses {
+        server: NodeId,
+        request: Asked,
+        index: Index,
+        appliers: Vec<NodeId>,
+    },
     /// A read has reached a leader, which sends a round of heartbeats for it.
     ConfirmsRead {
         leader: NodeId,

@@ -7,8 +7,8 @@
 //! all that on a copy of the run, so looking ahead changes no history.
 //!
 //! Two modules use the chosen steps. `walkthrough.rs` lists those that follow an action, and its
-//! outcome (`ending.rs`) with what to try next (`experiments.rs`). `session/steps.rs` goes to the
-//! next or previous step.
+//! outcome (`ending.rs`) with what to try next (`experiments.rs`, `tour.rs`). `session/steps.rs`
+//! goes to the next or previous step.
 //!
 //! The simulator also calls the handling of one input a step. Here, that is a [`Moment`].
 
@@ -28,6 +28,7 @@ mod requests;
 mod subject;
 #[cfg(test)]
 mod tests;
+mod tour;
 mod walkthrough;
 mod words;
 

@@ -138,6 +138,16 @@ impl StepSubject {
             Fact::HasCaughtUp { server, applied } => self.server(*server).entry(*applied),
             Fact::Installs { follower, covers } => self.server(*follower).entry(*covers),
             Fact::Skips { server, index, .. } => self.server(*server).entry(*index),
+            Fact::Misses {
+                server,
+                request,
+                index,
+                appliers,
+            } => self
+                .server(*server)
+                .servers(appliers)
+                .entry(*index)
+                .keys_of(request),
             Fact::IsDurable(entry) => self.entry(entry.index),
             Fact::IsBehind {
                 follower,

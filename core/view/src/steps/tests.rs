@@ -3,6 +3,7 @@
 mod cases;
 mod oracle;
 mod random;
+mod tour;
 mod visitor;
 
 use crate::model::StoryStepView;

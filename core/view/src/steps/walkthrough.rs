@@ -8,13 +8,14 @@ use super::list::{ChosenStep, StepId};
 use super::moment::running;
 use super::note::{Note, Rank};
 use super::requests::Request;
-use super::{Chooser, Followed, actions, experiments, first_failures, reaction_time};
+use super::{Chooser, Followed, actions, experiments, first_failures, reaction_time, tour};
 use crate::explain::actions::label;
 use crate::explain::sentence;
 use crate::key::Key;
-use crate::model::{KeyName, NextExperiment, SequelView, StoryStepView};
+use crate::model::{KeyName, NextExperiment, SequelView, StoryStepView, TourOffer, TourView};
 use crate::stage::Recent;
 use flotilla_sim::World;
+use flotilla_sim::internal::Action;
 use flotilla_types::{Duration, Index, Instant};
 
 /// The maximum number of moments that are read after an action, or after the reader has continued.
@@ -59,6 +60,7 @@ struct FinalState {
     /// The requests and messages whose fate is not known yet.
     open: Vec<Fact>,
     expiry: Option<Fact>,
+    tour: Vec<TourOffer>,
     failed_checks: Vec<Fact>,
     experiments: Vec<NextExperiment>,
 }
@@ -79,6 +81,7 @@ pub(super) struct Outline {
     /// The facts about the final state that the last step adds to its own.
     pub ending: Vec<Fact>,
     needs_rescue: bool,
+    tour: Vec<TourOffer>,
     can_continue: bool,
     experiments: Vec<NextExperiment>,
 }
@@ -246,6 +249,7 @@ impl Walkthrough {
             ending: Ending::of(world),
             open: requests.chain(messages.map(Fact::IsInFlight)).collect(),
             expiry: self.keys.next_expiry(world),
+            tour: tour::offers(world),
             failed_checks: failed_checks.collect(),
             experiments: experiments::offered(world),
         }
@@ -255,6 +259,7 @@ impl Walkthrough {
     pub(super) fn outline(&self) -> Option<Outline> {
         let stop = self.stop?;
         let mut steps = self.chooser.steps.all().to_vec();
+        tour::summarize_missed_write(&mut steps);
         let present = self.current_state();
 
         // An unsettled state is shown from when it first held, provided that it still does.
@@ -276,6 +281,7 @@ impl Walkthrough {
             steps,
             ending,
             needs_rescue: end.ending.needs_rescue,
+            tour: end.tour.clone(),
             can_continue: matches!(stop, Stop::Bound) || is_waiting,
             experiments: end.experiments.clone(),
         })
@@ -284,11 +290,10 @@ impl Walkthrough {
     /// Puts the facts of an ending in order, the gravest first.
     fn ending_facts(&self, end: &FinalState, stop: Stop, steps: &[ChosenStep]) -> Vec<Fact> {
         let world = self.chooser.world();
-        let mut facts = end.failed_checks.clone();
         let caches = end.ending.caches.iter().cloned();
-        let (wrong, caches): (Vec<_>, Vec<_>) =
+        let (mut facts, caches): (Vec<_>, Vec<_>) =
             caches.partition(|fact| matches!(fact, Fact::WrongData { .. }));
-        facts.extend(wrong);
+        facts.extend_from_slice(&end.failed_checks);
         facts.extend_from_slice(&end.ending.cluster);
 
         let has_absent = end.ending.cluster.len() > 1;
@@ -332,6 +337,10 @@ impl Walkthrough {
             needs_rescue: outline.needs_rescue,
             has_open_request: requests.any(|request| !request.is_adopted()),
             can_continue: outline.can_continue,
+            tour: TourView {
+                shown: tour::shown(self.chooser.world(), &outline.steps),
+                offers: outline.tour,
+            },
         })
     }
 
@@ -349,8 +358,25 @@ impl Walkthrough {
     fn title(&self) -> Option<String> {
         let followed = &self.chooser.followed;
         let scenario = self.chooser.world().current_scenario();
-        let first = &scenario.actions[followed.actions.first()? - 1].action;
-        let last = &scenario.actions[followed.actions.last()? - 1].action;
+        let numbers = followed.actions.iter();
+        let all = Vec::from_iter(numbers.map(|number| &scenario.actions[number - 1].action));
+
+        // Name what happens while a server is down, rather than the crash that only prepares it.
+        let (first, last) = match all[..] {
+            [
+                Action::Crash { .. },
+                added @ Action::AddForeignSnapshot { .. },
+                _,
+                ref later @ ..,
+            ] => (added, *later.last().unwrap_or(&added)),
+            [
+                Action::Crash { .. },
+                ..,
+                between,
+                restart @ Action::Restart { .. },
+            ] if actions::done_by_reader(between).is_some() => (between, restart),
+            _ => (*all.first()?, *all.last()?),
+        };
 
         Some(match [first, last].map(actions::done_by_reader) {
             [Some(first), Some(last)] if followed.are_own && first != last => {

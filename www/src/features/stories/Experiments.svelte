@@ -1,110 +1,109 @@
 <script lang="ts">
-/** The buttons at the last step that start the next experiment. The core chooses them. */
-import type { NextExperiment } from '../../engine/core';
+/** The buttons at the last step that start the next experiment, below the tour's progress. */
 import { getPage } from '../../state/context';
-import type { Move } from '../../state/session/actions.svelte';
+import TourProgress from './TourProgress.svelte';
 
-const { session, story, telling, ownWrites } = getPage();
+const { tour, telling, ownWrites } = getPage();
 
-interface Plan {
-  name: string;
-  moves: Move[];
-}
-
-/** The time for a snapshot to be stored, and for earlier appends to arrive, in microseconds. */
-const SNAPSHOT_TIME = 100_000;
-
-const down = $derived(session.shown.nodes.find(({ status }) => status === 'down'));
-let isStarting = $state(false);
-
-function planOf(experiment: NextExperiment): Plan {
-  if (experiment.is === 'heal') return { name: 'Heal the network', moves: [{ do: 'heal' }] };
-  if (experiment.is === 'write') return { name: 'Send a write', moves: [ownWrites.next] };
-
-  const node = experiment.server;
-  const crash: Move = { do: 'crash', node };
-  const restart: Move = { do: 'restart', node };
-  switch (experiment.is) {
-    case 'crashLeader':
-      return { name: down ? `Crash n${node} too` : 'Crash the leader', moves: [crash] };
-    case 'restart':
-      return { name: `Restart n${node}`, moves: [restart] };
-    case 'restartAfterSnapshot':
-      return {
-        name: `Take a snapshot, then restart n${node}`,
-        moves: [
-          { do: 'take_snapshot', node: experiment.leader },
-          { pause: SNAPSHOT_TIME },
-          restart,
-        ],
-      };
-    case 'foreignSnapshot':
-      return {
-        name: `Give n${node} another cluster's snapshot`,
-        moves: [crash, { do: 'add_foreign_snapshot', node }, restart],
-      };
-    case 'resume':
-      return { name: `Resume n${node}`, moves: [{ do: 'resume', node }] };
-    case 'resumeDisk':
-      return { name: `Resume n${node}'s disk`, moves: [{ do: 'resume_disk', node }] };
-  }
-}
-
-/** Carries out an experiment, and goes to the step of its first action. */
-async function start({ moves }: Plan): Promise<void> {
-  if (isStarting) return;
-  isStarting = true;
-  const began = session.shown.time;
-  if (await session.actions.actAndExplain(...moves))
-    await story.show(story.steps.findIndex(({ time }) => time != null && time >= began));
-  isStarting = false;
+function explore(): void {
+  if (ownWrites.resting) void ownWrites.wake(ownWrites.resting);
+  else telling.playOn();
 }
 </script>
 
-<div role="group" aria-label="Try next">
-  <p class="soft" aria-hidden="true">Try next</p>
-  {#each telling.experiments.map(planOf) as plan, place (place)}
-    <button
-      class={place === 0 ? 'solid' : 'quiet'}
-      onclick={() => session.queue.whileBusy(() => start(plan))}
-    >
-      {plan.name}
-    </button>
-  {/each}
+<div class="next" role="group" aria-label="Try next" data-tour-end={tour.isAtEnd || undefined}>
+  {#if tour.introduction}
+    <TourProgress />
+    <p>{tour.introduction}</p>
+  {:else}
+    <p class="soft" aria-hidden="true">Try next</p>
+  {/if}
+  <div class="buttons">
+    {#if tour.highlighted}
+      {@const plan = tour.highlighted}
+      <button class="solid" data-experiment data-tour-next onclick={() => tour.start(plan)}>
+        {plan.name}
+      </button>
+    {/if}
+    {#if tour.isAtEnd}
+      <button class={tour.highlighted ? 'quiet' : 'solid'} data-experiment onclick={explore}>
+        Explore freely
+      </button>
+      <a href="docs/how/index.html" target="_blank" rel="noopener">Read the chapters</a>
+    {:else}
+      {#each tour.others as plan, place (place)}
+        <button class="quiet" data-experiment onclick={() => tour.start(plan)}>{plan.name}</button>
+      {/each}
+    {/if}
+  </div>
 </div>
 
 <style>
-div {
-  display: flex;
-  flex-wrap: wrap;
+.next {
+  display: grid;
   gap: 6px;
-  padding: 6px 20px 10px;
+  padding: 6px 20px 8px;
 }
-p,
-button {
-  flex: 1 1 100%;
+p {
+  font-size: 15px;
+  line-height: 20px;
 }
-button {
+.buttons {
+  display: grid;
+  gap: 6px;
+}
+button,
+a {
+  display: flex;
+  align-items: center;
   justify-content: center;
-  padding-inline: 8px;
+  height: auto;
+  min-height: 36px;
+  padding: 0 8px;
   font-size: 14px;
+  line-height: 1.15;
+  text-align: center;
+  text-decoration: none;
+  white-space: normal;
 }
-/* A small sheet has the buttons side by side. */
+a {
+  border-radius: 10px;
+  box-shadow: inset 0 0 0 1px var(--line);
+  font-weight: 500;
+}
+/* In a short window, the second and third buttons share a row. */
+@media (max-height: 759px) {
+  .buttons {
+    grid-template-columns: auto auto;
+  }
+  .buttons > :is(:first-child, :nth-child(2):last-child) {
+    grid-column: 1 / -1;
+  }
+  .quiet,
+  a {
+    font-size: 13px;
+  }
+}
+/* A small sheet has all buttons side by side. */
 @media (max-width: 699px), (max-height: 499px) {
-  div {
-    flex-wrap: nowrap;
-    padding-block: 4px 6px;
+  .next {
+    gap: 2px;
+    padding-block: 4px;
   }
   p {
+    font-size: 14px;
+  }
+  p.soft {
     display: none;
   }
-  button {
-    flex-basis: auto;
-    height: auto;
+  .buttons {
+    display: flex;
+  }
+  .buttons > * {
+    flex: 1 1 auto;
     min-height: var(--target);
-    font-size: 13px;
-    line-height: 1.2;
-    white-space: normal;
+    padding-inline: 4px;
+    font-size: 12px;
   }
 }
 </style>

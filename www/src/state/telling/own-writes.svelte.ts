@@ -3,18 +3,26 @@
  * stand out.
  */
 import type { Action } from '../../engine/core';
+import type { Move } from '../session/actions.svelte';
 import type { Session } from '../session/session.svelte';
 import { FIRST_SCREEN } from '../share/basis';
 import type { Scenarios } from '../share/scenarios.svelte';
+import type { Story } from '../stories/story.svelte';
 import type { Telling } from './telling.svelte';
 
 const PETS = ['cat', 'dog', 'fish', 'owl'] as const;
+/** A pause in which a write reaches every cache, or a snapshot is stored. */
+export const SETTLE = { pause: 150_000 } satisfies Move;
+/** The maximum number of such pauses for which a reply is awaited. */
+const MAX_PAUSES = 100;
 
 export class OwnWrites {
-  /** A write from the last client. Each has another value, so that the caches show it. */
+  /** The client that sends the visitor's writes. */
+  readonly client: number = $derived.by(() => this.session.shown.clients.at(-1)?.id ?? 1);
+  /** The next write. Each has another value, so that the caches show it. */
   readonly next: Action = $derived.by(() => {
-    const { clients, scenario, time, actionFacts } = this.session.shown;
-    const client = clients.at(-1)?.id ?? 1;
+    const { scenario, time, actionFacts } = this.session.shown;
+    const { client } = this;
     const done = scenario?.actions.filter((action) => action.time <= time) ?? [];
     const sent = done.filter(
       ({ id, byHand }) => byHand && actionFacts.get(id)?.place === `c${client}`,
@@ -35,17 +43,32 @@ export class OwnWrites {
   constructor(
     private readonly session: Session,
     private readonly scenarios: Scenarios,
+    private readonly story: Story,
     private readonly telling: Telling,
   ) {
     session.actions.actionsBefore = (actions) => this.#actionsBefore(actions);
   }
 
-  #actionsBefore(actions: readonly Action[]): Action[] {
+  #actionsBefore(actions: readonly Action[]): Move[] {
     if (this.resting !== undefined) return [];
     const isFirstScreen = this.scenarios.basis === FIRST_SCREEN && this.telling.task === 'free';
     const isWriting = (this.session.shown.clients[0]?.queued ?? 0) > 0;
     const sends = actions.some((action) => action.do === 'send' || 'key' in action);
-    return isFirstScreen && isWriting && sends ? [{ do: 'rest_client', client: 1 }] : [];
+    if (!isFirstScreen || !isWriting || !sends) return [];
+
+    // Let c1's last write finish first, unless that would skip steps that the visitor has not read.
+    const rest: Action = { do: 'rest_client', client: 1 };
+    const hasUnreadSteps = this.telling.actionWalkthrough !== undefined && !this.story.isOver;
+    return hasUnreadSteps ? [rest] : [rest, SETTLE];
+  }
+
+  /** Advances the run until the visitor's client has all its replies. */
+  async skipToReplies(): Promise<void> {
+    for (let pauses = 0; pauses < MAX_PAUSES; pauses++) {
+      const client = this.session.shown.clients.at(-1);
+      if (client?.current == null && !client?.queued) return;
+      await this.session.playback.jump(SETTLE.pause);
+    }
   }
 
   async send(): Promise<void> {

@@ -129,25 +129,37 @@ export class Recovery {
     if (found) await this.show(found.server, found.time);
   }
 
+  /**
+   * Goes to `time` on a branch with or without the injected bug that trusts any snapshot. Returns
+   * the name of the former branch, or undefined if the core refuses.
+   */
+  async setTrust(trusts: boolean, time: number): Promise<string | undefined> {
+    const { playback, branches } = this.session;
+    // Both commands are queued at once, so that no query reaches the run before it has come this
+    // far again.
+    const [left] = await Promise.all([
+      playback.execute('trustSnapshots', trusts),
+      playback.seek(time),
+    ]);
+    await branches.refresh();
+    return left;
+  }
+
   /** Shows the decision on a branch with the injected bug, or without it. */
   async switchTrust(): Promise<void> {
-    const { playback, branches, feedback } = this.session;
+    const { actions, feedback } = this.session;
     const { view } = this;
     const server = this.#present?.server;
     if (view === undefined || server === undefined) return;
 
-    // Both commands are queued at once, so that no query reaches the run before it has come this
-    // far again.
-    const [left] = await Promise.all([
-      playback.execute('trustSnapshots', !view.trusted),
-      playback.seek(view.time),
-    ]);
-    if (left === undefined) return;
-    const isThere = this.of(server)?.time === view.time && (await this.openAt(server, DECIDE));
-    await branches.refresh();
-    feedback.left = left;
-    feedback.notice = isThere
-      ? `The injected bug is ${view.trusted ? 'off' : 'on'} in this branch.`
-      : 'With this change, the run differs before that recovery.';
+    await actions.group(async () => {
+      const left = await this.setTrust(!view.trusted, view.time);
+      if (left === undefined) return;
+      const isThere = this.of(server)?.time === view.time && (await this.openAt(server, DECIDE));
+      feedback.left = left;
+      feedback.notice = isThere
+        ? `The injected bug is ${view.trusted ? 'off' : 'on'} in this branch.`
+        : 'With this change, the run differs before that recovery.';
+    });
   }
 }

@@ -355,13 +355,16 @@ impl Request {
         if servers.len() < 2 {
             return None;
         }
-        let note = Note::new(Fact::CachesHave {
+        let have = Fact::CachesHave {
             request: self.label.clone(),
             index,
             servers,
             members: members.len(),
-        });
-        Some(note.and_all(skips).ranked(Rank::Completion).may_end())
+        };
+        // A skipped write matters most, so it gives the step its title.
+        let mut facts = skips.into_iter().chain([have]);
+        let note = Note::new(facts.next()?).and_all(facts);
+        Some(note.ranked(Rank::Completion).may_end())
     }
 
     /// Describes what a server does with the request, if it is a read.

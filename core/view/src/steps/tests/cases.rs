@@ -90,6 +90,8 @@ cases! {
         run.act("'write', client = 1, keys = 2, prefix = 'k'").act(PUT);
     a_command_behind_another_gets_its_own_stages(run = idle()) =>
         run.act("'send', client = 2, lines = ['INCR visits']").wait(3).act(SET);
+    a_write_that_prepares_a_catch_up_is_one_step(run = idle()) =>
+        run.act("'crash', node = 3").also(PUT).wait(200).also("'restart', node = 3");
     many_writes_are_one_action(run = idle()) =>
         run.act("'write', client = 1, keys = 2, prefix = 'k'");
     a_read_asks_a_majority(run = idle()) => run.act("'get', client = 1, key = 'color'");
@@ -256,7 +258,7 @@ fn moving_data(subject: &StepSubject) -> Vec<String> {
     lines
 }
 
-fn transcript(view: &SequelView) -> String {
+pub(super) fn transcript(view: &SequelView) -> String {
     let mut lines = vec![format!("# {}", view.title)];
     for step in &view.steps {
         let card = step.evidence.as_ref().map_or("", |_| " [card]");

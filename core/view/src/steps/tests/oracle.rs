@@ -586,6 +586,19 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
                 && claims >= index
                 && !scene.past.has_applied(*server, *index)
         }
+        Fact::Misses {
+            server,
+            index,
+            appliers,
+            ..
+        } => {
+            let has_applied = |id: &NodeId| {
+                scene
+                    .replica(*id)
+                    .is_some_and(|replica| replica.applied().index >= *index)
+            };
+            !has_applied(server) && appliers.iter().all(has_applied)
+        }
         Fact::ConfirmsRead { leader, asked_by } => {
             let is_read = match &scene.handled()?.payload {
                 Payload::Request(request) => matches!(request.body, RequestBody::Read { .. }),

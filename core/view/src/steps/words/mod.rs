@@ -431,10 +431,26 @@ impl Fact {
                 server,
                 index,
                 claims,
-            } => Words::title(format!(
-                "{server} has skipped entry {index}: it believes that its cache is at entry {claims} \
-                 already"
-            )),
+            } => Words::new(
+                format!("{server} skips the write"),
+                format!(
+                    "It believes that its cache is already at entry {claims}, so it never applies \
+                     entry {index}."
+                ),
+            ),
+            Fact::Misses {
+                server,
+                request,
+                index,
+                appliers,
+            } => Words::new(
+                format!("{server} misses {}", request.command),
+                format!(
+                    "{} have applied this write as entry {index}. A majority is enough, so they \
+                     don't wait for {server}.",
+                    list(appliers)
+                ),
+            ),
             Fact::ConfirmsRead { leader, asked_by } => requests::confirmation(*leader, *asked_by),
             Fact::ReadsCache {
                 server,

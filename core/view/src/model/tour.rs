@@ -1,0 +1,36 @@
+//! The playground's data for the tour: the experiments that lead from a write to the stale-snapshot
+//! bug.
+
+use super::{NextExperiment, border};
+use serde::Serialize;
+
+border! {
+    /// What a walkthrough contributes to the tour, and how the tour can go on after it.
+    #[non_exhaustive]
+    pub struct TourView {
+        /// The subjects that the walkthrough's steps show.
+        pub shown: Vec<TourSubject>,
+        /// An experiment for each subject that the cluster's state allows, in the tour's order.
+        pub offers: Vec<TourOffer>,
+    }
+
+    #[derive(Copy)]
+    #[non_exhaustive]
+    pub struct TourOffer {
+        pub subject: TourSubject,
+        pub experiment: NextExperiment,
+    }
+
+    #[derive(Copy)]
+    #[non_exhaustive]
+    pub enum TourSubject {
+        Replication,
+        LeaderCrash,
+        CatchUpByEntries,
+        CatchUpBySnapshot,
+        /// A server quarantines another cluster's snapshot.
+        ForeignSnapshot,
+        /// With the injected bug, a server trusts that snapshot and then skips a write.
+        SkippedWrite,
+    }
+}

@@ -1,0 +1,96 @@
+/** The tour's order, progress and ending. Native tests hold the words of its steps. */
+import type { Page } from '@playwright/test';
+import { cached, command, expect, FIRST_VISIT, open, settled, test } from './cluster';
+
+declare const flotilla: { toml: () => string };
+
+// The window is tall enough for the list of all steps.
+test.use({ ...FIRST_VISIT, reducedMotion: 'reduce', viewport: { width: 1440, height: 900 } });
+
+const offers = (page: Page) => page.getByRole('group', { name: 'Try next' });
+const highlighted = (page: Page) => page.locator('[data-tour-next]');
+const completed = (page: Page) => page.getByRole('list', { name: 'Tour' }).locator('.done');
+const hasBug = (page: Page): Promise<boolean> =>
+  page.evaluate(() => flotilla.toml().includes('recovery-ignores-identity'));
+
+async function press(page: Page, name: string | RegExp): Promise<void> {
+  await page.getByRole('button', { name, exact: true }).click();
+  await settled(page);
+}
+
+/** Goes to the last step, and returns how many clicks on Next that would take. */
+async function finish(page: Page): Promise<number> {
+  await settled(page);
+  const count = await page.locator('[data-step-count]').textContent();
+  const [at, last] = count?.match(/\d+/g) ?? [];
+  await page.locator('[data-phase] h3 button').last().click();
+  await settled(page);
+  return Number(last) - Number(at);
+}
+
+/** Follows the highlighted experiment, which must have this name. Returns the number of clicks. */
+async function follow(page: Page, name: string | RegExp): Promise<number> {
+  await expect(highlighted(page)).toHaveText(name);
+  await highlighted(page).click();
+  return 1 + (await finish(page));
+}
+
+test('the highlighted experiments lead from a write to a skipped write @main', async ({ page }) => {
+  await open(page);
+  await press(page, 'Send a write');
+  await expect(page.locator('[data-client="1"]')).toContainText('idle');
+  let clicks = 1 + (await finish(page));
+  await expect(offers(page)).toContainText('Will your write survive a crash?');
+  for (const name of [
+    'Crash the leader',
+    'Write, then restart n1',
+    'Take a snapshot while n2 is down',
+    "Give n2 another cluster's snapshot",
+    'Inject that bug, then write',
+  ])
+    clicks += await follow(page, name);
+
+  expect(clicks).toBeLessThanOrEqual(45);
+  await expect(cached(page, 1, 'pet')).toHaveText('owl');
+  await expect(cached(page, 2, 'pet')).toHaveText('no key');
+
+  await page.reload();
+  await expect(completed(page)).toHaveCount(4);
+  await expect(offers(page).getByRole('link', { name: 'Read the chapters' })).toBeVisible();
+  await press(page, 'Undo');
+  await expect(completed(page)).toHaveCount(3);
+  expect(await hasBug(page)).toBe(false);
+
+  await follow(page, 'Inject that bug, then write');
+  await follow(page, 'Turn the bug off');
+  await expect(cached(page, 2, 'pet')).toHaveText('owl');
+  await press(page, 'Explore freely');
+  await expect(offers(page)).toBeHidden();
+  await expect(cached(page, 1, 'visits')).not.toHaveText('5');
+});
+
+test('the tour counts what the visitor does by hand, and resumes after detours', async ({
+  page,
+}) => {
+  await open(page);
+  await press(page, 'Send a write');
+  await finish(page);
+  await command(page, 'Isolate n3');
+  await finish(page);
+  await follow(page, 'Heal the network');
+  await expect(highlighted(page)).toHaveText('Crash the leader');
+
+  await press(page, "Give n3 another cluster's snapshot");
+  await press(page, /^n3 sets aside/);
+  await press(page, 'What if it trusted the snapshot?');
+  await finish(page);
+  await expect(page.locator('[data-client="2"]')).toBeVisible();
+  await follow(page, 'Send a write');
+  await follow(page, 'Turn the bug off');
+
+  await command(page, 'Crash n1');
+  await finish(page);
+  await expect(completed(page)).toHaveText(['Replication', 'Crash']);
+  await press(page, 'Undo');
+  await expect(completed(page)).toHaveText(['Replication']);
+});

@@ -1,0 +1,123 @@
+/** Turns the experiments that the core offers into buttons: a name, and what a click does. */
+import type { NextExperiment } from '../../engine/core';
+import { ACTION_WAITS, type Move } from '../session/actions.svelte';
+import type { Session } from '../session/session.svelte';
+import type { Story } from '../stories/story.svelte';
+import { type OwnWrites, SETTLE } from '../telling/own-writes.svelte';
+import type { Recovery } from '../telling/recovery.svelte';
+import type { Telling } from '../telling/telling.svelte';
+
+export interface Plan {
+  name: string;
+  /** Carries out the experiment, and opens its steps. Returns whether that worked. */
+  run: () => Promise<boolean>;
+}
+
+type CatchUp = Extract<NextExperiment, { is: 'catchUp' }>;
+
+export class Plans {
+  constructor(
+    private readonly session: Session,
+    private readonly story: Story,
+    private readonly telling: Telling,
+    private readonly recovery: Recovery,
+    private readonly ownWrites: OwnWrites,
+  ) {}
+
+  of(experiment: NextExperiment): Plan {
+    if (experiment.is === 'heal') return this.#plan('Heal the network', { do: 'heal' });
+    if (experiment.is === 'write') return this.#plan('Send a write', this.ownWrites.next);
+
+    const node = experiment.server;
+    const crash: Move = { do: 'crash', node };
+    const restart: Move = { do: 'restart', node };
+    switch (experiment.is) {
+      case 'crashLeader': {
+        const isOneDown = this.session.shown.nodes.some(({ status }) => status === 'down');
+        return this.#plan(isOneDown ? `Crash n${node} too` : 'Crash the leader', crash);
+      }
+      case 'restart':
+        return this.#plan(`Restart n${node}`, restart);
+      case 'restartAfterSnapshot': {
+        const snapshot: Move = { do: 'take_snapshot', node: experiment.leader };
+        return this.#plan(`Take a snapshot, then restart n${node}`, snapshot, SETTLE, restart);
+      }
+      case 'catchUp':
+        return this.#catchUp(experiment);
+      case 'foreignSnapshot': {
+        const add: Move = { do: 'add_foreign_snapshot', node };
+        return this.#plan(`Give n${node} another cluster's snapshot`, crash, add, restart);
+      }
+      case 'trustSnapshot':
+        return { name: 'Inject that bug, then write', run: () => this.#trust(experiment.time) };
+      case 'resume':
+        return this.#plan(`Resume n${node}`, { do: 'resume', node });
+      case 'resumeDisk':
+        return this.#plan(`Resume n${node}'s disk`, { do: 'resume_disk', node });
+    }
+  }
+
+  /** Makes a plan that carries out the moves, and goes to the first step that follows. */
+  #plan(name: string, ...moves: Move[]): Plan {
+    const { session, story } = this;
+    const run = async (): Promise<boolean> => {
+      const began = session.shown.time;
+      if (!(await session.actions.actAndExplain(...moves))) return false;
+      await story.show(story.steps.findIndex(({ time }) => time != null && time >= began));
+      return true;
+    };
+    return { name, run };
+  }
+
+  #catchUp({ server: node, crashes, writes, snapshotOn }: CatchUp): Plan {
+    const { ownWrites } = this;
+    const moves: Move[] = crashes ? [{ do: 'crash', node }] : [];
+    moves.push(
+      writes === 1
+        ? ownWrites.next
+        : { do: 'write', client: ownWrites.client, keys: writes, prefix: 'key-' },
+      () => ownWrites.skipToReplies(),
+      SETTLE,
+    );
+
+    let name = crashes ? `Crash n${node}, write, then restart it` : `Write, then restart n${node}`;
+    if (snapshotOn != null) {
+      name = `Take a snapshot while n${node} is down`;
+      moves.push({ do: 'take_snapshot', node: snapshotOn }, SETTLE);
+    }
+    return this.#plan(name, ...moves, { do: 'restart', node });
+  }
+
+  /** Repeats the restart at `time` with the injected bug, and sends a write after it. */
+  async #trust(time: number): Promise<boolean> {
+    const { session, story } = this;
+    // After a detour, the write replaces the later actions, which stay on the former branch.
+    const later = session.shown.scenario?.actions.find(
+      (action) => action.time > time + ACTION_WAITS,
+    );
+    const writeAt = Math.min(time + SETTLE.pause, (later?.time ?? Infinity) - 1);
+    if (!(await this.recovery.setTrust(true, writeAt))) return false;
+    if (!(await session.actions.actAndExplain(this.ownWrites.next))) return false;
+
+    // The steps include the restart, and open where the bug first makes a difference.
+    const ids = (session.shown.scenario?.actions ?? [])
+      .filter((action) => action.time >= time - ACTION_WAITS && action.time <= session.shown.time)
+      .map(({ id }) => id);
+    await this.telling.open({ of: 'actions', ids, areOwn: true });
+    await story.show(story.steps.findLastIndex(({ subject }) => subject?.recovery));
+    return true;
+  }
+
+  /** Shows how the open walkthrough ends without the injected bug. */
+  readonly turnBugOff: Plan = {
+    name: 'Turn the bug off',
+    run: async () => {
+      const { session, story, telling } = this;
+      const { walkthrough } = telling;
+      if (!(await this.recovery.setTrust(false, session.shown.time))) return false;
+      if (walkthrough) await telling.open(walkthrough);
+      await story.show(story.steps.length - 1);
+      return true;
+    },
+  };
+}

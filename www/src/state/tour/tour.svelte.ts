@@ -1,0 +1,110 @@
+/**
+ * The tour: the highlighted experiments that lead from a write to the stale-snapshot bug. The core
+ * says which subjects the cluster's state allows. This store tracks which ones are complete, and
+ * highlights the first that isn't.
+ */
+import { untrack } from 'svelte';
+import type { ActionView, NextExperiment, TourOffer, TourSubject } from '../../engine/core';
+import type { Session } from '../session/session.svelte';
+import type { Story } from '../stories/story.svelte';
+import type { Telling } from '../telling/telling.svelte';
+import type { Plan, Plans } from './plans';
+import { PARTS, questionOf } from './subjects';
+
+const TRUSTS_SNAPSHOTS = 'recovery-ignores-identity';
+const REPAIRS: readonly NextExperiment['is'][] = ['heal', 'restart', 'resume', 'resumeDisk'];
+const MAX_BUTTONS = 3;
+
+/** Identifies an action across reloads, which change its id. */
+const keyOf = ({ time, label }: ActionView): string => `${time} ${label}`;
+
+export class Tour {
+  /** The experiment for the first incomplete subject that the cluster's state allows. */
+  readonly offer: TourOffer | undefined = $derived.by(() =>
+    this.telling.view?.tour.offers.find(({ subject }) => !this.has(subject)),
+  );
+  readonly isComplete: boolean = $derived(
+    PARTS.every(({ subjects }) => subjects.every((subject) => this.has(subject))),
+  );
+  /** Whether the open walkthrough is the one that has completed the tour. */
+  readonly isAtEnd: boolean = $derived.by(
+    () => this.isComplete && this.session.tour?.at(-1)?.action === this.#lastAction,
+  );
+
+  /** The tour's next experiment, or else whatever makes the cluster healthy again. */
+  readonly highlighted: Plan | undefined = $derived.by(() => {
+    if (this.offer) return this.#planOf(this.offer);
+    const repair = this.telling.experiments.find(({ is }) => REPAIRS.includes(is));
+    if (repair) return this.plans.of(repair);
+    const hasBug = this.session.shown.scenario?.mutants.includes(TRUSTS_SNAPSHOTS);
+    return hasBug ? this.plans.turnBugOff : undefined;
+  });
+  readonly others: readonly Plan[] = $derived.by(() =>
+    this.telling.experiments
+      .map((experiment) => this.plans.of(experiment))
+      .filter(({ name }) => name !== this.highlighted?.name)
+      .slice(0, this.highlighted ? MAX_BUTTONS - 1 : MAX_BUTTONS),
+  );
+  /** The line that introduces the buttons. It is undefined where the tour has nothing to offer. */
+  readonly introduction: string | undefined = $derived.by(() => {
+    if (this.offer) return questionOf(this.offer.subject, this.offer.experiment);
+    if (this.isAtEnd) return 'You have finished the tour.';
+    if (this.isComplete || !this.highlighted || !this.session.tour?.length) return undefined;
+    return 'Repair the cluster to continue the tour.';
+  });
+
+  /** The key of the open walkthrough's last action. */
+  readonly #lastAction: string | undefined = $derived.by(() => {
+    const last = this.telling.actionWalkthrough?.ids.at(-1);
+    const action = this.session.shown.scenario?.actions.find(({ id }) => id === last);
+    return action && keyOf(action);
+  });
+
+  constructor(
+    private readonly session: Session,
+    story: Story,
+    private readonly telling: Telling,
+    private readonly plans: Plans,
+  ) {
+    session.actions.onUndone = (removed) => {
+      const keys = removed.map(keyOf);
+      session.tour = session.tour?.filter(({ action }) => !keys.includes(action));
+    };
+
+    // A subject also counts if the visitor has brought it about by hand, and read its steps.
+    $effect(() => {
+      const { view, task } = telling;
+      if (story.isOver && task === 'free' && session.queue.busy === 0)
+        untrack(() => this.#complete(view?.tour.shown ?? []));
+    });
+  }
+
+  has(subject: TourSubject): boolean {
+    return this.session.tour?.some((completed) => completed.subject === subject) ?? false;
+  }
+
+  /** Carries out an experiment, so that one undo reverts all of it. */
+  async start(plan: Plan): Promise<void> {
+    await this.session.actions.group(plan.run);
+  }
+
+  /** Makes a plan that completes its subject whatever comes of it, so that the tour can't loop. */
+  #planOf({ subject, experiment }: TourOffer): Plan {
+    const plan = this.plans.of(experiment);
+    const onlyPrepares = subject === 'skippedWrite' && experiment.is === 'foreignSnapshot';
+    const run = async (): Promise<boolean> => {
+      const hasRun = await plan.run();
+      if (hasRun && !onlyPrepares) this.#complete([subject]);
+      return hasRun;
+    };
+    return { ...plan, run };
+  }
+
+  #complete(subjects: readonly TourSubject[]): void {
+    const { session } = this;
+    const action = this.#lastAction;
+    if (action === undefined) return;
+    for (const subject of subjects)
+      if (!this.has(subject)) session.tour = [...(session.tour ?? []), { subject, action }];
+  }
+}
