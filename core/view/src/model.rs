@@ -95,7 +95,7 @@ pub use stage::{
 };
 pub use steps::{
     CarriedSnapshot, MessageState, NeededEntry, NextExperiment, RecoveryStage, RemovedEntries,
-    SequelView, SnapshotChunk, StepMessage, StepSubject,
+    RepairView, SequelView, SnapshotChunk, StepMessage, StepSubject,
 };
 pub use story::{LagPoint, LagView, StoryRun, StoryStepView, StoryView};
 pub use summary::{

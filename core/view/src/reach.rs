@@ -3,26 +3,20 @@
 
 use crate::explain::list;
 use flotilla_replica::Replica;
-use flotilla_sim::internal::DiskPart;
-use flotilla_sim::{Address, Node, World};
+use flotilla_sim::{Node, World};
 use flotilla_types::{NodeId, SmallSet};
 
+/// Tells whether messages pass in both directions between two servers.
 pub(crate) fn are_linked(world: &World, one: NodeId, other: NodeId) -> bool {
-    let network = world.network();
-    let one = Address::Node(one);
-    let other = Address::Node(other);
-    !network.is_cut(one, other) && !network.is_cut(other, one)
+    world.blocking_fault(one, other).is_none() && world.blocking_fault(other, one).is_none()
 }
 
-/// Returns the server's replica, unless it is down or paused, or can't write its log. A throttled
-/// server counts as working.
+/// Returns the server's replica, unless a fault keeps it from counting toward a majority.
 pub(crate) fn working(node: &Node) -> Option<&Replica> {
-    let queue = node.input_queue();
-    let runs = !queue.is_paused() || queue.is_paused_by_throttle();
-    if !runs || node.device().hangs_in(DiskPart::Log) {
-        return None;
+    match node.disabling_fault() {
+        Some(_) => None,
+        None => node.replica(),
     }
-    node.replica()
 }
 
 /// Returns the working voters that this server reaches, by the members in its own log.

@@ -59,7 +59,13 @@ const FAULTS: ReadonlySet<string> = new Set<EventKind>([
   'delayed',
 ]);
 
-export const isFault = ({ kind }: EventView): boolean => FAULTS.has(kind);
+/**
+ * Tells whether an event began a fault. A hung disk, a throttle and a stalled connection share
+ * their kinds with harmless events, so they count only if the core traces a silence back to them.
+ */
+export const isFault = (event: EventView, causedSilence: boolean): boolean =>
+  FAULTS.has(event.kind) ||
+  (causedSilence && hasKind(event, 'disk', 'server-slowed', 'message-stuck'));
 
 /**
  * Returns the causes back to a leader's regular heartbeat. Older ones are left out: a fault among

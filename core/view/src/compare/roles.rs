@@ -4,8 +4,7 @@
 //! in the scenario's own run. An action that changes or ends a lasting fault goes to the servers
 //! that have that fault.
 
-use crate::reach::are_linked;
-use flotilla_sim::internal::{Action, LinkLimits};
+use flotilla_sim::internal::{Action, LinkFault, LinkLimits, ServerFault};
 use flotilla_sim::{World, bounds};
 use flotilla_types::NodeId;
 
@@ -14,20 +13,11 @@ type Mapping = [NodeId; bounds::NODES as usize];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
-    Down,
-    Paused,
-    Slow,
-    Throttled,
+    Server(ServerFault),
     Cut,
+    /// Any change of a link's delay, bandwidth or loss.
     Link,
     SmallMessages,
-    SlowDisk,
-    HungDisk,
-    SmallDisk,
-    FailingSyncs,
-    Drift,
-    Calendar,
-    Mistyped,
 }
 
 #[derive(Debug)]
@@ -48,14 +38,34 @@ pub(super) struct Roles {
 
 /// Returns the kind of lasting fault that the action concerns, and whether it ends it.
 fn lasting_fault(action: &Action) -> Option<(Kind, bool)> {
-    Some(match action {
-        Action::Crash { .. } | Action::Kill { .. } | Action::ShutDown { .. } => (Kind::Down, false),
-        Action::Restart { .. } => (Kind::Down, true),
-        Action::Pause { .. } => (Kind::Paused, false),
-        Action::Resume { .. } => (Kind::Paused, true),
-        Action::SlowServer { factor, .. } => (Kind::Slow, *factor == 1),
-        Action::Throttle { .. } => (Kind::Throttled, false),
-        Action::StopThrottling { .. } => (Kind::Throttled, true),
+    let of_server =
+        |fault: ServerFault, node| (Kind::Server(fault), fault.repair(node).contains(action));
+    Some(match *action {
+        Action::Crash { node, .. }
+        | Action::Kill { node }
+        | Action::ShutDown { node }
+        | Action::Restart { node } => of_server(ServerFault::Down, node),
+        Action::Pause { node } | Action::Resume { node } => of_server(ServerFault::Paused, node),
+        Action::SlowServer { node, .. } => of_server(ServerFault::Slow, node),
+        Action::Throttle { node, .. } | Action::StopThrottling { node } => {
+            of_server(ServerFault::Throttled, node)
+        }
+        Action::SlowDisk { node, .. } => of_server(ServerFault::SlowDisk, node),
+        // The runs of released comparisons treat both ways to slow a disk as one fault.
+        Action::LimitDisk { bandwidth, .. } => {
+            (Kind::Server(ServerFault::SlowDisk), bandwidth.is_none())
+        }
+        Action::HangDisk { node }
+        | Action::HangDiskPart { node, .. }
+        | Action::ResumeDisk { node } => of_server(ServerFault::HungDisk, node),
+        Action::ResizeDisk { node, .. } => of_server(ServerFault::SmallDisk, node),
+        Action::FailSyncs { node, .. } => of_server(ServerFault::FailingSyncs, node),
+        Action::DriftClock { node, .. } => of_server(ServerFault::DriftingClock, node),
+        Action::SetCalendar { node, .. } => of_server(ServerFault::WrongCalendar, node),
+        Action::MistypeCluster { node } | Action::CorrectCluster { node } => {
+            of_server(ServerFault::WrongCluster, node)
+        }
+
         Action::Isolate { .. } | Action::Partition { .. } | Action::Cut { .. } => {
             (Kind::Cut, false)
         }
@@ -64,17 +74,7 @@ fn lasting_fault(action: &Action) -> Option<(Kind, bool)> {
             let limits = action.link_change()?.limits;
             (Kind::Link, limits == LinkLimits::default())
         }
-        Action::SlowDisk { factor, .. } => (Kind::SlowDisk, *factor == 1),
-        Action::LimitDisk { bandwidth, .. } => (Kind::SlowDisk, bandwidth.is_none()),
         Action::LimitMessages { bytes, .. } => (Kind::SmallMessages, bytes.is_none()),
-        Action::HangDisk { .. } | Action::HangDiskPart { .. } => (Kind::HungDisk, false),
-        Action::ResumeDisk { .. } => (Kind::HungDisk, true),
-        Action::ResizeDisk { bytes, .. } => (Kind::SmallDisk, bytes.is_none()),
-        Action::FailSyncs { count, .. } => (Kind::FailingSyncs, *count == 0),
-        Action::DriftClock { ppm, .. } => (Kind::Drift, *ppm == 0),
-        Action::SetCalendar { ahead, behind, .. } => (Kind::Calendar, ahead.or(*behind).is_none()),
-        Action::MistypeCluster { .. } => (Kind::Mistyped, false),
-        Action::CorrectCluster { .. } => (Kind::Mistyped, true),
         _ => return None,
     })
 }
@@ -95,9 +95,10 @@ pub(super) fn working_leader(world: &World) -> Option<NodeId> {
     let leader = world.leader()?;
     let node = world.node(leader);
     let voters = &node.replica()?.raft().membership().voters;
+    let is_cut = |from, to| world.blocking_fault(from, to) == Some(LinkFault::Cut);
     let is_reached = |other: &&NodeId| {
         let runs = |node: &flotilla_sim::Node| node.id() == **other && node.replica().is_some();
-        world.nodes().iter().any(runs) && are_linked(world, leader, **other)
+        world.nodes().iter().any(runs) && !is_cut(leader, **other) && !is_cut(**other, leader)
     };
     let has_majority = 2 * voters.iter().filter(is_reached).count() > voters.len();
     (has_majority && !node.input_queue().is_paused()).then_some(leader)

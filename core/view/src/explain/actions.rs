@@ -81,15 +81,20 @@ pub(crate) fn label(action: &Action) -> String {
             format!("{node}'s clock changed")
         }
         Action::KeepImage { node, .. } => format!("{node}'s disk copied"),
-        Action::Corrupt { node, .. }
-        | Action::Tear { node, .. }
-        | Action::RemoveFile { node, .. }
-        | Action::WipeDisk { node }
-        | Action::AddForeignSnapshot { node }
-        | Action::ResizeDisk { node, .. }
-        | Action::SlowDisk { node, .. }
-        | Action::FailSyncs { node, .. }
-        | Action::RestoreImage { node, .. } => format!("{node}'s disk changed"),
+        Action::Corrupt { node, .. } => format!("bit flipped on {node}'s disk"),
+        Action::Tear { node, .. } => format!("file truncated on {node}'s disk"),
+        Action::RemoveFile { node, .. } => format!("file deleted from {node}'s disk"),
+        Action::WipeDisk { node } => format!("{node}'s disk wiped"),
+        Action::AddForeignSnapshot { node } => format!("{node} got another cluster's snapshot"),
+        Action::RestoreImage { node, .. } => format!("{node}'s disk replaced with a copy"),
+        Action::ResizeDisk { node, bytes } => match bytes {
+            Some(bytes) => format!("{node}'s disk limited to {}", faults::bytes(*bytes)),
+            None => format!("room made on {node}'s disk"),
+        },
+        Action::SlowDisk { node, factor: 1 } => format!("{node}'s disk back to normal speed"),
+        Action::SlowDisk { node, .. } => format!("{node}'s disk slowed down"),
+        Action::FailSyncs { node, count: 0 } => format!("{node}'s disk repaired"),
+        Action::FailSyncs { node, .. } => format!("{node}'s next fsync fails"),
         Action::RecreateCluster { .. } => "new cluster".into(),
         Action::SetCalendar { node, .. } => format!("{node}'s calendar set"),
         Action::EditSetting { node, .. }
@@ -487,7 +492,7 @@ mod tests {
             ),
             (
                 "do = \"slow_disk\", node = 2, factor = 9",
-                "n2's disk changed",
+                "n2's disk slowed down",
                 "n2's disk now takes 9 times as long to store data.",
             ),
             (

@@ -61,6 +61,7 @@ pub(super) fn resized(place: Place, capacity: Option<u64>, used: u64) -> Explana
         "disk",
         match capacity {
             None => format!("{place}'s disk now has unlimited room."),
+            Some(capacity) if capacity <= used => format!("{place}'s disk is full."),
             Some(capacity) => format!("{place}'s disk now has room for {}.", bytes(capacity)),
         },
         Some(format!("Used: {}.", bytes(used))),

@@ -36,7 +36,7 @@ pub(super) fn changed(route: &Route, limits: &LinkLimits, is_one_way: bool) -> E
             .map(|bandwidth| format!("a bandwidth of {bandwidth}")),
         limits
             .loss_ppm
-            .map(|ppm| format!("a loss of {ppm} messages in a million")),
+            .map(|ppm| format!("{}% message loss", f64::from(ppm) / 10_000.0)),
     ];
     if parts.iter().all(Option::is_none) {
         return story(

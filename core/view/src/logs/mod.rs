@@ -13,7 +13,7 @@ pub(crate) mod tests;
 use super::model::{BarLook, BarView, LogRow, LogsView, ServerLog};
 use super::recovery::Recovery;
 use files::Files;
-use flotilla_sim::{Node, World};
+use flotilla_sim::{Node, Status, Survivors, World};
 use flotilla_storage::Identity;
 use flotilla_types::{ClusterId, Incarnation, Index, NodeId, SmallMap};
 
@@ -21,12 +21,14 @@ use flotilla_types::{ClusterId, Incarnation, Index, NodeId, SmallMap};
 /// branch of a run.
 #[derive(Debug, Default)]
 pub(crate) struct Logs {
-    /// The rows of servers that are down, keyed by the cluster and the number of changes to the
-    /// disk.
-    disks: SmallMap<NodeId, Cached<(ClusterId, u64), Vec<LogRow>>>,
+    /// The rows of servers that are down.
+    disks: SmallMap<NodeId, Cached<DiskVersion, Vec<LogRow>>>,
     /// Each server's latest recovery, keyed by the step in which it started.
     recoveries: SmallMap<NodeId, Cached<u64, Option<Recovery>>>,
 }
+
+/// The cluster, the number of changes to the disk, and whether an error has stopped its server.
+type DiskVersion = (ClusterId, u64, bool);
 
 type Cached<K, V> = Option<(K, V)>;
 
@@ -85,6 +87,7 @@ impl Logs {
 
     fn on_disk(&mut self, world: &World, node: &Node) -> &Vec<LogRow> {
         let device = node.device();
+        let has_failed = matches!(node.status(), Status::Failed(_));
         let read = || {
             let identity = Identity {
                 cluster: world.cluster(),
@@ -92,10 +95,15 @@ impl Logs {
                 incarnation: Incarnation::FIRST,
             };
             let used = device.stored().and_then(|stored| stored.snapshot);
-            Files::read(device.disk(), identity).rows(used)
+            let mut disk = device.disk().clone();
+            if has_failed {
+                // After a failed write, the page cache still has data that the disk never stored.
+                disk.crash(&Survivors::default());
+            }
+            Files::read(&disk, identity).rows(used)
         };
         let slot = self.disks.get_or_default(node.id());
-        cached(slot, (world.cluster(), device.changes()), read)
+        cached(slot, (world.cluster(), device.changes(), has_failed), read)
     }
 }
 

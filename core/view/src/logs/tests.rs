@@ -246,6 +246,19 @@ fn a_refused_start_ends_at_the_decision() {
 }
 
 #[test]
+fn an_entry_whose_fsync_has_failed_is_not_on_the_disk() {
+    let row_after = |fault: &str| {
+        let actions = format!(
+            "{{ at = '2s', node = 3, do = {fault} }}, \
+             {{ at = '2s', do = 'put', client = 1, key = 'a', value = '1' }}"
+        );
+        rows(&mut run(&actions, "", 2_500), 3)
+    };
+
+    assert_eq!(row_after("'fail_syncs', count = 1"), row_after("'crash'"));
+}
+
+#[test]
 fn an_ordinary_restart_is_one_event() {
     let actions =
         r#"{ at = "2s", do = "crash", node = 3 }, { at = "3s", do = "restart", node = 3 },"#;

@@ -2,6 +2,7 @@
 //! action.
 
 use super::{EntriesView, ForwardedMessage, KeyName, MessageView, StoryStepView, TourView, border};
+use flotilla_sim::internal::Action;
 use serde::Serialize;
 
 border! {
@@ -23,8 +24,18 @@ border! {
         /// The keys that the caches show throughout, in the order of their rows.
         pub rows: Vec<KeyName>,
         pub tour: TourView,
+        /// The repairs of the faults that are active at the last step, the most urgent first.
+        pub repairs: Vec<RepairView>,
         /// What the reader might try after the last step.
         pub experiments: Vec<NextExperiment>,
+    }
+
+    /// The actions that end a fault.
+    #[non_exhaustive]
+    pub struct RepairView {
+        /// The label of its button: `Stop throttling n2`.
+        pub name: String,
+        pub(crate) actions: Vec<Action>,
     }
 
     /// What a step names, for the drawing to show.
@@ -136,6 +147,10 @@ pub enum NextExperiment {
         server: u32,
     },
     Heal,
+    /// Any other repair, as an index into [`SequelView::repairs`].
+    Repair {
+        index: usize,
+    },
     /// The server misses some writes, and then restarts.
     #[serde(rename_all = "camelCase")]
     CatchUp {

@@ -327,7 +327,14 @@ pub(crate) fn marker(step: &Step, event: &SimEvent) -> Option<Marker> {
         | SimEventKind::DiskWiped { .. }
         | SimEventKind::ForeignSnapshotAdded { .. }
         | SimEventKind::DiskRestored { .. } => {
-            (MarkerKind::Disk, format!("{place}'s disk changed"))
+            let label = match &step.cause {
+                // A new cluster wipes several disks, and has a mark of its own.
+                Cause::Action(action) if actions::place_and_marker(action).0 == place => {
+                    actions::label(action)
+                }
+                _ => format!("{place}'s disk wiped"),
+            };
+            (MarkerKind::Disk, label)
         }
         SimEventKind::SyncWasSlow { .. } => (MarkerKind::Disk, format!("{place}: slow sync")),
         SimEventKind::NotRecorded => (MarkerKind::Crash, format!("{place} not recorded")),

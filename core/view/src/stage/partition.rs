@@ -13,6 +13,7 @@ use crate::{reach, screen};
 use flotilla_raft::Standing;
 use flotilla_raft::quorum::Voters;
 use flotilla_replica::RoleKind;
+use flotilla_sim::internal::{LinkFault, Prevents};
 use flotilla_sim::{Node, World};
 use flotilla_types::{Instant, NodeId};
 
@@ -39,13 +40,10 @@ pub(super) fn of_world(world: &World, now: Instant) -> Vec<StageSide> {
     )
 }
 
-/// Tells whether a link loses every message (a million ppm) or blocks large ones, cut or not.
+/// Tells whether a link blocks all messages, or the large ones.
 fn is_link_broken(world: &World, from: NodeId, to: NodeId) -> bool {
-    let network = world.network();
-    let usual_loss = world.current_scenario().network.loss_ppm;
-    let loses_all = network.limits(from, to).loss_ppm.unwrap_or(usual_loss) == 1_000_000;
-    let limits_size = |server| network.message_limit_at(server).is_some();
-    loses_all || (limits_size(from) && limits_size(to))
+    let mut faults = world.link_faults(from, to);
+    faults.any(|fault| fault.prevents() == Prevents::Delivery || fault == LinkFault::SizeLimit)
 }
 
 /// Returns the sides of a clean partition, in which all links between sides are cut and all others

@@ -2,14 +2,14 @@
 //! majority, and whether the caches agree. If the cluster can't go on, they say why.
 
 use super::caches;
-use super::fact::{Absence, Fact};
+use super::fact::Fact;
 use crate::reach::{NoWinner, are_linked, working};
 use crate::screen::stored_last;
 use crate::stage::caches::newest;
 use flotilla_raft::{Membership, Standing};
-use flotilla_replica::{Replica, StartError};
-use flotilla_sim::{Failure, Node, Status, World};
-use flotilla_storage::{DiskError, RecoveryError};
+use flotilla_replica::Replica;
+use flotilla_sim::internal::{Prevents, ServerFault};
+use flotilla_sim::{Node, World};
 use flotilla_types::{Index, NodeId};
 use std::collections::BTreeMap;
 
@@ -17,6 +17,8 @@ use std::collections::BTreeMap;
 pub(super) struct Ending {
     /// Who leads or why none does, and which servers are absent. It is never empty.
     pub cluster: Vec<Fact>,
+    /// The faults of members that take part nevertheless.
+    pub minor_faults: Vec<Fact>,
     pub caches: Vec<Fact>,
     /// Whether the running voters are no majority, so that only an operator's rescue helps if the
     /// others never return.
@@ -46,7 +48,8 @@ pub(super) fn has_majority(world: &World, leader: &Replica) -> bool {
                 && !replica.raft().is_vote_on_hold()
         })
     };
-    Absence::of(world.node(leader.id())) != Some(Absence::Paused)
+    let own_fault = world.node(leader.id()).disabling_fault();
+    own_fault.is_none_or(|fault| fault.prevents() != Prevents::Participation)
         && leader.raft().membership().quorum().is_quorum(counts)
 }
 
@@ -78,20 +81,17 @@ impl Ending {
                 cluster: vec![Fact::Rule(
                     "These are all steps of this part of the recording",
                 )],
+                minor_faults: Vec::new(),
                 caches: Vec::new(),
                 needs_rescue: false,
             };
         }
         let Some(best_informed) = leader(world).or_else(|| newest(world)) else {
-            let failed = world.nodes().iter().filter_map(|node| {
-                let why = Absence::of(node).filter(|why| *why != Absence::Down)?;
-                Some((node.id(), why))
-            });
+            let has_failed = |node: &&Node| node.disabling_fault() != Some(ServerFault::Down);
+            let failed = Vec::from_iter(world.nodes().iter().filter(has_failed));
             return Ending {
-                cluster: [Fact::AllAreDown]
-                    .into_iter()
-                    .chain(grouped(failed))
-                    .collect(),
+                cluster: [vec![Fact::AllAreDown], worst_faults(world, &failed)].concat(),
+                minor_faults: Vec::new(),
                 caches: Vec::new(),
                 needs_rescue: true,
             };
@@ -112,10 +112,11 @@ impl Ending {
                     .chain(no_winner(world, members)),
             ),
         };
-        let absent = nodes
-            .iter()
-            .filter_map(|node| Some((node.id(), absence(world, node)?)));
-        cluster.extend(grouped(absent));
+        let (present, absent): (Vec<&Node>, Vec<&Node>) = nodes.iter().partition(|node| {
+            let is_linked = |leader| are_linked(world, leader, node.id());
+            working(node).is_some() && world.leader().is_none_or(is_linked)
+        });
+        cluster.extend(worst_faults(world, &absent));
 
         let may_vote = |voter| {
             let mut replicas = running.iter();
@@ -123,55 +124,50 @@ impl Ending {
         };
         Ending {
             cluster,
+            minor_faults: worst_faults(world, &present),
             caches: caches::compare(world, &running, nodes.len()),
             needs_rescue: !members.quorum().is_quorum(may_vote),
         }
     }
 }
 
-impl Absence {
-    /// Returns `None` for a server that works, whatever its links do.
-    fn of(node: &Node) -> Option<Absence> {
-        let has_limit = node.device().disk().capacity().bytes().is_some();
-        match node.status() {
-            _ if working(node).is_some() => None,
-            Status::Up(_) if node.input_queue().is_paused() => Some(Absence::Paused),
-            Status::Up(_) => Some(Absence::DiskHangs),
-            Status::Failed(failure) if !is_out_of_space(failure) => Some(Absence::Failed),
-            Status::Failed(_) if has_limit => Some(Absence::DiskFull),
-            Status::Failed(_) | Status::Down => Some(Absence::Down),
+/// Names one fault for each server that has any: that which disables it, or else the most severe
+/// one of the server and its link with the leader. Servers with the same fault share a fact.
+fn worst_faults(world: &World, nodes: &[&Node]) -> Vec<Fact> {
+    let mut of_servers = BTreeMap::<_, Vec<NodeId>>::new();
+    let mut of_links = BTreeMap::<_, Vec<NodeId>>::new();
+    for node in nodes {
+        let id = node.id();
+        let own_fault = node.faults().next();
+        let link_fault = world.leader().and_then(|leader| {
+            let faults = world
+                .link_faults(leader, id)
+                .chain(world.link_faults(id, leader));
+            Some((leader, faults.min()?))
+        });
+
+        if let Some((leader, fault)) = link_fault
+            && working(node).is_some()
+            && own_fault.is_none_or(|own| fault.prevents() < own.prevents())
+        {
+            of_links.entry((leader, fault)).or_default().push(id);
+        } else if let Some(fault) = own_fault {
+            of_servers.entry(fault).or_default().push(id);
         }
     }
-}
 
-fn is_out_of_space(failure: &Failure) -> bool {
-    matches!(
-        failure,
-        Failure::Disk(DiskError::Full { .. })
-            | Failure::Start(StartError::Recovery(RecoveryError::Disk(
-                DiskError::Full { .. }
-            )))
-    )
-}
-
-fn absence(world: &World, node: &Node) -> Option<Absence> {
-    Absence::of(node).or_else(|| {
-        let leader = world.leader()?;
-        if are_linked(world, leader, node.id()) {
-            return None;
-        }
-        Some(Absence::CutOff { leader })
-    })
-}
-
-/// Makes one fact of the servers that are absent for the same reason.
-fn grouped(absent: impl Iterator<Item = (NodeId, Absence)>) -> impl Iterator<Item = Fact> {
-    let mut groups = BTreeMap::<Absence, Vec<NodeId>>::new();
-    for (server, why) in absent {
-        groups.entry(why).or_default().push(server);
+    let mut facts = Vec::new();
+    for (fault, servers) in of_servers {
+        facts.push(Fact::HaveFault { servers, fault });
     }
-    let groups = groups.into_iter();
-    groups.map(|(why, servers)| Fact::AreAbsent { servers, why })
+    for ((leader, fault), servers) in of_links {
+        facts.push(Fact::HaveLinkFault {
+            servers,
+            leader,
+            fault,
+        });
+    }
+    facts
 }
 
 /// Says why no election can succeed, if that is certain.

@@ -4,6 +4,7 @@
 //! repair worth watching: a write that the absent server misses, and then a snapshot.
 
 use super::ending::{has_majority, leader, served};
+use super::repairs;
 use crate::key::requests;
 use crate::model::NextExperiment;
 use crate::stage::caches::newest;
@@ -20,7 +21,7 @@ pub(super) fn offered(world: &World) -> Vec<NextExperiment> {
     if world.is_replay() {
         return Vec::new();
     }
-    let mut experiments = repairs(world);
+    let mut experiments = repairs::offered(world);
 
     if let Some(leader) = leader(world).filter(|leader| has_majority(world, leader)) {
         let is_healthy = experiments.is_empty();
@@ -55,24 +56,6 @@ fn members(world: &World) -> impl Iterator<Item = &Node> {
     world.nodes().iter().filter(move |node| {
         membership.is_none_or(|members| members.standing(node.id()) != Standing::NonMember)
     })
-}
-
-pub(super) fn repairs(world: &World) -> Vec<NextExperiment> {
-    let mut repairs = Vec::new();
-    if world.network().cuts().next().is_some() {
-        repairs.push(NextExperiment::Heal);
-    }
-    for node in members(world) {
-        let server = node.id().0;
-        if node.device().hangs() || !node.device().hanging_parts().is_empty() {
-            repairs.push(NextExperiment::ResumeDisk { server });
-        } else if matches!(node.status(), Status::Down) {
-            repairs.push(NextExperiment::Restart { server });
-        } else if node.input_queue().is_paused() {
-            repairs.push(NextExperiment::Resume { server });
-        }
-    }
-    repairs
 }
 
 /// Adds what gives a server that is down more to catch up on.

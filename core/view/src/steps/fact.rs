@@ -10,7 +10,7 @@ use flotilla_cache::internal::RemovalReason;
 use flotilla_check::internal::Check;
 use flotilla_replica::ClientId;
 use flotilla_replica::internal::{ReadObstacle, Work};
-use flotilla_sim::internal::{Action, SimEvent};
+use flotilla_sim::internal::{Action, LinkFault, ServerFault, SimEvent};
 use flotilla_sim::{Address, MessageId, MessageKind, RetryReason};
 use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
 
@@ -39,7 +39,7 @@ pub enum Fact {
         server: NodeId,
         state: ServerState,
     },
-    /// The links from one server to these are cut.
+    /// A fault blocks the links from one server to these.
     CannotReach {
         from: NodeId,
         to: Vec<NodeId>,
@@ -366,9 +366,15 @@ pub enum Fact {
     },
     HasNoLeader,
     AllAreDown,
-    AreAbsent {
+    HaveFault {
         servers: Vec<NodeId>,
-        why: Absence,
+        fault: ServerFault,
+    },
+    /// The links between these servers and the leader have a fault, in at least one direction.
+    HaveLinkFault {
+        servers: Vec<NodeId>,
+        leader: NodeId,
+        fault: LinkFault,
     },
     /// The voters that work are no majority.
     TooFewWork {
@@ -543,19 +549,4 @@ pub enum Delivery {
     Original,
     Copy,
     Resent,
-}
-
-/// Why a member takes no part.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Absence {
-    Down,
-    /// It has stopped because its disk was full, and the disk still has a limit.
-    DiskFull,
-    /// It has stopped, or refused to start, because of another error.
-    Failed,
-    Paused,
-    DiskHangs,
-    CutOff {
-        leader: NodeId,
-    },
 }

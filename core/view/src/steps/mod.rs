@@ -24,6 +24,7 @@ mod messages;
 mod moment;
 mod note;
 mod open_requests;
+mod repairs;
 mod requests;
 mod subject;
 #[cfg(test)]

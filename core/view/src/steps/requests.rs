@@ -291,6 +291,11 @@ impl Request {
                 (_, SimEventKind::Connection(traffic)) if traffic.client == client => {
                     self.on_connection(moment, traffic.connection, &traffic.traffic)
                 }
+                // The new cluster reuses the positions of the old one's entries.
+                (_, SimEventKind::ClusterRecreated { .. }) => {
+                    self.log_progress = LogProgress::default();
+                    None
+                }
                 (Place::Client(id), _) if id == client && self.answer.is_none() => {
                     let note = self.client_stage(moment, event);
                     note.map(|note| note.at(Some(event_index)))

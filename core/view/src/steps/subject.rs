@@ -115,7 +115,8 @@ impl StepSubject {
             | Fact::CannotStoreVote { voter, candidate } => self.server(*voter).server(*candidate),
             Fact::CannotReach { from, to } => self.server(*from).servers(to),
             Fact::CheckFails { servers, .. }
-            | Fact::AreAbsent { servers, .. }
+            | Fact::HaveFault { servers, .. }
+            | Fact::HaveLinkFault { servers, .. }
             | Fact::SameData { servers, .. }
             | Fact::CachesLag { servers, .. }
             | Fact::TooFewWork {

@@ -2,10 +2,11 @@
 //! them next. The playground remembers which subjects are complete, and picks among these offers.
 
 use super::ending::{has_majority, leader, served};
-use super::experiments::{can_write, has_missed_write, last_stored, repairs, skips_writes};
+use super::experiments::{can_write, has_missed_write, last_stored, skips_writes};
 use super::fact::Fact;
 use super::list::ChosenStep;
 use super::note::{Note, Rank};
+use super::repairs;
 use crate::model::{NextExperiment, TourOffer, TourSubject};
 use flotilla_replica::Replica;
 use flotilla_sim::World;
@@ -26,7 +27,7 @@ pub(super) fn offers(world: &World) -> Vec<TourOffer> {
     }
 
     let mut offers = vec![(TourSubject::Replication, NextExperiment::Write)];
-    match repairs(world)[..] {
+    match repairs::offered(world)[..] {
         _ if skips_writes(world, leader) => {
             offers = vec![(TourSubject::SkippedWrite, NextExperiment::Write)];
         }

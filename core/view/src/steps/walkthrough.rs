@@ -8,14 +8,18 @@ use super::list::{ChosenStep, StepId};
 use super::moment::running;
 use super::note::{Note, Rank};
 use super::requests::Request;
-use super::{Chooser, Followed, actions, experiments, first_failures, reaction_time, tour};
+use super::{
+    Chooser, Followed, actions, experiments, first_failures, reaction_time, repairs, tour,
+};
 use crate::explain::actions::label;
 use crate::explain::sentence;
 use crate::key::Key;
-use crate::model::{KeyName, NextExperiment, SequelView, StoryStepView, TourOffer, TourView};
+use crate::model::{
+    KeyName, NextExperiment, RepairView, SequelView, StoryStepView, TourOffer, TourView,
+};
 use crate::stage::Recent;
 use flotilla_sim::World;
-use flotilla_sim::internal::Action;
+use flotilla_sim::internal::{Action, Prevents};
 use flotilla_types::{Duration, Index, Instant};
 
 /// The maximum number of moments that are read after an action, or after the reader has continued.
@@ -57,6 +61,7 @@ struct FinalState {
     time: Instant,
     is_settled: bool,
     ending: Ending,
+    repairs: Vec<RepairView>,
     /// The requests and messages whose fate is not known yet.
     open: Vec<Fact>,
     expiry: Option<Fact>,
@@ -80,21 +85,20 @@ pub(super) struct Outline {
     pub steps: Vec<ChosenStep>,
     /// The facts about the final state that the last step adds to its own.
     pub ending: Vec<Fact>,
+    repairs: Vec<RepairView>,
     needs_rescue: bool,
     tour: Vec<TourOffer>,
     can_continue: bool,
     experiments: Vec<NextExperiment>,
 }
 
-/// Tells whether a server has a fault that takes the cluster seconds to notice.
+/// Tells whether a fault is active that can take the cluster seconds to notice.
 fn has_slow_fault(world: &World) -> bool {
-    world.nodes().iter().any(|node| {
-        let disk = node.device();
-        disk.hangs()
-            || !disk.hanging_parts().is_empty()
-            || disk.slowness() > 1
-            || node.throttle().is_some()
-            || world.network().message_limit_at(node.id()).is_some()
+    world.faults().iter().any(|fault| match fault.prevents() {
+        Prevents::Persistence | Prevents::TimelyProgress => true,
+        Prevents::Delivery | Prevents::Participation | Prevents::Elections | Prevents::Nothing => {
+            false
+        }
     })
 }
 
@@ -247,6 +251,7 @@ impl Walkthrough {
             time: world.now(),
             is_settled: false,
             ending: Ending::of(world),
+            repairs: repairs::all(world),
             open: requests.chain(messages.map(Fact::IsInFlight)).collect(),
             expiry: self.keys.next_expiry(world),
             tour: tour::offers(world),
@@ -280,6 +285,7 @@ impl Walkthrough {
         Some(Outline {
             steps,
             ending,
+            repairs: end.repairs.clone(),
             needs_rescue: end.ending.needs_rescue,
             tour: end.tour.clone(),
             can_continue: matches!(stop, Stop::Bound) || is_waiting,
@@ -310,6 +316,7 @@ impl Walkthrough {
         }
 
         let began = steps.first().map_or(end.time, |step| step.id.time);
+        facts.extend_from_slice(&end.ending.minor_faults);
         facts.extend_from_slice(&end.open);
         facts.extend(self.chooser.watched.messages.not_resent(began, read_until));
         facts.extend(caches);
@@ -334,6 +341,7 @@ impl Walkthrough {
             steps,
             experiments: outline.experiments,
             key: self.first_key.clone(),
+            repairs: outline.repairs,
             needs_rescue: outline.needs_rescue,
             has_open_request: requests.any(|request| !request.is_adopted()),
             can_continue: outline.can_continue,

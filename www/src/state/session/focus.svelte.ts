@@ -125,12 +125,15 @@ export class Focus {
   }
 
   async #faultsOf(answer: WhyView): Promise<EventView[]> {
-    const faults = recentCauses(answer).flatMap(({ events }) => events.find(isFault) ?? []);
+    const faults = recentCauses(answer).flatMap(({ events, leadsTo }) => {
+      const causedSilence = leadsTo.some(({ kind }) => kind === 'silence');
+      return events.find((event) => isFault(event, causedSilence)) ?? [];
+    });
     for (const step of silencesBeyond(answer).slice(0, MAX_FAULTS)) {
       const cause = await this.session.queue.ask('why', firstEventOf(step), 0);
       if (cause === REPLACED) break;
       const event = cause?.event;
-      if (event && isFault(event)) faults.push(event);
+      if (event && isFault(event, true)) faults.push(event);
     }
     return faults.slice(0, MAX_FAULTS);
   }

@@ -27,13 +27,17 @@ export class Plans {
   of(experiment: NextExperiment): Plan {
     if (experiment.is === 'heal') return this.#plan('Heal the network', { do: 'heal' });
     if (experiment.is === 'write') return this.#plan('Send a write', this.ownWrites.next);
+    if (experiment.is === 'repair') {
+      const repair = this.telling.view?.repairs[experiment.index];
+      return this.#plan(repair?.name ?? '', ...(repair?.actions ?? []));
+    }
 
     const node = experiment.server;
     const crash: Move = { do: 'crash', node };
     const restart: Move = { do: 'restart', node };
     switch (experiment.is) {
       case 'crashLeader': {
-        const isOneDown = this.session.shown.nodes.some(({ status }) => status === 'down');
+        const isOneDown = this.session.shown.nodes.some(({ status }) => status !== 'up');
         return this.#plan(isOneDown ? `Crash n${node} too` : 'Crash the leader', crash);
       }
       case 'restart':

@@ -12,7 +12,13 @@ import type { Plan, Plans } from './plans';
 import { PARTS, questionOf } from './subjects';
 
 const TRUSTS_SNAPSHOTS = 'recovery-ignores-identity';
-const REPAIRS: readonly NextExperiment['is'][] = ['heal', 'restart', 'resume', 'resumeDisk'];
+const REPAIRS: readonly NextExperiment['is'][] = [
+  'heal',
+  'restart',
+  'resume',
+  'resumeDisk',
+  'repair',
+];
 const MAX_BUTTONS = 3;
 
 /** Identifies an action across reloads, which change its id. */

@@ -421,14 +421,13 @@ fn delivers_response(moment: &Moment) -> bool {
 
 /// Says what keeps a server from being served by the one that it asks, if anything.
 fn obstacle(moment: &Moment, from: NodeId, to: NodeId) -> Option<Fact> {
-    let network = moment.world.network();
     if are_linked(moment.world, from, to) {
         let state = moment
             .state(to)
             .filter(|state| *state != ServerState::Leads)?;
         return Some(Fact::Is { server: to, state });
     }
-    let (from, to) = if network.is_cut(Address::Node(from), Address::Node(to)) {
+    let (from, to) = if moment.world.blocking_fault(from, to).is_some() {
         (from, to)
     } else {
         (to, from)

@@ -16,7 +16,7 @@ use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{CommitReason, Entry};
 use flotilla_replica::internal::Event;
 use flotilla_replica::{Replica, RoleKind};
-use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_sim::internal::{ServerFault, SimEvent, SimEventKind};
 use flotilla_sim::{Address, MessageKind, Payload, World};
 use flotilla_types::{Index, NodeId, Position};
 
@@ -122,8 +122,7 @@ impl Request {
 
         let from = leader.id();
         let mut unreached = leader.raft().membership().members();
-        let network = moment.world.network();
-        unreached.retain(|to| network.is_cut(Address::Node(from), Address::Node(*to)));
+        unreached.retain(|to| moment.world.blocking_fault(from, *to).is_some());
         let mut note = Note::new(Fact::Appends {
             leader: from,
             request: self.label.clone(),
@@ -310,7 +309,13 @@ impl Request {
         let entry = self.log_progress.committed?;
         let holders = running(moment.world)
             .filter(|replica| holds(replica, entry) && stored_last(replica.raft()) >= entry.index);
-        let holders = Vec::from_iter(holders.map(Replica::id));
+        let mut holders = Vec::from_iter(holders.map(Replica::id));
+        // Recovery discards everything behind a corrupt record, even if it was written later.
+        holders.retain(|id| {
+            let mut faults = moment.world.node(*id).faults();
+            !faults.any(|fault| fault == ServerFault::CorruptFile)
+        });
+
         // Raft's own record of what is stored can't be trusted with an injected bug.
         let is_sound = !moment.world.current_scenario().mutants.any();
         let is_durable = is_sound && moment.is_majority(*holders.first()?, &holders)?;

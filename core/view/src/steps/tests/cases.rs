@@ -2,11 +2,12 @@
 //! their words. Together they contain every kind of fact.
 
 use super::visitor::Visitor;
-use crate::model::{MessageState, SequelView, StepSubject};
+use crate::model::{MessageState, NextExperiment, SequelView, StepSubject};
 use crate::steps::Fact;
 use expect_test::expect_file;
 use flotilla_raft::Message;
 use flotilla_sim::{Address, InFlight, MessageKind, Payload};
+use flotilla_storage::segment_file;
 use flotilla_types::internal::HEADER;
 use flotilla_types::{Instant, NodeId};
 use std::collections::BTreeSet;
@@ -139,6 +140,35 @@ cases! {
         run.act("'hang_disk', node = 1");
     a_full_disk_needs_space_before_a_restart(run = busy()) =>
         run.act("'resize_disk', node = 3, bytes = 1000");
+    a_link_that_loses_everything_gives_no_majority(run = idle_with("raft.check_quorum = false")) =>
+        run.act("'crash', node = 3").act("'set_link', from = 1, to = 2, loss_ppm = 1000000");
+    a_failed_fsync_needs_a_restart(run = busy()) => run.act("'fail_syncs', node = 3, count = 1");
+    a_flipped_bit_waits_for_a_restart(run = idle()) =>
+        run.act(&format!("'corrupt', node = 3, file = '{}', offset = 300", segment_file(1)));
+    a_damaged_log_makes_no_entry_durable(run = idle()) => {
+        run.act(&format!("'corrupt', node = 3, file = '{}', offset = 300", segment_file(1)));
+        run.act("'crash', node = 2").act(PUT)
+    };
+    a_server_with_a_mistyped_cluster_id_takes_no_part(run = idle()) =>
+        run.act("'mistype_cluster', node = 3").act("'crash', node = 3").act("'restart', node = 3");
+    three_of_five_are_down_and_one_more_is_needed(run = with_logs("1 / 1 / 1 / 1 / 1")) =>
+        run.wait(20).act("'crash', node = 1").act("'crash', node = 2").act("'crash', node = 3");
+    a_vote_on_hold_gives_a_leader_no_majority(run = idle_with("raft.check_quorum = false")) => {
+        run.act("'crash', node = 2").act("'crash', node = 3").act("'wipe_disk', node = 3");
+        run.act("'restart', node = 3")
+    };
+    a_first_commit_names_the_first_entry_of_several(run = with_logs("1 / 1 / 1")) => {
+        run.act("'crash', node = 3").act("'time_out', node = 1");
+        let message = run.await_message(|sent| {
+            sent.to == Address::Node(NodeId(2)) && sent.payload.kind() == MessageKind::Append
+        });
+        run.act("'configure_cache', capacity_bytes = 4096");
+        run.act(&format!("'drop', message = {message}"))
+    };
+    caches_can_differ_only_inside_a_hash(run = idle()) => {
+        run.act("'send', client = 2, lines = ['HSET pets rex dog']").wait(200);
+        run.act("'isolate', node = 3").act("'send', client = 2, lines = ['HSET pets rex cat']")
+    };
     a_clock_that_jumps_is_noticed(run = idle()) =>
         run.act("'jump_clock', node = 2, forward = '1s'");
     a_new_server_catches_up_before_it_votes(run = idle()) => run.act("'add_server'");
@@ -272,6 +302,13 @@ pub(super) fn transcript(view: &SequelView) -> String {
         lines.extend(step.subject.iter().flat_map(moving_data));
     }
     lines.push(format!("\n{:?}", view.experiments));
+    for experiment in &view.experiments {
+        if let NextExperiment::Repair { index } = experiment {
+            let repair = &view.repairs[*index];
+            let verbs = Vec::from_iter(repair.actions.iter().map(|action| action.verb()));
+            lines.push(format!("  [{}: {}]", repair.name, verbs.join(", ")));
+        }
+    }
     if view.needs_rescue {
         lines.push("\n[offers a rescue]".into());
     }

@@ -3,6 +3,7 @@
 //! The oracle reads only the simulator's state, messages and events, and shares no code with the
 //! narrator. [`is_true`] has an arm for every kind of fact.
 
+mod faults;
 pub(super) mod picture;
 mod scene;
 
@@ -14,8 +15,8 @@ use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_raft::{AppendRefusal, CampaignReason, FollowReason, Role};
 use flotilla_replica::internal::Event;
 use flotilla_replica::{Outcome, RequestBody};
-use flotilla_sim::internal::{Cause, Observer, Scenario, SimEventKind};
-use flotilla_sim::{Address, ClientEvent, MessageKind, Payload, Status, Traffic, World};
+use flotilla_sim::internal::{Cause, DiskPart, Observer, Scenario, SimEventKind};
+use flotilla_sim::{Address, ClientEvent, MessageKind, Payload, Traffic, World};
 use flotilla_storage::cases::Outcome as DiskOutcome;
 use flotilla_types::{Duration, Index, Instant, NodeId, Position};
 use scene::{Past, Scene, contents, value};
@@ -111,7 +112,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
         }),
 
         Fact::Is { server, state } => has_state(scene, *server, *state)?,
-        Fact::CannotReach { from, to } => to.iter().all(|to| scene.is_cut(*from, *to)),
+        Fact::CannotReach { from, to } => to.iter().all(|to| scene.is_blocked(*from, *to)),
         Fact::Crashes {
             server,
             was_leader,
@@ -217,10 +218,11 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             raft.vote() == Some(*candidate)
                 && raft.term() == *term
                 && scene.sender()? == Address::Node(*candidate)
-                && !world.node(*voter).device().hangs()
+                && !world.node(*voter).device().hangs_in(DiskPart::Log)
         }
         Fact::CannotStoreVote { voter, candidate } => {
-            scene.raft(*voter)?.vote() == Some(*candidate) && world.node(*voter).device().hangs()
+            scene.raft(*voter)?.vote() == Some(*candidate)
+                && world.node(*voter).device().hangs_in(DiskPart::Log)
         }
         Fact::Wins {
             server,
@@ -745,9 +747,17 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
         }
         Fact::HasNoLeader => !scene.running().any(|replica| scene.leads(replica.id())),
         Fact::AllAreDown => scene.running().next().is_none(),
-        Fact::AreAbsent { servers, why } => {
-            servers.iter().all(|server| is_absent(scene, *server, *why))
-        }
+        Fact::HaveFault { servers, fault } => servers
+            .iter()
+            .all(|server| faults::is_on_server(scene, *server, *fault)),
+        Fact::HaveLinkFault {
+            servers,
+            leader,
+            fault,
+        } => servers.iter().all(|server| {
+            faults::is_on_link(world, *leader, *server, *fault)
+                || faults::is_on_link(world, *server, *leader, *fault)
+        }),
         Fact::TooFewWork {
             working,
             voters,
@@ -901,20 +911,4 @@ fn is_open(scene: &Scene, request: &Asked, progress: &Progress) -> Option<bool> 
             is_waiting && scene.past.is_entry_of(*entry, request) && scene.past.is_committed(*entry)
         }
     })
-}
-
-fn is_absent(scene: &Scene, server: NodeId, why: Absence) -> bool {
-    let node = scene.world.node(server);
-    let is_full = |error: &str| error.contains("no room");
-    let has_limit = node.device().disk().capacity().bytes().is_some();
-    match (why, node.status()) {
-        (Absence::Down, Status::Down) => true,
-        (Absence::Down, Status::Failed(error)) => is_full(&error.to_string()) && !has_limit,
-        (Absence::DiskFull, Status::Failed(error)) => is_full(&error.to_string()) && has_limit,
-        (Absence::Failed, Status::Failed(error)) => !is_full(&error.to_string()),
-        (Absence::Paused, Status::Up(_)) => scene.is_paused(server),
-        (Absence::DiskHangs, Status::Up(_)) => node.device().hangs_anywhere(),
-        (Absence::CutOff { leader }, _) => !scene.are_linked(leader, server),
-        _ => false,
-    }
 }

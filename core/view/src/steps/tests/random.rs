@@ -1,6 +1,10 @@
 //! Lets seeded visitors act at random, so that the oracle checks runs that no test names.
 
+mod moves;
+
 use super::visitor::Visitor;
+use crate::steps::repairs;
+use flotilla_sim::internal::Action;
 use flotilla_sim::{Node, World};
 use flotilla_types::internal::HEADER;
 use flotilla_types::{Instant, KnownBug, Rng};
@@ -8,17 +12,8 @@ use flotilla_types::{Instant, KnownBug, Rng};
 /// The seeds of the visitors, unless `FLOTILLA_STEP_SEEDS` names another range.
 const SEEDS: &str = "0..24";
 
-const COMMANDS: [&str; 9] = [
-    "SET pet cat",
-    "SET tmp x PX 300",
-    "SET user ada EX 60",
-    "INCR visits",
-    "GET pet",
-    "DEL pet",
-    "HSET pets rex dog",
-    "BLPOP jobs 0",
-    "RPUSH jobs a",
-];
+/// How many repairs and attempts to commit a cluster gets, half a second apart.
+const RECOVERY_ROUNDS: usize = 60;
 
 fn pick<T: Copy>(rng: &mut Rng, all: &[T]) -> T {
     all[rng.below(all.len() as u64) as usize]
@@ -30,6 +25,7 @@ fn scenario(seed: u64, rng: &mut Rng) -> String {
     let nodes = pick(rng, &[3, 5]);
     let keys = pick(rng, &[2, 60]);
     let capacity = pick(rng, &[1_024, 1 << 20, 1 << 20]);
+    let check_quorum = pick(rng, &[true, true, true, false]);
     let bug = pick(rng, KnownBug::ALL).name();
     let bugs = if seed.is_multiple_of(3) {
         format!("['{bug}']")
@@ -39,118 +35,116 @@ fn scenario(seed: u64, rng: &mut Rng) -> String {
     format!(
         "{HEADER}\nname = 'x'\nseed = {seed}\nend = '4s'\nnodes = {nodes}\nmutants = {bugs}\n\
          clients.count = 2\nraft.trailing_entries = 0\ncache.capacity_bytes = {capacity}\n\
+         raft.check_quorum = {check_quorum}\n\
          actions = [{{ at = '500ms', do = 'write', client = 1, keys = {keys}, prefix = 'k' }}]"
     )
 }
 
-/// Draws what a visitor does next: one action, or a few that a single menu entry stands for.
-fn actions(world: &World, rng: &mut Rng) -> Vec<String> {
-    let any = pick(rng, &Vec::from_iter(world.nodes()));
-    let node = match world.leader() {
-        Some(leader) if rng.below(2) == 0 => world.node(leader),
-        _ => any,
-    };
-    let id = node.id().0;
-    let on_node = |verb: &str| format!("'{verb}', node = {id}");
+/// Takes a random action, or sometimes one of the offered repairs.
+fn take_turn(visitor: &mut Visitor, rng: &mut Rng) {
+    let repairs = repairs::all(visitor.world());
+    if !repairs.is_empty() && rng.below(4) == 0 {
+        visitor.repair(pick(rng, &Vec::from_iter(&repairs)));
+        return;
+    }
 
-    let messages = Vec::from_iter(world.network().in_flight().map(|sent| sent.id.0));
-    let client = rng.between(1, 2);
-    let command = pick(rng, &COMMANDS);
-    vec![match rng.below(20) {
-        0..=2 => format!("'send', client = 2, lines = ['{command}']"),
-        3 => format!(
-            "'put', client = {client}, key = 'big', value = '{}'",
-            "x".repeat(900)
-        ),
-        4 => format!(
-            "'redis', client = 1, command = '{}'",
-            pick(rng, &COMMANDS[..7])
-        ),
-        5 => {
-            let path = pick(rng, &["quorum", "lease", "stale"]);
-            format!("'get', client = 1, key = 'pet', path = '{path}'")
+    let done = visitor.world().actions_done();
+    let (kind, actions) = moves::draw(visitor.world(), rng);
+    for action in &actions {
+        visitor.also(action);
+    }
+    let mut taken = visitor.world().current_scenario().actions[done..].iter();
+    assert!(
+        taken.any(|timed| moves::kind_of(&timed.action) == kind),
+        "{actions:?} has no {kind}"
+    );
+}
+
+/// Follows the first offered repair until none is left. Returns whether every member then commits a
+/// new entry.
+fn recovers(visitor: &mut Visitor) -> bool {
+    for _ in 0..RECOVERY_ROUNDS {
+        if let Some(repair) = repairs::all(visitor.world()).first() {
+            visitor.repair(repair).wait(500);
+            continue;
         }
-        6..=9 if !messages.is_empty() => {
-            let verb = pick(rng, &["'drop'", "'duplicate'", "'delay', by = '500ms'"]);
-            format!("{verb}, message = {}", pick(rng, &messages))
-        }
-        10..=12 => repair(
-            world
-                .nodes()
-                .iter()
-                .find(|node| is_broken(node))
-                .unwrap_or(any),
-        ),
-        13 => {
-            let damage = pick(rng, &["add_foreign_snapshot", "wipe_disk"]);
-            return ["crash", damage, "restart"].map(on_node).into();
-        }
-        14 => on_node("take_snapshot"),
-        15 => {
-            let other = any.id().0 % world.nodes().len() as u32 + 1;
-            let cut = format!("'cut', from = {}, to = {other}", any.id().0);
-            pick(
-                rng,
-                &[cut.as_str(), "'transfer_leadership'", "'add_server'"],
+
+        let world = visitor.world();
+        let leader = world.leader().and_then(|id| world.node(id).replica());
+        let before = leader.map(|leader| {
+            (
+                leader.raft().membership().members(),
+                leader.raft().log().last().index,
             )
-            .to_string()
+        });
+        // An operator's entry needs no client, all of which may be paused or blocked.
+        visitor
+            .act("'configure_cache', capacity_bytes = 4096")
+            .wait(500);
+
+        let commit = |id| Some(visitor.world().node(id).replica()?.raft().commit());
+        if let Some((members, last)) = before
+            && members.iter().all(|id| commit(*id) > Some(last))
+        {
+            return true;
         }
-        16 => on_node(pick(
-            rng,
-            &[
-                "resize_disk', bytes = '2000",
-                "jump_clock', forward = '1s",
-                "time_out",
-            ],
-        )),
-        17 => on_node(pick(rng, &["kill", "shut_down", "pause", "hang_disk"])),
-        _ => on_node(pick(rng, &["crash", "crash", "isolate"])),
-    }]
+    }
+    false
 }
 
-fn is_broken(node: &Node) -> bool {
-    node.replica().is_none() || node.input_queue().is_paused() || node.device().hangs()
+/// Tells whether the voters whose data no action has damaged are too few for a majority.
+fn has_lost_majority(world: &World) -> bool {
+    let mut damaged = Vec::new();
+    for timed in &world.current_scenario().actions {
+        match &timed.action {
+            Action::Corrupt { node, .. }
+            | Action::Tear { node, .. }
+            | Action::RemoveFile { node, .. }
+            | Action::WipeDisk { node }
+            | Action::RestoreImage { node, .. } => damaged.push(*node),
+            Action::RecreateCluster { except } => damaged.clone_from(except),
+            _ => {}
+        }
+    }
+
+    let replicas = world.nodes().iter().filter_map(Node::replica);
+    let mut memberships = replicas.map(|replica| replica.raft().membership());
+    memberships.any(|members| {
+        !members.voters.is_empty() && !members.quorum().is_quorum(|id| !damaged.contains(&id))
+    })
 }
 
-fn repair(node: &Node) -> String {
-    let verb = match node.replica() {
-        None => "restart",
-        Some(_) if node.input_queue().is_paused() => "resume",
-        Some(_) if node.device().hangs() => "resume_disk",
-        Some(_) => return "'heal'".into(),
-    };
-    format!("'{verb}', node = {}", node.id().0)
-}
-
-/// Acts five times. After each, the visitor goes to one of the steps, or a little beyond it.
+/// Acts five times. After each, the visitor goes to one of the steps, or a little beyond it. In
+/// the end, the offered repairs must lead to a cluster that commits.
 fn visit(seed: u64) {
     let mut rng = Rng::new(seed);
     let text = scenario(seed, &mut rng);
     let mut visitor = Visitor::at(&text, rng.between(600, 900));
 
-    let mut continues = false;
     for _ in 0..5 {
-        for action in actions(visitor.world(), &mut rng) {
-            if continues {
-                visitor.also(&action);
-            } else {
-                visitor.act(&action);
-            }
-            continues = true;
-        }
+        take_turn(&mut visitor, &mut rng);
 
         let now = visitor.session.timeline().cursor().0;
         let steps = visitor.steps().steps;
         let times = Vec::from_iter(steps.iter().filter_map(|step| step.time));
         let time = pick(&mut rng, &times).max(now);
-        continues = Some(&time) != times.last() && rng.below(2) == 0;
+        if Some(&time) == times.last() || rng.below(2) == 0 {
+            visitor.close_steps();
+        }
         visitor.go_to(Instant(time + pick(&mut rng, &[0, 3_000, 200_000])));
     }
+
+    let has_bug = visitor.world().current_scenario().mutants.any();
+    assert!(
+        has_bug || recovers(&mut visitor) || has_lost_majority(visitor.world()),
+        "a member commits nothing after the repairs of\n{}",
+        visitor.session.toml()
+    );
 }
 
 #[test]
 #[expect(clippy::disallowed_methods, reason = "a longer run takes other seeds")]
-fn every_claim_of_a_random_visitors_steps_is_true() {
+fn a_random_visitor_gets_true_steps_and_repairs_that_work() {
     let wanted = std::env::var("FLOTILLA_STEP_SEEDS").unwrap_or_else(|_| SEEDS.into());
     let (first, end) = wanted.split_once("..").expect("a range such as 0..2000");
     let [first, end] = [first, end].map(|bound| bound.parse::<u64>().expect("a number"));

@@ -2,7 +2,7 @@
 //! the visitor opens.
 
 use super::oracle;
-use crate::model::SequelView;
+use crate::model::{RepairView, SequelView};
 use crate::session::Session;
 use crate::steps::fact::Claim;
 use flotilla_sim::internal::{Action, Scenario};
@@ -43,7 +43,18 @@ impl Visitor {
         );
         let mut scenario =
             Scenario::parse(&text).unwrap_or_else(|error| panic!("{action}: {error}"));
-        let action: Action = scenario.actions.remove(0).action;
+        self.carry_out(scenario.actions.remove(0).action)
+    }
+
+    /// Carries out a repair. It joins the open steps.
+    pub fn repair(&mut self, repair: &RepairView) -> &mut Visitor {
+        for action in &repair.actions {
+            self.carry_out(action.clone());
+        }
+        self
+    }
+
+    fn carry_out(&mut self, action: Action) -> &mut Visitor {
         self.session.carry_out(action).expect("a valid action");
 
         let branch = self.session.timeline().branch();
@@ -54,8 +65,12 @@ impl Visitor {
 
     /// Carries out an action that begins new steps.
     pub fn act(&mut self, action: &str) -> &mut Visitor {
+        self.close_steps().also(action)
+    }
+
+    pub fn close_steps(&mut self) -> &mut Visitor {
         self.followed.clear();
-        self.also(action)
+        self
     }
 
     pub fn wait(&mut self, millis: u64) -> &mut Visitor {

@@ -1,10 +1,9 @@
-//! Renders the facts about keys, caches and absent servers, with which walkthroughs end.
+//! Renders the facts about keys, caches and missing voters, with which walkthroughs end.
 
 use super::{Words, agree, quoted, share};
 use crate::explain::eviction::deciding_policy;
 use crate::explain::{list, number, size, span};
 use crate::model::KeyName;
-use crate::steps::fact::Absence;
 use flotilla_cache::internal::RemovalReason;
 use flotilla_types::{Duration, Index, NodeId};
 
@@ -63,32 +62,6 @@ pub(super) fn expiry(server: NodeId, key: &KeyName, left: Duration) -> Words {
         );
     }
     Words::title(format!("The key {key} expires in {}", span(left)))
-}
-
-pub(super) fn absence(servers: &[NodeId], why: Absence) -> Words {
-    let names = list(servers);
-    let is = agree(servers.len(), "is", "are");
-    let has = agree(servers.len(), "has", "have");
-    let them = agree(servers.len(), "it", "them");
-
-    match why {
-        Absence::Down => Words::title(format!("{names} {is} down until you restart {them}")),
-        Absence::DiskFull => Words::new(
-            format!("{names} {has} stopped because of a full disk"),
-            format!("Make room on the disk before you restart {them}."),
-        ),
-        Absence::Failed => Words::new(
-            format!("{names} {has} stopped because of an error"),
-            "A click on a server shows its error.",
-        ),
-        Absence::Paused => Words::title(format!("{names} {is} paused until you resume {them}")),
-        Absence::DiskHangs => Words::title(format!(
-            "{names} can store nothing until you resume the disk"
-        )),
-        Absence::CutOff { leader } => Words::title(format!(
-            "{names} {is} cut off from {leader} until you heal the network"
-        )),
-    }
 }
 
 pub(super) fn too_few(working: &[NodeId], voters: usize, missing: usize) -> Words {

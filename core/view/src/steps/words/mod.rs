@@ -6,6 +6,7 @@
 
 mod ending;
 mod events;
+mod faults;
 mod messages;
 mod requests;
 mod servers;
@@ -504,7 +505,12 @@ impl Fact {
                 "All servers are down",
                 "No server leads, and no cache is left. Restart a majority of the servers.",
             ),
-            Fact::AreAbsent { servers, why } => ending::absence(servers, *why),
+            Fact::HaveFault { servers, fault } => faults::of_servers(servers, *fault),
+            Fact::HaveLinkFault {
+                servers,
+                leader,
+                fault,
+            } => faults::of_links(servers, *leader, *fault),
             Fact::TooFewWork {
                 working,
                 voters,
@@ -513,7 +519,7 @@ impl Fact {
             Fact::NoneCanWin(no_winner) => Words::title(no_winner.reason()),
             Fact::NoneReachesMajority => Words::new(
                 "No server reaches a majority, so none can win",
-                "Heal the network.",
+                "Repair the links between them.",
             ),
             Fact::TimersAreHeld => Words::new("Timers are held", "Choose who times out."),
             Fact::SameData { are_all: true, .. } => Words::title("The caches agree"),
@@ -536,10 +542,9 @@ impl Fact {
                 format!("The check “{}” has failed", check.name()),
                 format!("It first failed at {}.", clock_time(*at)),
             ),
-            Fact::Lasts(duration) => Words::title(format!(
-                "Without your help, it is still so {} later",
-                span(*duration)
-            )),
+            Fact::Lasts(duration) => {
+                Words::title(format!("Nothing changes in the next {}", span(*duration)))
+            }
             Fact::LookAheadEnds(time) => Words::title(format!(
                 "The steps look no further than {}",
                 clock_time(*time)

@@ -486,7 +486,7 @@ impl<'a> Scene<'a> {
     pub fn working(&self) -> Vec<NodeId> {
         let hangs = |id| self.world.node(id).device().hangs_in(DiskPart::Log);
         let all = self.running().map(Replica::id);
-        all.filter(|id| !self.is_paused(*id) && !hangs(*id))
+        all.filter(|id| !self.is_paused(*id) && !hangs(*id) && self.world.member(*id).is_some())
             .collect()
     }
 
@@ -530,12 +530,12 @@ impl<'a> Scene<'a> {
         Some(has_most(&members.voters) && (!members.is_joint() || has_most(&members.outgoing)))
     }
 
-    pub fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
-        self.world.network().cuts().any(|cut| cut == (from, to))
+    pub fn is_blocked(&self, from: NodeId, to: NodeId) -> bool {
+        super::faults::is_blocked(self.world, from, to)
     }
 
     pub fn are_linked(&self, one: NodeId, other: NodeId) -> bool {
-        !self.is_cut(one, other) && !self.is_cut(other, one)
+        !self.is_blocked(one, other) && !self.is_blocked(other, one)
     }
 
     fn at(&self, place: Place) -> impl Iterator<Item = &'a SimEventKind> + use<'a> {
@@ -569,7 +569,7 @@ impl<'a> Scene<'a> {
 
     pub fn can_arrive(&self, message: &Message) -> Option<bool> {
         let receiver = server(message.to)?;
-        Some(self.replica(receiver).is_some() && !self.is_cut(server(message.from)?, receiver))
+        Some(self.replica(receiver).is_some() && !self.is_blocked(server(message.from)?, receiver))
     }
 
     /// Returns the message that is handled in the step.
