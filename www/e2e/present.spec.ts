@@ -9,13 +9,14 @@ import {
   openLesson,
   present,
   SMALL,
+  STEPS_OFF,
   server,
   test,
   time,
 } from './cluster';
 import { boxOf } from './position';
 
-test.use({ viewport: { width: 1920, height: 1080 } });
+test.use({ ...STEPS_OFF, viewport: { width: 1920, height: 1080 } });
 
 test('Present enlarges the run, hides the controls, and turns from step to step', async ({
   page,

@@ -413,9 +413,11 @@ main.has-column {
   position: fixed;
   inset: 52px 16px 58px auto;
   width: calc(var(--column) - 12px);
-  box-shadow: inset 0 0 0 1px var(--line);
+  border: 1px solid var(--line);
+  box-shadow: none;
 }
 .has-column.presents > :global(.panel) {
+  top: 40px;
   bottom: 8px;
 }
 /* A notice lies above everything else while a sheet leaves no room for the caption. */

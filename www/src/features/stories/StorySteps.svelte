@@ -88,7 +88,8 @@ function done(): void {
         {#each page.keys.undrawn as line (line)}
           <p class="soft" translate="no" data-undrawn-key>{line}</p>
         {/each}
-        {#if evidence}
+        <!-- A recovery's table already shows what its card would compare. -->
+        {#if evidence && !recovery.phase?.table.length}
           <PanelEvidence {evidence} />
         {/if}
         {#if event}

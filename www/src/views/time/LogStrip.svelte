@@ -164,6 +164,8 @@ function rowsOf(node: NodeView): LabeledRow[] {
 
 const textHeight = ({ row, below }: LabeledRow): number =>
   below !== '' || row.applied != null ? TEXT_LINE : 0;
+const leastHeight = (rows: readonly LabeledRow[]): number =>
+  rows.reduce((sum, row) => sum + MIN_PITCH + textHeight(row), RULER);
 
 /** The strip's height throughout a walkthrough. More rows move closer together, and then scroll. */
 const fixedHeight = $derived(
@@ -174,20 +176,24 @@ const room = $derived(fixedHeight === undefined ? Infinity : fixedHeight - cover
 const labeled = $derived.by(() => {
   const all = session.shown.nodes.map((node) => ({ node, rows: rowsOf(node) }));
   const rows = all.flatMap((server) => server.rows);
-  const least = rows.reduce((sum, row) => sum + MIN_PITCH + textHeight(row), RULER);
-  if (least > room) for (const row of rows) row.below = '';
+  if (leastHeight(rows) > room) for (const row of rows) row.below = '';
   return all;
+});
+/** The ruler is left out too, if a sheet still leaves too little room. */
+const rulerHeight = $derived.by(() => {
+  const rows = labeled.flatMap((server) => server.rows);
+  return covered > 0 && !table && leastHeight(rows) > room ? 0 : RULER;
 });
 const pitch = $derived.by(() => {
   const rows = labeled.flatMap((server) => server.rows);
-  const free = rows.reduce((left, row) => left - textHeight(row), room - RULER);
+  const free = rows.reduce((left, row) => left - textHeight(row), room - rulerHeight);
   return Math.max(MIN_PITCH, Math.min(usualPitch, Math.floor(free / Math.max(1, rows.length))));
 });
 const compact = $derived(pitch < COMPACT_PITCH);
 const cellHeight = $derived(pitch - (compact ? 2 : 4));
 
 const servers = $derived.by(() => {
-  let y = RULER;
+  let y = rulerHeight;
   return labeled.map(({ node, rows }) => {
     const top = y;
     const placed = rows.map((row) => {
@@ -205,7 +211,7 @@ const servers = $derived.by(() => {
 let tallest = 0;
 const height = $derived.by(() => {
   if (count === 0) return RULER + USUAL_SERVERS * pitch;
-  const needed = servers.reduce((sum, server) => sum + server.height, RULER);
+  const needed = servers.reduce((sum, server) => sum + server.height, rulerHeight);
   tallest = session.playback.playing && !story.isOpen ? Math.max(tallest, needed) : needed;
   return tallest;
 });
@@ -304,7 +310,7 @@ function neededIn(row: Row, { id }: NodeView): number | undefined {
 
 /** Breaks a note that is too long for its column into two lines. */
 function linesOf(note: string): string[] {
-  if (!wideAxis || compact || textWidth(note) < notesWidth - 30) return [note];
+  if (!wideAxis || compact || widthOf(note, NOTE_SIZE) + NOTE_PADDING <= notesWidth) return [note];
   const middle = note.indexOf(' ', note.length / 2) + 1;
   return [note.slice(0, middle), note.slice(middle)];
 }
@@ -367,7 +373,8 @@ const LEGEND = 'Narrow entries are housekeeping.';
 /** The x of the legend at the end of the ruler, if it is needed and has room. */
 const legendAt = $derived.by(() => {
   const at = width - Math.max(notesWidth - 24, textWidth(LEGEND));
-  const isNeeded = wideAxis && housekeeping.some((index) => index > axis.lastFolded);
+  const isNeeded =
+    rulerHeight > 0 && wideAxis && housekeeping.some((index) => index > axis.lastFolded);
   return isNeeded && ruler.every(({ x, text }) => x + textWidth(text) < at) ? at : undefined;
 });
 
@@ -452,7 +459,7 @@ const slide = (isTakenOut: boolean): { y: number; opacity: number; duration: num
     {#if table}
       <IndexRuler {axis} {hasSafe} />
     {/if}
-    {#each table ? [] : ruler as { x, text } (x)}
+    {#each table || rulerHeight === 0 ? [] : ruler as { x, text } (x)}
       <text class="soft small" {x} y="11">{text}</text>
     {/each}
     {#if explains && hasNotes}
