@@ -95,6 +95,21 @@ fn a_cut_lasts_for_its_duration_or_until_the_network_is_healed() {
 }
 
 #[test]
+fn a_cut_blocks_only_the_messages_that_never_arrive() {
+    let session = open(
+        &TWO_LEADERS
+            .replace(r#","for":20"#, "")
+            .replace("{\"at\":140,\"fault\":\"heal\"}\n", ""),
+    );
+    let blocked = |time| session.network.blocked(&session.run, time);
+
+    // The copy of message 2 is on a cut link at 125 ms, but bob receives it.
+    assert_eq!(session.network.in_flight(125_000), [1]);
+    assert!(blocked(125_000).is_empty());
+    assert_eq!(blocked(151_000), [4]);
+}
+
+#[test]
 fn why_follows_messages_faults_and_timers() {
     let session = open(TWO_LEADERS);
     let why = session.why(9_000, 10).expect("a step");
