@@ -4,7 +4,7 @@ import { chipForms } from '../src/drawing/chips';
 import type { MessageView, StepMessage } from '../src/engine/core';
 import { command, expect, FIRST_VISIT, open, settled, test } from './cluster';
 
-declare const flotilla: { messages: MessageView[] };
+declare const flotilla: { messages: MessageView[]; goTo: (time: number) => Promise<void> };
 
 test.use({ ...FIRST_VISIT, reducedMotion: 'reduce' });
 
@@ -43,6 +43,11 @@ test('a blocked message goes on once its link is healed', async ({ page }) => {
   const id = await page.locator('[data-chip="blocked"]').first().getAttribute('data-message');
 
   await command(page, 'Heal network');
+  await settled(page);
+  const messages = await page.evaluate(() => flotilla.messages);
+  const arrival = messages.find((message) => message.id === Number(id))?.arrivesAt ?? 0;
+  await page.evaluate((time) => flotilla.goTo(time), arrival - 1);
+  await settled(page);
 
   await expect(page.locator(`[data-message="${id}"]:not(.blocked)`)).toBeVisible();
 });
