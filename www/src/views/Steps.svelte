@@ -127,7 +127,7 @@ function keepFocus(frame: HTMLElement): () => void {
   display: contents;
 }
 .steps > :global(header) {
-  padding-block: 10px 6px;
+  padding-block: 8px 4px;
 }
 .steps > :global(header .title) {
   padding-block: 5px;

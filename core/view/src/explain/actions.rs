@@ -68,7 +68,7 @@ pub(crate) fn label(action: &Action) -> String {
         Action::Write { client, keys, .. } => format!("{client} set {}", key_count(*keys as usize)),
         Action::Read { client, keys, .. } => format!("{client} read {}", key_count(*keys as usize)),
         Action::PauseClient { client } => format!("{client} paused"),
-        Action::RestClient { client } => format!("{client} rested"),
+        Action::RestClient { client } => format!("{client} idle"),
         Action::WakeClient { client } => format!("{client} went on"),
         Action::Workload(_) => "workload started".into(),
         Action::StopWorkload { .. } => "workload stopped".into(),
