@@ -13,7 +13,7 @@ import {
   pointOnRoute,
   type Route,
 } from './geometry';
-import { grow } from './partition';
+import { crosses, grow, type Line } from './partition';
 
 export interface ChipRequest {
   route: Route;
@@ -38,6 +38,8 @@ export interface Surroundings {
   servers: readonly Point[];
   radius: number;
   boxes: readonly Box[];
+  /** The lines that chips avoid if they can. */
+  lines: readonly Line[];
   room: Box;
 }
 
@@ -69,10 +71,12 @@ const COSTS = {
   slide: 60,
   /** For each pixel between a chip and its route. */
   gap: 3,
-  /** For each form that is skipped. Little is lost if another chip has the same content. */
-  shorterForm: { first: 300, repeated: 45 },
+  /** For each form that is skipped. It is minor if the message is blocked, or repeats another. */
+  shorterForm: { major: 300, minor: 80 },
   /** For leaving no room for the arrow before the route's end or cut. */
   noArrow: 60,
+  /** For each line that it covers: that of a partition, or another chip's route. */
+  line: 130,
   /** For each pixel by which a chip reaches into something else. */
   overlap: 1000,
 };
@@ -130,7 +134,7 @@ function placeChip(
   for (const [rank, lines] of forms.entries()) {
     const width = Math.max(...lines.map(lineWidth));
     const height = lines.length * CHIP.line;
-    const formCost = rank * COSTS.shorterForm[isRepeated ? 'repeated' : 'first'];
+    const formCost = rank * COSTS.shorterForm[isRepeated || cut !== undefined ? 'minor' : 'major'];
 
     for (const slide of SLIDES) {
       const along = (preferred + slide) * (cut ?? 1);
@@ -145,6 +149,8 @@ function placeChip(
         cost += distanceToBox(at, box) * COSTS.gap;
         if (distanceToBox(end, box) < ARROW_GAP) cost += COSTS.noArrow;
         cost += overlapDepth(grow(box, MARGIN), surroundings) * COSTS.overlap;
+        if (cost >= lowestCost) continue;
+        cost += surroundings.lines.filter((line) => crosses(line, box)).length * COSTS.line;
         if (cost >= lowestCost) continue;
         best = place;
         lowestCost = cost;
@@ -169,8 +175,11 @@ export function placeChips(
   chips: readonly ChipRequest[],
   surroundings: Surroundings,
 ): (ChipPlace | undefined)[] {
-  const lengthOf = ({ route }: ChipRequest): number =>
-    distance(route.from, route.to) * (route.cut ?? 1);
+  const lineOf = ({ route }: ChipRequest): Line => [
+    route.from,
+    pointOnRoute(route, route.cut ?? 1),
+  ];
+  const lengthOf = (chip: ChipRequest): number => distance(...lineOf(chip));
   const cuts = chips.flatMap(({ route }) =>
     route.cut === undefined ? [] : markAt(route, route.cut),
   );
@@ -180,7 +189,9 @@ export function placeChips(
 
   for (const chip of chips.toSorted((a, b) => lengthOf(b) - lengthOf(a))) {
     const content = JSON.stringify(chip.forms);
-    const place = placeChip(chip, { ...surroundings, boxes }, contents.has(content));
+    const routes = chips.filter((other) => other !== chip).map(lineOf);
+    const lines = [...surroundings.lines, ...routes];
+    const place = placeChip(chip, { ...surroundings, boxes, lines }, contents.has(content));
     if (place === undefined) continue;
     const { route } = chip;
     places.set(chip, place);

@@ -233,3 +233,26 @@ function wrap(words: readonly string[], room: number, fontSize: number): string[
   }
   return lines;
 }
+
+/** The distances from a link to the center of the word "cut", which is wider than it is high. */
+const CUT_LABEL_DISTANCE = { x: 36, y: 26 };
+
+/** Returns the center of the word beside a link that is cut only from `a` to `b`. */
+export function cutLabelAt(a: Point, b: Point): Point {
+  const { x, y } = interpolate(a, b, 0.5);
+  const length = distance(a, b) || 1;
+  return {
+    x: x - (CUT_LABEL_DISTANCE.x * (b.y - a.y)) / length,
+    y: y + (CUT_LABEL_DISTANCE.y * (b.x - a.x)) / length,
+  };
+}
+
+/** Returns the boxes of the words beside all links that are cut in one direction. */
+export function cutLabelBoxes(cuts: readonly CutView[], servers: readonly Point[]): Box[] {
+  return cuts.flatMap(({ from, to }) => {
+    const a = servers[from - 1];
+    const b = servers[to - 1];
+    const isOneWay = !cuts.some((back) => back.from === to && back.to === from);
+    return a && b && isOneWay ? around(cutLabelAt(a, b), 12, 7, 7) : [];
+  });
+}

@@ -43,7 +43,7 @@ const COSTS = { line: 4000, link: 2000, cutLink: 800, foreign: 700, outside: 50,
 /** How far the dividing line reaches beyond the ring, in radii of a server. */
 const LINE_OVERHANG = 0.9;
 
-type Line = readonly [Point, Point];
+export type Line = readonly [Point, Point];
 
 /**
  * Tries a grid of places for each group's label, and takes the cheapest. Each label adjoins the

@@ -397,7 +397,7 @@ function placeCaches(
   { radius, cacheWidth }: Sizes,
 ): Box[] | undefined {
   const halfWidth = cacheWidth / 2;
-  const crown = radius + CROWN_HEIGHT * crownScale(radius);
+  const crown = radius + CROWN_HEIGHT * crownScale(radius) + CACHE_CLEARANCE;
   const minX = area.left + halfWidth + CACHE_CLEARANCE;
   const maxX = area.right - halfWidth - CACHE_CLEARANCE;
   const caches: Box[] = [];

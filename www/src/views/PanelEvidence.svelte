@@ -1,14 +1,18 @@
 <script lang="ts">
-/** The frame of an `EvidenceCard` in a panel. A small screen gets the card's flat form. */
+/** The frame of an `EvidenceCard` in a panel. */
 import type { Evidence } from '../engine/core';
 import { flat, phone } from '../ui/phone';
 import EvidenceCard, { toneOf } from './stage/EvidenceCard.svelte';
 
 let { evidence, time }: { evidence: Evidence; time?: number | undefined } = $props();
+
+/** A card with more rows takes its flat form, as all do on a small screen. */
+const MAX_ROWS = 5;
+const isStrip = $derived(phone.current || flat.current || evidence.rows.length > MAX_ROWS);
 </script>
 
 <div class="evidence" style:--tone={toneOf(evidence)} data-figure>
-  <EvidenceCard {evidence} {time} isStrip={phone.current || flat.current} />
+  <EvidenceCard {evidence} {time} {isStrip} />
 </div>
 
 <style>

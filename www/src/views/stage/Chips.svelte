@@ -10,6 +10,7 @@ import {
   type StageLayout,
   termClass,
 } from '../../drawing/geometry';
+import type { Line } from '../../drawing/partition';
 import type { MessageView } from '../../engine/core';
 import { getPage } from '../../state/context';
 import Chip from './Chip.svelte';
@@ -19,10 +20,12 @@ interface Props {
   routeOf: (message: MessageView) => Route | undefined;
   /** What the chips should not cover, besides servers, caches and clients. */
   taken: readonly Box[];
+  /** The line between the sides of a partition. */
+  divider: Line | undefined;
   /** Whether each chip has only one line. */
   narrow: boolean;
 }
-let { stage, routeOf, taken, narrow }: Props = $props();
+let { stage, routeOf, taken, divider, narrow }: Props = $props();
 const { subject, session } = getPage();
 
 /** How far a server's ring reaches beyond its radius, in pixels. */
@@ -52,6 +55,7 @@ const places = $derived(
     servers: stage.nodes,
     radius: stage.radius + RING_OVERHANG,
     boxes,
+    lines: divider ? [divider] : [],
     room: stage,
   }),
 );

@@ -28,6 +28,8 @@ const MIN_WIDTH = 372;
 const MIN_RING = 2.2;
 /** More than three servers need this height, in pixels. */
 const MIN_HEIGHT = 200;
+/** Two sites need this height for a client and the words of their connection between them. */
+const MIN_SITE_HEIGHT = 135;
 
 let width = $state(0);
 let height = $state(0);
@@ -60,6 +62,11 @@ function fitsAt(factor: number, needs: Props['fits']): boolean {
   if (additions.figure && place === undefined) return false;
   if (servers > 3 && area.height - area.top - area.bottom < MIN_HEIGHT) return false;
   if (servers > 2 && layout.sites.length === 0 && ringHeight(layout) < MIN_RING) return false;
+  if (
+    layout.sites.length === 2 &&
+    layout.sites.some(({ top, bottom }) => bottom - top < MIN_SITE_HEIGHT)
+  )
+    return false;
   if (needs === 'ring') return true;
 
   if (hasLock && layout.clientSize !== 'card') return false;

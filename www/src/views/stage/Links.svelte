@@ -1,5 +1,6 @@
 <script lang="ts">
 import type { Point } from '../../drawing/geometry';
+import { cutLabelAt } from '../../drawing/links';
 import type { Bends, Link } from '../../drawing/stroke';
 import type { NodeView } from '../../engine/core';
 /** The links between the servers on the stage, with their cuts and a button for each direction. */
@@ -79,13 +80,6 @@ function pointOn({ a, b }: { a: Point; b: Point }, along: number, aside: number)
 }
 const arrowPath = (direction: Direction): string =>
   `M${pointOn(direction, radius, 0)}L${pointOn(direction, -radius - 7, 0)}M${pointOn(direction, -radius - 18, 6)}L${pointOn(direction, -radius - 7, 0)}L${pointOn(direction, -radius - 18, -6)}`;
-const middle = (direction: Direction, aside: number): Point => {
-  const length = Math.hypot(direction.b.x - direction.a.x, direction.b.y - direction.a.y);
-  const [x = 0, y = 0] = pointOn(direction, length * 0.5, aside)
-    .split(' ')
-    .map(Number);
-  return { x, y };
-};
 /** Returns the SVG transform that places the button for one direction. */
 const buttonPosition = (direction: Direction): string => {
   const length = Math.hypot(direction.b.x - direction.a.x, direction.b.y - direction.a.y);
@@ -96,12 +90,6 @@ const buttonPosition = (direction: Direction): string => {
 const toggleCut = ({ from, to, cut }: Direction): void => {
   void session.actions.act({ do: cut ? 'mend' : 'cut', from, to });
 };
-
-/** Returns the anchor of a text that stands `offset` pixels to the right of its link. */
-function textAnchor(offset: number): string {
-  if (Math.abs(offset) < 8) return 'middle';
-  return offset > 0 ? 'start' : 'end';
-}
 </script>
 
 {#each links as link (link.key)}
@@ -112,13 +100,10 @@ function textAnchor(offset: number): string {
   {:else if there.cut !== back.cut}
     {@const direction = there.cut ? back : there}
     {@const cut = there.cut ? there : back}
-    {@const text = middle(cut, 26)}
-    {@const aside = text.x - middle(cut, 0).x}
+    {@const text = cutLabelAt(cut.a, cut.b)}
     <path class="open" d={arrowPath(direction)} />
     <path class="cut" d="M{pointOn(cut, radius * 0.9, 16)}L{pointOn(cut, -radius * 0.9, 16)}" />
-    <text x={text.x} y={text.y + 4} text-anchor={textAnchor(aside)} data-cut="{cut.from}>{cut.to}">
-      cut
-    </text>
+    <text x={text.x} y={text.y + 4} text-anchor="middle" data-cut="{cut.from}>{cut.to}">cut</text>
   {:else if !(both && divided)}
     <line
       class="link"

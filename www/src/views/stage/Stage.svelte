@@ -22,6 +22,7 @@ import {
 import { HIT_RADIUS } from '../../drawing/kinds';
 import { hasLabel, readableLabels } from '../../drawing/labels';
 import {
+  cutLabelBoxes,
   isBetweenSites,
   isSameLink,
   onePerPipe,
@@ -322,6 +323,7 @@ const textBoxes: readonly Box[] = $derived([
   ...(fitted.place && (figure.evidence || figure.lag) ? [fitted.place.box] : []),
   ...[...groupLabels, ...majorities].flatMap((label) => label?.box ?? []),
   ...noteRooms.filter((_, at) => hasTimeoutButtons || notes[at]),
+  ...cutLabelBoxes(shown.cuts, stage.nodes),
   ...pipes.flatMap(({ boxes }) => boxes),
   ...stage.nodes
     .filter((_, at) => shown.stage?.servers[at]?.catchUp)
@@ -599,7 +601,7 @@ function onkeydown(event: KeyboardEvent): void {
         {/if}
       {/each}
       {#if subject.chips.length > 0}
-        <Chips {stage} {routeOf} taken={textBoxes} {narrow} />
+        <Chips {stage} {routeOf} taken={textBoxes} {divider} {narrow} />
       {/if}
       {#if explanation}
         <path class="pointer" d={explanation.pointer} />

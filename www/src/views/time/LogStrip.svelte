@@ -167,10 +167,12 @@ const textHeight = ({ row, below }: LabeledRow): number =>
 const leastHeight = (rows: readonly LabeledRow[]): number =>
   rows.reduce((sum, row) => sum + MIN_PITCH + textHeight(row), RULER);
 
-/** The strip's height throughout a walkthrough. More rows move closer together, and then scroll. */
-const fixedHeight = $derived(
-  story.isOpen ? RULER + count * usualPitch + WALKTHROUGH_SPARE_HEIGHT : undefined,
+/** The height of a walkthrough's rows. Even the closest rows leave room for two more. */
+const rowsHeight = $derived(
+  Math.max(count * usualPitch + WALKTHROUGH_SPARE_HEIGHT, (count + 2) * MIN_PITCH),
 );
+/** The strip's height throughout a walkthrough. More rows move closer together, and then scroll. */
+const fixedHeight = $derived(story.isOpen ? RULER + rowsHeight : undefined);
 const room = $derived(fixedHeight === undefined ? Infinity : fixedHeight - covered);
 /** The rows of each server. The lines below them are left out if they don't fit. */
 const labeled = $derived.by(() => {
