@@ -294,8 +294,8 @@ fn step_of<'a>(steps: &'a mut [ChosenStep], seen: &SeenTopic) -> Option<&'a mut 
 
 /// Joins the notes of one moment. The highest in rank keeps its text, and mentions the other
 /// important ones. What an injected bug does is always important, because it breaks the rule that
-/// the step teaches. Sending a follower what it has missed keeps a note of its own, or the data would
-/// seem to come from nowhere.
+/// the step teaches. Sending a follower what it has missed keeps a note of its own, or the data
+/// would seem to come from nowhere.
 fn joined(mut notes: Vec<Note>) -> Vec<Note> {
     notes.sort_by_key(|note| Reverse(note.rank));
     let mut transfers = Vec::new();
