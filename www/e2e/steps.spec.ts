@@ -59,7 +59,7 @@ test.describe('a first visit', () => {
   // Without motion, the first screen waits at the same moment in every test.
   test.use({ ...FIRST_VISIT, reducedMotion: 'reduce' });
 
-  test("README's tour: a write, a crash, its undoing, and a story @main", async ({ page }) => {
+  test('a write, a crash, its undoing, and a story', async ({ page }) => {
     await open(page);
     await press(page, 'Send a write');
     await expect(heading(page)).toHaveText('You sent SET pet cat');
@@ -90,9 +90,10 @@ test.describe('a first visit', () => {
     await expect(server(page, 1)).toHaveAttribute('data-state', 'leader');
 
     // The built-in client has rested all this time.
-    await expect(cached(page, 1, 'visits')).toHaveText('5');
+    await expect(cached(page, 1, 'visits')).toHaveText('4');
+    await press(page, 'Close');
     await press(page, 'Let c1 write again');
-    await expect(cached(page, 1, 'visits')).not.toHaveText('5');
+    await expect(cached(page, 1, 'visits')).not.toHaveText('4');
 
     await page.keyboard.press('Control+k');
     await page.getByRole('combobox', { name: 'Find anything' }).fill('reconciliation');

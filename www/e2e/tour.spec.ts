@@ -44,7 +44,7 @@ test('the highlighted experiments lead from a write to a skipped write @main', a
   for (const name of [
     'Crash the leader',
     'Write, then restart n1',
-    'Take a snapshot while n2 is down',
+    'Crash n2, write and take a snapshot',
     "Give n2 another cluster's snapshot",
     'Inject that bug, then write',
   ])
@@ -64,9 +64,10 @@ test('the highlighted experiments lead from a write to a skipped write @main', a
   await follow(page, 'Inject that bug, then write');
   await follow(page, 'Turn the bug off');
   await expect(cached(page, 2, 'pet')).toHaveText('owl');
+  await expect(cached(page, 1, 'visits')).toHaveText('4');
   await press(page, 'Explore freely');
   await expect(offers(page)).toBeHidden();
-  await expect(cached(page, 1, 'visits')).not.toHaveText('5');
+  await expect(cached(page, 1, 'visits')).not.toHaveText('4');
 });
 
 test('the tour counts what the visitor does by hand, and resumes after detours', async ({

@@ -69,7 +69,6 @@ a {
 a {
   border-radius: 10px;
   box-shadow: inset 0 0 0 1px var(--line);
-  font-weight: 500;
 }
 /* In a short window, the second and third buttons share a row. */
 @media (max-height: 759px) {

@@ -8,6 +8,7 @@ import type { KeyRecovery, LogRow, NodeView, RecoveryView } from '../../engine/c
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
 import type { Telling } from './telling.svelte';
+import type { ActionWalkthrough } from './transition';
 
 const READ = 0;
 const COMPARE = 1;
@@ -99,12 +100,14 @@ export class Recovery {
   /**
    * Opens the steps of a server's latest recovery at a stage, and stays at the moment shown.
    * Returns false if there is no such stage. The one after the decision stands for all later steps.
+   * The steps begin with the recovery, unless it is shown `within` another walkthrough.
    */
-  async openAt(server: number, stage: number): Promise<boolean> {
+  async openAt(server: number, stage: number, within?: ActionWalkthrough): Promise<boolean> {
     const found = this.of(server);
     if (found?.phases[stage] === undefined) return false;
     const from = found.time;
-    if (!(await this.telling.open({ of: 'actions', ids: [], areOwn: false, from }))) return false;
+    if (!(await this.telling.open(within ?? { of: 'actions', ids: [], areOwn: false, from })))
+      return false;
     this.#choose(server, Math.min(stage, DECIDE));
     return true;
   }
@@ -153,9 +156,11 @@ export class Recovery {
     if (view === undefined || server === undefined) return;
 
     await actions.group(async () => {
+      const walkthrough = this.telling.actionWalkthrough;
       const left = await this.setTrust(!view.trusted, view.time);
       if (left === undefined) return;
-      const isThere = this.of(server)?.time === view.time && (await this.openAt(server, DECIDE));
+      const isThere =
+        this.of(server)?.time === view.time && (await this.openAt(server, DECIDE, walkthrough));
       feedback.left = left;
       feedback.notice = isThere
         ? `The injected bug is ${view.trusted ? 'off' : 'on'} in this branch.`

@@ -9,6 +9,8 @@ import type { Telling } from '../telling/telling.svelte';
 
 export interface Plan {
   name: string;
+  /** Goes to where the experiment starts, if that is elsewhere. An undo returns there. */
+  prepare?: () => Promise<void>;
   /** Carries out the experiment, and opens its steps. Returns whether that worked. */
   run: () => Promise<boolean>;
 }
@@ -53,7 +55,7 @@ export class Plans {
         return this.#plan(`Give n${node} another cluster's snapshot`, crash, add, restart);
       }
       case 'trustSnapshot':
-        return { name: 'Inject that bug, then write', run: () => this.#trust(experiment.time) };
+        return this.#trust(experiment.time);
       case 'resume':
         return this.#plan(`Resume n${node}`, { do: 'resume', node });
       case 'resumeDisk':
@@ -86,30 +88,43 @@ export class Plans {
 
     let name = crashes ? `Crash n${node}, write, then restart it` : `Write, then restart n${node}`;
     if (snapshotOn != null) {
-      name = `Take a snapshot while n${node} is down`;
+      name = crashes ? `Crash n${node}, write and take a snapshot` : 'Write and take a snapshot';
       moves.push({ do: 'take_snapshot', node: snapshotOn }, SETTLE);
     }
     return this.#plan(name, ...moves, { do: 'restart', node });
   }
 
   /** Repeats the restart at `time` with the injected bug, and sends a write after it. */
-  async #trust(time: number): Promise<boolean> {
-    const { session, story } = this;
-    // After a detour, the write replaces the later actions, which stay on the former branch.
+  #trust(time: number): Plan {
+    const { session, story, telling } = this;
     const later = session.shown.scenario?.actions.find(
       (action) => action.time > time + ACTION_WAITS,
     );
     const writeAt = Math.min(time + SETTLE.pause, (later?.time ?? Infinity) - 1);
-    if (!(await this.recovery.setTrust(true, writeAt))) return false;
-    if (!(await session.actions.actAndExplain(this.ownWrites.next))) return false;
+    const openStepsSinceRestart = (): Promise<boolean> => {
+      const ids = (session.shown.scenario?.actions ?? [])
+        .filter((action) => action.time >= time - ACTION_WAITS && action.time <= session.shown.time)
+        .map(({ id }) => id);
+      return telling.open({ of: 'actions', ids, areOwn: true });
+    };
 
-    // The steps include the restart, and open where the bug first makes a difference.
-    const ids = (session.shown.scenario?.actions ?? [])
-      .filter((action) => action.time >= time - ACTION_WAITS && action.time <= session.shown.time)
-      .map(({ id }) => id);
-    await this.telling.open({ of: 'actions', ids, areOwn: true });
-    await story.show(story.steps.findLastIndex(({ subject }) => subject?.recovery));
-    return true;
+    return {
+      name: 'Inject that bug, then write',
+      // After a detour, the write replaces the later actions, which stay on the former branch.
+      prepare: async () => {
+        if (later === undefined) return;
+        await session.playback.seek(writeAt);
+        await openStepsSinceRestart();
+      },
+      run: async () => {
+        if (!(await this.recovery.setTrust(true, writeAt))) return false;
+        if (!(await session.actions.actAndExplain(this.ownWrites.next))) return false;
+        await openStepsSinceRestart();
+        // The visitor has already seen the steps before the recovery's decision.
+        await story.show(story.steps.findLastIndex(({ subject }) => subject?.recovery));
+        return true;
+      },
+    };
   }
 
   /** Shows how the open walkthrough ends without the injected bug. */

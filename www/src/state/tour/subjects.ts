@@ -19,7 +19,7 @@ export function questionOf(subject: TourSubject, experiment: NextExperiment): st
     case 'catchUpByEntries':
       return `How does ${server} get a write that it missed?`;
     case 'catchUpBySnapshot':
-      return 'What if a missed write has left the log?';
+      return 'What if the leader drops old entries?';
     case 'foreignSnapshot':
       return `Will ${server} notice a wrong snapshot?`;
     case 'skippedWrite':

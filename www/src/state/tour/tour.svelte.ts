@@ -34,7 +34,7 @@ export class Tour {
   );
   /** Whether the open walkthrough is the one that has completed the tour. */
   readonly isAtEnd: boolean = $derived.by(
-    () => this.isComplete && this.session.tour?.at(-1)?.action === this.#lastAction,
+    () => this.isComplete && this.#actions.includes(this.session.tour?.at(-1)?.action ?? ''),
   );
 
   /** The tour's next experiment, or else whatever makes the cluster healthy again. */
@@ -59,11 +59,11 @@ export class Tour {
     return 'Repair the cluster to continue the tour.';
   });
 
-  /** The key of the open walkthrough's last action. */
-  readonly #lastAction: string | undefined = $derived.by(() => {
-    const last = this.telling.actionWalkthrough?.ids.at(-1);
-    const action = this.session.shown.scenario?.actions.find(({ id }) => id === last);
-    return action && keyOf(action);
+  /** The keys of the open walkthrough's actions. */
+  readonly #actions: readonly string[] = $derived.by(() => {
+    const ids = this.telling.actionWalkthrough?.ids ?? [];
+    const actions = this.session.shown.scenario?.actions ?? [];
+    return actions.filter(({ id }) => ids.includes(id)).map(keyOf);
   });
 
   constructor(
@@ -91,7 +91,11 @@ export class Tour {
 
   /** Carries out an experiment, so that one undo reverts all of it. */
   async start(plan: Plan): Promise<void> {
-    await this.session.actions.group(plan.run);
+    const { queue, actions } = this.session;
+    await queue.whileBusy(async () => {
+      await plan.prepare?.();
+      await actions.group(plan.run);
+    });
   }
 
   /** Makes a plan that completes its subject whatever comes of it, so that the tour can't loop. */
@@ -108,7 +112,7 @@ export class Tour {
 
   #complete(subjects: readonly TourSubject[]): void {
     const { session } = this;
-    const action = this.#lastAction;
+    const action = this.#actions.at(-1);
     if (action === undefined) return;
     for (const subject of subjects)
       if (!this.has(subject)) session.tour = [...(session.tour ?? []), { subject, action }];

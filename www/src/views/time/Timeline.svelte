@@ -128,12 +128,15 @@ const marks = $derived.by((): Mark[] => {
   }
   return merged;
 });
-/** The visitor's next action after the moment shown. Its name and a button stand above its mark. */
-const upcoming = $derived(
-  session.actions.comesAgain && within(session.actions.comesAgain.time)
-    ? session.actions.comesAgain
-    : undefined,
-);
+/**
+ * The visitor's next action after the moment shown, unless the open steps lead to it. Its name and
+ * a button stand above its mark.
+ */
+const upcoming = $derived.by(() => {
+  const action = session.actions.comesAgain;
+  if (!action || page.telling.actionWalkthrough?.ids.includes(action.id)) return undefined;
+  return within(action.time) ? action : undefined;
+});
 let upcomingWidth = $state(0);
 const upcomingRoom = $derived(zoom.zoomed ? width - SHOW_ALL_WIDTH : width);
 const upcomingFrom = $derived.by(() => {
