@@ -54,7 +54,7 @@ impl Caches<'_> {
         let applied = replica.applied().index.0;
         let log_time = replica.log_time(node.clock().at(self.now));
         let title = match applied {
-            _ if skips_entries(replica) => format!("cache, claims entry {applied}"),
+            _ if skips_entries(replica) => format!("claims entry {applied}"),
             _ if has_applied_uncommitted(replica) => "cache, not committed".into(),
             0 => "cache, empty".into(),
             _ => format!("cache at entry {applied}"),

@@ -149,7 +149,9 @@ pub(super) fn shown(world: &World, steps: &[ChosenStep]) -> Vec<TourSubject> {
                 has_foreign_snapshot |=
                     matches!(event.kind, SimEventKind::ForeignSnapshotAdded { .. });
             }
-            Fact::CachesHave { .. } => subjects.push(TourSubject::Replication),
+            Fact::CachesHave { .. } if !subjects.contains(&TourSubject::SkippedWrite) => {
+                subjects.push(TourSubject::Replication);
+            }
             Fact::Wins { .. } if has_leader_crashed => subjects.push(TourSubject::LeaderCrash),
             Fact::SendsMissing { .. } if has_restarted => {
                 subjects.push(TourSubject::CatchUpByEntries);

@@ -383,6 +383,11 @@ impl Walkthrough {
                 between,
                 restart @ Action::Restart { .. },
             ] if actions::done_by_reader(between).is_some() => (between, restart),
+            [
+                ..,
+                snapshot @ Action::TakeSnapshot { .. },
+                restart @ Action::Restart { .. },
+            ] => (snapshot, restart),
             _ => (*all.first()?, *all.last()?),
         };
 

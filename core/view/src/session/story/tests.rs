@@ -276,6 +276,19 @@ fn the_events_that_steps_mention_happen() {
 }
 
 #[test]
+fn an_eviction_without_the_model_names_the_fallback() {
+    let events = events_of("model-down");
+    let eviction = events
+        .iter()
+        .find(|event| event.caption.contains("n2 evicts k13"));
+    let reason = eviction.and_then(|event| event.reason.as_deref());
+    assert!(
+        reason.is_some_and(|reason| reason.contains("Evicted by s3-fifo")),
+        "{reason:?}"
+    );
+}
+
+#[test]
 fn each_way_to_read_states_its_average_latency() {
     let events = events_of("four-ways-to-read");
     let story = open(&file("four-ways-to-read")).story().expect("a story");

@@ -326,7 +326,9 @@ impl Request {
     pub(super) fn applied_everywhere(&mut self, moment: &Moment) -> Option<Note> {
         let index = self.log_progress.committed?.index;
         let leader = moment.replica(moment.world.leader()?)?;
-        let is_past = |replica: &Replica| replica.applied().index >= index;
+        // A cache that is ahead of its log passes the entry only when it hears of the commit.
+        let is_past =
+            |replica: &Replica| replica.applied().index.min(replica.raft().commit()) >= index;
         if self.log_progress.is_applied_everywhere || self.is_adopted() {
             return None;
         }
@@ -368,7 +370,8 @@ impl Request {
         };
         // A skipped write matters most, so it gives the step its title.
         let mut facts = skips.into_iter().chain([have]);
-        let note = Note::new(facts.next()?).and_all(facts);
+        let mut note = Note::new(facts.next()?);
+        note.mentions.extend(facts);
         Some(note.ranked(Rank::Completion).may_end())
     }
 
