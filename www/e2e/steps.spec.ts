@@ -117,7 +117,9 @@ test.describe('a first visit', () => {
     await press(page, /accepts? entry/);
     await command(page, 'Crash the leader');
     await expect(current(page)).toContainText('n1 crashes');
-    await press(page, 'You get the answer: OK');
+    await expect(current(page)).toContainText('c2 loses its connection');
+    await toLastStep(page);
+    await expect(cached(page, 2, 'pet')).toHaveText('cat');
     await page.keyboard.press('ControlOrMeta+z');
     await expect(heading(page)).toHaveText('You sent SET pet cat');
     await expect(current(page)).toContainText(/accepts? entry/);

@@ -23,7 +23,7 @@ async function finish(page: Page): Promise<number> {
   await settled(page);
   const count = await page.locator('[data-step-count]').textContent();
   const [at, last] = count?.match(/\d+/g) ?? [];
-  await page.locator('[data-phase] h3 button').last().click();
+  if (at !== last) await page.locator('[data-phase] h3 button').last().click();
   await settled(page);
   return Number(last) - Number(at);
 }

@@ -21,9 +21,12 @@ function explore(): void {
   <div class="buttons">
     {#if tour.highlighted}
       {@const plan = tour.highlighted}
-      <button class="solid" data-experiment data-tour-next onclick={() => tour.start(plan)}>
-        {plan.name}
-      </button>
+      <!-- A click that waits for its turn must not reach another experiment in this place. -->
+      {#key plan.name}
+        <button class="solid" data-experiment data-tour-next onclick={() => tour.start(plan)}>
+          {plan.name}
+        </button>
+      {/key}
     {/if}
     {#if tour.isAtEnd}
       <button class={tour.highlighted ? 'quiet' : 'solid'} data-experiment onclick={explore}>
@@ -31,7 +34,7 @@ function explore(): void {
       </button>
       <a href="docs/how/index.html" target="_blank" rel="noopener">Read the chapters</a>
     {:else}
-      {#each tour.others as plan, place (place)}
+      {#each tour.others as plan, place (`${place} ${plan.name}`)}
         <button class="quiet" data-experiment onclick={() => tour.start(plan)}>{plan.name}</button>
       {/each}
     {/if}

@@ -88,7 +88,9 @@ export class Plans {
 
     let name = crashes ? `Crash n${node}, write, then restart it` : `Write, then restart n${node}`;
     if (snapshotOn != null) {
-      name = crashes ? `Crash n${node}, write and take a snapshot` : 'Write and take a snapshot';
+      name = crashes
+        ? `Crash n${node}, write and take a snapshot`
+        : `Write, take a snapshot and restart n${node}`;
       moves.push({ do: 'take_snapshot', node: snapshotOn }, SETTLE);
     }
     return this.#plan(name, ...moves, { do: 'restart', node });
