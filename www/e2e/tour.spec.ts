@@ -79,6 +79,9 @@ test('the tour counts what the visitor does by hand, and resumes after detours',
   await command(page, 'Isolate n3');
   await finish(page);
   await follow(page, 'Heal the network');
+  await command(page, 'Damage disk of n3: flip a bit');
+  await finish(page);
+  await follow(page, 'Restart n3, so it checks its disk');
   await expect(highlighted(page)).toHaveText('Crash the leader');
 
   await press(page, "Give n3 another cluster's snapshot");

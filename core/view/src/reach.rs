@@ -35,6 +35,13 @@ fn is_majority(server: &Replica, voters: &[&Replica]) -> bool {
     quorum.is_quorum(|node| voters.iter().any(|voter| voter.id() == node))
 }
 
+/// Tells whether any working server reaches a majority of the voters in its own log. During a
+/// change of members, those differ from server to server.
+pub(crate) fn any_reaches_majority(world: &World) -> bool {
+    let mut servers = world.nodes().iter().filter_map(working);
+    servers.any(|server| is_majority(server, &reached(world, server)))
+}
+
 /// Tells whether a working leader reaches a majority.
 pub(crate) fn has_leader(world: &World) -> bool {
     let leader = world.leader().and_then(|id| working(world.node(id)));

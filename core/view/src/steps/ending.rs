@@ -3,7 +3,7 @@
 
 use super::caches;
 use super::fact::Fact;
-use crate::reach::{NoWinner, are_linked, working};
+use crate::reach::{NoWinner, any_reaches_majority, are_linked, working};
 use crate::screen::stored_last;
 use crate::stage::caches::newest;
 use flotilla_raft::{Membership, Standing};
@@ -192,12 +192,9 @@ fn no_winner(world: &World, members: &Membership) -> Option<Fact> {
         });
     }
 
-    let reaches_majority = |candidate: &NodeId| {
-        quorum.is_quorum(|voter| at_work.contains(&voter) && are_linked(world, *candidate, voter))
-    };
     match NoWinner::find(world) {
         Some(no_winner) => Some(Fact::NoneCanWin(no_winner)),
-        None if !at_work.iter().any(reaches_majority) => Some(Fact::NoneReachesMajority),
+        None if !any_reaches_majority(world) => Some(Fact::NoneReachesMajority),
         None => world.are_timers_held().then_some(Fact::TimersAreHeld),
     }
 }

@@ -210,9 +210,10 @@ pub enum Fact {
         client: ClientId,
         server: NodeId,
     },
-    /// The client holds the request back until earlier ones are answered.
+    /// The client holds the request back until earlier ones are answered, or its pause ends.
     IsQueued {
         client: ClientId,
+        is_paused: bool,
     },
     GetsSession {
         client: ClientId,

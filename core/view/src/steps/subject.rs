@@ -203,7 +203,9 @@ impl StepSubject {
             | Fact::WasRedirected {
                 client, by: server, ..
             } => self.client(*client).server(*server),
-            Fact::IsQueued { client } | Fact::GetsSession { client, .. } => self.client(*client),
+            Fact::IsQueued { client, .. } | Fact::GetsSession { client, .. } => {
+                self.client(*client)
+            }
             Fact::Retries {
                 request, message, ..
             } => self.message(message).keys_of(request),

@@ -117,7 +117,11 @@ impl Request {
             (None, Some(server)) if is_sent => note
                 .and(Fact::Tries { client, server })
                 .and_all(moment.state_fact(server)),
-            (None, _) if self.operation.is_none() => note.and(Fact::IsQueued { client }),
+            (None, _) if self.operation.is_none() => {
+                let sender = &moment.world.clients()[client.0 as usize - 1];
+                let is_paused = sender.paused_until().is_some();
+                note.and(Fact::IsQueued { client, is_paused })
+            }
             (None, _) => note,
         }
     }

@@ -93,6 +93,8 @@ cases! {
         run.act("'send', client = 2, lines = ['INCR visits']").wait(3).act(SET);
     a_write_that_prepares_a_catch_up_is_one_step(run = idle()) =>
         run.act("'crash', node = 3").also(PUT).wait(200).also("'restart', node = 3");
+    a_paused_client_holds_its_write_back(run = idle()) =>
+        run.act("'pause_client', client = 1").act(PUT);
     many_writes_are_one_action(run = idle()) =>
         run.act("'write', client = 1, keys = 2, prefix = 'k'");
     a_read_asks_a_majority(run = idle()) => run.act("'get', client = 1, key = 'color'");

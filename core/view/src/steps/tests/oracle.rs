@@ -411,7 +411,10 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             .sent()
             .any(|sent| sent.from == Address::Client(*client) && sent.to == Address::Node(*server)),
         Fact::IsConnected { client, server } => world.server_of(*client) == Some(*server),
-        Fact::IsQueued { client } => scene.client(*client).queued() > 0,
+        Fact::IsQueued { client, is_paused } => {
+            let client = scene.client(*client);
+            client.queued() > 0 && client.paused_until().is_some() == *is_paused
+        }
         Fact::GetsSession { client, via } => {
             let opens = |event: &ClientEvent| matches!(event, ClientEvent::SessionOpened(_));
             scene.client_events(*client).any(opens)
@@ -892,7 +895,10 @@ fn is_counted(scene: &Scene, leader: NodeId, index: Index, count: &Count) -> Opt
 fn is_open(scene: &Scene, request: &Asked, progress: &Progress) -> Option<bool> {
     let is_waiting = scene.past.is_unanswered(request);
     Some(match progress {
-        Progress::Unanswered => is_waiting,
+        Progress::Unanswered => {
+            let client = scene.client(request.client);
+            is_waiting || (client.paused_until().is_some() && client.queued() > 0)
+        }
         Progress::Blocked => scene.world.connection(request.client, 1)?.is_blocked,
         Progress::Logged { entry, holders } => {
             let real = scene

@@ -3,7 +3,7 @@
 mod moves;
 
 use super::visitor::Visitor;
-use crate::steps::repairs;
+use crate::steps::{Fact, repairs};
 use flotilla_sim::internal::Action;
 use flotilla_sim::{Node, World};
 use flotilla_types::internal::HEADER;
@@ -152,4 +152,26 @@ fn a_random_visitor_gets_true_steps_and_repairs_that_work() {
     let failed = (first..end).filter(|seed| std::panic::catch_unwind(|| visit(*seed)).is_err());
 
     assert_eq!(Vec::from_iter(failed), [0; 0], "these seeds have failed");
+}
+
+/// A run in which the servers disagree about the members, and a stalled link delays the election.
+#[test]
+fn each_server_counts_a_majority_by_the_members_in_its_own_log() {
+    let text = format!(
+        "{HEADER}\nname = 'x'\nseed = 1007\nend = '4s'\nnodes = 3\nclients.count = 2
+        raft.trailing_entries = 0\ncache.capacity_bytes = 1048576\nactions = [
+        {{ at = '500ms', do = 'write', client = 1, keys = 2, prefix = 'k' }},
+        {{ at = '814ms', do = 'workload', client = 1, for = '2s', rate = 10, keys = 5 }},
+        {{ at = '1022316us', do = 'add_server', replaces = 3 }},
+        {{ at = '1235525us', do = 'limit_messages', node = 4, bytes = 200 }}]"
+    );
+    let mut visitor = Visitor::at(&text, 0);
+
+    visitor
+        .go_to(Instant(1_236_703))
+        .act("'kill', node = 1")
+        .steps();
+
+    let is_claimed = |fact| visitor.claims.iter().any(|claim| claim.fact == fact);
+    assert!(is_claimed(Fact::HasNoLeader) && !is_claimed(Fact::NoneReachesMajority));
 }

@@ -340,7 +340,13 @@ impl Fact {
             Fact::IsConnected { client, server } => {
                 Words::title(format!("{client} is connected to {server}"))
             }
-            Fact::IsQueued { client } => Words::title(format!(
+            Fact::IsQueued {
+                client,
+                is_paused: true,
+            } => Words::title(format!(
+                "The request waits, because {client} is paused until its session expires"
+            )),
+            Fact::IsQueued { client, .. } => Words::title(format!(
                 "The request waits until {client} has the answers to its earlier ones"
             )),
             Fact::GetsSession { client, via } => requests::session(*client, *via),
