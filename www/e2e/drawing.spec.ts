@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@playwright/test';
 import { between } from '../src/drawing/between';
+import { placeChips } from '../src/drawing/chip-places';
 import {
   badgeOf,
   crownScale,
@@ -316,6 +317,27 @@ test('a message ends where its link is cut', () => {
   const cut = { ...route, cut: cutOnRoute(route, line) };
   expect([0.2, 0.6, 1].map((part) => pointOnRoute(cut, part).x)).toEqual([20, 30, 30]);
   expect(pointOnRoute({ ...route, cut: cutOnRoute(route, undefined) }, 1).x).toBe(50);
+});
+
+test('a blocked chip ends before its cut', () => {
+  const room = { left: -200, right: 600, top: -200, bottom: 200 };
+  const forms = [[{ text: 'vote? my log ends at 6' }], [{ text: 'vote?' }]];
+  for (const cut of [0.1, 0.3, 0.5, 0.9]) {
+    const route = { from: { x: 0, y: 0 }, to: { x: 400, y: 0 }, direction: { x: 1, y: 0 }, cut };
+    const divider = [
+      { x: 400 * cut, y: -200 },
+      { x: 400 * cut, y: 200 },
+    ] as const;
+    const [place] = placeChips([{ route, restsAt: 0.5, forms }], {
+      servers: [],
+      radius: 0,
+      boxes: [],
+      lines: [divider],
+      room,
+    });
+    if (place === undefined) throw new Error('the chip has no place');
+    expect(400 * place.along + place.offset.x + place.width / 2).toBeLessThan(400 * cut);
+  }
 });
 
 test('of one step, the caption tells what the rest follows from', () => {

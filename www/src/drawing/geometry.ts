@@ -117,18 +117,15 @@ const BASE_HEIGHT = { flat: 400, projector: 440, normal: 480 };
 const GROWTH = { width: 850, height: 580, maxScale: 1.6 };
 /** The size of a narrow stage whose servers have their base radius, and the limits of scaling. */
 const NARROW = { width: 400, height: 400, heightAboveSheet: 300, minScale: 0.6, maxScale: 1.3 };
-/** The width of lessons and panels at which the clients stand closest to the servers. */
+/** The width of lessons and panels at which the ring moves farthest from the clients' side. */
 const FULL_SQUEEZE_WIDTH = 350;
-/**
- * What a full squeeze adds to the clients' column, and takes from their width and their distance to
- * the servers.
- */
-const SQUEEZE = { column: 68, width: 24, distance: 44 };
+/** What a full squeeze adds to the clients' column. */
+const SQUEEZE_COLUMN = 68;
 /** The space around the ring of servers. */
 const RING_MARGIN = {
   top: { aboveSheet: 34, flat: 28, manyServers: 34, normal: 42 },
   bottom: { aboveSheet: 22, clientRow: 118, narrow: 40, oneLine: 58, normal: 96 },
-  left: { narrow: 12, withoutClients: 44 },
+  left: { narrow: 12, withoutClients: 44, withClients: 168 },
   right: { narrow: 16, normal: 32 },
 };
 /** The largest ratio of the ring's width to its height, measured between servers' centers. */
@@ -249,10 +246,7 @@ export function layoutWithRadius(
   const clientSize = clientSizeFor(area, clients, lowest - highest + 2 * radius);
   const x = aboveSheet
     ? SMALL_CLIENT_WIDTH / 2
-    : Math.max(
-        left + CLIENT_COLUMN.minX,
-        ringLeft - CLIENT_WIDTH + SQUEEZE.distance * squeezeOf(area),
-      );
+    : Math.max(left + CLIENT_COLUMN.minX, ringLeft - CLIENT_WIDTH);
   const clientPositions =
     narrow && !aboveSheet
       ? evenlySpaced(clients, CLIENT_ROW.margin, width - CLIENT_ROW.margin).map((at) => ({
@@ -288,7 +282,7 @@ export function layoutWithRadius(
 function clientColumnWidth(area: StageArea, clients: number): number {
   if (clients === 0) return 0;
   if (isAboveSheet(area)) return SMALL_CLIENT_WIDTH;
-  return area.narrow ? 0 : SQUEEZE.column * squeezeOf(area);
+  return area.narrow ? 0 : SQUEEZE_COLUMN * squeezeOf(area);
 }
 
 function topMargin(area: StageArea, servers: number): number {
@@ -309,7 +303,7 @@ function bottomMargin(area: StageArea, clients: number): number {
 function leftMargin(area: StageArea, clients: number): number {
   if (area.narrow) return clientColumnWidth(area, clients) + RING_MARGIN.left.narrow;
   if (clients === 0) return RING_MARGIN.left.withoutClients;
-  return CLIENT_WIDTH - SQUEEZE.width * squeezeOf(area);
+  return RING_MARGIN.left.withClients;
 }
 
 function rightMargin({ narrow, notes }: StageArea, radius: number): number {

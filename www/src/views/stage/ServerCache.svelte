@@ -65,7 +65,9 @@ const cell = $derived({
 <g transform="translate({room.left} {top})" font-size={size} data-cache={cache.server}>
   <rect class="frame" {width} {height} rx="9" />
   {#if hasTitle}
-    <text class:early={isEarly} x={inset} y="17" font-size="12">{cache.title}</text>
+    <text class:early={isEarly} x={inset} y="17" font-size="12">
+      {cutTo(cache.title, width - inset, 12)}
+    </text>
   {/if}
   {#each rows as row, at (at)}
     {@const writer = subject.writerOf(cache.server, row.place)}
@@ -102,16 +104,12 @@ const cell = $derived({
   {:else if hasFooter}
     <text x={inset} y={height - 7} font-size="12" data-more>{formatCount(hidden, 'more key')}</text>
   {:else if hidden > 0 && hasRoomBelow}
-    <text
-      class="over edge"
-      x={width - inset}
-      y={height + 5}
-      text-anchor="end"
-      font-size="12"
-      data-more
-    >
-      {hidden} more
-    </text>
+    {@const text = `${hidden} more`}
+    {@const half = widthOf(text, 12) / 2 + CACHE.padding}
+    <g transform="translate({width / 2} {height})">
+      <rect class="frame" x={-half} y="-7" width={2 * half} height="14" rx="7" />
+      <text y="4" font-size="12" text-anchor="middle" data-more>{text}</text>
+    </g>
   {/if}
 </g>
 
@@ -186,9 +184,6 @@ text {
 }
 .written:not(.wrong) text {
   fill: var(--on-term);
-}
-g text.over.edge {
-  stroke-width: 4px;
 }
 .wrong .value {
   fill: var(--bad);

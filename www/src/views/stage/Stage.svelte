@@ -263,9 +263,9 @@ const holders = $derived(shown.stage?.clients.filter(({ lock }) => lock).map(({ 
 const conflict = $derived(
   holders.length < 2 ? undefined : `var(--${shown.violations.length > 0 ? 'bad' : 'warn'})`,
 );
-/** The name of an election timer stands above the rightmost one. */
+/** The name of an election timer stands above the rightmost one. A larger ring has no room. */
 const explanation = $derived.by(() => {
-  if (!explains) return undefined;
+  if (!explains || serverCount > 3) return undefined;
   const followers = stage.nodes.filter((_, at) => {
     const node = shown.nodes[at];
     return node?.status === 'up' && node.role === 'follower';
