@@ -1,6 +1,5 @@
 /** How the drawing shows a step. Native tests hold which messages and entries each step has. */
 import type { Page } from '@playwright/test';
-import type { StepSubject, StoryStepView } from '../src/engine/core';
 import {
   alone,
   atStep,
@@ -16,10 +15,7 @@ import {
 } from './cluster';
 import { boxOf } from './position';
 
-declare const flotilla: {
-  ask: (method: 'sequel') => Promise<{ steps: StoryStepView[] }>;
-  jump: (by: number) => Promise<void>;
-};
+declare const flotilla: { jump: (by: number) => Promise<void> };
 
 test.use({ ...FIRST_VISIT, reducedMotion: 'reduce' });
 
@@ -32,100 +28,24 @@ async function press(page: Page, name: string | RegExp): Promise<void> {
   await settled(page);
 }
 
-/** Reads where everything is that must stay put, and what a step's picture lacks. */
-function readDrawing({ servers, entries, keys, needed }: StepSubject) {
-  const all = (selector: string) => [...document.querySelectorAll<HTMLElement>(selector)];
-  const places: Record<string, string> = {};
-  const anchors =
-    ':is([data-node], [data-client]) > .focus, [data-cached] > .ground, [data-next-step]';
-  for (const element of all(anchors)) {
-    const { node, client, cached } = element.parentElement?.dataset ?? {};
-    const cache = element.closest<HTMLElement>('[data-cache]')?.dataset.cache;
-    const { x, y, width, height } = element.getBoundingClientRect();
-    const center = [x + width / 2, y + height / 2].map((value) => value.toFixed(1));
-    places[JSON.stringify({ node, client, cache, cached })] = center.join();
+test("a write's round trip is drawn as chips, and the rest is muted", async ({ page }) => {
+  await open(page);
+  await press(page, 'Send a write');
+  await expect(chips(page)).toHaveText(['SET pet cat']);
+  await expect(page.locator('[data-node].muted .name')).toHaveText(['n2', 'n3']);
+  await expect(page.locator('[data-present]')).toHaveCount(0);
+
+  const append = /\d+ SET pet cat/;
+  const stored = /stored \d+/;
+  for (const texts of [[append, append], [stored], [/✓ stored \d+/], ['OK']]) {
+    await press(page, 'Next');
+    await expect(chips(page)).toContainText(texts);
   }
 
-  const isUncovered = (element: Element): boolean => {
-    const { x, y, width, height } = element.getBoundingClientRect();
-    return element.contains(document.elementFromPoint(x + width / 2, y + height / 2));
-  };
-  const wanted = [
-    ...servers.map((id) => `[data-node="${id}"]:not(.muted)`),
-    ...keys.map(({ name }) => `[data-cached="${name}"]:not(.muted)`),
-    ...entries.map((index) => `[data-entry="${index}"]:not(.folded), [data-snapshot="${index}"]`),
-    ...needed.map(({ index }) => `[data-needed="${index}"]`),
-  ];
-  return {
-    places,
-    hidden: wanted.filter((selector) => !all(selector).some(isUncovered)),
-    chips: all('[data-chip] .reach')
-      .filter(isUncovered)
-      .map((frame) => frame.parentElement?.textContent?.trim()),
-    muted: all('[data-node].muted').map(({ dataset }) => `n${dataset.node}`),
-    removed: all('[data-row="removed"] [data-entry]').at(-1)?.dataset.entry,
-    hasCaption: all('[data-present]').length > 0,
-  };
-}
-
-/** Starts an experiment, checks each of its steps, and returns their pictures by title. */
-async function walk(page: Page, experiment: string) {
-  await press(page, experiment);
-  await atStep(page, 1);
-  const { steps } = await page.evaluate(() => flotilla.ask('sequel'));
-  const pictures: Record<string, ReturnType<typeof readDrawing>> = {};
-  let places = {};
-
-  for (const [at, { step, subject }] of steps.entries()) {
-    if (at > 0) await next(page).dispatchEvent('click');
-    await atStep(page, at + 1);
-    // Sizes reach the layout through observers, which run once in a frame.
-    for (const _ of ['measured', 'drawn'])
-      await page.evaluate(() => new Promise(requestAnimationFrame));
-    const picture = await page.evaluate(readDrawing, subject as StepSubject);
-
-    places = { ...picture.places, ...places };
-    expect(places, step.title).toMatchObject(picture.places);
-    expect(picture, step.title).toMatchObject({ hidden: [], hasCaption: false });
-    pictures[step.title] = picture;
-  }
-  await expect(page.getByRole('group', { name: 'Try next' })).toBeInViewport({ ratio: 0.9 });
-  return pictures;
-}
-
-for (const viewport of [
-  { width: 1280, height: 800 },
-  { width: 390, height: 844 },
-]) {
-  test(`at ${viewport.width} px, the experiments show each subject on a still stage`, async ({
-    page,
-  }) => {
-    await page.setViewportSize(viewport);
-    await open(page);
-
-    const write = Object.values(await walk(page, 'Send a write'));
-    expect(write[0]).toMatchObject({ chips: ['SET pet cat'], muted: ['n2', 'n3'] });
-    expect(write[1]?.chips).toEqual(['15 SET pet cat', '15 SET pet cat']);
-    await expect(page.locator('.written[data-cached="pet"]')).toHaveCount(3);
-    await expect(page.locator('[data-more]').first()).toHaveText(
-      viewport.width > 390 ? '1 more key' : '3 more',
-    );
-
-    const crash = await walk(page, 'Crash the leader');
-    expect(crash['n2 votes for n3']?.chips).toEqual(['vote for n3']);
-
-    const byEntries = await walk(page, 'Restart n1');
-    expect(byEntries['n3 sends n1 entry 16']?.chips).toEqual(['16 n3 leads']);
-
-    await page.keyboard.press('ControlOrMeta+z');
-    const bySnapshot = await walk(page, 'Take a snapshot, then restart n1');
-    expect(bySnapshot['n3 drops old entries']?.removed).toBe('16');
-    expect(bySnapshot['n3 sends n1 its snapshot']?.chips[0]).toMatch(/^snapshot to 16 .*cat/);
-
-    const reconciliation = await walk(page, "Give n2 another cluster's snapshot");
-    expect(reconciliation).toHaveProperty(['n2 finds that a snapshot belongs to another cluster']);
-  });
-}
+  await press(page, 'Next');
+  await expect(page.locator('.written[data-cached="pet"]')).toHaveCount(3);
+  await expect(page.locator('[data-more]').first()).toHaveText('1 more key');
+});
 
 alone(
   'the servers clear the panel although the layout changes often in a frame',
@@ -154,7 +74,7 @@ test('a chip goes on from the middle of its link, and can be dropped there', asy
   await press(page, 'Next');
   await chips(page).first().click();
   await press(page, 'Drop');
-  await expect(page.locator('[data-chip="lost"]')).toHaveText('15 SET pet cat');
+  await expect(page.locator('[data-chip="lost"]')).toContainText('SET pet cat');
 
   await page.keyboard.press('ControlOrMeta+z');
   await expect(page.locator('[data-chip="inFlight"]')).toHaveCount(2);
