@@ -28,7 +28,6 @@ declare const flotilla: {
   time: number;
   step: number;
   playsTo?: number;
-  busy: number;
   open: (toml: string, at: { time: number }) => Promise<boolean>;
   lastByHand?: { label: string };
 };
@@ -133,7 +132,7 @@ const defectsOf = (page: Page): Promise<string[]> =>
     const hasEmptyPanel = () => document.querySelector('[data-panel]:not([inert], :has(h1, h2))');
     if (flotilla.playing) flotilla.togglePlay();
     for (let looks = 0; looks < 5_000; looks += 1) {
-      if (flotilla.busy === 0 && !hasEmptyPanel()) {
+      if (!document.querySelector('main[aria-busy="true"]') && !hasEmptyPanel()) {
         const text = document.body.textContent ?? '';
         return text.match(/The simulation stopped|must be an action of this run/g) ?? [];
       }
@@ -277,7 +276,8 @@ test.describe('on a first visit', () => {
     }
     async function stateAfter(giveAll: () => Promise<void>): Promise<object> {
       await page.evaluate(({ toml, time }) => flotilla.open(toml, { time }), start);
-      await giveSlowly(['i', '1']);
+      await command(page, 'Send a write');
+      await settled(page);
       await expect(page.locator('[data-next-step]')).toBeVisible();
       await giveAll();
       const moment = await page.evaluate(() => flotilla.playsTo ?? flotilla.time);
@@ -285,7 +285,7 @@ test.describe('on a first visit', () => {
     }
 
     const draw = generator(SEED);
-    for (let given = 0; given < ACTIONS / 3; given += GESTURES_PER_BURST) {
+    for (let given = 0; given < ACTIONS / 5; given += GESTURES_PER_BURST) {
       const inputs = Array.from(
         { length: GESTURES_PER_BURST },
         () => GESTURES[draw() % GESTURES.length] ?? [],

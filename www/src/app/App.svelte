@@ -279,7 +279,7 @@ function releaseFocus(event: MouseEvent): void {
 {/if}
 <main
   aria-label="Cluster"
-  aria-busy={startError === '' && (isLoading || session.queue.busy > 0)}
+  aria-busy={startError === '' && (isLoading || page.inputs.isBusy)}
   bind:clientHeight={height}
   class:sheets={sheets.current}
   style:--switch="{hasSmallSwitch ? 184 : switchWidth}px"

@@ -1,3 +1,8 @@
+<script module lang="ts">
+/** The panels, once loaded. A panel then opens at once, before the next waiting click's turn. */
+let loaded: typeof import('./panels') | undefined;
+</script>
+
 <script lang="ts">
 /**
  * The frame of the open card or panel, at the right of the stage or as a sheet below it. Home takes
@@ -17,7 +22,12 @@ let { height = $bindable() }: { height: number } = $props();
 const page = getPage();
 const { session, panel, commandLine, prompt } = page;
 const shown = $derived(panel.shown);
-const loading = import('./panels');
+const loading =
+  loaded ??
+  import('./panels').then((panels) => {
+    loaded = panels;
+    return panels;
+  });
 const reducesMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
 let frame: HTMLElement | undefined = $state();
 /** Whether the visitor has enlarged the sheet. */

@@ -110,17 +110,21 @@ const hasControl = (event: KeyboardEvent): boolean =>
 const nameOf = (button: Element): string | undefined =>
   button.getAttribute('aria-label') ?? button.textContent?.trim();
 
+/** Finds the button with this name, if there is exactly one. */
+function buttonNamed(name: string | undefined): Element | undefined {
+  const found = [...document.querySelectorAll(BUTTON)].filter((button) => nameOf(button) === name);
+  return found.length === 1 ? found[0] : undefined;
+}
+
 /**
  * Returns a function that dispatches `event` on `target`. If that has been rendered anew by then,
  * the button of the same name gets the event.
  */
 function clickOn(target: Element, event: MouseEvent): () => void {
   const button = target.closest(BUTTON);
-  const name = button && nameOf(button);
+  const name = button ? nameOf(button) : undefined;
   return () => {
-    const receiver =
-      [target, button].find((element) => element?.isConnected) ??
-      [...document.querySelectorAll(BUTTON)].find((other) => name && nameOf(other) === name);
+    const receiver = [target, button].find((element) => element?.isConnected) ?? buttonNamed(name);
     if (!receiver?.closest(':disabled, [inert]')) receiver?.dispatchEvent(event);
   };
 }

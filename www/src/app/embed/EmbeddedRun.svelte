@@ -28,7 +28,7 @@ function onkeydown(event: KeyboardEvent): void {
 
 <svelte:window {onkeydown} />
 
-<main aria-label="Cluster" aria-busy={startError === '' && (isLoading || session.queue.busy > 0)}>
+<main aria-label="Cluster" aria-busy={startError === '' && (isLoading || page.inputs.isBusy)}>
   {#if startError !== ''}
     <StartFailed reason={startError} />
   {:else if isLoading}

@@ -9,7 +9,6 @@ import FittedStage from '../../views/stage/FittedStage.svelte';
 import LogStrip from '../../views/time/LogStrip.svelte';
 
 const page = getPage();
-const { queue } = page.session;
 /**
  * Any `bottom` above 0 selects the stage's layout without room for a caption, which an embedded
  * story lacks.
@@ -17,7 +16,7 @@ const { queue } = page.session;
 const inset = { left: 0, right: 0, top: 0, bottom: 1 };
 </script>
 
-<main aria-label="Cluster" aria-busy={queue.busy > 0}>
+<main aria-label="Cluster" aria-busy={page.inputs.isBusy}>
   <div class="cluster" inert><FittedStage {page} {inset} narrow fits="caches" /></div>
   <div class="logs" inert><LogStrip /></div>
   <EntryFlights />

@@ -8,12 +8,15 @@ import type { Session } from './session.svelte';
 const MAX_WAIT = 2_000;
 
 export class InputQueue {
-  /** The handlers of the waiting inputs, oldest first. Each counts once in `CommandQueue.busy`. */
+  /** The handlers of the waiting inputs, oldest first. */
   #waiting: readonly (() => unknown)[] = $state.raw([]);
   /** Whether the work in progress can take arbitrarily long. */
-  readonly #isOpenEnded: boolean = $derived.by(
-    () => this.session.playback.showsProgress || this.session.queue.slow > 0,
-  );
+  readonly #isOpenEnded: boolean = $derived.by(() => {
+    const { playback, queue } = this.session;
+    // A seek within other work, such as an undo or a step, must finish unless it is cancelled.
+    const isPlainSeek = playback.showsProgress && queue.busy === 1;
+    return isPlainSeek || queue.slow > 0;
+  });
   /** Whether such work has exceeded `MAX_WAIT`. Input then proceeds, and may interrupt it. */
   #isOverdue = $state(false);
   /** Whether an input that has waited is being handled. What it triggers shares its turn. */
@@ -40,7 +43,12 @@ export class InputQueue {
 
   get #isReady(): boolean {
     const { queue, shown } = this.session;
-    return queue.busy === this.#waiting.length || this.#isOverdue || shown.scenario === undefined;
+    return queue.busy === 0 || this.#isOverdue || shown.scenario === undefined;
+  }
+
+  /** Whether a command is in progress, or an input has yet to take effect. */
+  get isBusy(): boolean {
+    return this.session.queue.busy > 0 || this.#waiting.length > 0;
   }
 
   get mustWait(): boolean {
@@ -52,17 +60,14 @@ export class InputQueue {
    * commands must use `CommandQueue.whileBusy` to keep later inputs waiting.
    */
   run(handle: () => unknown): void {
-    if (this.mustWait && !this.isReplaying) {
-      this.#waiting = [...this.#waiting, handle];
-      this.session.queue.busy += 1;
-    } else handle();
+    if (this.mustWait && !this.isReplaying) this.#waiting = [...this.#waiting, handle];
+    else handle();
   }
 
   #runNext(): void {
     const [handle, ...later] = this.#waiting;
     if (handle === undefined || !this.#isReady) return;
     this.#waiting = later;
-    this.session.queue.busy -= 1;
     // Input for a core that has stopped would land in the dialog that reports it.
     if (this.session.panic) return;
 
