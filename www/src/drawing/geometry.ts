@@ -125,7 +125,7 @@ const SQUEEZE_COLUMN = 68;
 const RING_MARGIN = {
   top: { aboveSheet: 34, flat: 28, manyServers: 34, normal: 42 },
   bottom: { aboveSheet: 22, clientRow: 118, narrow: 40, oneLine: 58, normal: 96 },
-  left: { narrow: 12, withoutClients: 44, withClients: 168 },
+  left: { narrow: 12, withoutClients: 44, withClients: { share: 0.2, min: 108, max: 168 } },
   right: { narrow: 16, normal: 32 },
 };
 /** The largest ratio of the ring's width to its height, measured between servers' centers. */
@@ -303,7 +303,8 @@ function bottomMargin(area: StageArea, clients: number): number {
 function leftMargin(area: StageArea, clients: number): number {
   if (area.narrow) return clientColumnWidth(area, clients) + RING_MARGIN.left.narrow;
   if (clients === 0) return RING_MARGIN.left.withoutClients;
-  return RING_MARGIN.left.withClients;
+  const { share, min, max } = RING_MARGIN.left.withClients;
+  return clamp(share * openWidth(area), min, max);
 }
 
 function rightMargin({ narrow, notes }: StageArea, radius: number): number {
