@@ -37,8 +37,8 @@ interface Opening {
   byHand?: readonly number[] | undefined;
   /** How those actions are grouped for undo. */
   groups?: readonly UndoGroup[] | undefined;
-  /** The completed subjects of the tour, each with the action that completed it. */
-  tour?: readonly { subject: string; action: string }[] | undefined;
+  /** The completed subjects of the tour, each with the time of the action that completed it. */
+  tour?: readonly { subject: string; time: number }[] | undefined;
   /** Whether the moment is so near that nothing needs to be drawn before it. */
   isNear?: boolean;
 }

@@ -4,7 +4,7 @@
  * highlights the first that isn't.
  */
 import { untrack } from 'svelte';
-import type { ActionView, NextExperiment, TourOffer, TourSubject } from '../../engine/core';
+import type { NextExperiment, TourOffer, TourSubject } from '../../engine/core';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
 import type { Telling } from '../telling/telling.svelte';
@@ -21,9 +21,6 @@ const REPAIRS: readonly NextExperiment['is'][] = [
 ];
 const MAX_BUTTONS = 3;
 
-/** Identifies an action across reloads, which change its id. */
-const keyOf = ({ time, label }: ActionView): string => `${time} ${label}`;
-
 export class Tour {
   /** The experiment for the first incomplete subject that the cluster's state allows. */
   readonly offer: TourOffer | undefined = $derived.by(() =>
@@ -34,7 +31,7 @@ export class Tour {
   );
   /** Whether the open walkthrough is the one that has completed the tour. */
   readonly isAtEnd: boolean = $derived.by(
-    () => this.isComplete && this.#actions.includes(this.session.tour?.at(-1)?.action ?? ''),
+    () => this.isComplete && this.#actionTimes.includes(this.session.tour?.at(-1)?.time ?? -1),
   );
 
   /** The tour's next experiment, or else whatever makes the cluster healthy again. */
@@ -59,11 +56,11 @@ export class Tour {
     return 'Repair the cluster to continue the tour.';
   });
 
-  /** The keys of the open walkthrough's actions. */
-  readonly #actions: readonly string[] = $derived.by(() => {
+  /** The times of the open walkthrough's actions. */
+  readonly #actionTimes: readonly number[] = $derived.by(() => {
     const ids = this.telling.actionWalkthrough?.ids ?? [];
     const actions = this.session.shown.scenario?.actions ?? [];
-    return actions.filter(({ id }) => ids.includes(id)).map(keyOf);
+    return actions.filter(({ id }) => ids.includes(id)).map(({ time }) => time);
   });
 
   constructor(
@@ -73,8 +70,9 @@ export class Tour {
     private readonly plans: Plans,
   ) {
     session.actions.onUndone = (removed) => {
-      const keys = removed.map(keyOf);
-      session.tour = session.tour?.filter(({ action }) => !keys.includes(action));
+      const vacated = new Set(removed.map(({ time }) => time));
+      for (const { time } of session.shown.scenario?.actions ?? []) vacated.delete(time);
+      session.tour = session.tour?.filter(({ time }) => !vacated.has(time));
     };
 
     // A subject also counts if the visitor has brought it about by hand, and read its steps.
@@ -112,9 +110,9 @@ export class Tour {
 
   #complete(subjects: readonly TourSubject[]): void {
     const { session } = this;
-    const action = this.#actions.at(-1);
-    if (action === undefined) return;
+    const time = this.#actionTimes.at(-1);
+    if (time === undefined) return;
     for (const subject of subjects)
-      if (!this.has(subject)) session.tour = [...(session.tour ?? []), { subject, action }];
+      if (!this.has(subject)) session.tour = [...(session.tour ?? []), { subject, time }];
   }
 }
