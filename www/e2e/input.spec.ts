@@ -13,6 +13,7 @@ import {
   notice,
   open,
   panel,
+  requestForm,
   SMALL,
   server,
   settled,
@@ -175,4 +176,13 @@ test('a long seek holds up input only for a while, and Esc cancels it', async ({
   await expect(heading(page)).toHaveText('n1');
   await page.keyboard.press('Escape');
   expect(await time(page)).toBeLessThan(600_000_000);
+});
+
+test('a form keeps the focus after Enter, and its steps are only offered', async ({ page }) => {
+  await open(page);
+  await requestForm(page);
+  const field = panel(page).getByRole('textbox').first();
+  await field.press('Enter');
+  await expect(button(page, 'Step by step')).toBeVisible();
+  await expect(field).toBeFocused();
 });

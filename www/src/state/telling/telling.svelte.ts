@@ -205,6 +205,9 @@ export class Telling implements ActionListener {
   }
 
   #whenToOpen(actions: readonly Action[]): Acted['opens'] {
+    // The steps would replace the form that the visitor is typing in, so they are only offered.
+    if (focusedField()?.matches('[data-panel] :not([data-command-line])')) return 'never';
+
     // A command that is answered at once, such as MULTI, neither opens steps nor closes them.
     const prompts = this.session.shown.connections?.prompts ?? [];
     const isAnswered = (action: Action): boolean =>

@@ -35,9 +35,9 @@ export interface Acted {
   ids: readonly number[];
   /**
    * When the steps open: `always` also pauses a run that plays, `paused` leaves such a run alone,
-   * and `continued` only adds to the steps of earlier actions.
+   * `continued` only adds to the steps of earlier actions, and `never` only offers them.
    */
-  opens: 'always' | 'paused' | 'continued';
+  opens: 'always' | 'paused' | 'continued' | 'never';
   /** Whether a button has promised the steps. They then open in a lesson too. */
   isPromised: boolean;
   isPlaying: boolean;
@@ -116,6 +116,7 @@ function afterAction({ task, walkthrough }: TellingState, acted: Acted): Outcome
     always: true,
     paused: !acted.isPlaying,
     continued: !acted.isPlaying && earlier !== undefined,
+    never: false,
   }[acted.opens];
   const opens = acted.isPromised ? task !== 'exercise' : task === 'free' && opensInFreePlay;
   if (!opens) {

@@ -234,6 +234,7 @@ $effect(() => {
   >
     <span class="soft mono" aria-hidden="true" data-label>{terminal?.label}</span>
     <input
+      data-command-line
       aria-label="Command"
       aria-describedby={id}
       placeholder={isBelowSteps ? 'Type a command, such as GET pet' : undefined}
