@@ -60,6 +60,7 @@ mod screen;
 mod series;
 mod session;
 mod settings;
+mod shorten;
 mod stage;
 mod steps;
 mod summary;

@@ -4,6 +4,7 @@
 use super::Summary;
 use super::words::rounded_size;
 use crate::model::Phrase;
+use crate::shorten::shorten;
 use bytes::Bytes;
 
 /// How many characters of a command a sentence quotes.
@@ -14,13 +15,6 @@ const MAX_VALUES: usize = 300;
 /// The delimiter around a client's text in a sentence. That text has its own control characters
 /// removed.
 const CODE: char = '\u{1}';
-
-fn shortened(mut text: String, max_chars: usize) -> String {
-    if let Some((at, _)) = text.char_indices().nth(max_chars) {
-        text.replace_range(at.., "…");
-    }
-    text
-}
 
 /// Returns a word as text, or `None` for binary data. If `is_cut`, an incomplete last character is
 /// dropped.
@@ -47,7 +41,7 @@ fn word_text(word: &[u8], length: usize, max_chars: usize, quote: fn(String) -> 
     let fits = max_chars == usize::MAX || (!is_cut && shown.chars().count() <= max_chars);
     match text {
         _ if fits => quote(shown),
-        Some(_) => format!("{} ({size})", quote(shortened(shown + "…", max_chars / 2))),
+        Some(_) => format!("{} ({size})", quote(shorten(&(shown + "…"), max_chars / 2))),
         None => format!("({size} of binary data)"),
     }
 }
@@ -78,12 +72,7 @@ pub(super) fn line(words: &[Bytes], lengths: &[usize], max_chars: usize) -> Stri
             .get(at)
             .map_or(word.len(), |length| word.len().max(*length));
         // With the length 0 and no limit, `word_text` only makes the bytes printable.
-        let cut = |limit| {
-            as_argument(shortened(
-                word_text(word, 0, usize::MAX, |text| text),
-                limit,
-            ))
-        };
+        let cut = |limit| as_argument(shorten(&word_text(word, 0, usize::MAX, |text| text), limit));
         let text = match &words[0].to_ascii_lowercase()[..] {
             b"eval" | b"eval_ro" if at == 1 => cut(40.min(max_chars / 2)),
             b"evalsha" | b"evalsha_ro" if at == 1 => cut(8),
@@ -122,7 +111,7 @@ pub(super) fn values(mut reply: &[u8], max_chars: usize) -> Vec<String> {
 
 pub(super) fn reply_text(reply: &[u8], max_chars: usize) -> String {
     // Allow two more characters for the quotes around a string.
-    shortened(values(reply, max_chars).join(", "), max_chars + 2)
+    shorten(&values(reply, max_chars).join(", "), max_chars + 2)
 }
 
 /// Marks a client's text in a sentence, so that the playground shows it as code.
@@ -150,7 +139,7 @@ pub(super) fn without_code(sentences: &str) -> String {
 
 impl Summary {
     pub(super) fn sender(&self, id: usize) -> String {
-        code(&shortened(self.commands.sender_of(id).into(), MAX_CHARS))
+        code(&shorten(self.commands.sender_of(id), MAX_CHARS))
     }
 
     pub(super) fn command(&self, id: usize) -> String {

@@ -3,6 +3,7 @@
 use super::servers::counted;
 use super::{Words, agree};
 use crate::explain::{list, number, span};
+use crate::shorten::shorten;
 use crate::steps::fact::{Asked, CommitCause, Interest, Progress, ReadBasis};
 use flotilla_replica::ClientId;
 use flotilla_replica::internal::ReadObstacle;
@@ -14,10 +15,7 @@ const QUOTED: usize = 32;
 
 /// Shortens a user's text for a title.
 pub(in crate::steps) fn quoted(text: &str) -> String {
-    match text.char_indices().nth(QUOTED) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.into(),
-    }
+    shorten(text, QUOTED)
 }
 
 pub(super) fn session(client: ClientId, via: Option<NodeId>) -> Words {
