@@ -31,7 +31,8 @@ pub(super) struct Note {
     pub mentions: Vec<Fact>,
     /// The index of its event in the simulator's step. Some changes have no event.
     pub event: Option<usize>,
-    /// A later note with the same topic is a repetition.
+    /// A later note with the same topic is a repetition. Topics are only compared with each other,
+    /// so that the reader doesn't get the same sentence twice.
     pub topic: String,
     /// Whether it gets its own step, even if other notes have the same moment.
     pub stands_alone: bool,

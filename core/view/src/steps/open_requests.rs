@@ -1,6 +1,7 @@
 //! Remembers what clients wait for, however long ago they sent it: each one's newest write, which a
 //! fault can adopt, and the commands on each connection. It is part of the timeline's checkpoints.
 
+use bytes::Bytes;
 use flotilla_cache::{Command, Sequence, SessionId};
 use flotilla_replica::{ClientId, RequestBody};
 use flotilla_sim::internal::{SimEventKind, Step};
@@ -8,6 +9,7 @@ use flotilla_sim::{
     ClientEvent, ConnectionEvent, MessageId, Operation, Payload, Place, Traffic, World,
 };
 use flotilla_types::{Instant, SmallMap};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, Default)]
@@ -18,8 +20,8 @@ struct Waiting {
     open: Option<OpenWrite>,
     /// The id of the client's newest request with a write. A lower one is that of a retry.
     newest_request: Option<u64>,
-    /// How many commands have no reply yet, on each connection that has any.
-    unanswered: SmallMap<u32, usize>,
+    /// The words of the commands that have no reply yet, on each connection that has any.
+    unanswered: SmallMap<u32, VecDeque<Arc<[Bytes]>>>,
 }
 
 #[derive(Clone, Debug)]
@@ -68,11 +70,15 @@ impl OpenRequests {
         }
     }
 
-    /// Returns how many commands wait for their replies on a connection.
-    pub(super) fn unanswered(&self, client: ClientId, connection: u32) -> usize {
+    /// Returns the commands that wait for their replies on a connection, oldest first.
+    pub(super) fn unanswered(
+        &self,
+        client: ClientId,
+        connection: u32,
+    ) -> impl Iterator<Item = &Arc<[Bytes]>> {
         let waiting = self.0.get(&client);
-        let count = waiting.and_then(|waiting| waiting.unanswered.get(&connection));
-        count.copied().unwrap_or(0)
+        let commands = waiting.and_then(|waiting| waiting.unanswered.get(&connection));
+        commands.into_iter().flatten()
     }
 
     pub(super) fn writes(&self) -> impl Iterator<Item = (ClientId, &OpenWrite)> {
@@ -83,14 +89,19 @@ impl OpenRequests {
 
 impl Waiting {
     fn on_traffic(&mut self, event: &ConnectionEvent) {
-        let waiting = self.unanswered.remove(&event.connection).unwrap_or(0);
-        let waiting = match event.traffic {
-            Traffic::Sent(_) => waiting + 1,
-            Traffic::Reply(_) => waiting.saturating_sub(1),
-            Traffic::Closed(_) => 0,
-            _ => waiting,
-        };
-        if waiting > 0 {
+        let mut waiting = self
+            .unanswered
+            .remove(&event.connection)
+            .unwrap_or_default();
+        match &event.traffic {
+            Traffic::Sent(words) => waiting.push_back(words[..].into()),
+            Traffic::Reply(_) => {
+                waiting.pop_front();
+            }
+            Traffic::Closed(_) => waiting.clear(),
+            _ => {}
+        }
+        if !waiting.is_empty() {
             self.unanswered.insert(event.connection, waiting);
         }
     }

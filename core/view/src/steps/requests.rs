@@ -129,7 +129,7 @@ impl Request {
             } if moment.step.traffic().next().is_some() => {
                 let source = Source::Connection {
                     number: connection,
-                    ahead: moment.open_requests.unanswered(client, connection),
+                    ahead: moment.open_requests.unanswered(client, connection).count(),
                 };
                 (client, source)
             }

@@ -66,6 +66,32 @@ fn only_a_request_of_the_visitor_keeps_the_steps_open_for_the_next_action() {
     assert!(!visitor.steps().has_open_request);
 }
 
+/// Returns the steps of a command that waits behind a write in flight and the `queued` commands.
+fn pipelined(queued: &str, command: &str) -> Vec<StoryStepView> {
+    let mut visitor = idle();
+    for lines in ["'SET a 1'", queued, command] {
+        visitor
+            .wait(1)
+            .act(&format!("'send', client = 2, lines = [{lines}]"));
+    }
+    visitor.steps().steps
+}
+
+#[test]
+fn a_pipelined_command_gets_no_steps_of_an_equal_one() {
+    let times = |queued| Vec::from_iter(pipelined(queued, "'GET a'").iter().map(|step| step.time));
+
+    assert_eq!(times("'GET a', 'SET a 2'"), times("'GET b', 'SET a 2'"));
+}
+
+#[test]
+fn a_pipelined_command_is_followed_however_it_is_quoted() {
+    for queued in ["'PING'", "'SET a 2', 'PING'", "'SET pet cat'"] {
+        let titles = titles(&pipelined(queued, r#"'SET pet "cat"'"#));
+        assert!(titles.contains("n1 commits entry 7"), "{queued}: {titles}");
+    }
+}
+
 #[test]
 fn a_change_of_the_voters_is_about_all_of_them() {
     let steps = idle().act("'add_server'").steps().steps;

@@ -9,12 +9,13 @@ use crate::steps::Moment;
 use crate::steps::fact::{Fact, Message, ServerState};
 use crate::steps::note::{Note, Rank};
 use crate::steps::open_requests::WriteNumber;
-use crate::steps::words::quoted;
+use bytes::Bytes;
 use flotilla_cache::Command;
 use flotilla_cache::internal::LogCommand;
+use flotilla_redis::join_line;
 use flotilla_replica::internal::{Event, ReadObstacle};
 use flotilla_replica::{ClientId, Request as Sent, RequestBody};
-use flotilla_sim::internal::{SimEvent, SimEventKind};
+use flotilla_sim::internal::{SimEvent, SimEventKind, WORD_BYTES};
 use flotilla_sim::{
     Address, ClientEvent, MessageId, MessageKind, Operation, OperationResult, Payload, RetryReason,
     Traffic,
@@ -186,22 +187,46 @@ impl Request {
                 *ahead -= 1;
                 false
             }
-            // The server rewrites some commands, so the text counts only behind other commands. One
-            // that is invoked together with the last reply is a later command.
-            &mut Source::Connection { number, ahead } => {
-                let is_next = ahead == 0 && self.replies(moment, number) == 0;
-                match &**operation {
-                    Operation::Redis { command, .. } if ahead > 0 => {
-                        quoted(command).eq_ignore_ascii_case(&self.label.command)
-                    }
-                    Operation::Redis { .. } | Operation::Batch { .. } => is_next,
-                    _ => false,
-                }
-            }
+            &mut Source::Connection { number, ahead } => self
+                .find_in_batch(moment, number, ahead)
+                .is_some_and(|found| std::ptr::eq(found, Arc::as_ptr(operation))),
         };
         if is_this_request {
             self.begin(operation);
         }
+    }
+
+    /// Finds the request among the operations that its server sends to the cluster at this moment.
+    /// Before this moment, `ahead` earlier commands on its connection had no reply.
+    ///
+    /// A connection sends one batch at a time, which starts with its oldest unanswered command.
+    fn find_in_batch<'a>(
+        &self,
+        moment: &'a Moment,
+        connection: u32,
+        ahead: usize,
+    ) -> Option<&'a Operation> {
+        let client = self.label.client;
+        let mut batch = invoked(moment)
+            .filter(|(sender, _)| *sender == client)
+            .map(|(_, operation)| operation);
+        let position = ahead.checked_sub(self.replies(moment, connection))?;
+        if position == 0 {
+            return batch.find(|operation| {
+                matches!(operation, Operation::Redis { .. } | Operation::Batch { .. })
+            });
+        }
+
+        // Commands such as PING are missing from the batch, so count only those equal to this one.
+        let unanswered = || moment.observer.open_requests.unanswered(client, connection);
+        let own_line = operation_line(unanswered().nth(position)?);
+        let is_equal = |line: &str| line.eq_ignore_ascii_case(&own_line);
+        let earlier = unanswered()
+            .take(position)
+            .filter(|words| is_equal(&operation_line(words)));
+        batch
+            .filter(|operation| matches!(operation, Operation::Redis { command, .. } if is_equal(command)))
+            .nth(earlier.count())
     }
 
     /// Counts the replies that the client gets on a connection at this moment.
@@ -408,6 +433,11 @@ impl Request {
         self.log_progress = LogProgress::default();
         Some(Note::new(Fact::Blocks(self.label.clone())))
     }
+}
+
+/// Returns a command in the form that [`Operation::Redis`] has it, however it was quoted.
+fn operation_line(words: &[Bytes]) -> String {
+    join_line(words.iter().map(|word| &word[..word.len().min(WORD_BYTES)]))
 }
 
 /// Tells whether a client gets a server's response at this moment.
