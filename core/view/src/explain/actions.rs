@@ -58,7 +58,7 @@ pub(crate) fn label(action: &Action) -> String {
             ..
         } => format!("{node} replaced"),
         Action::OrderMembers { add, remove } => {
-            format!("order to {}", operators::order(add, remove))
+            format!("request to {}", operators::order(add, remove))
         }
         Action::AlterState { node, .. } => format!("{node}'s memory changed"),
         Action::Drop { message } => format!("message {message} dropped"),
@@ -69,7 +69,7 @@ pub(crate) fn label(action: &Action) -> String {
         Action::Read { client, keys, .. } => format!("{client} read {}", key_count(*keys as usize)),
         Action::PauseClient { client } => format!("{client} paused"),
         Action::RestClient { client } => format!("{client} idle"),
-        Action::WakeClient { client } => format!("{client} went on"),
+        Action::WakeClient { client } => format!("{client} resumed"),
         Action::Workload(_) => "workload started".into(),
         Action::StopWorkload { .. } => "workload stopped".into(),
         Action::ConfigureCache { .. } => "cache settings changed".into(),
@@ -89,7 +89,7 @@ pub(crate) fn label(action: &Action) -> String {
         Action::RestoreImage { node, .. } => format!("{node}'s disk replaced with a copy"),
         Action::ResizeDisk { node, bytes } => match bytes {
             Some(bytes) => format!("{node}'s disk limited to {}", faults::bytes(*bytes)),
-            None => format!("room made on {node}'s disk"),
+            None => format!("space freed on {node}'s disk"),
         },
         Action::SlowDisk { node, factor: 1 } => format!("{node}'s disk back to normal speed"),
         Action::SlowDisk { node, .. } => format!("{node}'s disk slowed down"),
@@ -100,7 +100,7 @@ pub(crate) fn label(action: &Action) -> String {
         Action::EditSetting { node, .. }
         | Action::MistypeCluster { node }
         | Action::CorrectCluster { node } => format!("{node}'s settings changed"),
-        Action::Init { node } => format!("{node} made new"),
+        Action::Init { node } => format!("{node} initialized"),
         Action::Ask { client, operation } => {
             format!(
                 "{client}'s request: {}",
@@ -198,7 +198,7 @@ pub(crate) fn sentence(action: &Action) -> String {
         }
         Action::PauseClient { client } => format!("{client} pauses until its session has expired."),
         Action::RestClient { client } => format!("{client} goes idle."),
-        Action::WakeClient { client } => format!("{client} goes on with its requests."),
+        Action::WakeClient { client } => format!("{client} resumes its requests."),
         Action::Workload(workload) => {
             let client = workload.client.map(|client| client.to_string());
             let client = client.unwrap_or("Each client".into());

@@ -27,11 +27,9 @@ pub(super) fn explain(place: Place, what: &SimEventKind) -> Explanation {
             format!("{place} goes idle."),
             Some("It sets aside the requests that it has not sent yet.".into()),
         ),
-        SimEventKind::ClientWakes => story(
-            "workload",
-            format!("{place} goes on with its requests."),
-            None,
-        ),
+        SimEventKind::ClientWakes => {
+            story("workload", format!("{place} resumes its requests."), None)
+        }
         SimEventKind::Sent { message, kind, to } => trace(
             "sent",
             sentence(format!(
