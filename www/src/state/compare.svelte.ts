@@ -4,6 +4,7 @@
  */
 import { untrack } from 'svelte';
 import type {
+  BranchView,
   CompareReport,
   CompareSetup,
   CompareSubject,
@@ -28,12 +29,14 @@ import type { Views } from './views.svelte';
 export const BOTH = 'both.';
 /** The path whose value is the scenario file of B. */
 export const TEXT = 'scenario';
-/** Matches the names of the branches that a click on a dot has opened. */
-const NAME_OF_RUN = /^[AB], seed \d+/;
 /** How many of the newest branches are offered for comparison. */
 const MAX_BRANCHES = 4;
 
 const isOfA = ({ path }: SettingChange): boolean => path.startsWith(BOTH);
+
+/** Tells whether a branch is in a list. Its id isn't enough, because a new run reuses the ids. */
+const includes = (branches: readonly BranchView[], { id, name }: BranchView): boolean =>
+  branches.some((branch) => branch.id === id && branch.name === name);
 
 export class Compare {
   subject: CompareSubject | undefined = $state.raw();
@@ -65,13 +68,15 @@ export class Compare {
   readonly #workers = new Workers((report) => this.#onReport(report));
   /** The worker that repeats the run of a clicked dot, so that it can be opened. */
   #opener: Workers | undefined;
+  /** The branches that clicks on dots have created. They aren't offered for comparison. */
+  #runBranches: BranchView[] = $state.raw([]);
 
   /** The number of runs to make. B has no runs until it differs. */
   readonly runs: number = $derived((this.setup?.seeds ?? 0) * (this.setup?.hasChange ? 2 : 1));
   readonly done: number = $derived(this.#outcomes.length);
   readonly branches = $derived.by(() =>
     this.session.branches.list
-      .filter(({ id, name }) => id !== this.branch && !NAME_OF_RUN.test(name))
+      .filter((branch) => branch.id !== this.branch && !includes(this.#runBranches, branch))
       .slice(-MAX_BRANCHES),
   );
 
@@ -334,7 +339,14 @@ export class Compare {
       // Add a history entry, so that Back leads to the comparison.
       history.pushState(history.state, '');
       views.show('cluster');
+
+      const before = session.branches.list;
       await session.openComparedRun(report.encodedRun, name);
+      const created = session.branches.list.filter(
+        (branch) => branch.shown && !includes(before, branch),
+      );
+      this.#runBranches = [...this.#runBranches, ...created];
+
       this.#files = [this.#files[0] ?? '', session.toml()];
       await session.playback.seek(moment);
       session.feedback.notice = `This is run ${name}, on a branch. The view Compare leads back.`;

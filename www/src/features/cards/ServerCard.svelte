@@ -49,21 +49,27 @@ const detail = $derived(shown.details.find((candidate) => candidate.id === node.
 const faultContext = $derived(shown.placeOf(node));
 const mainFaults = SERVER_FAULTS.filter(({ id }) => ['crash', 'pause', 'isolate'].includes(id));
 
-const metrics = $derived(detail?.metrics.flatMap((group) => group.rows) ?? []);
-const hintOf = (metric: string): string | undefined =>
-  metrics.find((row) => row.name === metric)?.hint;
 const timeLeft = (until = 0): string | undefined =>
   until > shown.time ? formatDuration(until - shown.time) : undefined;
 /** The numbers on the card, each as its name, value, explanation and whether it shows a bug. */
 const numbers = $derived(
   (
     [
-      ['Last entry', node.last, hintOf('Last entry')],
-      ['Stored', node.durable, hintOf('Stored')],
-      ['Committed', node.commit, hintOf('Committed')],
-      ['Applied', node.applied, hintOf('Applied'), node.applied > node.commit],
+      ['Last entry', node.last, 'The index of the last entry in its log, on disk or not'],
+      ['Stored', node.durable, 'The index of the last entry that is safely on its disk'],
+      ['Committed', node.commit, 'The index of the last entry that it knows to be committed'],
+      [
+        'Applied',
+        node.applied,
+        'The index of the last entry that it has applied to its cache',
+        node.applied > node.commit,
+      ],
       node.lease
-        ? ['Lease', timeLeft(node.lease.until) ?? 'ended', hintOf('Lease left')]
+        ? [
+            'Lease',
+            timeLeft(node.lease.until) ?? 'ended',
+            'Until its lease ends, it can serve reads without asking a majority',
+          ]
         : [
             'May vote in',
             node.standing === 'voter' ? timeLeft(node.stickiness?.until) : undefined,
