@@ -58,9 +58,8 @@ const NOTE_SIZE = 13;
 const RECENT = 8;
 
 let width = $state(0);
-/** Names, and the notes at the right, have columns only where there is room. */
+/** Names have a column only where there is room. */
 const narrow = $derived(width < 660);
-const hasNotes = $derived(width > 820);
 /** The width of the names. The servers of a trace can have long names. */
 const nameWidth = $derived(
   Math.min(
@@ -80,6 +79,8 @@ const usualPitch = $derived.by(() => {
 });
 /** In a run from given logs, the cells show their terms, as the paper's figures do. */
 const table = $derived(recovery.view ? undefined : (session.shown.stage?.table ?? undefined));
+/** Whether the notes at the right have room for a column. The cells of given logs need less. */
+const hasNotes = $derived(table ? !narrow : width > 820);
 
 /** Returns the word for a server's state, and its tone. An ordinary follower gets no word. */
 function stateOf(node: NodeView): { text: string; tone: string } {
