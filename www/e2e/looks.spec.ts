@@ -109,7 +109,8 @@ const controls = (page: Page) =>
       'a[href], button, input, select, textarea, summary, [role=button], [role=switch], [role=tab]';
     const seen = [...document.querySelectorAll(known)].filter((element) => {
       const { width, height } = element.getBoundingClientRect();
-      return width > 3 && height > 3 && element.checkVisibility() && !element.closest('svg');
+      const isVisible = element.checkVisibility({ visibilityProperty: true });
+      return width > 3 && height > 3 && isVisible && !element.closest('svg');
     });
     const beside = seen.filter((element) => element.closest('main') === null).length;
     return { beside, on: seen.length - beside };

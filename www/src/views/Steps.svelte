@@ -250,7 +250,16 @@ footer :global(.link:hover:not(:disabled)) {
     right: 0;
     padding: 7px 20px 0 0;
   }
-  .steps > :global(header :is(.title, .back)) {
+  /* Screen readers still need the heading. */
+  .steps > :global(header .title) {
+    position: absolute;
+    width: 1px;
+    height: 1px;
+    padding: 0;
+    overflow: hidden;
+    opacity: 0;
+  }
+  .steps > :global(header .back) {
     display: none;
   }
   .steps > :global(.body) {
