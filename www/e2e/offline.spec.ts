@@ -150,7 +150,9 @@ test('on loopback, a reload shows what the port serves now', async ({ page, cont
     await visit(page, host.address);
     expect(await version(page)).toBe('second');
 
-    writeFileSync(join(host.folder, 'index.html'), '<title>Another program</title>');
+    // Without an icon, the browser would request favicon.ico, and log that it is missing.
+    const other = '<title>Another program</title><link rel="icon" href="data:,">';
+    writeFileSync(join(host.folder, 'index.html'), other);
     await page.reload();
     await expect(page).toHaveTitle('Another program');
   } finally {
