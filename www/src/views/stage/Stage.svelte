@@ -154,6 +154,9 @@ const area = $derived({
   steps: story.isOpen,
   ...inset,
 });
+/** The space beside the servers of a trace, for what their program has printed. */
+const PRINTED_SPARE = { side: 170, above: 0, below: 0 };
+const traceArea = $derived(narrow ? area : { ...area, spare: PRINTED_SPARE });
 const network = $derived(shown.stage?.network);
 /** The sites as JSON, so that only a real change causes a new layout. */
 const groupsText = $derived(JSON.stringify(groupsOf(network, serverCount)));
@@ -167,7 +170,7 @@ const requestAt = $derived.by(() => {
 });
 const fitted = $derived(
   shown.trace
-    ? { layout: layoutStage(area, serverCount, 0), place: undefined, clientLines: 0 }
+    ? { layout: layoutStage(traceArea, serverCount, 0), place: undefined, clientLines: 0 }
     : arrangeWith(
         figure.additions,
         { ...area, notes: hasNotes, withoutCaches: isAboutLogs, model: hasModel },
