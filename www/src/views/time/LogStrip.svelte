@@ -253,8 +253,15 @@ const housekeeping = $derived.by(() => {
       entries.every((entry) => entry.index !== index || entry.isHousekeeping),
   );
 });
-/** The entries that need a cell: those of the step, or else the start of a recent conflict. */
+/**
+ * The entries that need a cell: the last two of the followed key, those of the step, or else the
+ * start of a recent conflict.
+ */
 const marked = $derived.by((): number[] => {
+  const entries = panel.shown === 'key' ? (session.shown.stage?.entries ?? []) : [];
+  const ofKey = entries.flatMap(({ index, isFollowed }) => (isFollowed ? index : []));
+  if (ofKey.length > 0) return ofKey.sort((a, b) => a - b).slice(-2);
+
   const lastHeld = (subject.named?.needed ?? []).flatMap(({ index }) => index - 1 || []);
   const ofStep = [...subject.entries, ...lastHeld, ...lessons.picture.markedEntries];
   if (ofStep.length > 0) return ofStep;
