@@ -11,10 +11,13 @@ import {
   open,
   panel,
   SMALL,
+  STEPS_OFF,
   server,
   stepUntil,
   test,
 } from './cluster';
+
+test.use(STEPS_OFF);
 
 /** Counts every click and key that reaches the page. */
 async function count(page: Page): Promise<(what: string) => Promise<Record<string, number>>> {
