@@ -125,18 +125,8 @@ export class Prompt {
     if (this.holdsTime) return;
 
     const { session } = this;
-    let last: Terminal | undefined;
-    this.holdsTime = true;
-    try {
-      for (let next = this.#nextToSend(); next; next = this.#nextToSend()) {
-        last = next;
-        const isPipelined = await next.advance();
-        // A visitor who types on without waiting wants the replies, so go to the outcome.
-        if (isPipelined && this.#hasSteps) await this.#showOutcome(next);
-      }
-    } finally {
-      this.holdsTime = false;
-    }
+    // A line that has waited for a reply is earlier input, so later clicks and keys wait for it.
+    const last = this.#nextToSend() && (await session.queue.whileBusy(() => this.#sendAll()));
 
     this.#isFollowing ||= last !== undefined;
     if (!this.#isFollowing) return;
@@ -149,6 +139,23 @@ export class Prompt {
     if (session.playback.playing) return;
     session.playback.togglePlay();
     this.#pausesAgain = true;
+  }
+
+  /** Sends lines until none is ready. Returns the terminal of the last one. */
+  async #sendAll(): Promise<Terminal | undefined> {
+    let last: Terminal | undefined;
+    this.holdsTime = true;
+    try {
+      for (let next = this.#nextToSend(); next; next = this.#nextToSend()) {
+        last = next;
+        const isPipelined = await next.advance();
+        // A visitor who types on without waiting wants the replies, so go to the outcome.
+        if (isPipelined && this.#hasSteps) await this.#showOutcome(next);
+      }
+    } finally {
+      this.holdsTime = false;
+    }
+    return last;
   }
 
   /** Goes to the last step, and looks further ahead for as long as that brings more replies. */

@@ -34,8 +34,8 @@ export class Terminal {
   #localLines: readonly Line[] = $state.raw([]);
   /** CLEAR hides the lines up to this step. */
   #clearedAt = $state(-1);
-  /** The step of the line that was sent last. */
-  #sentAt = 0;
+  /** The step at which a line was last typed or sent. */
+  #lastInputAt = 0;
 
   constructor(
     private readonly session: Session,
@@ -86,7 +86,7 @@ export class Terminal {
   type(lines: readonly string[]): void {
     // Typing a new line declines to raise the level, and drops the lines that waited for that.
     this.ahead = [...(this.asksForLevel ? [] : this.ahead), ...lines];
-    this.#sentAt = Math.min(this.#sentAt, this.session.shown.step);
+    this.#lastInputAt = this.session.shown.step;
   }
 
   /**
@@ -96,7 +96,7 @@ export class Terminal {
   dropOutdated(): void {
     const { step } = this.session.shown;
     const { branches } = this.session;
-    if (this.ahead.length > 0 && (step < this.#sentAt || branches.switching)) this.ahead = [];
+    if (this.ahead.length > 0 && (step < this.#lastInputAt || branches.switching)) this.ahead = [];
   }
 
   /**
@@ -154,7 +154,7 @@ export class Terminal {
     // Steps would pause the run, while the next line waits for this reply.
     const isAwaited = this.#isAtFirstLevel && this.ahead.length > 0;
     const isSent = await (isAwaited ? actions.carryOut(...sends) : actions.act(...sends));
-    this.#sentAt = shown.step;
+    this.#lastInputAt = shown.step;
     return isSent;
   }
 
