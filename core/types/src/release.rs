@@ -143,6 +143,12 @@ pub enum FormerBehavior {
     /// A server whose own vote is on hold ignores its peers' reports of theirs, so a cluster in
     /// which all servers have lost data raises no `too-many-votes-on-hold`.
     ReportedVotesOnHoldIgnored,
+    /// Reads reach the eviction policy only with entries that are appended for other reasons, so
+    /// most of them are dropped while writes are rare.
+    ReadsWaitForWrites,
+    /// A follower completes a forwarded write only when the leader's reply arrives, even if it has
+    /// already applied the write.
+    OnlyLeaderReplies,
 }
 
 impl Release {
@@ -203,6 +209,7 @@ impl Release {
             FormerBehavior::WindowOfSlowestReply
             | FormerBehavior::StallReportsLinger
             | FormerBehavior::ReportedVotesOnHoldIgnored => Release::V0_6,
+            FormerBehavior::ReadsWaitForWrites | FormerBehavior::OnlyLeaderReplies => Release::V0_7,
         };
         self <= last
     }
