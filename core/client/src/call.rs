@@ -83,6 +83,19 @@ pub enum CallError {
     ShutDown,
 }
 
+impl CallError {
+    /// Tells whether the write may have been applied despite this error.
+    pub(crate) fn is_uncertain(&self) -> bool {
+        match self {
+            CallError::Refused(_) | CallError::ShutDown => false,
+            CallError::SessionExpired { .. } => true,
+            CallError::DeadlineExceeded {
+                may_have_been_applied,
+            } => *may_have_been_applied,
+        }
+    }
+}
+
 pub type CallResult = Result<Reply, CallError>;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

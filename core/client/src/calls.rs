@@ -101,6 +101,10 @@ pub struct Calls<W> {
     pub(crate) reply_room: ReplyRoom,
     /// How many writes were answered, including those that the client had given up.
     answered_writes: u64,
+    /// See [`ClientWrites::shed`].
+    shed_writes: u64,
+    /// See [`ClientWrites::uncertain`].
+    uncertain_writes: u64,
     /// See [`Calls::as_in_old_scenarios`].
     is_old_scenario: bool,
     output: Output,
@@ -155,6 +159,8 @@ impl<W> Calls<W> {
             acknowledge_at: None,
             reply_room: ReplyRoom::default(),
             answered_writes: 0,
+            shed_writes: 0,
+            uncertain_writes: 0,
             is_old_scenario: false,
             output: Output::default(),
             events: Vec::new(),
@@ -345,6 +351,8 @@ impl<W> Calls<W> {
         ClientWrites {
             are_waiting: self.writers() > 0,
             answered: self.answered_writes,
+            shed: self.shed_writes,
+            uncertain: self.uncertain_writes,
         }
     }
 

@@ -176,6 +176,8 @@ impl World {
             .fold(ClientWrites::default(), |sum, writes| ClientWrites {
                 are_waiting: sum.are_waiting || writes.are_waiting,
                 answered: sum.answered + writes.answered,
+                shed: sum.shed + writes.shed,
+                uncertain: sum.uncertain + writes.uncertain,
             })
     }
 

@@ -8,7 +8,7 @@ use super::cost::{Flow, Kind};
 use super::lane::SMALL_BYTES;
 use super::{
     ACKNOWLEDGE_AFTER, Answered, Calls, InFlight, LARGE_ANSWER_BYTES, Lane, MAX_COMBINED, NOT_SENT,
-    Question, Writers, answers, take_late,
+    Question, Writers, answers,
 };
 use crate::{Call, CallError, CallResult, Event, Reply};
 use flotilla_cache::internal::{later_policy, with_policy_of};
@@ -176,22 +176,29 @@ impl<W> Calls<W> {
 
     pub(super) fn refuse_late_writes(&mut self, now: Instant) {
         self.change_lanes();
-        let mut late = Vec::new();
-        for lane in Lane::ALL {
-            let longest = self.longest_wait(lane);
-            let queue = &mut self.writes[lane as usize];
-            take_late(queue, |since| since + longest <= now, &mut late);
-        }
         let is_overloaded = self
             .window
             .as_ref()
             .is_some_and(|window| window.is_load_to_blame(now));
-        self.answers.extend(late.into_iter().map(|waiter| Answered {
-            waiter,
-            answers: Err(NOT_SENT),
-            index: Index::ZERO,
-            is_overloaded,
-        }));
+
+        for lane in Lane::ALL {
+            let longest = self.longest_wait(lane);
+            let queue = &mut self.writes[lane as usize];
+            let is_late = |question: &&Question<Operation, W>| question.since + longest <= now;
+            let late = queue.iter().take_while(is_late).count();
+            for question in queue.drain(..late) {
+                if is_overloaded {
+                    self.shed_writes += question.parts.len() as u64;
+                }
+                self.answers.push(Answered {
+                    waiter: question.waiter,
+                    answers: Err(NOT_SENT),
+                    index: Index::ZERO,
+                    is_overloaded,
+                });
+            }
+        }
+
         if let Some(window) = &mut self.window {
             window.forget_unanswered(now);
         }
@@ -287,6 +294,10 @@ impl<W> Calls<W> {
         let Writers { waiters, is_series } = writers;
         let sent = waiters.iter().map(|(count, _)| count).sum::<usize>();
         let is_applied = result.is_ok();
+        if result.as_ref().is_err_and(CallError::is_uncertain) {
+            self.uncertain_writes += sent as u64;
+        }
+
         let (answers, index) = match result {
             Err(CallError::Refused(refusal)) if is_series && self.lower_limit(&refusal) => {
                 (Ok(Vec::new()), Index::ZERO)

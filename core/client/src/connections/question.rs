@@ -124,15 +124,9 @@ impl From<CallError> for Error {
     fn from(error: CallError) -> Error {
         match error {
             CallError::Refused(refusal) => refusal.into(),
-            // Some client libraries repeat a command after CLUSTERDOWN, which is safe only in these
-            // cases.
-            CallError::DeadlineExceeded {
-                may_have_been_applied: false,
-            }
-            | CallError::ShutDown => Error(format!("CLUSTERDOWN {error}")),
-            CallError::DeadlineExceeded { .. } | CallError::SessionExpired { .. } => {
-                Error(format!("UNCERTAIN {error}"))
-            }
+            // Some client libraries repeat a command after CLUSTERDOWN, which would be unsafe here.
+            _ if error.is_uncertain() => Error(format!("UNCERTAIN {error}")),
+            _ => Error(format!("CLUSTERDOWN {error}")),
         }
     }
 }

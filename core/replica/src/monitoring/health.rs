@@ -55,6 +55,10 @@ pub struct ClientWrites {
     pub are_waiting: bool,
     /// How many the cluster has answered so far, also with an error such as `OOM`.
     pub answered: u64,
+    /// How many admission control has refused so far, because of overload. A transaction is one.
+    pub shed: u64,
+    /// How many have failed so far with an unknown outcome. A transaction is one.
+    pub uncertain: u64,
 }
 
 /// What a server tells the others.
