@@ -263,7 +263,10 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             let former = scene.former(*server)?;
             let has_cause = match *why {
                 StepDownCause::HigherTerm { from, term } => {
-                    scene.sender()? == Address::Node(from) && scene.raft(*server)?.term() == term
+                    // A leader that is shutting down exits in the step in which it steps down.
+                    scene.sender()? == Address::Node(from)
+                        && scene.handled_term()? == term
+                        && scene.raft(*server).is_none_or(|raft| raft.term() == term)
                 }
                 StepDownCause::NoMajority { waited } => scene.raft_events(*server).any(|event| {
                     matches!(event, RaftEvent::BecameFollower {

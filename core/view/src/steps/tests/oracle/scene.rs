@@ -14,7 +14,7 @@ use flotilla_sim::internal::{Action, AsCommand, Cause, DiskPart, SimEvent, SimEv
 use flotilla_sim::{
     Address, Client, ClientEvent, InFlight, MessageId, Payload, Place, Traffic, World,
 };
-use flotilla_types::{Duration, Index, Instant, NodeId, Position};
+use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) struct Scene<'a> {
@@ -581,6 +581,10 @@ impl<'a> Scene<'a> {
 
     pub fn handled_append(&self) -> Option<&'a AppendRequest> {
         append(&self.handled()?.payload)
+    }
+
+    pub fn handled_term(&self) -> Option<Term> {
+        Some(peer_message(&self.handled()?.payload)?.term())
     }
 
     pub fn sender(&self) -> Option<Address> {
