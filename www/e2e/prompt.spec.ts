@@ -7,6 +7,7 @@ import {
   alone,
   atLevel,
   card,
+  command,
   drop,
   expect,
   FIRST_VISIT,
@@ -173,6 +174,22 @@ test('a client waits and listens, and its connection ends with its server', asyn
 
 test.describe('without steps', () => {
   test.use(STEPS_OFF);
+
+  test('the command line keeps the focus beside the form of a comparison', async ({ page }) => {
+    await openSmall(page, SMALL);
+    await command(page, 'Split into two sites');
+    await button(page, 'Compare with other values…').click();
+    const delay = page.getByRole('textbox', { name: /delay.* in B/i });
+    await expect(delay).toBeFocused();
+
+    await delay.blur();
+    await page.keyboard.press(':');
+    await enter(page, 'SET a 1');
+    await settled(page);
+
+    await expect(delay).toBeVisible();
+    await expect(field(page)).toBeFocused();
+  });
 
   test('a line that waits for a reply is not sent at an earlier moment', async ({ page }) => {
     await openSmall(page, SMALL);

@@ -8,6 +8,7 @@ import { capitalize, settingName } from '../../drawing/words';
 import type { CompareField, CompareSubject } from '../../engine/core';
 import { BOTH, TEXT } from '../../state/compare.svelte';
 import { getPage } from '../../state/context';
+import { focusedField } from '../../ui/keyboard';
 import { phone } from '../../ui/phone';
 
 let { subject }: { subject: CompareSubject } = $props();
@@ -29,6 +30,13 @@ const recordedIncidents = $derived(
 const isIncident = $derived(subject.toml == null);
 /** The field to focus. A phone has none, because its keyboard would cover the view. */
 let focusedPath = $derived(phone.current ? undefined : compare.focused);
+
+/** Focuses a field, unless the visitor is typing: each change of the run creates the form anew. */
+function takeFocus(input: HTMLInputElement): void {
+  if (focusedField()) return;
+  input.focus();
+  input.select();
+}
 
 function submit(event: SubmitEvent): void {
   event.preventDefault();
@@ -72,11 +80,7 @@ function label({ choices, labels }: CompareField, choice: string): string {
       autocomplete="off"
       {value}
       oninput={({ currentTarget }) => (compare.drafts[key] = currentTarget.value)}
-      {@attach (input) => {
-        if (key !== focusedPath) return;
-        input.focus();
-        input.select();
-      }}
+      {@attach key === focusedPath && takeFocus}
     >
   {/if}
 {/snippet}
