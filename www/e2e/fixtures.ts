@@ -55,5 +55,5 @@ export const test = alone.extend<{ page: Page }>({
 /** Options for `test.use`. */
 export const MOTION = { reducedMotion: 'no-preference' } as const;
 export const FIRST_VISIT = { ...MOTION, storageState: { cookies: [], origins: [] } };
-/** For tests that act and then go on in a card or panel, which the action's steps would replace. */
+/** Keeps the steps closed, for tests that go on in a card or panel after an action. */
 export const STEPS_OFF = { storageState: storageWith({ 'flotilla.steps': 'off' }) };

@@ -67,17 +67,17 @@ const OFFSETS = GRID_STEPS.flatMap((x) =>
 
 /** The cost of each flaw of a place, compared with an offset of one pixel. */
 const COSTS = {
-  /** For a slide over the whole route. */
+  /** The cost of a slide over the whole route. */
   slide: 60,
-  /** For each pixel between a chip and its route. */
+  /** The cost of each pixel between a chip and its route. */
   gap: 3,
-  /** For each form that is skipped. It is minor if the message is blocked, or repeats another. */
+  /** The cost of each skipped form. It is minor if the message is blocked, or repeats another. */
   shorterForm: { major: 300, minor: 80 },
-  /** For leaving no room for the arrow before the route's end or cut. */
+  /** The cost of leaving no room for the arrow before the route's end or cut. */
   noArrow: 60,
-  /** For each line that it covers: that of a partition, or another chip's route. */
+  /** The cost of each covered line: that of a partition, or another chip's route. */
   line: 130,
-  /** For each pixel by which a chip reaches into something else. */
+  /** The cost of each pixel by which a chip reaches into something else. */
   overlap: 1000,
 };
 

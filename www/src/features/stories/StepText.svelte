@@ -8,7 +8,7 @@ import Choices from '../../ui/Choices.svelte';
 import Prose from '../../ui/Prose.svelte';
 import TraceStep from './TraceStep.svelte';
 
-/** With `isBrief`, a question goes once it is answered or skipped, to leave room for the text. */
+/** `isBrief` removes a question once it is answered or skipped, to leave room for the text. */
 let { isBrief = false }: { isBrief?: boolean } = $props();
 const { story, session } = getPage();
 const isChanged = $derived(story.view?.run === 'changed');

@@ -37,7 +37,7 @@ export class Figure {
   readonly lag: LagView | undefined = $derived.by(() =>
     this.story.isShown && !this.evidence ? this.story.view?.lag : undefined,
   );
-  /** Without a panel, the cards of all steps take turns in one place on the stage. */
+  /** The cards that take turns in one place on the stage, where no panel can show them. */
   readonly #reserved: readonly Evidence[] = $derived.by(() => {
     if (this.hasPanel) return [];
     return this.story.openSteps.flatMap(({ evidence }) => evidence ?? []);

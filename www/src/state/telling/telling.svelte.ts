@@ -29,7 +29,7 @@ import {
 
 /** How many simulation steps one call looks ahead. The core answers other queries between calls. */
 const STEPS_PER_CALL = 1_000;
-/** Only a run with heavy traffic needs more calls than this. */
+/** The number of calls that looking ahead takes at most, unless the run has heavy traffic. */
 const USUAL_CALLS = 5;
 /**
  * The stored choice whether steps open by themselves: `on`, `off`, or absent until the visitor's
