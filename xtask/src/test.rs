@@ -111,13 +111,13 @@ pub(crate) static STAGES: [Stage; 14] = [
         name: "wasm-node",
         about: "WebAssembly in Node.js",
         needs: &[&NODE],
-        run: |sh, _| wasm_node(sh).map(Some),
+        run: |sh, _| wasm_tests(sh, &["--node", "tests"], &["--skip", LONG_WASM_TEST]).map(Some),
     },
     Stage {
         name: "wasm-long",
         about: "random runs in WebAssembly",
         needs: &[&NODE],
-        run: |sh, _| optimized_wasm(sh, &["--node", "tests"], &["--", LONG_WASM_TEST]).map(Some),
+        run: |sh, _| wasm_tests(sh, &["--node", "tests"], &[LONG_WASM_TEST]).map(Some),
     },
     Stage {
         name: "wasm-browser",
@@ -125,7 +125,7 @@ pub(crate) static STAGES: [Stage; 14] = [
         needs: &[&CHROMIUM],
         run: |sh, _| {
             let driver = format!("--chromedriver={}", system::chromedriver()?.display());
-            optimized_wasm(sh, &["--headless", "--chrome", &driver, "web"], &[]).map(Some)
+            wasm_tests(sh, &["--headless", "--chrome", &driver, "web"], &[]).map(Some)
         },
     },
     Stage {
@@ -336,25 +336,12 @@ fn sweep(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// Runs `wasm-pack test` with the build of the core that `cargo xtask play` serves first.
-fn wasm_node(sh: &Shell) -> Result<usize> {
-    let test = install::wasm_pack(sh, &["--node", "tests"])?;
+/// Runs `wasm-pack test` with the build of the core that `cargo xtask play` serves first. An
+/// optimized build would take several times as long as the tests.
+fn wasm_tests(sh: &Shell, args: &[&str], filters: &[&str]) -> Result<usize> {
+    let test = install::wasm_pack(sh, args)?;
     let test = test.args(["--profile", Core::Unoptimized.profile()]);
-    let test = test.args(["--", "--skip", LONG_WASM_TEST]);
-    runner::run(COMPILING_AND_RUNNING, test)
-}
-
-/// Runs `wasm-pack test` in the profile `dev`, which optimizes the core. Otherwise random runs take
-/// minutes, and a test can exceed the 30 s that ChromeDriver waits for a page.
-fn optimized_wasm(sh: &Shell, args: &[&str], filter: &[&str]) -> Result<usize> {
-    // Use another target directory, or Cargo would wait for the lock of the native build.
-    let target = sh.current_dir().join("target/wasm-tests");
-    let test = install::wasm_pack(sh, args)?.env("CARGO_TARGET_DIR", target);
-
-    // Optimizing these would take longer than the tests spend in them.
-    let unoptimized = ["view", "trace", "tests"]
-        .map(|name| format!("--config=profile.dev.package.flotilla-{name}.opt-level=0"));
-    runner::run(COMPILING_AND_RUNNING, test.args(unoptimized).args(filter))
+    runner::run(COMPILING_AND_RUNNING, test.arg("--").args(filters))
 }
 
 fn page_check(sh: &Shell, plan: &Plan) -> Result<()> {
