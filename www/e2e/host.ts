@@ -38,7 +38,7 @@ export class Host {
    * The compressed files by their digests. Each is compressed once, so that a measurement does not
    * wait for that.
    */
-  readonly #compressed = new Map<string, Buffer>();
+  static readonly #compressed = new Map<string, Buffer>();
   #onHalfOfCore: ((response: ServerResponse, rest: Buffer) => void) | undefined;
 
   private constructor(readonly base: string) {
@@ -119,8 +119,8 @@ export class Host {
 
   #compress(content: Buffer): Buffer {
     const key = createHash('sha1').update(content).digest('hex');
-    const compressed = this.#compressed.get(key) ?? gzipSync(content);
-    this.#compressed.set(key, compressed);
+    const compressed = Host.#compressed.get(key) ?? gzipSync(content);
+    Host.#compressed.set(key, compressed);
     return compressed;
   }
 

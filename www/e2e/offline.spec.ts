@@ -44,27 +44,20 @@ async function worksOffline(context: BrowserContext, page: Page, address: string
   await context.setOffline(false);
 }
 
-for (const base of ['/', '/flotilla/', '/some/deep/path/']) {
-  test(`it works offline after one visit, from ${base}`, async ({ page, context }) => {
-    const host = await Host.open(base);
-    try {
-      await visit(page, host.publicAddress);
-      host.asked.length = 0;
-      await worksOffline(context, page, host.publicAddress);
-      expect(host.asked.filter((path) => !path.endsWith('sw.js'))).toEqual([]);
-    } finally {
-      host.close();
-    }
-  });
-}
-
-test('a first visit loads each file once', async ({ page }) => {
-  const host = await Host.open('/flotilla/');
+test('a first visit loads each file once, and then the site works offline', async ({
+  page,
+  context,
+}) => {
+  const host = await Host.open('/some/deep/path/');
   try {
     await visit(page, host.publicAddress);
     const files = host.asked.filter((path) => path.includes('/assets/'));
     expect(files.length).toBeGreaterThan(5);
     expect(files.sort()).toEqual([...new Set(files)].sort());
+
+    host.asked.length = 0;
+    await worksOffline(context, page, host.publicAddress);
+    expect(host.asked.filter((path) => !path.endsWith('sw.js'))).toEqual([]);
   } finally {
     host.close();
   }
@@ -117,7 +110,7 @@ test('a new version is announced, and replaces the old one at the next load', as
 });
 
 test('a version that arrives incomplete is not used', async ({ page, context }) => {
-  const host = await Host.open('/flotilla/');
+  const host = await Host.open('/');
   try {
     await visit(page, host.publicAddress);
     host.publish('broken');

@@ -7,6 +7,8 @@ import { isAt, type Moment } from './moment';
 
 declare const flotilla: { scenario?: { actions: unknown[] }; undo: () => Promise<void> };
 
+alone.use({ reducedMotion: 'reduce' });
+
 const draft = (page: Page) => page.getByRole('textbox', { name: 'Scenario' });
 
 for (const release of ['0.5.0', '0.6.0', '0.7.0']) {
@@ -41,15 +43,16 @@ for (const release of ['0.5.0', '0.6.0', '0.7.0']) {
       await isAt(page, moment);
     });
 
-    for (const run of recent as { name: string; moment: Moment }[]) {
-      alone(`Home opens the saved run "${run.name}"`, async ({ page }) => {
-        await open(page);
+    if (recent.length === 0) return;
+    alone('Home opens each saved run', async ({ page }) => {
+      await open(page);
+      for (const run of recent as { name: string; moment: Moment }[]) {
         await openHome(page);
         await page.getByRole('region', { name: 'Your recent runs' }).getByText(run.name).click();
         await expect(title(page)).toHaveText(run.name);
         await isAt(page, run.moment);
-      });
-    }
+      }
+    });
   });
 }
 
