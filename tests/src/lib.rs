@@ -3,7 +3,7 @@
 use flotilla_core::check::internal::Check;
 use flotilla_core::check::{self, Checker};
 use flotilla_core::sim::internal::{Scenario, Timeline};
-use flotilla_core::sim::observed_expectations;
+use flotilla_core::sim::{World, observed_expectations};
 use flotilla_core::view::internal::explain;
 use flotilla_core::view::{Explanation, Weight, record};
 use std::fmt::Write;
@@ -120,6 +120,18 @@ pub struct Run {
     pub failures: Vec<String>,
 }
 
+/// Lists the unmet expectations and the unexpected failed checks at the end of a run.
+#[must_use]
+pub fn failures(world: &World, checker: &Checker) -> Vec<String> {
+    let unmet = check::expectations(world, checker).into_iter();
+    let unmet = unmet.filter(|expectation| !expectation.met);
+    let unmet = unmet
+        .map(|expectation| format!("expected {}, found {}", expectation.what, expectation.found));
+    let broken = check::internal::unexpected(world, checker).into_iter();
+    let broken = broken.map(|rule| format!("broken: {}", rule.name()));
+    unmet.chain(broken).collect()
+}
+
 impl Run {
     /// Runs a scenario and passes each explained event to `watch`.
     #[must_use]
@@ -154,17 +166,10 @@ impl Run {
             }
         }
 
-        let unmet = check::expectations(world, checker).into_iter();
-        let unmet = unmet.filter(|expectation| !expectation.met);
-        let unmet = unmet.map(|expectation| {
-            format!("expected {}, found {}", expectation.what, expectation.found)
-        });
-        let broken = check::internal::unexpected(world, checker).into_iter();
-        let broken = broken.map(|rule| format!("broken: {}", rule.name()));
         Run {
             record: text,
             fingerprint: format!("{:016x}", world.fingerprint()),
-            failures: unmet.chain(broken).collect(),
+            failures: failures(world, checker),
         }
     }
 }

@@ -1,14 +1,15 @@
 //! The scenario files in `tests/released` run as they did, and checkpoints keep their bytes.
 //! `golden.rs` opens the links of 0.1.0.
 
+use flotilla_core::check::Checker;
 use flotilla_core::replica::internal::Effects;
 use flotilla_core::replica::internal::recording::{Record, Timed};
 use flotilla_core::replica::recording::{RecordedScripts, decode, frame_at, header};
-use flotilla_core::sim::internal::Scenario;
-use flotilla_core::sim::{Expect, SimDisk};
+use flotilla_core::sim::internal::{Observer, Scenario};
+use flotilla_core::sim::{Expect, SimDisk, World};
 use flotilla_core::types::Instant;
 use flotilla_core::view::Session;
-use flotilla_tests::Run;
+use flotilla_tests::failures;
 use std::fs;
 
 fn path(name: &str) -> String {
@@ -41,9 +42,21 @@ fn every_scenario_does_what_it_expects_and_has_the_same_fingerprint() {
         let scenario =
             Scenario::parse(&read(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
         assert_ne!(scenario.expect, Expect::default(), "{name} expects nothing");
-        let run = Run::of(scenario, |_| {});
-        assert!(run.failures.is_empty(), "{name}: {:#?}", run.failures);
-        assert_eq!(run.fingerprint, fingerprint, "{name}");
+        let end = scenario.end;
+        let mut world = World::of(scenario.into());
+        let mut checker = Checker::default();
+
+        while world.next_time().is_some_and(|time| time <= end) {
+            let step = world.take_step().expect("it is due");
+            checker.observe(&world, &step);
+        }
+
+        assert_eq!(failures(&world, &checker), [""; 0], "{name}");
+        assert_eq!(
+            format!("{:016x}", world.fingerprint()),
+            fingerprint,
+            "{name}"
+        );
     }
 }
 
