@@ -131,6 +131,9 @@ Benchmark:
     --turns N       Loop iterations in each slow script [default: 10000000]
     --kill          Kill the leader halfway through each run
     --program PATH  Benchmark another server binary
+  bench memory    Compare the memory per key with Valkey, for strings and small collections
+    --keys N        Number of keys [default: 400000]
+    --program PATH  Benchmark another server binary
   bench types     Compare with Redis on large hashes, lists, sets, sorted sets and streams
     --members N     Collection size [default: both 100000 and 1000000]
   bench trace FILE
@@ -201,7 +204,7 @@ fn run() -> Result<()> {
                 build_server()?;
                 return delegate("flotilla-bench", "release", Some(benchmark), args);
             }
-            Some(benchmark) if benchmark == "catch-up" || benchmark == "overload" => {
+            Some(benchmark) if ["catch-up", "memory", "overload"].contains(&&*benchmark) => {
                 require(&[&C_COMPILER])?;
                 build_server()?;
                 return delegate("flotilla-bench", "release", Some(benchmark), args);

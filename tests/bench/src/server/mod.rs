@@ -7,6 +7,7 @@
 pub mod catch_up;
 mod disk;
 mod etcd;
+pub mod memory;
 pub mod overload;
 mod pairs;
 mod process;
