@@ -1,40 +1,49 @@
 //! The values with many members: hashes, lists, sets, sorted sets and streams.
 //!
-//! Each is a [tree](tree) of [`Item`]s, so finding, adding or removing one by its name or its rank
-//! takes logarithmic time, also while a snapshot or a transaction has a clone. No result depends on
-//! the shape of a tree, which differs between servers. An item's *rank* is its position, from 0.
-//! What Redis's commands mean is not known here.
+//! A small collection is [packed] into one allocation. A larger one, and every stream, is stored in
+//! [trees] of [`Item`]s, so finding, adding or removing one by its name or its rank takes
+//! logarithmic time, also while a snapshot or a transaction has a clone. No result depends on the
+//! form or on the shape of a tree, which differ between servers. An item's *rank* is its position,
+//! from 0. What Redis's commands mean is not known here.
 //!
-//! Small hashes and sets keep the order of Redis's compact [encodings](encoding) instead. As in
-//! Redis, they are searched linearly.
+//! Small hashes and sets keep the order of Redis's compact [encodings](encoding). As in Redis, they
+//! are searched linearly.
 
 mod encoding;
+#[cfg(test)]
+mod form_tests;
 mod groups;
 mod item;
 mod packed;
 mod records;
+#[cfg_attr(all(clippy, not(test)), deprecated = "working code uses `ItemRef`")]
+#[allow(deprecated)]
+mod released;
+mod size;
 #[cfg(test)]
 mod tests;
 mod tree;
+mod trees;
 
 pub use encoding::{Encoding, MAX_LISTPACK_MEMBERS};
 pub use groups::{Consumer, ConsumerId, Group, GroupMut, Pending};
 pub use item::{Item, ItemRef, StreamId};
+pub(crate) use size::DENSE_ITEM_BYTES;
 pub(crate) use tree::Leaves;
 
 use bytes::Bytes;
 use core::hash::{Hash, Hasher};
 use core::ops::Range;
+use encoding::rank_in_intset;
 use flotilla_types::internal::StableHash;
 use item::score_order;
-use packed::Slot;
+use packed::{Leaf, Packed, Slot, partition_point};
 use serde::{Deserialize, Serialize};
-use tree::Tree;
+use trees::{NO_TREES, Trees, search_sorted};
 
-/// The bytes that an empty collection counts, and the overhead of each item in a tree. They decide
-/// what is evicted, so they change only with the cluster's level.
-const EMPTY_BYTES: u64 = 192;
-const ITEM_BYTES: u64 = 56;
+/// A collection that shrinks to this many items is packed again. It is far below the limit, so that
+/// a queue seldom changes its form.
+const REPACKED_ITEMS: usize = packed::MAX_ITEMS / 4;
 
 /// The most items of a collection that is freed at once, and not in steps.
 const FREED_AT_ONCE: usize = 256;
@@ -62,34 +71,42 @@ impl Kind {
         }
     }
 
-    /// Returns the bytes that `items` items count towards the capacity, if their names and values
-    /// total `bytes`.
-    #[must_use]
-    pub fn size(self, items: usize, bytes: u64) -> u64 {
-        let trees = if self == Kind::SortedSet { 2 } else { 1 };
-        bytes + items as u64 * trees * ITEM_BYTES
+    /// Tells whether items are found by their position or id, and not by the hash of their name.
+    fn is_sequence(self) -> bool {
+        matches!(self, Kind::List | Kind::Stream)
+    }
+
+    /// Returns the number by which an item of this name is sorted.
+    #[inline]
+    fn order(self, name: &[u8]) -> u64 {
+        match self {
+            Kind::Stream => StreamId::named(name).milliseconds,
+            // The hash is also a scan's cursor, so it has 52 bits, which JavaScript can hold.
+            _ => StableHash::default().bytes(name).finish() >> 12,
+        }
     }
 }
 
-/// A hash, list, set, sorted set or stream. Cloning is cheap.
+/// A hash, list, set, sorted set or stream. Cloning copies at most a few kilobytes.
 ///
-/// Lists and streams pack their items. A method that returns `&Item` keeps an unpacked copy of
-/// them, so use those that return [`ItemRef`] for these two kinds.
+/// Items may be packed. A method that returns `&Item` keeps an unpacked copy of them, so prefer
+/// those that return [`ItemRef`].
 #[derive(Clone, Debug)]
 pub struct Collection {
     kind: Kind,
     encoding: Encoding,
-    /// The items: a list's in list order, a stream's by id, and the others' by the hash of the
-    /// name, unless the encoding gives them another order.
-    items: Tree,
-    /// The members of a sorted set again, by score; or the [records] of a stream, which hold its
-    /// consumer groups and counters.
-    second: Tree,
-    last_id: StreamId,
-    /// The bytes of all names and values, plus the whole size of the records.
-    bytes: u64,
+    /// Whether it counts the smaller [size].
+    is_dense: bool,
+    form: Form,
     /// Counts the changes that the running command has made. Between commands it is 0.
     pub(crate) changes: u64,
+}
+
+/// How this server stores a collection.
+#[derive(Clone, Debug)]
+enum Form {
+    Packed(Packed),
+    Trees(Box<Trees>),
 }
 
 /// Stands for a key that is absent.
@@ -101,10 +118,8 @@ impl Collection {
         Collection {
             kind,
             encoding: Encoding::General,
-            items: Tree::new(),
-            second: Tree::new(),
-            last_id: StreamId::MIN,
-            bytes: 0,
+            is_dense: false,
+            form: Form::Packed(Packed::new(kind)),
             changes: 0,
         }
     }
@@ -116,7 +131,10 @@ impl Collection {
 
     #[must_use]
     pub fn len(&self) -> usize {
-        self.items.len()
+        match &self.form {
+            Form::Packed(packed) => packed.len(),
+            Form::Trees(trees) => trees.items.len(),
+        }
     }
 
     #[must_use]
@@ -127,55 +145,82 @@ impl Collection {
     /// Tells whether a key with this collection exists. Only a stream stays when it is empty.
     #[must_use]
     pub fn exists(&self) -> bool {
-        !self.is_empty() || self.last_id != StreamId::MIN || self.second.len() > 0
+        !self.is_empty() || self.last_id() != StreamId::MIN || self.trees().second.len() > 0
     }
 
-    /// Returns the bytes that the collection counts towards the capacity.
-    #[must_use]
-    pub fn size(&self) -> u64 {
-        EMPTY_BYTES + self.kind.size(self.len(), self.bytes)
+    /// Returns the bytes of all names and values, plus the whole size of the records.
+    fn bytes(&self) -> u64 {
+        match &self.form {
+            Form::Packed(packed) => packed.data_bytes() as u64,
+            Form::Trees(trees) => trees.bytes,
+        }
     }
 
     /// Returns the highest id that a stream has ever had.
     #[must_use]
     pub fn last_id(&self) -> StreamId {
-        self.last_id
+        self.trees().last_id
     }
 
-    fn ranked(&self) -> &Tree {
-        match self.kind {
-            Kind::SortedSet => &self.second,
-            _ => &self.items,
+    /// Returns the trees, which are empty while the collection is packed.
+    fn trees(&self) -> &Trees {
+        match &self.form {
+            Form::Packed(_) => &NO_TREES,
+            Form::Trees(trees) => trees,
+        }
+    }
+
+    /// Moves the items into trees, for a change that the packed form can't hold. The collection is
+    /// then no longer dense.
+    #[inline]
+    fn unpack(&mut self) {
+        if let Form::Packed(packed) = &self.form {
+            self.form = Form::Trees(Trees::of(self.kind, packed.read_all()).into());
+            self.is_dense = false;
+        }
+    }
+
+    /// [Unpacks](Collection::unpack) the collection, and returns its trees.
+    fn trees_mut(&mut self) -> &mut Trees {
+        self.unpack();
+        match &mut self.form {
+            Form::Trees(trees) => trees,
+            Form::Packed(_) => unreachable!("it was just unpacked"),
+        }
+    }
+
+    /// Packs the collection if it is small, and returns whether it is.
+    fn pack(&mut self) -> bool {
+        if self.kind == Kind::Stream || self.len() > packed::MAX_ITEMS {
+            return false;
+        }
+        if matches!(self.form, Form::Trees(_)) {
+            let items = Vec::from_iter(self.read_all());
+            let Some(packed) = Packed::of(items.iter().copied(), self.kind) else {
+                return false;
+            };
+            self.form = Form::Packed(packed);
+        }
+        true
+    }
+
+    /// Finds the leaf that has this rank, and the rank of its first item.
+    fn leaf(&self, rank: usize) -> (Leaf<'_>, usize) {
+        match &self.form {
+            Form::Packed(packed) => (Leaf::Packed(packed), 0),
+            Form::Trees(trees) => trees.ranked(self.kind).leaf(rank),
         }
     }
 
     /// Iterates over the items with these ranks. Ranks count from 0. Hashes and sets have an order,
     /// too, which is the same on all servers.
     #[must_use]
-    pub fn items(
-        &self,
-        ranks: Range<usize>,
-    ) -> impl DoubleEndedIterator<Item = &Item> + ExactSizeIterator {
-        self.ranked().items(ranks)
-    }
-
-    #[must_use]
-    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Item> + ExactSizeIterator {
-        self.items(0..self.len())
-    }
-
-    #[must_use]
-    pub fn get(&self, rank: usize) -> Option<&Item> {
-        self.ranked().slot(rank).map(Slot::item)
-    }
-
-    /// Like [`Collection::items`], but without unpacking lists and streams.
-    #[must_use]
     pub fn read(
         &self,
         ranks: Range<usize>,
     ) -> impl DoubleEndedIterator<Item = ItemRef<'_>> + ExactSizeIterator {
-        self.ranked().slots(ranks).map(Slot::read)
+        let ranks = ranks.start..ranks.end.min(self.len());
+        packed::slots(ranks, |rank| self.leaf(rank)).map(Slot::read)
     }
 
     #[must_use]
@@ -185,52 +230,59 @@ impl Collection {
 
     #[must_use]
     pub fn read_at(&self, rank: usize) -> Option<ItemRef<'_>> {
-        self.ranked().slot(rank).map(Slot::read)
+        let (leaf, first) = self.leaf(rank);
+        leaf.slot(rank - first).map(Slot::read)
     }
 
     /// Looks up an entry of a stream.
     #[must_use]
     pub fn read_entry(&self, id: StreamId) -> Option<ItemRef<'_>> {
-        let (_, slot) = search_sorted(&self.items, id.milliseconds, &id.name());
+        let (_, slot) = search_sorted(&self.trees().items, id.milliseconds, &id.name());
         slot.map(Slot::read)
-    }
-
-    /// Returns the number by which an item of this name is sorted in `items`.
-    fn order(&self, name: &[u8]) -> u64 {
-        match self.kind {
-            Kind::Stream => StreamId::named(name).milliseconds,
-            // The hash is also a scan's cursor, so it has 52 bits, which JavaScript can hold.
-            _ => StableHash::default().bytes(name).finish() >> 12,
-        }
     }
 
     /// Looks up an item by name. It does not work for lists.
     #[must_use]
-    pub fn find(&self, name: &[u8]) -> Option<&Item> {
-        let (_, slot) = self.locate(self.order(name), name);
-        slot.map(Slot::item)
+    pub fn read_named(&self, name: &[u8]) -> Option<ItemRef<'_>> {
+        self.position(name).map(|(_, item)| item)
+    }
+
+    /// Looks up an item by name, with its position among the packed items or in [`Trees::items`].
+    fn position(&self, name: &[u8]) -> Option<(usize, ItemRef<'_>)> {
+        let order = self.kind.order(name);
+        match &self.form {
+            Form::Packed(packed) => packed.find(order, name),
+            Form::Trees(trees) => {
+                let (at, slot) = self.locate(trees, order, name);
+                Some((at, slot?.read()))
+            }
+        }
     }
 
     /// Returns the rank of a member of a sorted set.
     #[must_use]
     pub fn rank(&self, name: &[u8]) -> Option<usize> {
-        let order = score_order(self.find(name)?.score());
-        let (rank, _) = search_sorted(&self.second, order, name);
-        Some(rank)
+        let (at, member) = self.position(name)?;
+        Some(match &self.form {
+            Form::Packed(_) => at,
+            Form::Trees(trees) => search_sorted(&trees.second, score_order(member.score()), name).0,
+        })
     }
 
     /// Returns how many members have a lower score, or with `or_equal` no higher one.
     #[must_use]
     pub fn below_score(&self, score: f64, or_equal: bool) -> usize {
-        // The closure says whether a member with exactly this score counts as below it.
-        let (rank, _) = self.second.search(score_order(score), &|_| or_equal);
-        rank
+        // The closures say whether a member with exactly this score counts as below it.
+        match &self.form {
+            Form::Packed(packed) => packed.count_below(score_order(score), &|_| or_equal),
+            Form::Trees(trees) => trees.second.search(score_order(score), &|_| or_equal).0,
+        }
     }
 
     /// Returns how many entries have a lower id.
     #[must_use]
     pub fn below_id(&self, id: StreamId) -> usize {
-        let (rank, _) = search_sorted(&self.items, id.milliseconds, &id.name());
+        let (rank, _) = search_sorted(&self.trees().items, id.milliseconds, &id.name());
         rank
     }
 
@@ -240,51 +292,97 @@ impl Collection {
         id.next().map_or(self.len(), |next| self.below_id(next))
     }
 
-    /// Returns the items from this [cursor](Item::cursor) on. An item keeps its cursor, and several
-    /// may have the same one.
-    pub fn scan(&self, cursor: u64) -> impl Iterator<Item = &Item> {
+    /// Returns the items from this [cursor](ItemRef::cursor) on. An item keeps its cursor, and
+    /// several may have the same one.
+    pub fn read_from(&self, cursor: u64) -> impl Iterator<Item = ItemRef<'_>> {
+        let items = &self.trees().items;
         let mut reordered = Vec::new();
-        let mut first = self.len();
-        if self.has_compact_order() {
-            reordered = self.sorted_by_hash();
+        let mut first = items.len();
+        if self.has_compact_order() || matches!(self.form, Form::Packed(_)) {
+            reordered = self.in_general_order();
             reordered.retain(|item| item.cursor() >= cursor);
         } else {
             // The closure says which items with exactly this cursor to skip: none.
-            (first, _) = self.items.search(cursor, &|_| false);
+            (first, _) = items.search(cursor, &|_| false);
         }
-        reordered
-            .into_iter()
-            .chain(self.items.items(first..self.len()))
+        let in_order = items.slots(first..items.len()).map(Slot::read);
+        reordered.into_iter().chain(in_order)
     }
 
     /// Sets a field of a hash, or with an empty value adds to a set. Returns whether the name is
     /// new.
     pub fn put(&mut self, name: &[u8], value: &[u8]) -> bool {
-        let item = Item::new(self.order(name), name, value);
-        let (mut rank, existing) = self.locate(item.order, name);
+        let order = self.kind.order(name);
+        let item = ItemRef { name, value, order };
+        let is_new = self
+            .put_packed(item)
+            .unwrap_or_else(|| self.put_in_trees(item));
+        if is_new || self.kind != Kind::Set {
+            self.changes += 1;
+            self.widen_encoding(name, value);
+        }
+        is_new
+    }
+
+    /// Stores an item in the packed form, and returns whether it is new. Returns `None` if the
+    /// collection is not packed, or has no room.
+    fn put_packed(&mut self, item: ItemRef<'_>) -> Option<bool> {
+        let packed = match &mut self.form {
+            Form::Packed(packed) if !self.kind.is_sequence() => packed,
+            _ => return None,
+        };
+        let former = packed.find(item.order, item.name).map(|(rank, _)| rank);
+        if former.is_some() && self.kind == Kind::Set {
+            return Some(false);
+        }
+        if !packed.has_room(item, former) {
+            return None;
+        }
+
+        let rank = match (former, self.encoding) {
+            _ if self.kind == Kind::SortedSet => {
+                // The member's former score may be among the lower ones.
+                let lower =
+                    packed.count_below(score_order(item.score()), &|other| other.name < item.name);
+                lower - usize::from(former.is_some_and(|former| former < lower))
+            }
+            (Some(rank), _) => rank,
+            (None, Encoding::General) => partition_point(packed.len(), |rank| {
+                let other = packed.read(rank).name;
+                (self.kind.order(other), other) < (item.order, item.name)
+            }),
+            (None, Encoding::Listpack) => packed.len(),
+            (None, Encoding::Intset) => {
+                rank_in_intset(item.name, packed.len(), |rank| Some(packed.read(rank)))
+            }
+        };
+
+        match former {
+            Some(former) if former == rank => packed.replace(rank, item),
+            Some(former) => {
+                packed.remove(former);
+                packed.insert(rank, item);
+            }
+            None => packed.insert(rank, item),
+        }
+        Some(former.is_none())
+    }
+
+    /// Stores an item in the general form, and returns whether it is new.
+    fn put_in_trees(&mut self, item: ItemRef<'_>) -> bool {
+        let kind = self.kind;
+        self.unpack();
+        let (mut at, existing) = self.locate(self.trees(), item.order, item.name);
         let is_new = existing.is_none();
-        let scored = (self.kind == Kind::SortedSet).then(|| item.by_score());
-        if !is_new && self.kind == Kind::Set {
-            return false;
-        }
-        if self.encoding == Encoding::Intset {
-            rank = self.rank_in_intset(name).unwrap_or(rank);
-        }
 
-        self.bytes += item.len();
-        self.changes += 1;
         if is_new {
-            self.insert_item(rank, item);
-        } else {
-            let former = self.items.replace(rank, item);
-            self.forget(&former);
+            if self.encoding == Encoding::Intset {
+                at = rank_in_intset(item.name, self.len(), |rank| self.read_at(rank));
+            }
+            self.trees_mut().insert(kind, at, item.to_item());
+        } else if kind != Kind::Set {
+            self.trees_mut().replace(kind, at, item.to_item());
         }
-        if let Some(item) = scored {
-            let (rank, _) = search_sorted(&self.second, item.order, name);
-            self.second.insert(rank, item);
-        }
-
-        self.widen_encoding(name, value);
         is_new
     }
 
@@ -296,58 +394,61 @@ impl Collection {
     /// Appends to a stream. `id` must be above the [last one](Collection::last_id).
     pub fn put_entry(&mut self, id: StreamId, fields: &[Bytes]) {
         let value = postcard::to_stdvec(fields).expect("bytes can be encoded");
-        self.last_id = id;
+        self.set_last_id(id);
         self.put(&id.name(), &value);
     }
 
     /// Adds to a list.
     pub fn insert(&mut self, rank: usize, element: &[u8]) {
         // A list is not sorted, so all its items have the sort key 0.
-        self.insert_item(rank, Item::new(0, element, &[]));
-        self.bytes += element.len() as u64;
+        let item = ItemRef {
+            name: element,
+            value: &[],
+            order: 0,
+        };
+        let kind = self.kind;
+        match &mut self.form {
+            Form::Packed(packed) if kind == Kind::List && packed.has_room(item, None) => {
+                packed.insert(rank, item);
+            }
+            _ => self.trees_mut().insert(kind, rank, item.to_item()),
+        }
         self.changes += 1;
-    }
-
-    fn insert_item(&mut self, rank: usize, item: Item) {
-        let packed = matches!(self.kind, Kind::List | Kind::Stream).then_some(self.kind);
-        self.items.insert_and_pack(rank, item, packed);
     }
 
     /// Removes an item by name, and returns whether it was there. It does not work for lists.
     pub fn remove(&mut self, name: &[u8]) -> bool {
-        let (rank, Some(_)) = self.locate(self.order(name), name) else {
+        let Some((at, _)) = self.position(name) else {
             return false;
         };
-        self.remove_from_items(rank);
+        self.remove_position(at);
         true
     }
 
     /// Removes the item with this rank, if there is one.
     pub fn remove_at(&mut self, rank: usize) {
-        match self.kind {
-            _ if rank >= self.len() => {}
-            Kind::SortedSet => {
-                let item = self.get(rank).cloned();
-                item.map(|item| self.remove(item.name()));
+        if self.kind == Kind::SortedSet && matches!(self.form, Form::Trees(_)) {
+            let member = self.read_at(rank);
+            if let Some((at, _)) = member.and_then(|member| self.position(member.name)) {
+                self.remove_position(at);
             }
-            _ => self.remove_from_items(rank),
+        } else if rank < self.len() {
+            self.remove_position(rank);
         }
     }
 
-    fn remove_from_items(&mut self, rank: usize) {
-        let removed = self.items.remove(rank);
-        self.forget(&removed);
+    /// Removes the item at this [position](Collection::position).
+    fn remove_position(&mut self, at: usize) {
+        match &mut self.form {
+            Form::Packed(packed) => packed.remove(at),
+            Form::Trees(trees) => {
+                trees.remove(self.kind, at);
+                if trees.items.len() == REPACKED_ITEMS {
+                    self.pack();
+                }
+            }
+        }
         self.changes += 1;
-    }
-
-    /// Updates the size and the index by score after an item was removed from `items`.
-    fn forget(&mut self, removed: &Item) {
-        self.bytes -= removed.len();
-        if self.kind == Kind::SortedSet {
-            let (rank, _) =
-                search_sorted(&self.second, score_order(removed.score()), removed.name());
-            self.second.remove(rank);
-        }
     }
 
     /// Lets WATCH notice a command that has changed nothing.
@@ -358,14 +459,24 @@ impl Collection {
     /// Hands a large collection to `garbage`, which frees it in steps.
     pub(crate) fn discard(&self, garbage: &mut Leaves) {
         if self.rows() > FREED_AT_ONCE {
-            garbage.add(&self.items);
-            garbage.add(&self.second);
+            garbage.add(&self.trees().items);
+            garbage.add(&self.trees().second);
+        }
+    }
+
+    /// Lists the items in the order of a snapshot, which is that of [`Trees::items`]. Returns `None`
+    /// unless the collection is packed.
+    pub(crate) fn packed_rows(&self) -> Option<Vec<ItemRef<'_>>> {
+        match &self.form {
+            Form::Packed(_) if self.kind == Kind::SortedSet => Some(self.in_general_order()),
+            Form::Packed(packed) => Some(packed.read_all().collect()),
+            Form::Trees(_) => None,
         }
     }
 
     /// Returns the leaves of both trees, for a snapshot.
     pub(crate) fn leaves(&self) -> [Leaves; 2] {
-        [&self.items, &self.second].map(|tree| {
+        [&self.trees().items, &self.trees().second].map(|tree| {
             let mut leaves = Leaves::default();
             leaves.add(tree);
             leaves
@@ -375,13 +486,11 @@ impl Collection {
     /// Creates an empty collection to restore into. Returns `None` if `last_id` doesn't fit the
     /// kind.
     pub(crate) fn restored(kind: Kind, last_id: StreamId) -> Option<Collection> {
-        if kind != Kind::Stream && last_id != StreamId::MIN {
-            return None;
+        let mut collection = Collection::new(kind);
+        if kind == Kind::Stream {
+            collection.set_last_id(last_id);
         }
-        Some(Collection {
-            last_id,
-            ..Collection::new(kind)
-        })
+        (collection.last_id() == last_id).then_some(collection)
     }
 
     /// Adds an item of a snapshot; false if it is impossible.
@@ -393,31 +502,25 @@ impl Collection {
                 .try_into()
                 .is_ok_and(|score| !f64::from_le_bytes(score).is_nan()),
             // An entry's name is its id, in 16 bytes.
-            Kind::Stream => name.len() == 16 && StreamId::named(name) <= self.last_id,
+            Kind::Stream => name.len() == 16 && StreamId::named(name) <= self.last_id(),
         };
         let before = self.len();
-        let encoding = self.encoding;
+        let marks = (self.encoding, self.is_dense);
         match self.kind {
             _ if !is_valid => {}
             Kind::List => self.insert(before, name),
             _ => drop(self.put(name, value)),
         }
         self.changes = 0;
-        self.len() > before && self.encoding == encoding
+        self.len() > before && (self.encoding, self.is_dense) == marks
     }
-}
-
-/// Returns the rank that an item has or would have in a sorted tree, and the item if it is there.
-fn search_sorted<'a>(tree: &'a Tree, order: u64, name: &[u8]) -> (usize, Option<Slot<'a>>) {
-    let (rank, item) = tree.search(order, &|item| item.name() < name);
-    let is_match = |slot: &Slot<'_>| slot.read().order == order && slot.read().name == name;
-    (rank, item.filter(is_match))
 }
 
 impl PartialEq for Collection {
     fn eq(&self, other: &Collection) -> bool {
-        (self.kind, self.last_id) == (other.kind, other.last_id)
+        (self.kind, self.last_id()) == (other.kind, other.last_id())
             && self.encoding == other.encoding
+            && self.is_dense == other.is_dense
             && self.read_all().eq(other.read_all())
             && self.records(0).eq(other.records(0))
     }
@@ -429,9 +532,12 @@ impl Eq for Collection {}
 impl Hash for Collection {
     fn hash<H: Hasher>(&self, state: &mut H) {
         state.write(self.kind.name().as_bytes());
-        state.write(&self.last_id.name());
+        state.write(&self.last_id().name());
         if self.encoding.is_compact() {
             state.write_u8(self.encoding as u8);
+        }
+        if self.is_dense {
+            state.write(b"dense");
         }
         for item in self.read_all() {
             state.write_u64(item.name().len() as u64);

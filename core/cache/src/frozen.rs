@@ -9,6 +9,7 @@
 //! in those matters to clients only once it changes the result of a log entry, and servers compare
 //! a separate digest of those results.
 
+use super::collection::DENSE_ITEM_BYTES;
 use super::command::{EntryId, SessionId};
 use super::scripts::{Rank, Scripts};
 use super::session::Sessions;
@@ -94,7 +95,7 @@ impl FrozenContents {
         cache.bytes() + ROW_WORK * cache.len() as u64
     }
 
-    /// Returns the work done so far: the bytes read, plus 64 for each row.
+    /// Returns the work done so far: the bytes read, plus up to 64 for each row.
     #[must_use]
     pub fn work(&self) -> u64 {
         self.rows.work
@@ -131,6 +132,9 @@ impl FrozenContents {
                 if collection.encoding().is_compact() {
                     self.rows.add(b'e', &[collection.encoding() as u64], &[]);
                 }
+                if collection.is_dense() {
+                    self.rows.add(b'd', &[], &[]);
+                }
                 return Cursor::Items(id, 0);
             }
             if self.rows.work >= until {
@@ -148,6 +152,11 @@ impl FrozenContents {
                 return Cursor::Items(id, rank);
             }
             self.rows.add(b'i', &[], &[item.name(), item.value()]);
+            if collection.is_dense() {
+                // A server paces its reading on the premise that the work doesn't exceed the
+                // counted memory. Otherwise, heavy writes would make it give up every round.
+                self.rows.work -= ROW_WORK - DENSE_ITEM_BYTES;
+            }
         }
         let first = first.max(collection.len());
         for (record, rank) in collection.records(first - collection.len()).zip(first..) {

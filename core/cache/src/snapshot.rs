@@ -125,6 +125,8 @@ enum Row<'a, E = Box<Eviction>, K = Kept, N = u64> {
     },
     /// The encoding of a compact collection, from level 7 on. It precedes the items.
     Encoding(Encoding),
+    /// The mark of a dense collection, from level 8 on. It precedes the items.
+    Dense,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -203,7 +205,7 @@ impl SnapshotWriter {
     }
 
     /// Returns the next piece, of `max_bytes` unless it is the last one; `None` after that. Encodes
-    /// at most one row beyond its end.
+    /// at most one row or one small collection beyond its end.
     pub fn next_piece(&mut self, max_bytes: usize) -> Option<Bytes> {
         let max_bytes = max_bytes.max(1);
         if self.encoded.len() < max_bytes {
@@ -286,10 +288,7 @@ impl SnapshotWriter {
                     encode(&row, &mut self.rest);
 
                     if let Some(collection) = cached.collection() {
-                        if collection.encoding().is_compact() {
-                            encode(&Row::Encoding(collection.encoding()), &mut self.rest);
-                        }
-                        self.items = ItemWriter::new(collection);
+                        self.items = ItemWriter::begin(collection, &mut self.rest);
                         next = NextRow::Items(entry);
                         break;
                     }
@@ -509,6 +508,7 @@ impl SnapshotReader {
             | Row::KeyIn { .. }
             | Row::Collection { .. }
             | Row::Encoding(_)
+            | Row::Dense
             | Row::Item { .. }
             | Row::Record { .. } => Stage::Key,
             Row::Commands { .. } => Stage::Commands,
@@ -530,7 +530,7 @@ impl SnapshotReader {
         let is_expected = self.open.is_some()
             == matches!(
                 row,
-                Row::Encoding(_) | Row::Item { .. } | Row::Record { .. }
+                Row::Encoding(_) | Row::Dense | Row::Item { .. } | Row::Record { .. }
             );
         let is_in_order = stage > self.stage || is_valid_repeat;
         if !rest.is_empty() || !has_head || !is_expected || !is_in_order {
@@ -619,6 +619,11 @@ impl SnapshotReader {
                 let open = self.open.as_mut();
                 state.level >= Level::SEVEN
                     && open.is_some_and(|open| open.collection.restore_encoding(encoding))
+            }
+            Row::Dense => {
+                let open = self.open.as_mut();
+                state.level >= Level::EIGHT
+                    && open.is_some_and(|open| open.collection.restore_dense())
             }
             Row::Item { name, value } => {
                 let open = self.open.as_mut();

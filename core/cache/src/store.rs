@@ -250,7 +250,7 @@ pub(super) struct Store {
     counts: [KeyCount; DATABASES as usize],
     /// See [`Cache::memory_written`](super::Cache::memory_written).
     pub(super) written: u64,
-    /// The long strings whose copy `written` has counted since
+    /// The long strings and dense collections whose copy `written` has counted since
     /// [`Cache::expect_copies`](super::Cache::expect_copies).
     pub(super) patched: Set<EntryId>,
     /// See [`Cache::evicted_queues`](super::Cache::evicted_queues).

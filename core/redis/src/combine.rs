@@ -8,7 +8,7 @@ use crate::members::{FIND_WORK, reply, score};
 use crate::sets;
 use bytes::Bytes;
 use flotilla_cache::internal::Encoding;
-use flotilla_cache::{Collection, Item, Keyspace, Kind, Refusal};
+use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, Refusal};
 use flotilla_types::Level;
 
 #[derive(Clone, Copy, PartialEq)]
@@ -95,17 +95,21 @@ impl<'a> Sources<'a> {
         set
     }
 
-    fn find(&self, set: &'a Collection, member: &Item) -> Result<Option<&'a Item>, Refusal> {
+    fn find(
+        &self,
+        set: &'a Collection,
+        member: ItemRef<'_>,
+    ) -> Result<Option<ItemRef<'a>>, Refusal> {
         self.charge(member)?;
-        Ok(set.find(member.name()))
+        Ok(set.read_named(member.name()))
     }
 
-    fn charge(&self, member: &Item) -> Result<(), Refusal> {
+    fn charge(&self, member: ItemRef<'_>) -> Result<(), Refusal> {
         self.keyspace.count_bytes(member.name().len());
         self.keyspace.charge(FIND_WORK)
     }
 
-    fn put(&self, result: &mut Collection, member: &Item, score: f64) -> Result<(), Refusal> {
+    fn put(&self, result: &mut Collection, member: ItemRef<'_>, score: f64) -> Result<(), Refusal> {
         self.charge(member)?;
         match self.kind {
             Kind::Set => result.put(member.name(), &[]),
@@ -115,7 +119,7 @@ impl<'a> Sources<'a> {
     }
 
     /// Returns the combined score of a member of the first source, if all others have it too.
-    fn common(&self, member: &Item) -> Result<Option<f64>, Refusal> {
+    fn common(&self, member: ItemRef<'_>) -> Result<Option<f64>, Refusal> {
         let (_, first_weight) = self.weighted_sets[0];
         let mut score = or_zero(member.score() * first_weight);
         for (set, weight) in &self.weighted_sets[1..] {
@@ -160,9 +164,9 @@ impl<'a> Sources<'a> {
 
         let mut result = self.keyspace.new_collection(self.kind);
         for (set, weight) in &self.weighted_sets {
-            for member in set.iter() {
+            for member in set.read_all() {
                 let weighted = or_zero(member.score() * weight);
-                let previous = result.find(member.name()).map(Item::score);
+                let previous = result.read_named(member.name()).map(ItemRef::score);
                 let score =
                     previous.map_or(weighted, |previous| (self.aggregate)(previous, weighted));
                 self.put(&mut result, member, score)?;
@@ -174,7 +178,7 @@ impl<'a> Sources<'a> {
     fn intersection(mut self) -> Result<Collection, Refusal> {
         self.sort();
         let mut result = self.empty_like_first();
-        for member in self.first().iter() {
+        for member in self.first().read_all() {
             if let Some(score) = self.common(member)? {
                 self.put(&mut result, member, score)?;
             }
@@ -197,7 +201,7 @@ impl<'a> Sources<'a> {
         } else {
             self.keyspace.new_collection(self.kind)
         };
-        for member in self.first().iter() {
+        for member in self.first().read_all() {
             self.put(&mut result, member, member.score())?;
         }
 
@@ -208,7 +212,7 @@ impl<'a> Sources<'a> {
                 &result
             };
             // The clone is cheap, and lets the loop remove from `result` while it iterates.
-            for member in smaller.clone().iter() {
+            for member in smaller.clone().read_all() {
                 if self.find(set, member)?.is_some() {
                     result.remove(member.name());
                 }
@@ -224,7 +228,11 @@ impl<'a> Sources<'a> {
 
 /// Gives a result the most compact encoding that holds it, whatever its sources had.
 fn compacted(result: &Collection) -> Collection {
-    if result.kind() == Kind::Set && result.iter().all(|member| number(member.name()).is_some()) {
+    if result.kind() == Kind::Set
+        && result
+            .read_all()
+            .all(|member| number(member.name()).is_some())
+    {
         result.reencoded(Encoding::Intset)
     } else {
         result.reencoded(Encoding::Listpack)
@@ -274,7 +282,7 @@ pub(crate) fn sorted(keyspace: &Keyspace<'_>, args: &[Bytes], how: Combination) 
     let (sources, with_scores) = Sources::sorted(keyspace, args, how)?;
     reply(
         keyspace,
-        &mut sources.combine(how)?.iter(),
+        &mut sources.combine(how)?.read_all(),
         with_scores.then_some(score(keyspace)),
     )
 }
@@ -312,7 +320,7 @@ pub(crate) fn count_common(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) 
     let mut sources = sources?;
     let mut count = 0;
     sources.sort();
-    for member in sources.first().iter() {
+    for member in sources.first().read_all() {
         sources.charge(member)?;
         count += usize::from(sources.common(member)?.is_some());
         if limit > 0 && count as u64 == limit {

@@ -237,7 +237,7 @@ mod tests {
     fn an_evicted_list_counts_as_a_queue_unless_it_has_an_expiry() {
         let mut tester = evicting(Level::NEWEST, PolicyKind::Lru);
         tester.transact("RPUSH jobs 1;RPUSH page 1;EXPIRE page 9;SADD set 1");
-        tester.check("SETRANGE a 17300 x => 17301\nDBSIZE => 1");
+        tester.check("SETRANGE a 17500 x => 17501\nDBSIZE => 1");
         assert_eq!(tester.cache.evicted_queues(), 1);
     }
 

@@ -6,11 +6,11 @@ use crate::numbers::{decimal, sum};
 use crate::strings::pairs;
 use crate::value::Value;
 use bytes::Bytes;
-use flotilla_cache::{Item, Keyspace, Kind::Hash, Refusal};
+use flotilla_cache::{ItemRef, Keyspace, Kind::Hash, Refusal};
 
 fn field<'a>(keyspace: &'a Keyspace<'_>, args: &[Bytes]) -> Result<Option<&'a [u8]>, Refusal> {
     let hash = keyspace.collection(&args[0], Hash)?;
-    Ok(hash.find(&args[1]).map(Item::value))
+    Ok(hash.read_named(&args[1]).map(ItemRef::value))
 }
 
 fn set_field(
@@ -57,13 +57,17 @@ pub(crate) fn hstrlen(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
 }
 
 /// Runs HKEYS or HVALS.
-pub(crate) fn all(keyspace: &Keyspace<'_>, args: &[Bytes], part: fn(&Item) -> Value) -> Outcome {
-    let mut parts = keyspace.collection(&args[0], Hash)?.iter().map(part);
+pub(crate) fn all(
+    keyspace: &Keyspace<'_>,
+    args: &[Bytes],
+    part: fn(ItemRef<'_>) -> Value,
+) -> Outcome {
+    let mut parts = keyspace.collection(&args[0], Hash)?.read_all().map(part);
     Ok(Value::Array(listed(keyspace, &mut parts)?))
 }
 
 pub(crate) fn hgetall(keyspace: &Keyspace<'_>, args: &[Bytes]) -> Outcome {
-    let fields = keyspace.collection(&args[0], Hash)?.iter();
+    let fields = keyspace.collection(&args[0], Hash)?.read_all();
     let mut parts = fields.flat_map(|field| [name(field), value(field)]);
     let mut all = listed(keyspace, &mut parts)?.into_iter();
     let pairs = core::iter::from_fn(|| all.next().zip(all.next()));

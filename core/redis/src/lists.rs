@@ -2,11 +2,11 @@
 
 use crate::arguments::{Error, Options, Outcome, at_least, integer};
 use crate::blocking::{first_with_items, multiple_pop};
-use crate::members::{VISIT_WORK, bulk, growth, listed, ranks, remove_ranks};
+use crate::members::{VISIT_WORK, bulk, growth, listed, name, ranks, remove_ranks};
 use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
-use flotilla_cache::{Collection, ItemRef, Keyspace, Kind::List, Refusal};
+use flotilla_cache::{Collection, Keyspace, Kind::List, Refusal};
 
 /// One end of a list or sorted set. In a sorted set, `Left` has the lowest score.
 #[derive(Clone, Copy, PartialEq)]
@@ -83,10 +83,6 @@ pub(crate) fn pushx(keyspace: &mut Keyspace<'_>, args: &[Bytes], end: End) -> Ou
         Some(_) => push(keyspace, args, end),
         None => Ok(Value::Integer(0)),
     }
-}
-
-fn name(element: ItemRef<'_>) -> Value {
-    bulk(element.name())
 }
 
 /// Pops one element, or returns `None` if the key is absent.

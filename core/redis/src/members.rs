@@ -6,7 +6,7 @@ use crate::keys::{CURSOR_BASE, ScanOptions, is_match};
 use crate::value::Value;
 use bytes::Bytes;
 use core::ops::Range;
-use flotilla_cache::{Collection, Item, Keyspace, Kind, Refusal};
+use flotilla_cache::{Collection, ItemRef, Keyspace, Kind, Refusal};
 use flotilla_types::{Level, NumberMap};
 
 /// The work charged for finding an item by its name or its rank.
@@ -21,16 +21,16 @@ pub(crate) fn bulk(bytes: &[u8]) -> Value {
     Value::Bulk(Bytes::copy_from_slice(bytes))
 }
 
-pub(crate) fn name(item: &Item) -> Value {
+pub(crate) fn name(item: ItemRef<'_>) -> Value {
     bulk(item.name())
 }
 
-pub(crate) fn value(item: &Item) -> Value {
+pub(crate) fn value(item: ItemRef<'_>) -> Value {
     bulk(item.value())
 }
 
 /// Returns a function that formats a member's score as the cluster's level does.
-pub(crate) fn score(keyspace: &Keyspace<'_>) -> fn(&Item) -> Value {
+pub(crate) fn score(keyspace: &Keyspace<'_>) -> fn(ItemRef<'_>) -> Value {
     if keyspace.level() >= Level::THREE {
         |item| Value::double_at(Level::THREE, item.score())
     } else {
@@ -57,8 +57,8 @@ pub(crate) fn listed(
 /// Builds a reply of the items' names. With `second`, each is paired with that function's result.
 pub(crate) fn reply(
     keyspace: &Keyspace<'_>,
-    items: &mut dyn Iterator<Item = &Item>,
-    second: Option<fn(&Item) -> Value>,
+    items: &mut dyn Iterator<Item = ItemRef<'_>>,
+    second: Option<fn(ItemRef<'_>) -> Value>,
 ) -> Outcome {
     let mut values = items.flat_map(|item| [Some(name(item)), second.map(|second| second(item))]);
     let elements = listed(keyspace, &mut values.by_ref().flatten())?;
@@ -91,12 +91,12 @@ pub(crate) fn find_all(
     keyspace: &Keyspace<'_>,
     args: &[Bytes],
     kind: Kind,
-    reply: impl Fn(Option<&Item>) -> Value,
+    reply: impl Fn(Option<ItemRef<'_>>) -> Value,
 ) -> Outcome {
     let collection = keyspace.collection(&args[0], kind)?;
     let names = &args[1..];
     keyspace.charge(FIND_WORK * names.len() as u64)?;
-    let mut replies = names.iter().map(|name| reply(collection.find(name)));
+    let mut replies = names.iter().map(|name| reply(collection.read_named(name)));
     Ok(Value::Array(listed(keyspace, &mut replies)?))
 }
 
@@ -139,8 +139,8 @@ pub(crate) fn remove_ranks(
 pub(crate) fn random_item<'a>(
     keyspace: &Keyspace<'_>,
     collection: &'a Collection,
-) -> Option<&'a Item> {
-    collection.get(keyspace.random().checked_rem(collection.len() as u64)? as usize)
+) -> Option<ItemRef<'a>> {
+    collection.read_at(keyspace.random().checked_rem(collection.len() as u64)? as usize)
 }
 
 /// Draws at most `count` different ranks, ascending. Each choice is as likely as any other (Floyd's
@@ -173,12 +173,13 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
 
     let count = integer(count)?;
     let mut options = Options(&args[2..]);
-    let second: Option<fn(&Item) -> Value> = match (options.name().as_deref(), kind, options.0) {
-        (None, ..) => None,
-        (Some(b"WITHVALUES"), Kind::Hash, []) => Some(value),
-        (Some(b"WITHSCORES"), Kind::SortedSet, []) => Some(score(keyspace)),
-        _ => return Err(Error::syntax()),
-    };
+    let second: Option<fn(ItemRef<'_>) -> Value> =
+        match (options.name().as_deref(), kind, options.0) {
+            (None, ..) => None,
+            (Some(b"WITHVALUES"), Kind::Hash, []) => Some(value),
+            (Some(b"WITHSCORES"), Kind::SortedSet, []) => Some(score(keyspace)),
+            _ => return Err(Error::syntax()),
+        };
     // As in Redis, the reply's length must fit an `i64`, so pairs halve the highest count.
     if count.unsigned_abs() > i64::MAX as u64 >> u32::from(second.is_some()) {
         return Err(Error::new("value is out of range"));
@@ -198,13 +199,15 @@ pub(crate) fn random(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Out
     {
         ranks.reverse();
     }
-    let mut items = ranks.into_iter().filter_map(|rank| collection.get(rank));
+    let mut items = ranks
+        .into_iter()
+        .filter_map(|rank| collection.read_at(rank));
     reply(keyspace, &mut items, second)
 }
 
 /// Returns what an item counts towards the size limit of a scan's page. It allows 64 bytes for
 /// headers and a score, and doubles the sum, which leaves half of the limit for the cursor.
-fn page_bytes(item: &Item) -> usize {
+fn page_bytes(item: ItemRef<'_>) -> usize {
     2 * (item.name().len() + item.value().len() + 64)
 }
 
@@ -234,11 +237,12 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
     } = ScanOptions::read(keyspace, options, Some(kind))?;
 
     let is_one_page = collection.encoding().is_compact()
-        && collection.iter().map(page_bytes).sum::<usize>() as u64 <= keyspace.limits().found_bytes;
-    let items: &mut dyn Iterator<Item = &Item> = if is_one_page {
-        &mut collection.iter()
+        && collection.read_all().map(page_bytes).sum::<usize>() as u64
+            <= keyspace.limits().found_bytes;
+    let items: &mut dyn Iterator<Item = ItemRef<'_>> = if is_one_page {
+        &mut collection.read_all()
     } else {
-        &mut collection.scan(from)
+        &mut collection.read_from(from)
     };
     let obeys_count = !is_one_page && collection.len() > SINGLE_PAGE_ITEMS;
 
@@ -272,6 +276,9 @@ pub(crate) fn scan(keyspace: &Keyspace<'_>, args: &[Bytes], kind: Kind) -> Outco
     let page = [Value::text(next.to_string()), Value::Array(found)];
     Ok(page.into_iter().collect())
 }
+
+#[cfg(test)]
+mod dense_tests;
 
 #[cfg(test)]
 mod tests {
@@ -368,7 +375,7 @@ mod tests {
             RENAME copy k => OK
             SCAN 0 TYPE list => ["0" ["k"]]
             LRANGE k 0 -1 => ["a" "b"]
-            MEMORY USAGE k => 545
+            MEMORY USAGE k => 311
             SET k string KEEPTTL => OK
             TYPE k => string
             HSET h a 1 => 1

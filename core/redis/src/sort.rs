@@ -63,7 +63,7 @@ impl<'a> Pattern<'a> {
                     keyspace
                         .collection(&key, Kind::Hash)
                         .ok()?
-                        .find(field)?
+                        .read_named(field)?
                         .value(),
                 )
             }

@@ -7,9 +7,9 @@
 //! A collection that outgrows its encoding never returns to it. So the encoding can't be inferred
 //! from the contents: it is replicated state, and part of snapshots and digests.
 
-use super::packed::Slot;
-use super::tree::Tree;
-use super::{Collection, Item, Kind, search_sorted};
+use super::packed::{Packed, Slot, partition_point};
+use super::trees::Trees;
+use super::{Collection, Form, ItemRef, Kind, search_sorted};
 use serde::{Deserialize, Serialize};
 
 /// The most fields of a compact hash, and the most members of an intset.
@@ -81,13 +81,15 @@ impl Collection {
     #[must_use]
     pub fn reencoded(&self, encoding: Encoding) -> Collection {
         if self.len() > MAX_COMPACT_ITEMS
-            || !self.iter().all(|item| is_short(item.name(), item.value()))
+            || !self
+                .read_all()
+                .all(|item| is_short(item.name(), item.value()))
         {
             return self.clone();
         }
 
         let mut copy = Collection::with_encoding(self.kind, encoding);
-        for item in self.iter() {
+        for item in self.read_all() {
             copy.put(item.name(), item.value());
         }
         copy.changes = self.changes;
@@ -105,37 +107,27 @@ impl Collection {
         suits_kind && self.is_empty()
     }
 
-    /// Tells whether `items` is in the order of a compact encoding, and so can't be bisected by
+    /// Tells whether the items are in the order of a compact encoding, and so can't be bisected by
     /// hash. A sorted set never needs that, because its second tree has its order.
     pub(super) fn has_compact_order(&self) -> bool {
         self.encoding.is_compact() && self.kind != Kind::SortedSet
     }
 
-    /// Returns the rank that an item has or would have in `items`, and the item if it is there. In
-    /// a compact order, the rank of an absent item is the end.
-    pub(super) fn locate(&self, order: u64, name: &[u8]) -> (usize, Option<Slot<'_>>) {
+    /// Returns the rank that an item has or would have in `trees.items`, and the item if it is
+    /// there. In a compact order, the rank of an absent item is the end.
+    pub(super) fn locate<'a>(
+        &self,
+        trees: &'a Trees,
+        order: u64,
+        name: &[u8],
+    ) -> (usize, Option<Slot<'a>>) {
         if !self.has_compact_order() {
-            return search_sorted(&self.items, order, name);
+            return search_sorted(&trees.items, order, name);
         }
-        match self.items.position(order, name) {
-            Some(rank) => (rank, self.items.slot(rank)),
-            None => (self.len(), None),
+        match trees.items.position(order, name) {
+            Some(rank) => (rank, trees.items.slot(rank)),
+            None => (trees.items.len(), None),
         }
-    }
-
-    /// Returns the rank of a new member of an intset, or `None` if it is not an integer.
-    pub(super) fn rank_in_intset(&self, member: &[u8]) -> Option<usize> {
-        let number = integer(member)?;
-        let mut ranks = 0..self.len();
-        while !ranks.is_empty() {
-            let middle = ranks.start.midpoint(ranks.end);
-            if integer(self.get(middle)?.name())? < number {
-                ranks.start = middle + 1;
-            } else {
-                ranks.end = middle;
-            }
-        }
-        Some(ranks.start)
     }
 
     /// Moves on to the next encoding if the item that was just written doesn't fit the present one.
@@ -153,21 +145,42 @@ impl Collection {
         }
 
         if self.has_compact_order() {
-            let mut sorted = Tree::new();
-            for item in self.sorted_by_hash() {
-                sorted.insert(sorted.len(), item.clone());
-            }
-            self.items = sorted;
+            let sorted = self.in_general_order();
+            let sorted = sorted.iter().copied();
+            self.form = match Packed::of(sorted.clone(), self.kind) {
+                Some(packed) => Form::Packed(packed),
+                None => Form::Trees(Trees::of(self.kind, sorted).into()),
+            };
         }
         self.encoding = Encoding::General;
     }
 
-    /// Lists the items in the order of the general encoding.
-    pub(super) fn sorted_by_hash(&self) -> Vec<&Item> {
-        let mut items = Vec::from_iter(self.iter());
-        items.sort_unstable_by_key(|item| (item.order, item.name()));
+    /// Lists the items as [`Trees::items`] has them in the general encoding.
+    pub(super) fn in_general_order(&self) -> Vec<ItemRef<'_>> {
+        let mut items = Vec::from_iter(self.read_all());
+        if !self.kind.is_sequence() {
+            for item in &mut items {
+                item.order = self.kind.order(item.name);
+            }
+            items.sort_unstable_by_key(|item| (item.order, item.name));
+        }
         items
     }
+}
+
+/// Returns the rank of a new member in an intset of `len` members. One that is not an integer goes
+/// to the end.
+pub(super) fn rank_in_intset<'a>(
+    member: &[u8],
+    len: usize,
+    read_at: impl Fn(usize) -> Option<ItemRef<'a>>,
+) -> usize {
+    let Some(number) = integer(member) else {
+        return len;
+    };
+    partition_point(len, |rank| {
+        read_at(rank).and_then(|other| integer(other.name)) < Some(number)
+    })
 }
 
 fn is_short(name: &[u8], value: &[u8]) -> bool {

@@ -1,5 +1,5 @@
 //! The consumer groups of a stream, read from and written to its [records](super::records). A
-//! record has a name and a few numbers, and is an item of the tree `Collection::second`, sorted
+//! record has a name and a few numbers, and is an item of the tree `Trees::second`, sorted
 //! by *section* (a number) and then by name. Each group and each consumer owns two sections. A
 //! group's first lists its consumers, and a consumer's first holds only its name. The second,
 //! `section.pending()`, lists the owner's pending ids. So each pending id has two records: the
@@ -63,7 +63,7 @@ impl Collection {
     /// Lists the groups in the order of their names.
     #[must_use]
     pub fn groups(&self) -> impl ExactSizeIterator<Item = Group<'_>> {
-        let records = self.second.items(self.section(Section::GROUPS));
+        let records = self.trees().second.items(self.section(Section::GROUPS));
         records.map(|record| Group::read(self, record))
     }
 
@@ -125,7 +125,11 @@ impl<'a> Group<'a> {
     /// Lists the consumers in the order of their names.
     #[must_use]
     pub fn consumers(self) -> impl ExactSizeIterator<Item = Consumer<'a>> {
-        let records = self.stream.second.items(self.stream.section(self.section));
+        let records = self
+            .stream
+            .trees()
+            .second
+            .items(self.stream.section(self.section));
         records.map(move |record| Consumer::read(self, record))
     }
 
@@ -144,6 +148,7 @@ impl<'a> Group<'a> {
     ) -> impl DoubleEndedIterator<Item = Pending<'a>> + ExactSizeIterator {
         let stream = self.stream;
         let records = stream
+            .trees()
             .second
             .items(stream.between(self.section.pending(), ids));
         records.map(|record| Pending::read(stream, record.id(), Some(record)))
@@ -183,6 +188,7 @@ impl<'a> Consumer<'a> {
         let stream = self.group.stream;
         let of_group = self.group.section.pending();
         let own = stream
+            .trees()
             .second
             .items(stream.between(self.section.pending(), ids));
         own.map(move |own| Pending::read(stream, own.id(), stream.record(of_group, own.name())))
@@ -210,7 +216,11 @@ impl<'a> Pending<'a> {
     pub fn consumer(self) -> &'a [u8] {
         // Find the only record of the consumer's first section. The closure says which records of
         // that section to skip: none.
-        let (_, record) = self.stream.second.search(self.consumer.0, &|_| false);
+        let (_, record) = self
+            .stream
+            .trees()
+            .second
+            .search(self.consumer.0, &|_| false);
         record.map_or(&[], |slot| slot.read().name())
     }
 }

@@ -143,11 +143,18 @@ impl Item {
 }
 
 /// The parts of an [`Item`], wherever they are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Eq)]
 pub struct ItemRef<'a> {
     pub(super) name: &'a [u8],
     pub(super) value: &'a [u8],
     pub(super) order: u64,
+}
+
+/// Compares without the sort key, which depends on how the item is stored.
+impl PartialEq for ItemRef<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name && self.value == other.value
+    }
 }
 
 impl<'a> ItemRef<'a> {
@@ -174,6 +181,21 @@ impl<'a> ItemRef<'a> {
     #[must_use]
     pub fn fields(self) -> Vec<Bytes> {
         postcard::from_bytes(self.value).unwrap_or_default()
+    }
+
+    /// Returns the cursor of an item that [`Collection::read_from`](super::Collection::read_from)
+    /// has listed, from which it finds this item again. For other items, it is unspecified.
+    #[must_use]
+    pub fn cursor(self) -> u64 {
+        self.order
+    }
+
+    pub(super) fn len(self) -> usize {
+        self.name.len() + self.value.len()
+    }
+
+    pub(super) fn to_item(self) -> Item {
+        Item::new(self.order, self.name, self.value)
     }
 }
 

@@ -1,86 +1,376 @@
-//! Packs a full B+tree leaf of a list or a stream into one allocation. An item then has only one
-//! byte of overhead.
+//! Packs items into one allocation: a whole small collection, or a full B+tree leaf of a list or a
+//! stream. An item then has one to three bytes of overhead.
+//!
+//! The allocation has three columns, each in the order of the items' ranks:
+//!
+//! | column | contents for each item |
+//! |---|---|
+//! | data | The name, then the value |
+//! | lengths | The length of each part whose length varies, in one byte. Only a hash has two |
+//! | tags | One byte of the name's hash, to speed up searches. Lists and streams have none |
+//!
+//! Sort keys are not stored, because they can be computed from the data.
 
+use super::item::score_order;
+use super::trees::Trees;
 use super::{Item, ItemRef, Kind, StreamId};
+use core::ops::Range;
 use ecow::EcoVec;
 use std::sync::OnceLock;
 
+/// The most items of a small collection. This and the next two limits bound the time of a search
+/// and a copy. They also decide what is [dense](super::size), so they change only with the level.
+pub(super) const MAX_ITEMS: usize = 128;
+/// The most bytes of all its names and values.
+const MAX_DATA_BYTES: usize = 8_192;
+/// The most bytes of one item's name and value. Packing would save little on a longer item.
+const MAX_ITEM_BYTES: usize = u8::MAX as usize;
+
 #[derive(Debug)]
 pub(super) struct Packed {
-    /// The length of each item, and then their bytes.
-    bytes: Box<[u8]>,
+    bytes: Vec<u8>,
+    /// Where the lengths begin in `bytes`.
+    data_end: u16,
+    /// Where the tags begin in `bytes`.
+    lengths_end: u16,
     len: u8,
     kind: Kind,
-    /// An unpacked copy, made only when a caller needs a reference to an [`Item`].
-    unpacked: OnceLock<EcoVec<Item>>,
+    /// An unpacked copy, made only for the [released](super::released) methods.
+    unpacked: OnceLock<Box<Trees>>,
+}
+
+/// Leaves out the unpacked copy.
+impl Clone for Packed {
+    fn clone(&self) -> Packed {
+        Packed {
+            bytes: copy_with_capacity(&self.bytes, self.bytes.capacity()),
+            unpacked: OnceLock::new(),
+            ..*self
+        }
+    }
 }
 
 impl Packed {
-    /// Packs the items. Returns `None` if one doesn't belong to this kind, or has more than 255
-    /// bytes, where packing would save little.
-    pub(super) fn of(items: &[Item], kind: Kind) -> Option<Packed> {
-        // The sort key and the name's length are not stored, so `read` must be able to infer them.
-        let suits = |item: &Item| match kind {
-            Kind::List => item.order == 0,
-            _ => item.name().len() == size_of::<StreamId>(),
-        };
-        let packed_len = |item: &Item| {
-            if !suits(item) {
-                return None;
-            }
-            u8::try_from(item.len()).ok()
-        };
-        let lengths = || items.iter().map(packed_len);
-
-        let total: Option<usize> = lengths().map(|len| Some(1 + usize::from(len?))).sum();
-        let mut bytes = Vec::with_capacity(total?);
-        bytes.extend(lengths().flatten());
-        for item in items {
-            bytes.extend_from_slice(item.name());
-            bytes.extend_from_slice(item.value());
-        }
-
-        Some(Packed {
-            bytes: bytes.into(),
-            len: items.len() as u8,
+    pub(super) const fn new(kind: Kind) -> Packed {
+        Packed {
+            bytes: Vec::new(),
+            data_end: 0,
+            lengths_end: 0,
+            len: 0,
             kind,
             unpacked: OnceLock::new(),
-        })
+        }
+    }
+
+    /// Packs the items. Returns `None` if they exceed a limit, or one doesn't belong to this kind.
+    pub(super) fn of<'a>(
+        items: impl ExactSizeIterator<Item = ItemRef<'a>> + Clone,
+        kind: Kind,
+    ) -> Option<Packed> {
+        let len = items.len();
+        let data_end: usize = items.clone().map(ItemRef::len).sum();
+        let all_suit = items.clone().all(|item| suits(kind, item));
+        if len > MAX_ITEMS || data_end > MAX_DATA_BYTES || !all_suit {
+            return None;
+        }
+
+        let lengths_end = data_end + len * lengths_per_item(kind);
+        let mut packed = Packed {
+            bytes: vec![0; lengths_end + len * tags_per_item(kind)],
+            data_end: data_end as u16,
+            lengths_end: lengths_end as u16,
+            len: len as u8,
+            ..Packed::new(kind)
+        };
+        let mut start = 0;
+        for (rank, item) in items.enumerate() {
+            packed.write(rank, start, item);
+            start += item.len();
+        }
+        Some(packed)
     }
 
     pub(super) fn len(&self) -> usize {
         self.len.into()
     }
 
-    pub(super) fn read(&self, at: usize) -> ItemRef<'_> {
-        let (lengths, items) = self.bytes.split_at(self.len());
-        let start: usize = lengths[..at].iter().copied().map(usize::from).sum();
-        let bytes = &items[start..][..lengths[at].into()];
-        if self.kind == Kind::List {
-            return ItemRef {
-                order: 0,
-                name: bytes,
-                value: &[],
-            };
+    /// Returns the bytes of all names and values.
+    pub(super) fn data_bytes(&self) -> usize {
+        self.data_end.into()
+    }
+
+    /// Returns where the data of the item with this rank begins.
+    #[inline]
+    fn start(&self, rank: usize) -> usize {
+        let lengths = &self.bytes[self.data_bytes()..][..rank * lengths_per_item(self.kind)];
+        // The sum can't overflow. Adding 16 bits without a check lets the compiler vectorize it.
+        let add = |sum: u16, len: &u8| sum.wrapping_add((*len).into());
+        usize::from(lengths.iter().fold(0, add)) + rank * fixed_bytes(self.kind)
+    }
+
+    /// Returns the lengths of an item's name and value.
+    #[inline(always)]
+    fn lengths(&self, rank: usize) -> (usize, usize) {
+        let stored = |at: usize| usize::from(self.bytes[self.data_bytes() + at]);
+        match self.kind {
+            Kind::Hash => (stored(2 * rank), stored(2 * rank + 1)),
+            Kind::List | Kind::Set | Kind::SortedSet => (stored(rank), fixed_bytes(self.kind)),
+            Kind::Stream => (fixed_bytes(self.kind), stored(rank)),
         }
-        let (name, value) = bytes.split_at(size_of::<StreamId>());
-        ItemRef {
-            order: StreamId::named(name).milliseconds,
+    }
+
+    fn item_bytes(&self, rank: usize) -> usize {
+        let (name_len, value_len) = self.lengths(rank);
+        name_len + value_len
+    }
+
+    /// Returns an item's name and value.
+    #[inline(always)]
+    fn parts(&self, rank: usize) -> (&[u8], &[u8]) {
+        let (name_len, value_len) = self.lengths(rank);
+        self.bytes[self.start(rank)..][..name_len + value_len].split_at(name_len)
+    }
+
+    /// Returns an item. In a hash or a set its sort key is 0, because few callers need the hash.
+    // Inlining this would slow down the searches of large collections.
+    #[inline(never)]
+    pub(super) fn read(&self, rank: usize) -> ItemRef<'_> {
+        let (name, value) = self.parts(rank);
+        let mut item = ItemRef {
             name,
             value,
+            order: 0,
+        };
+        match self.kind {
+            Kind::Hash | Kind::List | Kind::Set => {}
+            Kind::SortedSet => item.order = score_order(item.score()),
+            Kind::Stream => item.order = item.id().milliseconds,
         }
+        item
+    }
+
+    pub(super) fn read_all(&self) -> impl Iterator<Item = ItemRef<'_>> {
+        (0..self.len()).map(|rank| self.read(rank))
+    }
+
+    /// Looks up an item and its rank in a hash, a set or a sorted set. `order` is the name's hash.
+    pub(super) fn find(&self, order: u64, name: &[u8]) -> Option<(usize, ItemRef<'_>)> {
+        let tags = &self.bytes[self.lengths_end.into()..];
+        let mut rank = 0;
+        loop {
+            rank += position(&tags[rank..], order as u8)?;
+            let (found, value) = self.parts(rank);
+            if found == name {
+                return Some((
+                    rank,
+                    ItemRef {
+                        name: found,
+                        value,
+                        order,
+                    },
+                ));
+            }
+            rank += 1;
+        }
+    }
+
+    /// Counts the items of a sorted set or a stream that are below `order`. `is_below` decides for
+    /// items whose order is equal.
+    pub(super) fn count_below(&self, order: u64, is_below: &dyn Fn(ItemRef<'_>) -> bool) -> usize {
+        partition_point(self.len(), |rank| {
+            let item = self.read(rank);
+            item.order < order || (item.order == order && is_below(item))
+        })
+    }
+
+    /// Tells whether the limits allow `item`, either as a new one or in place of the one with the
+    /// rank `replaced`.
+    pub(super) fn has_room(&self, item: ItemRef<'_>, replaced: Option<usize>) -> bool {
+        let freed = replaced.map_or(0, |rank| self.item_bytes(rank));
+        suits(self.kind, item)
+            && (replaced.is_some() || self.len() < MAX_ITEMS)
+            && self.data_bytes() - freed + item.len() <= MAX_DATA_BYTES
+    }
+
+    /// Inserts an item, for which there must be [room](Packed::has_room).
+    pub(super) fn insert(&mut self, rank: usize, item: ItemRef<'_>) {
+        assert!(rank <= self.len(), "rank {rank} of {}", self.len);
+        let start = self.start(rank);
+        let (lengths_at, tag_at) = self.positions(rank);
+        let lengths = lengths_per_item(self.kind);
+        let end = self.bytes.len();
+
+        // Open a gap in each column, beginning with the last.
+        let added = item.len() + lengths + tags_per_item(self.kind);
+        self.resize(end + added);
+        self.bytes.copy_within(tag_at..end, tag_at + added);
+        self.bytes
+            .copy_within(lengths_at..tag_at, lengths_at + item.len() + lengths);
+        self.bytes
+            .copy_within(start..lengths_at, start + item.len());
+
+        self.set_counts(self.len() + 1, self.data_bytes() + item.len());
+        self.write(rank, start, item);
+    }
+
+    /// Replaces an item with one for which there is [room](Packed::has_room).
+    pub(super) fn replace(&mut self, rank: usize, item: ItemRef<'_>) {
+        let start = self.start(rank);
+        let former = self.item_bytes(rank);
+        let end = self.bytes.len();
+
+        if item.len() > former {
+            self.resize(end - former + item.len());
+            self.bytes
+                .copy_within(start + former..end, start + item.len());
+        } else if item.len() < former {
+            self.bytes
+                .copy_within(start + former..end, start + item.len());
+            self.resize(end - former + item.len());
+        }
+
+        self.set_counts(self.len(), self.data_bytes() - former + item.len());
+        self.write(rank, start, item);
+    }
+
+    pub(super) fn remove(&mut self, rank: usize) {
+        let start = self.start(rank);
+        let (lengths_at, tag_at) = self.positions(rank);
+        let data = self.item_bytes(rank);
+        let lengths = lengths_per_item(self.kind);
+        let tags = tags_per_item(self.kind);
+
+        // Close the gap in each column, beginning with the first.
+        self.bytes.copy_within(start + data..lengths_at, start);
+        self.bytes
+            .copy_within(lengths_at + lengths..tag_at, lengths_at - data);
+        self.bytes
+            .copy_within(tag_at + tags.., tag_at - data - lengths);
+        self.resize(self.bytes.len() - data - lengths - tags);
+
+        self.set_counts(self.len() - 1, self.data_bytes() - data);
+    }
+
+    /// Returns where an item's lengths and its tag are in `bytes`.
+    fn positions(&self, rank: usize) -> (usize, usize) {
+        (
+            self.data_bytes() + rank * lengths_per_item(self.kind),
+            usize::from(self.lengths_end) + rank * tags_per_item(self.kind),
+        )
+    }
+
+    /// Records the number of items and their bytes after a change, which outdates an unpacked copy.
+    fn set_counts(&mut self, len: usize, data_bytes: usize) {
+        self.len = len as u8;
+        self.data_end = data_bytes as u16;
+        self.lengths_end = (data_bytes + len * lengths_per_item(self.kind)) as u16;
+        self.unpacked.take();
+    }
+
+    /// Fills an item's place in each column. Its data begins at `start`.
+    #[inline]
+    fn write(&mut self, rank: usize, start: usize, item: ItemRef<'_>) {
+        let (name, value) = self.bytes[start..][..item.len()].split_at_mut(item.name.len());
+        name.copy_from_slice(item.name);
+        value.copy_from_slice(item.value);
+
+        let (lengths_at, tag_at) = self.positions(rank);
+        if self.kind == Kind::Hash {
+            self.bytes[lengths_at] = item.name.len() as u8;
+            self.bytes[lengths_at + 1] = item.value.len() as u8;
+        } else {
+            self.bytes[lengths_at] = (item.len() - fixed_bytes(self.kind)) as u8;
+        }
+        if tags_per_item(self.kind) > 0 {
+            self.bytes[tag_at] = self.kind.order(item.name) as u8;
+        }
+    }
+
+    /// Sets the length of `bytes`, and moves them to an allocation of the matching size class. A
+    /// vector's own growth, or shrinking it in place, could waste half of the memory.
+    fn resize(&mut self, len: usize) {
+        self.bytes.truncate(len);
+        let capacity = size_class(len);
+        if capacity != self.bytes.capacity() {
+            self.bytes = copy_with_capacity(&self.bytes, capacity);
+        }
+        self.bytes.resize(len, 0);
     }
 
     pub(super) fn unpack(&self) -> EcoVec<Item> {
-        let all = (0..self.len()).map(|at| self.read(at));
-        all.map(|item| Item::new(item.order, item.name, item.value))
-            .collect()
+        self.read_all().map(ItemRef::to_item).collect()
     }
 
-    /// Returns the unpacked items, which then stay in memory as long as the block.
-    fn items(&self) -> &[Item] {
-        self.unpacked.get_or_init(|| self.unpack())
+    /// Returns an unpacked copy, which then stays in memory until the next change.
+    pub(super) fn unpacked_copy(&self) -> &Trees {
+        self.unpacked
+            .get_or_init(|| Trees::of(self.kind, self.read_all()).into())
     }
+}
+
+/// Tells whether an item can be packed: it is short, and has what [`Packed::read`] infers.
+fn suits(kind: Kind, item: ItemRef<'_>) -> bool {
+    item.len() <= MAX_ITEM_BYTES
+        && match kind {
+            Kind::Hash => true,
+            Kind::List => item.order == 0,
+            Kind::Set | Kind::SortedSet => item.value.len() == fixed_bytes(kind),
+            Kind::Stream => item.name.len() == fixed_bytes(kind),
+        }
+}
+
+/// Returns the length of the part that is equally long in all items: a score or an id.
+fn fixed_bytes(kind: Kind) -> usize {
+    match kind {
+        Kind::Hash | Kind::List | Kind::Set => 0,
+        Kind::SortedSet => size_of::<f64>(),
+        Kind::Stream => size_of::<StreamId>(),
+    }
+}
+
+fn lengths_per_item(kind: Kind) -> usize {
+    if kind == Kind::Hash { 2 } else { 1 }
+}
+
+fn tags_per_item(kind: Kind) -> usize {
+    usize::from(!kind.is_sequence())
+}
+
+/// Counts the ranks below `len` for which `is_below` holds, by a binary search. They must be first.
+pub(super) fn partition_point(len: usize, is_below: impl Fn(usize) -> bool) -> usize {
+    let mut ranks = 0..len;
+    while !ranks.is_empty() {
+        let middle = ranks.start.midpoint(ranks.end);
+        if is_below(middle) {
+            ranks.start = middle + 1;
+        } else {
+            ranks.end = middle;
+        }
+    }
+    ranks.start
+}
+
+/// Finds the first occurrence of a tag.
+fn position(tags: &[u8], tag: u8) -> Option<usize> {
+    // Skip 16 tags at a time. Without an early exit, their comparison is one vector instruction.
+    let lacks_tag =
+        |chunk: &&[u8; 16]| !chunk.iter().fold(false, |has, other| has | (*other == tag));
+    let (chunks, _) = tags.as_chunks();
+    let skipped = 16 * chunks.iter().take_while(lacks_tag).count();
+    let rest = tags[skipped..].iter().position(|other| *other == tag)?;
+    Some(skipped + rest)
+}
+
+/// Rounds a size up as mimalloc and jemalloc do, to one of four classes between two powers of two.
+fn size_class(bytes: usize) -> usize {
+    let step = (bytes.next_power_of_two() / 8).max(16);
+    (bytes + step - 1) & !(step - 1)
+}
+
+fn copy_with_capacity(bytes: &[u8], capacity: usize) -> Vec<u8> {
+    let mut copy = Vec::with_capacity(capacity);
+    copy.extend_from_slice(bytes);
+    copy
 }
 
 #[derive(Clone, Copy)]
@@ -113,6 +403,7 @@ pub(super) enum Slot<'a> {
 }
 
 impl<'a> Slot<'a> {
+    #[inline]
     pub(super) fn read(self) -> ItemRef<'a> {
         match self {
             Slot::Item(item) => item.read(),
@@ -120,10 +411,30 @@ impl<'a> Slot<'a> {
         }
     }
 
+    /// Returns the item itself. If it is packed, this keeps an unpacked copy of its leaf.
     pub(super) fn item(self) -> &'a Item {
         match self {
             Slot::Item(item) => item,
-            Slot::Packed(packed, at) => &packed.items()[at],
+            Slot::Packed(packed, at) => {
+                let slot = packed.unpacked_copy().items.slot(at);
+                slot.expect("the copy has the same items").item()
+            }
         }
     }
+}
+
+/// Iterates over the items with these ranks. `leaf_of` returns the leaf that has a rank, and the
+/// rank of that leaf's first item.
+pub(super) fn slots<'a>(
+    ranks: Range<usize>,
+    leaf_of: impl Fn(usize) -> (Leaf<'a>, usize),
+) -> impl DoubleEndedIterator<Item = Slot<'a>> + ExactSizeIterator {
+    let mut leaf = Leaf::Items(&[]);
+    let mut first = 0;
+    ranks.map(move |rank| {
+        if !(first..first + leaf.len()).contains(&rank) {
+            (leaf, first) = leaf_of(rank);
+        }
+        leaf.slot(rank - first).expect("the leaf has the rank")
+    })
 }

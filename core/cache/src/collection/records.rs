@@ -16,7 +16,8 @@
 //!
 //! A stream has no records below level 3. As in Redis, WATCH does not notice their changes.
 
-use super::{Collection, ITEM_BYTES, Item, Kind, Slot, StreamId, search_sorted};
+use super::size::ITEM_BYTES;
+use super::{Collection, Item, Kind, Slot, StreamId, search_sorted};
 use core::ops::{Range, RangeInclusive};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,7 +89,7 @@ impl Collection {
 
     /// Sets the stream's last id. No entry may have a higher one.
     pub fn set_last_id(&mut self, id: StreamId) {
-        self.last_id = id;
+        self.trees_mut().last_id = id;
     }
 
     fn counters(&self) -> Counters {
@@ -124,7 +125,7 @@ impl Collection {
     }
 
     pub(super) fn record(&self, section: Section, name: &[u8]) -> Option<&Item> {
-        let (_, slot) = search_sorted(&self.second, section.0, name);
+        let (_, slot) = search_sorted(&self.trees().second, section.0, name);
         slot.map(Slot::item)
     }
 
@@ -132,16 +133,18 @@ impl Collection {
     pub(super) fn section(&self, section: Section) -> Range<usize> {
         // `search` skips the section's records for which the closure is true: none to find the
         // start, and all to find the end.
-        let rank = |is_end: bool| self.second.search(section.0, &|_| is_end).0;
+        let rank = |is_end: bool| self.trees().second.search(section.0, &|_| is_end).0;
         rank(false)..rank(true)
     }
 
     /// Returns the ranks of the records with these ids as their names.
     pub(super) fn between(&self, section: Section, ids: RangeInclusive<StreamId>) -> Range<usize> {
         let (start, _) = self
+            .trees()
             .second
             .search(section.0, &|record| record.id() < *ids.start());
         let (end, _) = self
+            .trees()
             .second
             .search(section.0, &|record| record.id() <= *ids.end());
         start..end
@@ -159,26 +162,26 @@ impl Collection {
             name,
             numbers.map(u64::to_le_bytes).as_flattened(),
         );
-        self.bytes += size(&record);
-        let (rank, existing) = search_sorted(&self.second, section.0, name);
+        self.trees_mut().bytes += size(&record);
+        let (rank, existing) = search_sorted(&self.trees().second, section.0, name);
         if existing.is_none() {
-            self.second.insert(rank, record);
+            self.trees_mut().second.insert(rank, record);
             return None;
         }
-        let former = self.second.replace(rank, record);
-        self.bytes -= size(&former);
+        let former = self.trees_mut().second.replace(rank, record);
+        self.trees_mut().bytes -= size(&former);
         Some(former)
     }
 
     pub(super) fn remove_record(&mut self, section: Section, name: &[u8]) -> Option<Item> {
-        let (rank, existing) = search_sorted(&self.second, section.0, name);
+        let (rank, existing) = search_sorted(&self.trees().second, section.0, name);
         existing.is_some().then(|| self.remove_record_at(rank))
     }
 
     /// Removes the first record of a section.
     pub(super) fn pop_record(&mut self, section: Section) -> Option<Item> {
         // The closure is false, so the search skips no record of the section.
-        let (rank, first) = self.second.search(section.0, &|_| false);
+        let (rank, first) = self.trees().second.search(section.0, &|_| false);
         if first?.read().order != section.0 {
             return None;
         }
@@ -186,8 +189,8 @@ impl Collection {
     }
 
     fn remove_record_at(&mut self, rank: usize) -> Item {
-        let removed = self.second.remove(rank);
-        self.bytes -= size(&removed);
+        let removed = self.trees_mut().second.remove(rank);
+        self.trees_mut().bytes -= size(&removed);
         removed
     }
 }
@@ -197,11 +200,11 @@ impl Collection {
     /// Lists the records from this rank on. The [cursor](Item::cursor) of a record is its section.
     pub(crate) fn records(&self, first: usize) -> impl ExactSizeIterator<Item = &Item> {
         let end = if self.kind == Kind::Stream {
-            self.second.len()
+            self.trees().second.len()
         } else {
             0
         };
-        self.second.items(first..end)
+        self.trees().second.items(first..end)
     }
 
     /// Counts the items and records, each of which is a row in a snapshot.
@@ -211,16 +214,16 @@ impl Collection {
 
     /// Adds a record of a snapshot; false if it is impossible or out of order.
     pub(crate) fn restore_record(&mut self, section: u64, name: &[u8], value: &[u8]) -> bool {
-        let (rank, _) = search_sorted(&self.second, section, name);
+        let (rank, _) = search_sorted(&self.trees().second, section, name);
         // Records arrive sorted, the counters first. Each has no, three or four numbers of 8 bytes.
         let is_valid = self.kind == Kind::Stream
-            && rank == self.second.len()
+            && rank == self.trees().second.len()
             && (rank == 0) == (Section(section) == Section::COUNTERS)
             && matches!(value.len(), 0 | 24 | 32);
         if is_valid {
             let record = Item::new(section, name, value);
-            self.bytes += size(&record);
-            self.second.insert(rank, record);
+            self.trees_mut().bytes += size(&record);
+            self.trees_mut().second.insert(rank, record);
         }
         is_valid
     }

@@ -27,14 +27,14 @@ fn a_list_agrees_with_a_vector_and_leaves_its_clones_alone() {
             naive.remove(rank.min(last));
         }
         if step % 500 == 0 {
-            let (depth, leaves) = list.items.shape();
+            let (depth, leaves) = list.trees().items.shape();
             assert!(leaves <= 2 + len / 10, "{leaves} leaves for {len} items");
             deepest = deepest.max(depth);
             clones.push((list.clone(), naive.clone()));
         }
     }
 
-    assert_eq!((deepest, list.items.shape().0), (3, 1));
+    assert_eq!((deepest, list.trees().items.shape().0), (3, 1));
     for (list, naive) in clones {
         assert!(list.iter().map(|item| item.name()).eq(&naive));
         let backwards = list.iter().rev().map(|item| item.name());
@@ -65,7 +65,7 @@ fn a_sorted_set_agrees_with_a_sorted_vector() {
 
     let mut sorted = Vec::from_iter(naive);
     sorted.sort_by(|one, other| one.1.partial_cmp(&other.1).expect("numbers"));
-    assert_eq!((set.second.shape().0, set.len()), (3, sorted.len()));
+    assert_eq!((set.trees().second.shape().0, set.len()), (3, sorted.len()));
     for (rank, (name, score)) in sorted.iter().enumerate() {
         assert_eq!(set.rank(name.as_bytes()), Some(rank));
         let found = set.get(rank).map(|item| item.score().to_bits());
@@ -86,8 +86,8 @@ fn a_sorted_set_agrees_with_a_sorted_vector() {
 fn a_list_that_grows_at_its_ends_has_full_leaves() {
     let mut list = list(30_000);
     (0..30_000).for_each(|_| list.insert(0, b"x"));
-    assert_eq!(list.items.shape().1, 2_000);
-    assert_eq!(list.items.packed_items(), 60_000 - 60);
+    assert_eq!(list.trees().items.shape().1, 2_000);
+    assert_eq!(list.trees().items.packed_items(), 60_000 - 60);
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn a_packed_stream_finds_and_removes_its_entries() {
 
     let mut stream = Collection::new(Kind::Stream);
     (0..3_000).for_each(|at| stream.put_entry(id(at), &fields(at)));
-    assert_eq!(stream.items.packed_items(), 3_000 - 60);
+    assert_eq!(stream.trees().items.packed_items(), 3_000 - 60);
 
     for at in 0..3_000 {
         assert_eq!(stream.below_id(id(at)), at);

@@ -1,7 +1,7 @@
 //! A counted B+tree, which finds an item by its rank (its position) or by its sort key. Clones
 //! share their nodes, and a change copies one path.
 
-use super::packed::{Leaf, Packed, Slot};
+use super::packed::{Leaf, Packed, Slot, slots};
 use super::{Item, ItemRef, Kind};
 use core::ops::Range;
 use ecow::EcoVec;
@@ -57,7 +57,7 @@ impl Tree {
     }
 
     /// Finds the leaf that has this rank, and the rank of its first item.
-    fn leaf(&self, rank: usize) -> (Leaf<'_>, usize) {
+    pub(super) fn leaf(&self, rank: usize) -> (Leaf<'_>, usize) {
         let mut tree = self;
         let mut within = rank;
         loop {
@@ -78,14 +78,7 @@ impl Tree {
         &self,
         ranks: Range<usize>,
     ) -> impl DoubleEndedIterator<Item = Slot<'_>> + ExactSizeIterator {
-        let mut leaf = Leaf::Items(&[]);
-        let mut first = 0;
-        (ranks.start..ranks.end.min(self.len)).map(move |rank| {
-            if !(first..first + leaf.len()).contains(&rank) {
-                (leaf, first) = self.leaf(rank);
-            }
-            leaf.slot(rank - first).expect("the leaf has the rank")
-        })
+        slots(ranks.start..ranks.end.min(self.len), |rank| self.leaf(rank))
     }
 
     pub(super) fn items(
@@ -113,13 +106,7 @@ impl Tree {
                     return (rank + at, Leaf::Items(items).slot(at));
                 }
                 Node::Packed(packed) => {
-                    // A packed leaf is not a slice, so do the binary search on an array of its
-                    // indexes.
-                    let indexes: [usize; NODE_CAPACITY] = core::array::from_fn(|at| at);
-                    let at = indexes[..packed.len()].partition_point(|at| {
-                        let item = packed.read(*at);
-                        item.order < order || (item.order == order && is_below(item))
-                    });
+                    let at = packed.count_below(order, is_below);
                     return (rank + at, Leaf::Packed(packed).slot(at));
                 }
                 Node::Branch(children) => {
@@ -258,7 +245,7 @@ impl Node {
     fn pack(&mut self, kind: Kind) {
         if let Node::Leaf(items) = self
             && items.len() == NODE_CAPACITY - 1
-            && let Some(packed) = Packed::of(items, kind)
+            && let Some(packed) = Packed::of(items.iter().map(Item::read), kind)
         {
             *self = Node::Packed(packed.into());
         }

@@ -24,7 +24,24 @@ pub(super) struct ItemWriter {
 }
 
 impl ItemWriter {
-    pub(super) fn new(collection: &Collection) -> ItemWriter {
+    /// Encodes a collection's marks, and returns the writer of its remaining rows. A packed
+    /// collection is small, so it is encoded at once.
+    pub(super) fn begin(collection: &Collection, out: &mut Vec<u8>) -> ItemWriter {
+        if collection.encoding().is_compact() {
+            encode(&Row::Encoding(collection.encoding()), out);
+        }
+        if collection.is_dense() {
+            encode(&Row::Dense, out);
+        }
+
+        if let Some(items) = collection.packed_rows() {
+            for item in items {
+                let name = item.name();
+                let value = item.value();
+                encode(&Row::Item { name, value }, out);
+            }
+            return ItemWriter::default();
+        }
         ItemWriter {
             leaves: collection.leaves(),
             has_records: collection.rows() > collection.len(),

@@ -38,6 +38,7 @@ pub(super) fn read(row: &[u8], keys: usize) -> Option<(Row<'_>, &[u8])> {
         | Row::Subscription { .. }
         | Row::Collection { .. }
         | Row::Encoding(_)
+        | Row::Dense
         | Row::Item { .. }
         | Row::Record { .. } => {
             return None;

@@ -268,13 +268,30 @@ impl State {
         change: &mut dyn FnMut(&mut Collection) -> &'e [&'static str],
         out: &mut Output,
     ) -> Result<u64, Refusal> {
-        if growth > 0 {
-            let more = Size {
-                keys: 0,
-                bytes: growth,
-            };
-            let given = self.store.entries[id.0].size() + growth;
-            self.check_room(given, more, Some(id), when_full)?;
+        let entry = &self.store.entries[id.0];
+        let size = entry.size();
+        let dense = entry
+            .collection()
+            .filter(|collection| collection.is_dense());
+        let was_dense = dense.is_some();
+        let max_growth = growth + dense.map_or(0, Collection::size_jump);
+
+        // Only the change itself shows whether a dense collection outgrows its mark. So if room
+        // might be short, make the change in a copy, and check the size of that.
+        let more = |bytes| Size { keys: 0, bytes };
+        let mut changed_copy = None;
+        match dense {
+            _ if growth == 0 => {}
+            None => self.check_room(size + growth, more(growth), Some(id), when_full)?,
+            Some(_) if self.surely_has_room(size + max_growth, more(max_growth)) => {}
+            Some(collection) => {
+                let mut copy = collection.clone();
+                let names = change(&mut copy);
+                // Ask for at least a byte, so that a full cache refuses as for other collections.
+                let needed = copy.size().saturating_sub(collection.size()).max(1);
+                self.check_room(size + needed, more(needed), Some(id), when_full)?;
+                changed_copy = Some((copy, names));
+            }
         }
 
         let mut changes = 0;
@@ -286,11 +303,14 @@ impl State {
                 unreachable!("{id} has a collection");
             };
             let kind = collection.kind();
-            events = Some(
-                change(collection)
-                    .iter()
-                    .map(move |name| KeyEvent::of(kind, name)),
-            );
+            let names = match changed_copy {
+                Some((copy, names)) => {
+                    *collection = copy;
+                    names
+                }
+                None => change(collection),
+            };
+            events = Some(names.iter().map(move |name| KeyEvent::of(kind, name)));
             changes = core::mem::take(&mut collection.changes);
             exists = collection.exists();
             if changes > 0 {
@@ -299,10 +319,17 @@ impl State {
         });
 
         let after = entry.size();
-        debug_assert!(after <= before + growth, "{before} + {growth} < {after}");
+        debug_assert!(
+            after <= before + max_growth,
+            "{before} + {max_growth} < {after}"
+        );
         self.eviction.resize(id, entry.position, (before, after));
         entry.position = self.eviction.access(id, entry.known());
-        self.store.written += growth + COPIED_BYTES;
+
+        // The first change after a snapshot copies a packed collection whole, like a long string.
+        let is_large_copy = was_dense && before > COPIED_BYTES && self.store.patched.insert(id);
+        let copied = if is_large_copy { before } else { COPIED_BYTES };
+        self.store.written += growth.max(after.saturating_sub(before)) + copied;
 
         for event in events.into_iter().flatten() {
             self.notify_entry(event, id, out);

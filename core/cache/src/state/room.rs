@@ -125,6 +125,11 @@ impl State {
             || self.limits.maxmemory.is_some_and(is_too_large)
     }
 
+    /// Tells whether [`State::check_room`] is certain to accept, without a search for victims.
+    pub(super) fn surely_has_room(&self, given: u64, growth: Size) -> bool {
+        !self.may_lack_room(given) || self.fits(self.size(growth, Size::default()))
+    }
+
     /// Refuses a key of `given` bytes, which adds `growth`, unless there is room or the policy can
     /// make it. `overwritten` is the entry that it overwrites.
     pub(super) fn check_room(

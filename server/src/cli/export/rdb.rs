@@ -41,7 +41,7 @@ fn needs_listpack(entry: &Entry) -> bool {
         set.kind() == Kind::Set
             && set.encoding().is_compact()
             && !set
-                .iter()
+                .read_all()
                 .map_while(|member| number(member.name()))
                 .is_sorted()
     })

@@ -92,6 +92,22 @@ mod tests {
     use crate::{Cache, Config, Kind};
     use flotilla_types::{CalendarTime, Index, LogTime, Rng};
 
+    impl Keyspace<'_> {
+        /// Runs `action` as a command at this log index, and then checks the cache's invariants.
+        pub(crate) fn write_to(
+            cache: &mut Cache,
+            index: u64,
+            action: impl FnOnce(&mut Keyspace<'_>),
+        ) {
+            let mut out = Output::new(Vec::new());
+            let access = Access::Write(&mut cache.state, &mut out, Index(index));
+            let mut keyspace = Keyspace::new(access, &cache.config, LogTime::ZERO, 0);
+            keyspace.work_left.set(u64::MAX);
+            action(&mut keyspace);
+            cache.check_invariants();
+        }
+    }
+
     /// Any change of keys. Some are within an inner savepoint, unless `is_plain`: then those that
     /// would be undone are made in a clone.
     fn change(keyspace: &mut Keyspace<'_>, rng: &mut Rng, is_plain: bool) {
@@ -145,15 +161,6 @@ mod tests {
             .unwrap();
     }
 
-    fn with_keyspace(cache: &mut Cache, index: u64, action: impl FnOnce(&mut Keyspace<'_>)) {
-        let mut out = Output::new(Vec::new());
-        let access = Access::Write(&mut cache.state, &mut out, Index(index));
-        let mut keyspace = Keyspace::new(access, &cache.config, LogTime::ZERO, 0);
-        keyspace.work_left.set(u64::MAX);
-        action(&mut keyspace);
-        cache.check_invariants();
-    }
-
     #[test]
     fn an_undo_gives_the_state_that_a_clone_has_kept() {
         let mut rng = Rng::new(1);
@@ -176,12 +183,12 @@ mod tests {
 
             if !fails {
                 let mut rng = rng.clone();
-                with_keyspace(&mut expected, index, |keyspace| {
+                Keyspace::write_to(&mut expected, index, |keyspace| {
                     (0..10).for_each(|_| change(keyspace, &mut rng, true));
                 });
             }
 
-            with_keyspace(&mut cache, index, |keyspace| {
+            Keyspace::write_to(&mut cache, index, |keyspace| {
                 let _ = keyspace.all_or_nothing(|keyspace| {
                     (0..10).for_each(|_| change(keyspace, &mut rng, false));
                     evictions += keyspace.writable().1.removed.len();
@@ -199,12 +206,12 @@ mod tests {
     #[test]
     fn an_undo_brings_back_keys_that_were_all_removed_at_once() {
         let mut cache = Cache::at_newest_level(Config::default());
-        with_keyspace(&mut cache, 1, |keyspace| {
+        Keyspace::write_to(&mut cache, 1, |keyspace| {
             (0..5_000_u16).for_each(|key| keyspace.set(&key.to_be_bytes(), b"", None).unwrap());
         });
         let before = cache.clone();
 
-        with_keyspace(&mut cache, 2, |keyspace| {
+        Keyspace::write_to(&mut cache, 2, |keyspace| {
             let _ = keyspace.all_or_nothing(|keyspace| {
                 keyspace.set(&[0, 7], b"changed", None).unwrap();
                 keyspace.flush(None).unwrap();

@@ -69,7 +69,7 @@ impl Keyspace<'_> {
             let mut new = self.new_collection(kind);
             let events = change(&mut new);
             let exists = new.exists();
-            self.set_collection(key, new, None)?;
+            self.create_collection(key, new)?;
             if exists {
                 for event in events {
                     self.notify(KeyEvent::of(kind, event), key);
@@ -95,6 +95,19 @@ impl Keyspace<'_> {
             });
         }
         Ok(())
+    }
+
+    /// Stores a collection that the running command has built, without an expiry. From level 8 on,
+    /// a small one is dense.
+    pub(super) fn create_collection(
+        &mut self,
+        key: &[u8],
+        mut collection: Collection,
+    ) -> Result<(), Refusal> {
+        if self.level() >= Level::EIGHT {
+            collection.mark_dense_if_small();
+        }
+        self.set_collection(key, collection, None)
     }
 
     /// Like [`Keyspace::set`]. A collection that does not [exist](Collection::exists) deletes the

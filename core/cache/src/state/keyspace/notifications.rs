@@ -75,7 +75,7 @@ impl Keyspace<'_> {
         } else {
             self.entry_id(key).and(Some(KeyEvent::DEL))
         };
-        self.set_collection(key, result, None)?;
+        self.create_collection(key, result)?;
         if let Some(event) = event {
             self.notify(event, key);
         }
