@@ -6,6 +6,8 @@
 //! release that lacks the newest level must refuse a log and a snapshot of it, and leave their data
 //! whole.
 
+mod full_cache;
+
 use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
 use flotilla_soak::client::Reply;
@@ -53,6 +55,10 @@ const FIELDS: [&str; 4] = ["last", "tokens", "burst", "rate"];
 fn main() -> Result<()> {
     let Cli { old, new, level } = Cli::parse();
     rolling_upgrade(&old, &new, level)?;
+    // Below level 4, sessions count towards `maxmemory`, so even raising the level may evict keys.
+    if level >= Level::FOUR.number() {
+        full_cache::upgrade(&old, &new, level)?;
+    }
     if level < Level::NEWEST.number() {
         downgrade_too_late(&old, &new)?;
     }
@@ -146,12 +152,7 @@ fn rolling_upgrade(old: &Path, new: &Path, old_level: u8) -> Result<()> {
             let listed = cluster.client(node)?.ask(&["HKEYS", key])?;
             ensure!(listed == *expected, "n{node} lists {key} as {listed:?}");
         }
-        // Releases up to 0.6.0 log "differs", and later ones "diverged".
-        let log = cluster.log(node)?;
-        ensure!(
-            !log.contains("differs") && !log.contains("diverged"),
-            "{log}"
-        );
+        ensure_no_divergence(&cluster, node)?;
     }
     let ttl = cluster.client(1)?.ask(&["TTL", "token"])?;
     ensure!(
@@ -171,6 +172,16 @@ fn rolling_upgrade(old: &Path, new: &Path, old_level: u8) -> Result<()> {
     } = verdict;
     println!(
         "{answers} answers, {unknown} unknown, {undecided} undecided, none contradicts another"
+    );
+    Ok(())
+}
+
+fn ensure_no_divergence(cluster: &Cluster, node: usize) -> Result<()> {
+    // Releases up to 0.6.0 log "differs", and later ones "diverged".
+    let log = cluster.log(node)?;
+    ensure!(
+        !log.contains("differs") && !log.contains("diverged"),
+        "{log}"
     );
     Ok(())
 }
@@ -242,9 +253,21 @@ fn downgrade_too_late(old: &Path, new: &Path) -> Result<()> {
 /// Stops a server, and starts `program` on its data when only a snapshot lets it catch up. Then all
 /// servers have clients for a while.
 fn restart(cluster: &mut Cluster, load: &Load, node: usize, program: &Path) -> Result<()> {
+    restart_after(cluster, node, program, wait_for_entries)?;
+    load.spread();
+    wait_for_entries(cluster)
+}
+
+/// Stops a server, runs `meanwhile`, and starts `program`, which must catch up from a snapshot.
+fn restart_after(
+    cluster: &mut Cluster,
+    node: usize,
+    program: &Path,
+    meanwhile: impl FnOnce(&Cluster) -> Result<()>,
+) -> Result<()> {
     cluster.stop(node)?;
     let logged_before = cluster.log(node)?.len();
-    wait_for_entries(cluster)?;
+    meanwhile(cluster)?;
     cluster.use_program(program);
     cluster.start(node)?;
     let whole = cluster.wait_until_whole();
@@ -254,8 +277,7 @@ fn restart(cluster: &mut Cluster, load: &Load, node: usize, program: &Path) -> R
         log.contains("installed the leader's snapshot"),
         "n{node} caught up without a snapshot:\n{log}"
     );
-    load.spread();
-    wait_for_entries(cluster)
+    Ok(())
 }
 
 /// Pauses each other leader until `node` is elected.
