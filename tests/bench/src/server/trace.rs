@@ -1,8 +1,11 @@
 //! Replays a trace through real servers: a GET for each request, and a SET after a miss.
+//!
+//! Without a file, it runs a synthetic read-mostly workload with periodic batch writes.
 
 use super::redis;
-use crate::hit_ratio::trace::Trace;
-use anyhow::{Context, Result, bail, ensure};
+use crate::hit_ratio::trace::{Request, Trace};
+use anyhow::{Result, bail, ensure};
+use flotilla_core::types::Rng;
 use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{Cluster, PATIENCE, built_server};
 use std::collections::BTreeSet;
@@ -20,11 +23,40 @@ const KEY_BYTES: u64 = 200;
 /// How many requests are sent together.
 const PIPELINE: usize = 16;
 
-pub fn run() -> Result<()> {
-    let file = std::env::args()
-        .nth(2)
-        .context("name a trace: cargo xtask bench trace FILE")?;
-    let mut trace = Trace::read(Path::new(&file))?;
+/// The read-mostly workload reads these objects at random, in a cache that has room for about three
+/// times as many. After each period of reads, a batch writes new objects that nobody reads.
+const HOT_OBJECTS: u64 = 3_000;
+const PERIOD_READS: usize = 16_000;
+const PERIODS: usize = 10;
+const BATCH_WRITES: usize = 4_000;
+const VALUE_BYTES: u64 = 500;
+const READ_MOSTLY_MEMORY: u64 = 7_500_000;
+
+struct Workload {
+    trace: Trace,
+    /// The values of `maxmemory` to measure.
+    memories: Vec<u64>,
+    has_batches: bool,
+}
+
+fn read_mostly() -> Workload {
+    let mut rng = Rng::new(1);
+    let requests = (0..PERIODS * PERIOD_READS).map(|_| Request {
+        object: rng.below(HOT_OBJECTS),
+        size: VALUE_BYTES,
+    });
+    Workload {
+        trace: Trace {
+            name: "read-mostly".into(),
+            requests: requests.collect(),
+        },
+        memories: vec![READ_MOSTLY_MEMORY],
+        has_batches: true,
+    }
+}
+
+fn from_file(file: &Path) -> Result<Workload> {
+    let mut trace = Trace::read(file)?;
     trace.requests.truncate(MAX_REQUESTS);
     let scale = trace.footprint().div_ceil(MAX_BYTES);
     trace
@@ -33,11 +65,22 @@ pub fn run() -> Result<()> {
         .for_each(|request| request.size /= scale);
     let objects = BTreeSet::from_iter(trace.requests.iter().map(|request| request.object));
     let whole = trace.footprint() + KEY_BYTES * objects.len() as u64;
+    Ok(Workload {
+        trace,
+        memories: PERCENTS.map(|percent| whole * percent / 100).into(),
+        has_batches: false,
+    })
+}
+
+pub fn run() -> Result<()> {
+    let workload = match std::env::args().nth(2) {
+        Some(file) => from_file(Path::new(&file))?,
+        None => read_mostly(),
+    };
 
     println!("Miss ratios, each with the number of keys at the end.\n");
     println!("| maxmemory | s3-fifo | learned | Redis, LRU | Redis, LFU |\n|--:|--:|--:|--:|--:|");
-    for percent in PERCENTS {
-        let memory = whole * percent / 100;
+    for &memory in &workload.memories {
         let mut cells = Vec::new();
         for policy in ["s3-fifo", "learned"] {
             let dir = tempfile::tempdir()?;
@@ -45,7 +88,7 @@ pub fn run() -> Result<()> {
             cluster.start_all()?;
             cells.push(replay(
                 cluster.client(cluster.wait_for_leader()?)?,
-                &trace,
+                &workload,
                 memory,
                 policy,
             )?);
@@ -55,23 +98,19 @@ pub fn run() -> Result<()> {
             let (_server, port) = redis::start(dir.path())?;
             cells.push(replay(
                 Client::connect(port, PATIENCE)?,
-                &trace,
+                &workload,
                 memory,
                 policy,
             )?);
         }
-        println!(
-            "| {percent}%, {} kB | {} |",
-            memory / 1_000,
-            cells.join(" | ")
-        );
+        println!("| {} kB | {} |", memory / 1_000, cells.join(" | "));
     }
     Ok(())
 }
 
 /// Returns a cell of the table. `memory` is added to what the empty server uses: for Redis, about a
 /// megabyte.
-fn replay(mut client: Client, trace: &Trace, memory: u64, policy: &str) -> Result<String> {
+fn replay(mut client: Client, workload: &Workload, memory: u64, policy: &str) -> Result<String> {
     let memory = &(memory + client.info("used_memory")?.parse::<u64>()?).to_string();
     let set = client.ask(&[
         "CONFIG",
@@ -83,8 +122,16 @@ fn replay(mut client: Client, trace: &Trace, memory: u64, policy: &str) -> Resul
     ])?;
     ensure!(set == Reply::Status("OK".into()), "{set:?}");
 
+    let trace = &workload.trace;
     let mut misses = 0;
-    for requests in trace.requests.chunks(PIPELINE) {
+    for (number, requests) in trace.requests.chunks(PIPELINE).enumerate() {
+        if workload.has_batches && (number * PIPELINE).is_multiple_of(PERIOD_READS) {
+            let value = "x".repeat(VALUE_BYTES as usize);
+            let batch = (0..BATCH_WRITES)
+                .map(|key| ["SET".into(), format!("{number}:{key}"), value.clone()]);
+            write(&mut client, &Vec::from_iter(batch))?;
+        }
+
         let reads = requests
             .iter()
             .map(|request| ["GET".into(), request.object.to_string()]);
@@ -101,11 +148,7 @@ fn replay(mut client: Client, trace: &Trace, memory: u64, policy: &str) -> Resul
                 ]);
             }
         }
-        client.send_all(&writes)?;
-        for _ in &writes {
-            let reply = client.receive()?;
-            ensure!(matches!(reply, Reply::Status(_)), "{reply:?}");
-        }
+        write(&mut client, &writes)?;
         misses += writes.len();
     }
 
@@ -116,4 +159,15 @@ fn replay(mut client: Client, trace: &Trace, memory: u64, policy: &str) -> Resul
         "{:.3} ({keys})",
         misses as f64 / trace.requests.len() as f64
     ))
+}
+
+fn write(client: &mut Client, writes: &[[String; 3]]) -> Result<()> {
+    for writes in writes.chunks(PIPELINE) {
+        client.send_all(writes)?;
+        for _ in writes {
+            let reply = client.receive()?;
+            ensure!(matches!(reply, Reply::Status(_)), "{reply:?}");
+        }
+    }
+    Ok(())
 }
