@@ -169,6 +169,10 @@ pub struct RedisCommand {
     pub resp3: bool,
     /// Its client has asked for CLIENT NO-TOUCH. Level 3.
     pub no_touch: bool,
+    /// Whether a server sends this read by itself, for a blocked client. It then counts no hits or
+    /// misses. Level 8.
+    #[doc(hidden)]
+    pub is_probe: bool,
     /// The name and the arguments.
     pub words: Arc<[Bytes]>,
 }
@@ -181,6 +185,7 @@ impl RedisCommand {
             database: 0,
             resp3: false,
             no_touch: false,
+            is_probe: false,
             words: words.into(),
         }
     }

@@ -118,5 +118,5 @@ pub mod internal {
     pub use crate::log_command::{LogCommand, Raise, StampedCommand};
     pub use crate::notification::KeyEvent;
     pub use crate::policy::EvictionPolicy;
-    pub use crate::state::{Applied, Applier, RemovalReason, Removed};
+    pub use crate::state::{Applied, Applier, Lookups, RemovalReason, Removed};
 }

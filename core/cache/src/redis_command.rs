@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 const RESP3: u8 = 1;
 const NO_TOUCH: u8 = 2;
+const PROBE: u8 = 4;
 
 /// The representation for formats with names, such as JSON.
 #[derive(Serialize, Deserialize)]
@@ -18,12 +19,16 @@ struct Named {
     resp3: bool,
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     no_touch: bool,
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    is_probe: bool,
     words: Arc<[Bytes]>,
 }
 
 impl RedisCommand {
     fn flags(&self) -> u8 {
-        u8::from(self.resp3) * RESP3 + u8::from(self.no_touch) * NO_TOUCH
+        u8::from(self.resp3) * RESP3
+            + u8::from(self.no_touch) * NO_TOUCH
+            + u8::from(self.is_probe) * PROBE
     }
 }
 
@@ -48,13 +53,14 @@ impl<'de> Deserialize<'de> for RedisCommand {
             return Named::deserialize(deserializer);
         }
         let (database, flags, words) = <(_, u8, _)>::deserialize(deserializer)?;
-        if flags > RESP3 + NO_TOUCH {
+        if flags > RESP3 + NO_TOUCH + PROBE {
             return Err(D::Error::custom("a command has an unknown switch"));
         }
         Ok(RedisCommand {
             database,
             resp3: flags & RESP3 != 0,
             no_touch: flags & NO_TOUCH != 0,
+            is_probe: flags & PROBE != 0,
             words,
         })
     }

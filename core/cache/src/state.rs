@@ -78,6 +78,8 @@ pub struct Applier<'a> {
     pub mutants: Mutants,
     /// The [work](MAX_WORK) of the entry's Redis commands.
     pub work: u64,
+    /// The hits and misses of the entry's Redis commands. A duplicate has none.
+    pub lookups: Lookups,
     /// One of `mutants` that has changed what the entry did.
     pub bug: Option<KnownBug>,
 }
@@ -90,6 +92,7 @@ impl<'a> Applier<'a> {
             notices,
             mutants: Mutants::default(),
             work: 0,
+            lookups: Lookups::default(),
             bug: None,
         }
     }
@@ -330,9 +333,11 @@ impl Cache {
                             work_limit: 0,
                             when_full: WhenFull::default(),
                             compiled: Compiled::default(),
+                            lookups: Lookups::default(),
                         };
                         let answer = self.state.answer(&mut applying, operation, out);
                         applier.work = applying.work;
+                        applier.lookups = applying.lookups;
                         applier.bug = applying.bug;
                         answer
                     }
@@ -558,6 +563,14 @@ impl Cache {
         Some((position.uses, position.place))
     }
 
+    /// Tells whether one more use of an entry could change which keys the policy evicts.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_use_relevant(&self, entry: EntryId) -> bool {
+        let cached = self.state.store.get(entry);
+        cached.is_some_and(|cached| self.state.eviction.is_use_relevant(cached.position))
+    }
+
     /// Returns the entries that the policy would evict next if no client used any key, the first
     /// one first.
     #[must_use]
@@ -672,7 +685,7 @@ mod undo;
 mod watch;
 
 use keyspace::Compiled;
-pub use keyspace::{Interpreter, Keyspace, MAX_WORK, Replied};
+pub use keyspace::{Interpreter, Keyspace, Lookups, MAX_WORK, Replied};
 use operations::Applying;
 use output::Output;
 use room::WhenFull;

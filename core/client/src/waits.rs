@@ -18,7 +18,7 @@ use crate::{Answers, Asked, CallError};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Cache, Notice, Operation, Query, RedisCommand, StreamId};
 use flotilla_redis::{Blocking, Value, Version};
-use flotilla_types::{Index, Instant, earlier};
+use flotilla_types::{Index, Instant, Level, earlier};
 use queues::{Claim, Key, Queues};
 use std::collections::{BTreeMap, BTreeSet};
 use streams::GroupReview;
@@ -48,6 +48,8 @@ pub struct Waits<W> {
     due: BTreeMap<Index, Vec<Due>>,
     questions: Vec<WaitQuestion>,
     ended: Vec<(W, Answers, Index)>,
+    /// The feature level that this server has applied.
+    level: Level,
 }
 
 #[derive(Clone, Debug)]
@@ -146,6 +148,7 @@ impl<W> Default for Waits<W> {
             due: BTreeMap::new(),
             questions: Vec::new(),
             ended: Vec::new(),
+            level: Level::ONE,
         }
     }
 }
@@ -343,6 +346,7 @@ impl<W> Waits<W> {
     /// Runs deferred actions, wakes the waits that can succeed, and handles timeouts. `cache` has
     /// applied the entries up to `applied`.
     pub fn advance(&mut self, now: Instant, cache: &Cache, applied: Index) {
+        self.level = cache.level();
         let mut to_check = Vec::new();
         while let Some(due) = self.due.first_entry().filter(|due| *due.key() <= applied) {
             for action in due.remove() {
@@ -498,7 +502,10 @@ impl<W> Waits<W> {
         };
         wait.key_status = KeyStatus::Asked;
         let keys = wait.blocking.keys.iter().cloned();
-        let exists = wait.query(["EXISTS".into()].into_iter().chain(keys).collect());
+        let exists = wait.probe(
+            self.level,
+            ["EXISTS".into()].into_iter().chain(keys).collect(),
+        );
         self.ask(
             number,
             Purpose::Exists,
@@ -561,9 +568,11 @@ impl<W> Waits<W> {
 }
 
 impl<W> Wait<W> {
-    fn query(&self, words: Vec<Bytes>) -> Query {
+    /// Builds a read that this server sends by itself to learn about the awaited keys.
+    fn probe(&self, level: Level, words: Vec<Bytes>) -> Query {
         let mut command = self.command.clone();
         command.words = words.into();
+        command.is_probe = level >= Level::EIGHT;
         Query::Redis(vec![command])
     }
 }

@@ -173,6 +173,7 @@ pub(crate) fn bitfield(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     let actions = parse(keyspace, &args[1..])?;
     let before = bytes(keyspace, &args[0])?;
     let Some(len) = required_len(&actions) else {
+        keyspace.count_lookup(&args[0]);
         return Ok(read(before, &actions));
     };
     let len = padded_len(keyspace, before, len)?;

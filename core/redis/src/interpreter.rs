@@ -4,6 +4,7 @@ use crate::arguments::{Error, Outcome};
 use crate::command::{Command, Keys, Run, find, find_at};
 use crate::engine::ScriptEngine;
 use crate::full_cache;
+use crate::lookups;
 use crate::scripts::is_eval;
 use crate::value::{Value, Version};
 use bytes::Bytes;
@@ -71,6 +72,7 @@ pub(crate) fn run(
     match row.run {
         Run::Write(function) => {
             check_keys(keyspace, row, words)?;
+            lookups::begin(keyspace, row, words);
             let reply = function(keyspace, &words[1..])?;
             // Charge for the reply too, because GETEX or LMOVE copies a whole value into it,
             // however little the command has written.
@@ -93,6 +95,7 @@ pub(crate) fn run(
 
 fn run_read(keyspace: &Keyspace<'_>, row: &Command, words: &[Bytes]) -> Outcome {
     check_keys(keyspace, row, words)?;
+    lookups::begin(keyspace, row, words);
     let reply = match row.run {
         Run::Alone(function) => function(&words[1..])?,
         Run::Read(function) => function(keyspace, &words[1..])?,

@@ -15,7 +15,9 @@ pub const ALL_COMMANDS: Level = Level::SIX;
 /// A command that no level accepts fails anyway, so it needs only a level that can decode it.
 fn command_level(command: &RedisCommand) -> Level {
     // Redis commands can be encoded from level 2 on, and their NO-TOUCH flag from level 3 on.
-    let encoding_level = if command.no_touch {
+    let encoding_level = if command.is_probe {
+        Level::EIGHT
+    } else if command.no_touch {
         Level::THREE
     } else {
         Level::TWO

@@ -41,6 +41,7 @@ mod line;
 mod lists;
 #[cfg(test)]
 mod long_string_tests;
+mod lookups;
 mod members;
 mod messages;
 #[cfg(test)]

@@ -114,6 +114,7 @@ pub(crate) fn set(keyspace: &mut Keyspace<'_>, args: &[Bytes]) -> Outcome {
     };
 
     let before = if returns_previous {
+        keyspace.count_lookup(key);
         Some(Value::from(value(keyspace, key)?))
     } else {
         None

@@ -99,7 +99,7 @@ impl Replica {
         } else {
             None
         };
-        let (applied, work) = self.apply_to_cache(index, &stamped, out);
+        let (applied, work, lookups) = self.apply_to_cache(index, &stamped, out);
         self.shared.digest.add_effects(&applied, level);
         if level >= Level::THREE {
             self.snapshots.count_work(work);
@@ -140,6 +140,8 @@ impl Replica {
         }
 
         if let Some(origin) = origin {
+            // Only the proposer counts, so the sum over all servers has each lookup once.
+            self.monitoring.count_reads(lookups.hits, lookups.misses);
             let outcome = Outcome::Applied {
                 index,
                 answer: applied.answer,

@@ -3,7 +3,7 @@
 use super::io::Effects;
 use super::server::Replica;
 use bytes::Bytes;
-use flotilla_cache::internal::{Applied, Applier, StampedCommand};
+use flotilla_cache::internal::{Applied, Applier, Lookups, StampedCommand};
 use flotilla_cache::{Found, Keyspace, Operation, RedisCommand};
 use flotilla_redis::keys_of;
 use flotilla_types::internal::StableHash;
@@ -21,14 +21,14 @@ pub(super) fn requested_keys(operation: &Operation) -> Vec<Bytes> {
 }
 
 impl Replica {
-    /// Applies a command to the cache. Returns the result, and the work that its Redis commands
-    /// took.
+    /// Applies a command to the cache. Returns the result, and the work and the lookups of its
+    /// Redis commands.
     pub(super) fn apply_to_cache(
         &mut self,
         index: Index,
         stamped: &StampedCommand,
         out: &mut Effects,
-    ) -> (Applied, u64) {
+    ) -> (Applied, u64, Lookups) {
         let engine = self.scripts.as_deref();
         let interpreter = |keyspace: &mut Keyspace<'_>, command: &RedisCommand| {
             flotilla_redis::execute(keyspace, command, engine)
@@ -48,7 +48,7 @@ impl Replica {
         let work = applier.work;
         self.shared.step_work += work;
         self.monitoring.count_removals(&applied.removed);
-        (applied, work)
+        (applied, work, applier.lookups)
     }
 
     /// Runs read-only Redis commands, for which keys that expire by `expired_by` are absent. It
@@ -80,10 +80,8 @@ impl Replica {
         );
 
         self.monitoring
-            .count_reads(replied.used.len() as u64, replied.misses);
-        for entry in replied.used {
-            self.eviction.record_use(&self.shared, entry);
-        }
+            .count_reads(replied.lookups.hits, replied.lookups.misses);
+        self.eviction.record_uses(&self.shared, now, replied.used);
         self.eviction.record_requested_keys(&self.shared, || {
             let answered = commands[..replied.replies.len()]
                 .iter()
@@ -91,5 +89,31 @@ impl Replica {
             Vec::from_iter(answered.flat_map(keys_of).cloned())
         });
         Found::Replies(replied.replies)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Consistency;
+    use crate::test_cluster::TestCluster;
+    use flotilla_types::Duration;
+
+    #[test]
+    fn only_the_proposer_counts_the_lookups_of_an_entry_and_only_once() {
+        let counts = |cluster: &mut TestCluster| {
+            cluster.wait(Duration::secs(2));
+            let stats = [1, 2, 3].map(|id| cluster.replica(id).key_stats());
+            stats.map(|stats| (stats.hits, stats.misses))
+        };
+        let mut cluster = TestCluster::new(3);
+        cluster.write(&["INCR", "a"]);
+        cluster.write_twice(&["MGET", "a", "b", "c"]);
+        assert_eq!(counts(&mut cluster), [(1, 2), (0, 0), (0, 0)]);
+
+        // The restart applies the entries again.
+        cluster.read(2, Consistency::Quorum, &["EXISTS", "a", "b"]);
+        cluster.start(1);
+        assert_eq!(counts(&mut cluster), [(0, 0), (1, 1), (0, 0)]);
+        assert_eq!(cluster.replica(1).cache().len(), 1);
     }
 }

@@ -263,6 +263,11 @@ open! {
             why: ReadObstacle,
         },
         [since V0_8]
+        /// The cache is nearly full, so the leader appends an entry only to replicate recent reads.
+        ReadsFlushed {
+            index: Index,
+            keys: u64,
+        },
     }
 }
 

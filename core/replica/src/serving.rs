@@ -158,7 +158,7 @@ impl Replica {
     pub(super) fn stamped(&mut self, now: Instant, command: LogCommand) -> StampedCommand {
         StampedCommand {
             time: self.time.stamp_time(&self.shared, now),
-            reads: self.eviction.take_reads_for(&self.shared, &command),
+            reads: self.eviction.take_reads_for(&self.shared, now, &command),
             command,
         }
     }
@@ -297,7 +297,7 @@ impl Replica {
             Query::Redis(_) | Query::Watch { .. } | Query::Copies(_)
         ) {
             self.touch_if_mutant(&query, out);
-            self.eviction.record_read(&self.shared, &query);
+            self.eviction.record_read(&self.shared, now, &query);
         }
 
         if self.shared.event_level() == EventLevel::All {

@@ -234,6 +234,13 @@ impl TestCluster {
         );
     }
 
+    /// Sends a command through the log, and then repeats it with the same sequence number.
+    pub(super) fn write_twice(&mut self, words: &[&str]) {
+        self.write(words);
+        self.requests -= 1;
+        self.write(words);
+    }
+
     /// The reply, or `None` if the server passes the read on.
     pub(super) fn read(&mut self, id: u32, via: Consistency, words: &[&str]) -> Option<String> {
         let query = Query::Redis(vec![command(words)]);

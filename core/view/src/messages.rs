@@ -235,7 +235,9 @@ fn peer_detail(sent: &InFlight, message: &Message) -> (String, Vec<Field>) {
             "{from}, the leader, asks {to} for its clock, its settings and a digest of its data."
         ),
         Message::StatusResponse(_) => {
-            format!("{from} tells {to} its clock, its settings or a digest of its data.")
+            format!(
+                "{from} tells {to} its clock, its settings, a digest of its data or its recent reads."
+            )
         }
         Message::TimeoutNow(_) => {
             format!("{from}, the leader, tells {to} to start an election now.")

@@ -2,7 +2,7 @@
 //! calls.
 
 use super::causes::OpenCauses;
-use super::explain::cache::command_text;
+use super::explain::cache::entry_text;
 use super::explain::membership::members;
 use super::explain::world::result_text;
 use super::model::{
@@ -344,7 +344,7 @@ fn log(world: &World, replica: &Replica) -> (Vec<EntryView>, u64) {
                 EntryPayload::Noop => "empty: it starts the term".into(),
                 EntryPayload::Membership(membership) => format!("members: {}", members(membership)),
                 EntryPayload::Command(bytes) => match StampedCommand::decode(bytes) {
-                    Ok(stamped) => command_text(&stamped.command),
+                    Ok(stamped) => entry_text(&stamped),
                     Err(error) => error.to_string(),
                 },
             },

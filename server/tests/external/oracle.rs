@@ -3,6 +3,7 @@
 
 mod draw;
 mod events;
+mod lookups;
 mod order;
 mod pair;
 mod random;
@@ -10,7 +11,7 @@ mod replies;
 mod versions;
 mod waiting;
 
-use crate::common::{Connection, three};
+use crate::common::{Connection, servers};
 use crate::programs::Redis;
 use anyhow::{Context, Result};
 use bytes::Bytes;
@@ -20,7 +21,7 @@ use pair::Pair;
 use tempfile::TempDir;
 use versions::Release;
 
-/// Three servers, and a Redis beside them.
+/// A cluster, and a Redis beside it.
 struct Oracle {
     cluster: Cluster,
     _place: TempDir,
@@ -30,7 +31,11 @@ struct Oracle {
 
 impl Oracle {
     fn start() -> Result<Oracle> {
-        let (cluster, _place) = three(&[])?;
+        Oracle::with_servers(3)
+    }
+
+    fn with_servers(count: u16) -> Result<Oracle> {
+        let (cluster, _place) = servers(count, &[])?;
         let redis = Redis::start()?;
         // Redis ends a wait only this often in a second.
         Connection::to(redis.1)?.ask("CONFIG SET hz 500")?;

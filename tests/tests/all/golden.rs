@@ -185,6 +185,10 @@ fn rare() -> Vec<SimEvent> {
             error: "it is too short".into(),
         }),
         SimEventKind::Replica(Replica::UnknownCommand { index: Index(13) }),
+        SimEventKind::Replica(Replica::ReadsFlushed {
+            index: Index(13),
+            keys: 256,
+        }),
         SimEventKind::Replica(Replica::ParametersChanged {
             parameters: Parameters::USUAL,
         }),

@@ -181,6 +181,16 @@ impl Eviction {
         self.active.policy().access(entry, size, position)
     }
 
+    /// See [`Cache::is_use_relevant`](crate::Cache::is_use_relevant).
+    pub(super) fn is_use_relevant(&self, position: Position) -> bool {
+        match &self.active {
+            ActivePolicy::Lru(_) => true,
+            ActivePolicy::S3Fifo(active) => self.history.is_some() || active.counts_use(position),
+            ActivePolicy::Learned(active) => active.counts_use(position),
+            ActivePolicy::VolatileLru(_) => position.has_expiry(),
+        }
+    }
+
     pub fn resize(&mut self, entry: EntryId, position: Position, (from, to): (u64, u64)) {
         if let Some(history) = &mut self.history {
             history.resize(entry, to);

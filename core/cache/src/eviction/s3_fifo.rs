@@ -140,6 +140,14 @@ impl<P: Copy + Into<Option<Parameters>>> S3Fifo<P> {
         )
     }
 
+    /// Tells whether a use raises the count of the entry at this position.
+    pub(super) fn counts_use(&self, position: Position) -> bool {
+        let is_ignored = self.parameters().ignores_bursts
+            && position.queue == SMALL
+            && self.small.is_in_newest_quarter(position.place);
+        position.uses < MAX_USES && !is_ignored
+    }
+
     fn queue(&mut self, name: u8) -> &mut Queue {
         match name {
             SMALL => &mut self.small,
@@ -161,11 +169,8 @@ impl<P: Copy + Into<Option<Parameters>>> Policy for S3Fifo<P> {
     }
 
     fn access(&mut self, _: EntryId, _: u64, position: Position) -> Position {
-        let is_ignored = self.parameters().ignores_bursts
-            && position.queue == SMALL
-            && self.small.is_in_newest_quarter(position.place);
         Position {
-            uses: position.uses + u8::from(position.uses < MAX_USES && !is_ignored),
+            uses: position.uses + u8::from(self.counts_use(position)),
             ..position
         }
     }

@@ -4,10 +4,12 @@
 mod atomic;
 mod collections;
 mod databases;
+mod lookups;
 mod notifications;
 mod strings;
 
 pub(super) use atomic::Compiled;
+pub use lookups::Lookups;
 
 use super::entries::NewValue;
 use super::operations::{Applying, Executed};
@@ -61,6 +63,8 @@ pub struct Keyspace<'a> {
     /// Entries that were read, for the eviction policy.
     used: RefCell<Vec<EntryId>>,
     misses: Cell<u64>,
+    lookups: Cell<Lookups>,
+    counts_lookups: Cell<bool>,
     when_full: WhenFull,
     compiled: Compiled,
     refusal: Cell<Option<Refusal>>,
@@ -84,6 +88,9 @@ pub struct Replied {
     /// The entry of each lookup that found a key.
     pub used: Vec<EntryId>,
     pub misses: u64,
+    /// The hits and misses as Redis counts them.
+    #[doc(hidden)]
+    pub lookups: Lookups,
 }
 
 impl<'a> Keyspace<'a> {
@@ -98,6 +105,8 @@ impl<'a> Keyspace<'a> {
             work_left: Cell::new(0),
             used: RefCell::default(),
             misses: Cell::new(0),
+            lookups: Cell::default(),
+            counts_lookups: Cell::new(false),
             when_full: WhenFull::default(),
             compiled: Compiled::default(),
             refusal: Cell::new(None),
@@ -229,7 +238,9 @@ impl<'a> Keyspace<'a> {
     /// Looks up a key, and counts that as a use for eviction.
     #[must_use]
     pub fn get(&self, key: &[u8]) -> Option<&Entry> {
-        let Some((id, entry)) = self.find(key) else {
+        let found = self.find(key);
+        self.note_lookup(found.is_some());
+        let Some((id, entry)) = found else {
             self.misses.set(self.misses.get() + 1);
             return None;
         };
@@ -240,7 +251,9 @@ impl<'a> Keyspace<'a> {
     /// Looks up a key without counting a use.
     #[must_use]
     pub fn peek(&self, key: &[u8]) -> Option<&Entry> {
-        self.find(key).map(|(_, entry)| entry)
+        let found = self.find(key);
+        self.note_lookup(found.is_some());
+        found.map(|(_, entry)| entry)
     }
 
     /// Looks up a key for the condition of a write. From level 4 on it counts as a use, as in
@@ -506,6 +519,7 @@ impl State {
         applying.compiled = keyspace.compiled;
         let when_full = keyspace.when_full;
         applying.work = applying.work_limit - keyspace.work_left.get();
+        applying.lookups += keyspace.lookups.get();
 
         if !command.touches() {
             keyspace.used.get_mut().clear();
@@ -569,6 +583,7 @@ impl Cache {
         let mut replies = Vec::with_capacity(commands.len());
         let mut bytes = 0;
         let mut work = 0;
+        let mut lookups = Lookups::default();
         for command in commands {
             keyspace.database = command.database;
             keyspace.work_left.set(max_work);
@@ -579,6 +594,11 @@ impl Cache {
                 keyspace.used.get_mut().truncate(used);
                 keyspace.misses.set(misses);
             }
+            let counted = keyspace.lookups.take();
+            if !command.is_probe {
+                lookups += counted;
+            }
+
             bytes += reply.iter().map(|piece| piece.len() as u64).sum::<u64>();
             work += max_work - keyspace.work_left.get();
             replies.push(reply);
@@ -591,6 +611,7 @@ impl Cache {
             replies,
             used: keyspace.used.into_inner(),
             misses: keyspace.misses.get(),
+            lookups,
         }
     }
 }

@@ -2,7 +2,7 @@
 //! only share a log entry.
 
 use super::entries::NewValue;
-use super::keyspace::{Compiled, Interpreter, STEP_WORK};
+use super::keyspace::{Compiled, Interpreter, Lookups, STEP_WORK};
 use super::room::{Size, WhenFull};
 use super::{Output, State};
 use crate::notification::KeyEvent;
@@ -33,6 +33,7 @@ pub(super) struct Applying<'a> {
     /// What the present transaction's writes do when the cache is full.
     pub(super) when_full: WhenFull,
     pub(super) compiled: Compiled,
+    pub(super) lookups: Lookups,
 }
 
 impl State {

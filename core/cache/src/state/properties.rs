@@ -245,7 +245,7 @@ proptest! {
         // Other tests cover refused operations and reads that find too much together.
         prop_assume!(cache.config.rejection(&operation).is_none());
         let unlimited = Config { found_bytes: u64::MAX, ..cache.config.clone() };
-        let mut applying = super::Applying { index, config: &unlimited, interpreter: None, bug: None, when_full: Default::default(), compiled: Default::default(), mutants: flotilla_types::Mutants::default(), work: 0, work_limit: 0, session: crate::SessionId(0) };
+        let mut applying = super::Applying { index, config: &unlimited, interpreter: None, bug: None, when_full: Default::default(), compiled: Default::default(), lookups: Default::default(), mutants: flotilla_types::Mutants::default(), work: 0, work_limit: 0, session: crate::SessionId(0) };
         let mut one_by_one = cache.state.clone();
         let (mut together, mut apart) = (Output::new(Vec::new()), Output::new(Vec::new()));
         let done: Result<Vec<Answer>, Answer> = operations

@@ -33,6 +33,22 @@ fn the_learned_policy_changes_its_parameters_in_runs_with_and_without_faults() {
 }
 
 #[test]
+fn leaders_flush_reads_in_runs_with_faults() {
+    let runs = (0..100).map(|seed| FaultyRun::in_mode(RunMode::Storm, seed, Mutants::default()));
+    let mut small = runs.filter(|run| {
+        let server = &run.world().current_scenario().server;
+        server.digest.keys_waiting < 10 && server.cache.capacity_bytes < 3_000
+    });
+    let is_flush =
+        |kind: &SimEventKind| matches!(kind, SimEventKind::Replica(Event::ReadsFlushed { .. }));
+    assert!(small.any(|mut run| {
+        let ends = run.ends();
+        let mut steps = std::iter::from_fn(|| run.take_step().filter(|step| step.time < ends));
+        steps.any(|step| step.events.iter().any(|event| is_flush(&event.kind)))
+    }));
+}
+
+#[test]
 fn every_mode_begins_at_the_newest_level_or_rises_to_it_for_most_seeds() {
     // Each older level from 2 on gets 20 seeds. Level 1 is drawn among those of level 2.
     let seeds = 60 * usize::from(Level::NEWEST.number() - 2);

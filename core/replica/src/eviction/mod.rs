@@ -2,14 +2,16 @@
 //! the leader learns.
 //!
 //! This module evicts nothing: the cache does, on all servers alike. It doesn't know how reports
-//! travel (`status/`), and proposes no entry itself. Start with [`Eviction::record_use`].
-//! `read_digest.rs` gets reads into the log. For the learned policy, the leader chooses parameters
-//! in `learning.rs`, or asks a model in `model_service.rs`.
+//! travel (`status/`). Start with [`Eviction::record_uses`]. `read_digest.rs` buffers reads for the
+//! log, and `flush.rs` gets them there while writes are rare. For the learned policy, the leader
+//! chooses parameters in `learning.rs`, or asks a model in `model_service.rs`.
 
+mod flush;
 mod learning;
 mod model_service;
 mod read_digest;
 
+pub(crate) use flush::FlushBudget;
 pub(crate) use model_service::ModelClient;
 pub use model_service::{AnswerFlaw, ModelConfig, ModelState};
 pub use read_digest::DigestConfig;
@@ -21,6 +23,7 @@ use flotilla_cache::eviction::Shadows;
 use flotilla_cache::internal::LogCommand;
 use flotilla_cache::{EntryId, Query, ReadCount};
 use flotilla_types::{Instant, Level};
+use flush::MAX_FLUSH_KEYS;
 
 /// One half, in parts per million.
 const HALF_PPM: u32 = 500_000;
@@ -28,6 +31,7 @@ const HALF_PPM: u32 = 500_000;
 #[derive(Clone, Debug)]
 pub(crate) struct Eviction {
     read_digest: ReadDigest,
+    flush_budget: FlushBudget,
     model_client: ModelClient,
     shadows: Option<Box<Shadows>>,
 }
@@ -39,6 +43,7 @@ impl Eviction {
     pub(crate) fn new(seed: u64) -> Eviction {
         Eviction {
             read_digest: ReadDigest::default(),
+            flush_budget: FlushBudget::default(),
             model_client: ModelClient::new(seed),
             shadows: None,
         }
@@ -46,39 +51,111 @@ impl Eviction {
 
     /// The leader records its reads, so that its next entry can report them to all servers. From
     /// level 2 on, a follower does too, and reports them to the leader.
-    pub(crate) fn record_read(&mut self, shared: &Shared, query: &Query) {
+    pub(crate) fn record_read(&mut self, shared: &Shared, now: Instant, query: &Query) {
         if shared.leads_in().is_none() && shared.level() == Level::ONE {
             return self.read_digest.clear();
         }
         self.record_requested_keys(shared, || query.keys());
-        for key in query.keys() {
-            if let Some(entry) = shared.cache.entry_of(key) {
-                self.record_use(shared, entry);
+        let keys = query.keys();
+        let found = keys.iter().filter_map(|key| shared.cache.entry_of(key));
+        self.record_uses(shared, now, found);
+    }
+
+    /// Records that reads outside the log have found these keys.
+    pub(crate) fn record_uses(
+        &mut self,
+        shared: &Shared,
+        now: Instant,
+        entries: impl IntoIterator<Item = EntryId>,
+    ) {
+        let flushes = flush::is_enabled(shared);
+        let limit = self.buffer_limit(shared, now);
+        // The leader's shadow caches also need the reads that the present parameters ignore.
+        let feeds_shadows = shared.leads_in().is_none() && shared.cache.parameters().is_some();
+
+        for entry in entries {
+            let read = ReadCount { entry, times: 1 };
+            if self.read_digest.sample(&shared.config.digest)
+                && (!flushes || feeds_shadows || shared.cache.is_use_relevant(entry))
+            {
+                self.read_digest.add(read, limit);
             }
+            self.learn_from_read(shared, read);
         }
     }
 
-    /// Records that a read outside the log has found this key.
-    pub(crate) fn record_use(&mut self, shared: &Shared, entry: EntryId) {
-        self.read_digest.record_read(entry, &shared.config.digest);
-        self.learn_from_read(shared, ReadCount { entry, times: 1 });
+    /// Returns how many keys the buffer may hold now.
+    fn buffer_limit(&self, shared: &Shared, now: Instant) -> usize {
+        let usual = shared.config.digest.keys_waiting as usize;
+        if self.can_afford_flush(shared, now) {
+            usual.max(MAX_FLUSH_KEYS)
+        } else {
+            usual
+        }
+    }
+
+    fn can_afford_flush(&self, shared: &Shared, now: Instant) -> bool {
+        flush::is_enabled(shared) && self.flush_budget.has_tokens(shared, now)
+    }
+
+    fn is_flush_due(&self, shared: &Shared, now: Instant) -> bool {
+        let full = MAX_FLUSH_KEYS.min(shared.config.digest.keys_waiting as usize);
+        2 * self.read_digest.len() >= full
+            && self.can_afford_flush(shared, now)
+            && !self.flush_budget.is_pausing(now)
+    }
+
+    /// Takes the reads of one flush. The first `free` keys are not charged to the budget.
+    fn flush(&mut self, now: Instant, free: usize) -> Vec<ReadCount> {
+        let reads = self.read_digest.take(MAX_FLUSH_KEYS.max(free));
+        self.flush_budget
+            .spend(now, reads.len().saturating_sub(free));
+        reads
     }
 
     /// The reads that a follower sends its leader now.
     pub(crate) fn take_report(&mut self, shared: &Shared, now: Instant) -> Vec<ReadCount> {
-        if shared.level() == Level::ONE {
+        if shared.level() == Level::ONE || self.read_digest.len() == 0 {
             return Vec::new();
         }
+
         let applied = shared.applied.index;
-        let pause = shared.config.raft.heartbeat_interval;
-        self.read_digest
-            .take_report(now, applied, pause, &shared.config.digest)
+        let (reported_at, reported_index) = self.read_digest.reported;
+        let has_waited = now.since(reported_at) >= shared.config.raft.heartbeat_interval;
+        let config = &shared.config.digest;
+        let fills_entry = self.read_digest.len() >= config.keys_per_entry as usize;
+
+        // A regular report follows an entry, because reads matter while the leader writes. A flush
+        // needs none. In both cases, a few keys wait for up to a heartbeat interval.
+        let is_regular = applied > reported_index && (fills_entry || has_waited);
+        let can_flush = self.can_afford_flush(shared, now);
+        if !(is_regular || self.is_flush_due(shared, now) || (can_flush && has_waited)) {
+            return Vec::new();
+        }
+
+        self.read_digest.reported = (now, applied);
+        if can_flush {
+            let free = if is_regular { config.keys_waiting } else { 0 };
+            self.flush(now, free as usize)
+        } else {
+            self.read_digest.take(usize::MAX)
+        }
     }
 
     /// Records, on the leader, the reads that a follower has reported.
-    pub(crate) fn hear(&mut self, shared: &Shared, reads: Vec<ReadCount>) {
+    pub(crate) fn hear(&mut self, shared: &Shared, now: Instant, reads: Vec<ReadCount>) {
+        let flushes = flush::is_enabled(shared);
+        let mut limit = self.buffer_limit(shared, now);
+        if flushes {
+            // The leader's own reads refill the buffer right after a flush, so reports need extra
+            // room, or they would always be dropped.
+            limit = limit.max(2 * shared.config.digest.keys_waiting as usize);
+        }
+
         for read in reads {
-            self.read_digest.add(read, &shared.config.digest);
+            if !flushes || shared.cache.is_use_relevant(read.entry) {
+                self.read_digest.add(read, limit);
+            }
             self.learn_from_read(shared, read);
             if let Some(key) = shared.cache.key_of(read.entry) {
                 self.record_requested_keys(shared, || [Bytes::copy_from_slice(key)]);
@@ -90,9 +167,10 @@ impl Eviction {
     pub(crate) fn take_reads_for(
         &mut self,
         shared: &Shared,
+        now: Instant,
         command: &LogCommand,
     ) -> Vec<ReadCount> {
-        let mut digest = shared.config.digest.clone();
+        let mut keys = shared.config.digest.keys_per_entry as usize;
         if let LogCommand::Apply(apply) = command
             && shared.level() >= Level::THREE
             && shared.cache.bytes_to_free(HALF_PPM) > 0
@@ -100,11 +178,19 @@ impl Eviction {
             // The cache is more than half full, so scale the limit by the entry's
             // operations. Otherwise the policy would learn of fewer reads, the more writes share an
             // entry.
-            digest.keys_per_entry = digest
-                .keys_per_entry
-                .saturating_mul(apply.operation.count() as u32);
+            keys = keys.saturating_mul(apply.operation.count());
         }
-        self.read_digest.take_next(&digest)
+
+        // Any entry can be a flush, so a write that evicts many keys comes after all known reads.
+        if shared.leads_in().is_some() && self.can_afford_flush(shared, now) {
+            let is_advance = matches!(command, LogCommand::Advance);
+            return self.flush(now, if is_advance { 0 } else { keys });
+        }
+        self.read_digest.take(keys)
+    }
+
+    pub(crate) fn flush_budget(&self) -> FlushBudget {
+        self.flush_budget
     }
 
     pub(crate) fn stored(&self) -> Stored {
@@ -115,10 +201,11 @@ impl Eviction {
         )
     }
 
-    pub(crate) fn restored(stored: Stored) -> Eviction {
+    pub(crate) fn restored(stored: Stored, flush_budget: FlushBudget) -> Eviction {
         let (read_digest, model_client, shadows) = stored;
         Eviction {
             read_digest,
+            flush_budget,
             model_client,
             shadows,
         }

@@ -7,7 +7,7 @@
 //! agreement.
 
 use flotilla_cache::{EntryId, ReadCount};
-use flotilla_types::{Duration, Index, Instant, NumberMap, settings};
+use flotilla_types::{Index, Instant, NumberMap, settings};
 use serde::{Deserialize, Serialize};
 
 settings! {
@@ -18,10 +18,11 @@ settings! {
         one_in: u32 = 1, in 1..=1_000_000, "reads";
         /// The maximum number of recently read keys that are attached to a log entry. 0 disables
         /// the read digest. At feature level 3 or later, the limit applies to each command in the
-        /// entry once the cache is half full.
+        /// entry once the cache is half full. A flush of a nearly full cache may exceed it.
         keys_per_entry: u32 = 32, in 0..=4_096, "keys";
-        /// The maximum number of recently read keys that the leader buffers for the next log entry.
-        /// When the buffer is full, reads of other keys are not recorded.
+        /// The number of recently read keys that a server buffers for the next log entry. When the
+        /// buffer is full, reads of other keys are not recorded. A nearly full cache flushes the
+        /// buffer at half this size, and lets it grow while a flush is pending.
         keys_waiting: u32 = 512, in 0..=1_000_000, "keys";
     }
 }
@@ -35,21 +36,24 @@ pub(crate) struct ReadDigest {
     /// By cache entry: the number of its last recorded read, and how often it was read.
     waiting: NumberMap<(u64, u32)>,
     /// When a follower last reported, and what it had applied.
-    reported: (Instant, Index),
+    pub(super) reported: (Instant, Index),
 }
 
 impl ReadDigest {
-    pub(super) fn record_read(&mut self, entry: EntryId, config: &DigestConfig) {
+    /// Counts a read, and tells whether it belongs to the sample.
+    pub(super) fn sample(&mut self, config: &DigestConfig) -> bool {
         self.reads += 1;
-        if !self.reads.is_multiple_of(u64::from(config.one_in)) {
-            return;
-        }
-        self.add(ReadCount { entry, times: 1 }, config);
+        self.reads.is_multiple_of(u64::from(config.one_in))
     }
 
-    pub(super) fn add(&mut self, read: ReadCount, config: &DigestConfig) {
+    pub(super) fn len(&self) -> usize {
+        self.waiting.len()
+    }
+
+    /// Records a read, unless `limit` other keys are waiting.
+    pub(super) fn add(&mut self, read: ReadCount, limit: usize) {
         let ReadCount { entry, times: more } = read;
-        let full = self.waiting.len() as u64 >= u64::from(config.keys_waiting);
+        let full = self.waiting.len() >= limit;
         if full && self.waiting.get(entry.0).is_none() {
             return;
         }
@@ -60,39 +64,19 @@ impl ReadDigest {
         *times = times.saturating_add(more);
     }
 
-    /// Returns the digest for the next entry. The keys with the oldest reads come first, so servers
+    /// Removes and returns up to `keys` keys. Those with the oldest reads come first, so servers
     /// apply the reads in order.
-    pub(super) fn take_next(&mut self, config: &DigestConfig) -> Vec<ReadCount> {
-        self.take(config.keys_per_entry as usize)
-    }
-
-    /// Takes the reads that a follower sends its leader now. Reads matter only when the leader
-    /// writes entries, so `applied` must have grown. If there are only a few keys, they wait for up
-    /// to `pause`.
-    pub(super) fn take_report(
-        &mut self,
-        now: Instant,
-        applied: Index,
-        pause: Duration,
-        config: &DigestConfig,
-    ) -> Vec<ReadCount> {
-        let (at, index) = self.reported;
-        let is_due = self.waiting.len() >= config.keys_per_entry as usize || now.since(at) >= pause;
-        if self.waiting.is_empty() || applied <= index || !is_due {
-            return Vec::new();
-        }
-        self.reported = (now, applied);
-        self.take(usize::MAX)
-    }
-
-    fn take(&mut self, keys: usize) -> Vec<ReadCount> {
+    pub(super) fn take(&mut self, keys: usize) -> Vec<ReadCount> {
         let mut order: Vec<(u64, EntryId)> = self
             .waiting
             .iter()
             .map(|(entry, (last, _))| (*last, EntryId(entry)))
             .collect();
-        order.sort_by_key(|(last, _)| *last);
-        order.truncate(keys);
+        if keys < order.len() {
+            order.select_nth_unstable(keys);
+            order.truncate(keys);
+        }
+        order.sort_unstable();
 
         let taken = order.into_iter().filter_map(|(_, entry)| {
             let (_, times) = self.waiting.remove(entry.0)?;
@@ -115,7 +99,10 @@ mod tests {
     fn with_reads(reads: &[u64], config: &DigestConfig) -> ReadDigest {
         let mut read_digest = ReadDigest::default();
         for entry in reads {
-            read_digest.record_read(EntryId(*entry), config);
+            if read_digest.sample(config) {
+                let entry = EntryId(*entry);
+                read_digest.add(ReadCount { entry, times: 1 }, config.keys_waiting as usize);
+            }
         }
         read_digest
     }
@@ -129,14 +116,11 @@ mod tests {
 
     #[test]
     fn a_digest_counts_reads_in_the_order_of_the_last_ones() {
-        let config = DigestConfig {
-            keys_per_entry: 2,
-            ..DigestConfig::default()
-        };
+        let config = DigestConfig::default();
         let mut read_digest = with_reads(&[7, 3, 7, 5, 3], &config);
-        assert_eq!(taken(&read_digest.take_next(&config)), [(7, 2), (5, 1)]);
-        assert_eq!(taken(&read_digest.take_next(&config)), [(3, 2)]);
-        assert_eq!(taken(&read_digest.take_next(&config)), []);
+        assert_eq!(taken(&read_digest.take(2)), [(7, 2), (5, 1)]);
+        assert_eq!(taken(&read_digest.take(2)), [(3, 2)]);
+        assert_eq!(taken(&read_digest.take(2)), []);
     }
 
     #[test]
@@ -146,7 +130,7 @@ mod tests {
             ..DigestConfig::default()
         };
         assert_eq!(
-            taken(&with_reads(&[1, 2, 3, 4, 5, 6], &config).take_next(&config)),
+            taken(&with_reads(&[1, 2, 3, 4, 5, 6], &config).take(9)),
             [(3, 1), (6, 1)]
         );
 
@@ -154,15 +138,7 @@ mod tests {
             keys_waiting: 1,
             ..DigestConfig::default()
         };
-        assert_eq!(
-            taken(&with_reads(&[1, 2, 1], &config).take_next(&config)),
-            [(1, 2)]
-        );
-
-        let config = DigestConfig {
-            keys_per_entry: 0,
-            ..DigestConfig::default()
-        };
-        assert_eq!(taken(&with_reads(&[1], &config).take_next(&config)), []);
+        assert_eq!(taken(&with_reads(&[1, 2, 1], &config).take(9)), [(1, 2)]);
+        assert_eq!(taken(&with_reads(&[1], &config).take(0)), []);
     }
 }

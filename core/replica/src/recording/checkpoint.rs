@@ -33,6 +33,9 @@ const RELEASE_FOUR: &[u8] = &[0, 4];
 /// The mark before [`format::ReleaseFive`].
 const RELEASE_FIVE: &[u8] = &[0, 5];
 
+/// The mark before [`format::ReleaseEight`].
+const RELEASE_EIGHT: &[u8] = &[0, 8];
+
 /// The size of a piece, small enough to stay in the processor's cache until it is copied.
 const PIECE_BYTES: usize = 32 << 10;
 
@@ -58,6 +61,10 @@ impl Replica {
         if self.shared.release >= Release::V0_5 {
             head.extend_from_slice(RELEASE_FIVE);
             encode(&self.release_five(), &mut head);
+        }
+        if self.shared.release >= Release::V0_8 {
+            head.extend_from_slice(RELEASE_EIGHT);
+            encode(&self.release_eight(), &mut head);
         }
 
         let mut writer = SnapshotWriter::new(&self.shared.cache);
@@ -118,6 +125,12 @@ impl Replica {
             raft: self.shared.raft.release_five(),
             waits: self.waits.clone(),
             heard_slowly: slow.map(|(node, _)| *node).collect(),
+        }
+    }
+
+    fn release_eight(&self) -> format::ReleaseEight {
+        format::ReleaseEight {
+            flush_budget: self.eviction.flush_budget(),
         }
     }
 
@@ -226,6 +239,12 @@ impl Replica {
             stored.raft.restore_release_five(&release_five.raft);
         }
 
+        let mut release_eight = format::ReleaseEight::default();
+        if let Some(rest) = bytes.strip_prefix(RELEASE_EIGHT) {
+            bytes = rest;
+            release_eight = take(&mut bytes)?;
+        }
+
         // Hand the stored fields back to the parts that own them.
         stored.log_queue.commit_waits_since = level_three.commit_waits_since;
         let status = stored.status;
@@ -292,11 +311,10 @@ impl Replica {
                 result_digests: status.digests,
                 content_digests: level_three.content_digests,
             }),
-            eviction: Eviction::restored((
-                stored.read_digest,
-                stored.model_client,
-                level_three.shadows,
-            )),
+            eviction: Eviction::restored(
+                (stored.read_digest, stored.model_client, level_three.shadows),
+                release_eight.flush_budget,
+            ),
             monitoring: Monitoring::restored((stored.observations, stored.key_stats)),
             status: Statuses {
                 own_settings: status.own_settings,

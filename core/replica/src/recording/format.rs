@@ -3,7 +3,7 @@
 
 use crate::comparison::{Contents, Digests, Results};
 use crate::disk_stall::DiskStall;
-use crate::eviction::{ModelClient, ReadDigest};
+use crate::eviction::{FlushBudget, ModelClient, ReadDigest};
 use crate::founding::{Founded, Foundings};
 use crate::log_queue::LogQueue;
 use crate::monitoring::Observations;
@@ -75,6 +75,12 @@ pub(super) struct ReleaseFive {
     pub(super) raft: flotilla_raft::internal::ReleaseFive,
     pub(super) waits: Waits,
     pub(super) heard_slowly: Vec<NodeId>,
+}
+
+/// What release 0.8.0 adds. It follows [`ReleaseFive`].
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct ReleaseEight {
+    pub(super) flush_budget: FlushBudget,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -133,7 +133,7 @@ impl Snapshots {
 
     /// Whether a leader proposes nothing for its clients now. Its followers can commit without its
     /// own disk, so that must not fall behind either.
-    fn holds_back_writes(&self, shared: &Shared) -> bool {
+    pub(crate) fn holds_back_writes(&self, shared: &Shared) -> bool {
         shared.level() > Level::ONE
             && (shared.log_queue.queued_bytes() > shared.config.raft.uncommitted_bytes
                 || self.is_behind(shared))

@@ -65,7 +65,7 @@ pub(crate) struct Statuses {
     pub(crate) heard: SmallMap<NodeId, Heard>,
     /// Whether answers came that the leader has not compared with the log yet.
     pub(crate) has_news: bool,
-    /// The newest entry that these comparisons led to.
+    /// The newest entry that the leader has proposed on its own behalf.
     pub(crate) proposed: Index,
     pub(crate) held: Held,
     /// Requests to raise the level, and when they fail.
@@ -176,8 +176,11 @@ impl Replica {
             for request in self.status.take_waiting() {
                 self.shared.redirect(RequestOrigin::of(&request), out);
             }
-        } else if self.level() > Level::ONE || self.status.raising.is_some() {
-            self.lead_status(now, out);
+        } else {
+            if self.level() > Level::ONE || self.status.raising.is_some() {
+                self.lead_status(now, out);
+            }
+            self.flush_reads_if_due(now, out);
         }
         if let (None, Some(leader)) = (self.status.leads, self.shared.raft.leader()) {
             self.report(now, leader, self.term(), None);

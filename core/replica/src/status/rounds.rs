@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 impl Replica {
     pub(super) fn on_report(&mut self, now: Instant, from: NodeId, report: Report) {
-        self.eviction.hear(&self.shared, report.reads);
+        self.eviction.hear(&self.shared, now, report.reads);
         if let Some(digest) = report.digest {
             self.comparison.hear_results(from, digest);
         }

@@ -37,7 +37,9 @@ pub(super) fn settings(
     scenario: &mut Scenario,
     rng: &mut Rng,
 ) {
+    let digest = scenario.server.digest.clone();
     as_real_servers(level, scenario);
+    scenario.server.digest = digest;
     scenario.clients.count = scenario.nodes;
     scenario.disk.sync_latency =
         Latency::Uniform(Duration::micros(200), Duration::millis(rng.between(1, 8)));

@@ -2,12 +2,23 @@
 
 use super::world::result_text;
 use crate::model::Tone;
-use flotilla_cache::internal::{LogCommand, RemovalReason};
+use flotilla_cache::internal::{LogCommand, RemovalReason, StampedCommand};
 use flotilla_cache::{Answer, Configure, Found, text};
 use flotilla_redis::Value;
 use flotilla_sim::OperationResult;
 use flotilla_sim::internal::AsCommand;
 use flotilla_types::{Instant, Level};
+
+/// Describes a log entry. An `Advance` may be there only for its reads, so they are mentioned.
+pub(crate) fn entry_text(stamped: &StampedCommand) -> String {
+    let text = command_text(&stamped.command);
+    match (&stamped.command, stamped.reads.len()) {
+        (LogCommand::Advance, keys @ 1..) => {
+            format!("{text}, and note reads of {}", key_count(keys))
+        }
+        _ => text,
+    }
+}
 
 pub(crate) fn command_text(command: &LogCommand) -> String {
     match command {

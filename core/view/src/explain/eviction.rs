@@ -204,6 +204,16 @@ pub(super) fn model_back(node: NodeId) -> Explanation {
     .by(RULE, SOURCE)
 }
 
+pub(super) fn reads_flushed(node: NodeId, index: Index, keys: u64) -> Explanation {
+    let keys = count(keys, "key", "keys");
+    detail(
+        "reads-flushed",
+        format!("{node} appends entry {index} to record reads of {keys}."),
+        Some("The cache is nearly full, so all servers must know which keys are in use.".into()),
+    )
+    .by("Eviction depends on the log alone", SOURCE)
+}
+
 pub(super) fn new_parameters(node: NodeId, parameters: Parameters) -> Explanation {
     story(
         "new-parameters",

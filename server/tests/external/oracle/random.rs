@@ -14,7 +14,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 
 /// The rows that both have, and for which the manual declares no difference.
-fn compared_rows(oracle: &Oracle) -> Result<Vec<&'static Command>> {
+pub fn compared_rows(oracle: &Oracle) -> Result<Vec<&'static Command>> {
     let mut pair = oracle.pair(1)?;
     let mut rows = Vec::new();
     for row in COMMANDS {
@@ -168,7 +168,7 @@ fn commands_get_the_replies_of_redis() -> Result<()> {
 }
 
 /// Streams begin again before they have a whole block, in which rough trimming differs.
-fn renew_streams(pair: &mut Pair<'_>) -> Result<()> {
+pub fn renew_streams(pair: &mut Pair<'_>) -> Result<()> {
     for key in ["streama", "streamb", "streamc"] {
         pair.both(&format!("DEL {key}"))?;
         pair.both(&format!("XGROUP CREATE {key} g 0 MKSTREAM"))?;
