@@ -94,6 +94,14 @@ pub fn quoted(word: &[u8]) -> String {
     String::from_utf8_lossy(&word[..word.len().min(128)]).into_owned()
 }
 
+/// Reads a value of CONFIG SET. No setting needs a long one, which errors would have to quote.
+pub fn setting_value(word: &[u8]) -> Result<String, Error> {
+    if word.len() > 128 {
+        return Err(Error::new("the value of a setting has at most 128 bytes"));
+    }
+    Ok(String::from_utf8_lossy(word).into_owned())
+}
+
 /// Reads a decimal number as Redis writes it: without a plus sign, spaces or leading zeros.
 #[must_use]
 pub fn number(text: &[u8]) -> Option<i64> {
@@ -152,11 +160,13 @@ pub(crate) const VALID_CURSORS: Range<u64> = 1 << 32..1 << 53;
 /// ever.
 pub(crate) fn cursor(level: Level, word: &[u8]) -> Result<u64, Error> {
     let text = core::str::from_utf8(word).ok();
+    // Lua's `tostring` rounds a cursor to 14 digits, as in `1.2345678901235e+15`.
+    let is_number = || number(word).is_some() || (level >= Level::EIGHT && float(word).is_ok());
     match text.and_then(|text| text.parse().ok()) {
         Some(cursor) if level < Level::SIX || cursor == 0 || VALID_CURSORS.contains(&cursor) => {
             Ok(cursor)
         }
-        None if level < Level::SIX || number(word).is_none() => Err(Error::new("invalid cursor")),
+        None if level < Level::SIX || !is_number() => Err(Error::new("invalid cursor")),
         _ => Err(Error::new(
             "invalid cursor: a cursor has up to 53 bits, so keep it in 64 bits or in a string",
         )),

@@ -130,6 +130,19 @@ mod tests {
     }
 
     #[test]
+    fn a_cursor_that_lua_has_rounded_gets_a_hint_from_level_eight() {
+        let mut tester = Tester::at(Level::SEVEN, Config::default());
+        tester.check("SCAN 1.2345678901235e+15 => ERR invalid cursor");
+
+        tester.raise(Level::EIGHT);
+        tester.check(
+            "SCAN 1.2345678901235e+15 => ERR invalid cursor: a cursor has up to 53 bits…
+            HSCAN h 4294967296.0 => ERR invalid cursor: a cursor has up to 53 bits…
+            SCAN next => ERR invalid cursor",
+        );
+    }
+
+    #[test]
     fn a_command_and_an_option_hold_from_the_entry_that_raises_the_level() {
         let mut tester = Tester::at(Level::TWO, Config::default());
         tester.check(r#"

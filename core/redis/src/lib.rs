@@ -83,6 +83,7 @@ pub use value::{Value, Version};
 /// For the other crates of this workspace. It is outside the promise of compatibility.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::arguments::setting_value;
     pub use crate::levels::ALL_COMMANDS;
     pub use crate::line::is_config_set;
     pub use crate::pattern::matches_with_work;

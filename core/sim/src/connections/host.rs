@@ -4,6 +4,7 @@ use crate::scenario::sent_value;
 use bytes::Bytes;
 use flotilla_cache::{NamedSettings, Operation};
 use flotilla_client::{Caller, ConnectionHost, Handled};
+use flotilla_redis::internal::setting_value;
 use flotilla_redis::{Error, ServerCommand, Value, matches, quoted};
 use flotilla_types::Level;
 use flotilla_types::internal::Release;
@@ -62,7 +63,7 @@ impl ConnectionHost for Host {
             }
             (ServerCommand::Config, [verb, name, value]) if is_verb(verb, b"SET") => {
                 let name = quoted(name).to_ascii_lowercase();
-                change(&name, &quoted(value), self.release).map(Handled::Configure)
+                change(&name, &setting_value(value)?, self.release).map(Handled::Configure)
             }
             _ => Err(needs_server()),
         }
