@@ -77,6 +77,20 @@ fn an_expired_key_is_reported_once_by_the_entry_that_removes_it() {
 }
 
 #[test]
+fn flushdb_reports_only_the_expired_keys_of_its_database() {
+    let config = Config {
+        expired_per_entry: 1,
+        ..Config::default()
+    };
+    let mut tester = notifying("Ex", config);
+    tester.steps("SET a 1 PX 5 => OK\nSET b 1 PX 5 => OK\nselect 1\nSET c 1 PX 5 => OK\nwait 5");
+
+    // Any entry removes one expired key, which is `a` here.
+    tester.transact("FLUSHDB");
+    assert_eq!(events(&tester), "expired a, expired c");
+}
+
+#[test]
 fn a_write_that_evicts_its_own_key_reports_the_eviction_last() {
     let config = Config {
         capacity_bytes: 1_024,

@@ -172,3 +172,48 @@ pub(super) fn used(snapshot: &SnapshotFile, writer: Incarnation) -> Finding {
         former: (found != writer).then_some(found),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{Incarnation, Index, LogEntry, Position, SnapshotFile, SnapshotMark, State};
+    use crate::record::Identity;
+    use flotilla_types::{ClusterId, NodeId, Term};
+
+    fn snapshot(position: Position) -> SnapshotFile {
+        SnapshotFile {
+            identity: Identity {
+                cluster: ClusterId(1),
+                node: NodeId(1),
+                incarnation: Incarnation::FIRST,
+            },
+            mark: SnapshotMark {
+                position,
+                file: String::new(),
+                len: 0,
+                checksum: 0,
+            },
+            data_at: 0,
+        }
+    }
+
+    #[test]
+    fn a_snapshot_joins_a_log_only_at_an_entry_of_the_same_term() {
+        let entry = |index| LogEntry {
+            position: Position::new(Term(1), Index(index)),
+            kind: 0,
+            payload: "x".into(),
+        };
+
+        for (term, covered, entries_left) in [(1, 2, 1), (2, 0, 3)] {
+            let mut state = State {
+                entries: (1..=3).map(entry).collect(),
+                ..State::default()
+            };
+            state.replace_beginning(snapshot(Position::new(Term(term), Index(2))));
+
+            assert_eq!(state.covers().index, Index(covered));
+            assert_eq!(state.commit, Index(covered));
+            assert_eq!(state.entries.len(), entries_left);
+        }
+    }
+}
