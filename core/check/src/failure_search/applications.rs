@@ -30,7 +30,7 @@ use super::judged::JudgedTime;
 use flotilla_replica::ClientId;
 use flotilla_sim::{ConnectionEvent, RunMode, World, all_faults_undone};
 use flotilla_types::{Duration, Instant};
-use history::{History, HistoryEvent, Topic};
+use history::{Call, History, HistoryEvent, Op, Topic};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The time within which a reply or a wake-up is due in a run without faults.
@@ -147,22 +147,41 @@ impl Applications {
             time.count(span, "Discovery", self.discovery.is_judging(world));
         }
 
-        if self.is_calm {
-            // A calm run has no exemptions, but nothing is due without a connection.
-            for name in [
-                "Overtaken",
-                "Sleeping",
-                "Numbered messages",
-                "Notifications",
-            ] {
-                time.count(span, name, !self.history.open.is_empty());
+        let history = &self.history;
+        let pending = history.open.values().filter_map(|connection| {
+            let oldest = connection.pending.iter().flatten().next()?;
+            Some(&history[*oldest])
+        });
+        let mut blocked = pending.filter(|op| op.calls.iter().any(Call::blocks));
+        if !self.is_calm {
+            let has_recovered = |op: &Op| {
+                let faulty_at = self.faulty_at.get(&op.client).copied().unwrap_or_default();
+                faulty_at + RECOVERY_DEADLINE < world.now()
+            };
+            if history.of(Topic::Wakeups).next().is_some() {
+                let is_judging = blocked.any(|op| op.topic == Topic::Wakeups && has_recovered(op));
+                time.count(span, "Sleeping", is_judging);
             }
-        } else {
-            let has_recovered = self.history.open.keys().any(|(client, _)| {
-                self.faulty_at.get(client).copied().unwrap_or_default() + RECOVERY_DEADLINE
-                    < world.now()
-            });
-            time.count(span, "Sleeping", has_recovered);
+            return;
+        }
+
+        // A calm run has no exemptions, so an invariant judges whenever it has a subject.
+        let subscribers = self.messages.subscribers();
+        let listeners = self.notifications.subscribers();
+        let waiting = subscribers + listeners + blocked.clone().count();
+        let others = history.open.len().saturating_sub(waiting);
+        let sleepers = blocked
+            .filter(|op| matches!(op.topic, Topic::Wakeups | Topic::Jobs | Topic::Groups))
+            .count();
+        for (name, subjects) in [
+            ("Overtaken", others),
+            ("Sleeping", sleepers),
+            ("Numbered messages", subscribers),
+            ("Notifications", listeners),
+        ] {
+            if subjects > 0 {
+                time.count(span, name, true);
+            }
         }
     }
 

@@ -220,6 +220,10 @@ impl Messages {
         self.judge_count(op, &op.calls[call_index], false)
     }
 
+    pub(super) fn subscribers(&self) -> usize {
+        self.subscribers.len()
+    }
+
     pub(super) fn look(&self, history: &History, now: Instant) -> CheckResult {
         let mut awaited = self
             .subscribers

@@ -97,6 +97,10 @@ impl Notifications {
         }
     }
 
+    pub(super) fn subscribers(&self) -> usize {
+        self.writes.subscribers()
+    }
+
     pub(super) fn look(&self, history: &History, now: Instant) -> CheckResult {
         let mut oldest = self
             .listeners

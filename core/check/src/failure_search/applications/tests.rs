@@ -1,11 +1,13 @@
 //! Each check gets a short history that is right, and the same one with one wrong reply.
 
-use super::Applications;
 use super::history::PREFIXES;
+use super::{Applications, JudgedTime};
 use crate::failure_search::CheckedRun;
 use flotilla_redis::split_line;
 use flotilla_replica::ClientId;
-use flotilla_sim::{ConnectionEvent, RunMode, Traffic};
+use flotilla_sim::internal::Scenario;
+use flotilla_sim::{ConnectionEvent, RunMode, Traffic, World};
+use flotilla_types::internal::HEADER;
 use flotilla_types::{Duration, Instant, Mutants, NodeId};
 use std::collections::BTreeSet;
 
@@ -142,4 +144,27 @@ fn random_runs_complete_operations_for_every_check() {
         missing.retain(|topic| !history.of(*topic).any(|op| op.is_done()));
     }
     assert_eq!(missing, []);
+}
+
+#[test]
+fn an_invariant_without_its_subject_judges_no_time() {
+    let judged = |application: &str| {
+        let text = format!(
+            "{HEADER}\nname = 'judged'\nnodes = 3\nend = '2s'\n\
+             actions = [{{ at = '1s', do = 'run_application', client = 1, application = '{application}', \
+             duration = '1s', connections = 4 }}]"
+        );
+        let mut world = World::of(Scenario::parse(&text).expect("well-formed").into());
+        let mut checks = Applications::of(Some(RunMode::ShippedCalm)).expect("it has applications");
+        let mut time = JudgedTime::default();
+        while let Some(step) = world.take_step().filter(|step| step.time.0 < 2_000_000) {
+            assert_eq!(checks.observe(step.time, step.traffic(), |_| true), Ok(()));
+            checks.count_judged_time(&world, Duration::millis(1), &mut time);
+        }
+        Vec::from_iter(time.percentages().map(|(name, _)| name))
+    };
+
+    assert_eq!(judged("lists"), ["Overtaken"]);
+    assert_eq!(judged("jobs"), ["Overtaken", "Sleeping"]);
+    assert_eq!(judged("notifications"), ["Notifications", "Overtaken"]);
 }
