@@ -134,7 +134,9 @@ pub mod internal {
     pub use crate::io::{Effects, Input};
     pub use crate::monitoring::{Alert, AlertKey, AlertKind};
     pub use crate::monitoring::{ClientWrites, Connectivity, Health, HealthReport, StallCause};
-    pub use crate::monitoring::{Duplicates, Monitor, RoundTrips, Times};
+    pub use crate::monitoring::{
+        Duplicates, LeaseObstacle, Monitor, ReadCounts, RoundTrips, Times,
+    };
     pub use crate::progress::{PATIENCE, PeerProgress, Work};
     pub use crate::sending::{MAX_UNSENT, SLOW_MESSAGE, encoded_size, has_room_behind};
 

@@ -47,6 +47,7 @@ impl Replica {
                     return out.answers.push(origin.response(refused));
                 }
 
+                self.monitoring.count_read_request(consistency);
                 let via = match consistency {
                     Consistency::Quorum => ReadVia::Quorum,
                     Consistency::Lease => ReadVia::Lease,

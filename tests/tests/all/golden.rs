@@ -379,6 +379,26 @@ fn rare() -> Vec<SimEvent> {
                 lasting: Duration::secs(10),
             },
         },
+        SimEventKind::AlertRaised {
+            alert: replica::internal::Alert::WritesShed {
+                lasting: Duration::secs(5),
+            },
+        },
+        SimEventKind::AlertRaised {
+            alert: replica::internal::Alert::LeaseIneffective {
+                lasting: Duration::secs(5),
+                cause: replica::internal::LeaseObstacle::Distance {
+                    round_trip: Duration::millis(60),
+                    lease: Duration::millis(48),
+                    advised: Duration::millis(200),
+                },
+            },
+        },
+        SimEventKind::AlertRaised {
+            alert: replica::internal::Alert::ModelUnavailable {
+                lasting: Duration::secs(5),
+            },
+        },
         SimEventKind::DiskResumed { syncs: 1 },
         SimEventKind::StartFailed {
             error: StartError::UnknownEntry { position: covers },

@@ -14,6 +14,7 @@ mod departures;
 mod discovery;
 mod disks;
 mod expiry;
+mod fallbacks;
 mod folders;
 pub(crate) mod harm;
 mod histories;

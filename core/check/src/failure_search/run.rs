@@ -6,6 +6,7 @@ use super::contents::Contents;
 use super::departures::Departures;
 use super::disks::Disks;
 use super::expiry::Expiry;
+use super::fallbacks::Fallbacks;
 use super::histories::Histories;
 use super::judged::JudgedTime;
 use super::lasting::{LOOK_EVERY, Lasting};
@@ -46,6 +47,7 @@ pub struct CheckedRun {
     disks: Disks,
     snapshots: Snapshots,
     expiry: Expiry,
+    fallbacks: Fallbacks,
     /// The check for runs in which a majority loses its data. `None` in other runs, because it
     /// needs memory for each entry.
     histories: Option<Histories>,
@@ -135,6 +137,7 @@ impl CheckedRun {
             disks: Disks::default(),
             snapshots: Snapshots::default(),
             expiry: Expiry::default(),
+            fallbacks: Fallbacks::default(),
             histories: (mode == Some(RunMode::DisksBeyond)).then(Histories::default),
             returns: Returns::default(),
             late: Late::default(),
@@ -340,6 +343,7 @@ impl CheckedRun {
             ("Folder", directory),
             ("Expiry", self.expiry.observe(world, step)),
             ("Returns", self.returns.observe(world, step)),
+            ("True alerts", self.fallbacks.observe(world, step)),
         ];
         let wrong = results
             .into_iter()

@@ -223,6 +223,10 @@ fn is_justified(world: &World, alert: &Alert) -> bool {
         | Alert::BootstrapUnsafe { .. }
         | Alert::QueueEvicted { .. }
         | Alert::CacheNearlyFull(_) => true,
+        // These outlast their cause, and `fallbacks.rs` checks for how long.
+        Alert::WritesShed { .. }
+        | Alert::LeaseIneffective { .. }
+        | Alert::ModelUnavailable { .. } => true,
         Alert::QuorumAtRisk(_) => world.nodes().iter().any(is_down),
         Alert::FollowerSilent { follower, .. }
         | Alert::FollowerBehind { follower, .. }

@@ -170,6 +170,13 @@ impl Eviction {
         self.model_client.state()
     }
 
+    /// Tells whether the policy needs the model, but the circuit breaker is open or its trial
+    /// request may still be unanswered.
+    pub(crate) fn lacks_model(&self, shared: &Shared, now: Instant) -> bool {
+        let is_open = |until: Instant| now < until + shared.config.model.deadline;
+        learns(shared) && self.model_client.paused_until.is_some_and(is_open)
+    }
+
     /// Returns when the answer to the open question is late.
     pub(crate) fn deadline(&self) -> Option<Instant> {
         let question = self.model_client.question.as_ref();

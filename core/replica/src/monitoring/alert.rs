@@ -1,6 +1,7 @@
 //! The table of all alerts. `monitor.rs` raises them.
 
 use super::cache_bound::CacheBound;
+use super::fallbacks::{FALLBACK_SECONDS, LeaseObstacle};
 use super::health::{NO_PROGRESS_SECONDS, StallCause};
 use super::stalled_writes::STALLED_WRITES_SECONDS;
 use crate::disk_stall::STALL;
@@ -239,6 +240,27 @@ alerts! {
         "Resolve any other alert first. Otherwise a link is probably too slow for a large value. \
          If only the leader's links are slow, use `flotilla transfer`.";
     [since V0_8]
+    WritesShed { lasting: Duration }:
+        "writes-shed", Warning, "writes refused",
+        "This server has been [shedding writes](../use/README.md#overload) for {FALLBACK_SECONDS} \
+         seconds, because they arrive faster than the cluster completes them.",
+        "Reduce the write rate or the size of values, or add network, disk or CPU capacity. If \
+         the load comes in bursts, raise `request_timeout`. Refused writes had no effect, and can \
+         be retried.";
+    LeaseIneffective { lasting: Duration, cause: LeaseObstacle }:
+        "lease-ineffective", Warning, "lease reads wait",
+        "For {FALLBACK_SECONDS} seconds, most lease reads have waited for a quorum because the \
+         leader had no valid lease. They are still linearizable. The leader raises this alert.",
+        "The alert names the cause and the remedy. Usually the lease is too short for the \
+         round-trip time, and all servers need longer election timeouts. Leases are unsafe while \
+         the servers' timeouts differ, so use `reads = \"quorum\"` during a rolling change.";
+    ModelUnavailable { lasting: Duration }:
+        "model-unavailable", Warning, "evicting without the model",
+        "The [eviction model](eviction.md#the-machine-learning-model) has been unreachable, late \
+         or invalid for {FALLBACK_SECONDS} seconds, so eviction falls back to S3-FIFO. The leader \
+         raises this alert.",
+        "Check the service at `model.url`, or raise `model.deadline` if the model is slow. To do \
+         without it, set `cache.model_scores` to false.";
 }
 
 open! {
@@ -307,7 +329,7 @@ pub struct QuorumCount {
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[serde(rename_all = "camelCase")]
 pub enum Severity {
-    /// The cluster works, but can survive fewer failures.
+    /// The cluster works, but is degraded or can survive fewer failures.
     Warning,
     /// The cluster does not work, or a guarantee is broken.
     Critical,

@@ -38,98 +38,140 @@ impl Value {
     }
 }
 
+/// Declares metrics. Each has a name for Prometheus, which never changes, and a label for display.
 macro_rules! metrics {
-    ($of:ty; $($id:ident: $name:literal, $unit:literal, $help:literal, $value:expr;)*) => {$(
-        pub const $id: Metric<$of> = Metric {
+    ($list:ident of $of:ty;
+        $($id:ident as $exported:literal: $name:literal, $unit:literal, $help:literal, $value:expr;)*
+    ) => {
+        $(pub const $id: Metric<$of> = Metric {
             name: $name,
             unit: $unit,
             help: $help,
             value: $value,
-        };
-    )*};
+        };)*
+
+        /// The metrics with their names for Prometheus.
+        #[doc(hidden)]
+        pub const $list: &[(&str, Metric<$of>)] = &[$(($exported, $id)),*];
+    };
 }
 
-metrics! { Metrics;
-    TERM: "Term", "", "the latest election term that the server knows of",
+metrics! { EXPORTED of Metrics;
+    TERM as "term": "Term", "",
+        "the latest election term that the server knows of",
         |of| Value::Number(of.term.0);
-    ROLE: "Role", "", "the server's role: follower, pre-candidate, candidate or leader",
+    ROLE as "role": "Role", "",
+        "the server's role: follower, pre-candidate, candidate or leader",
         |of| Value::Word(of.role.name());
-    STANDING: "Member as", "", "the server's membership according to its own log, such as voter or learner",
+    STANDING as "member_as": "Member as", "",
+        "the server's membership according to its own log, such as voter or learner",
         |of| Value::Word(standing(of.standing));
-    LEADER: "Leader", "", "the leader that the server has recently heard from",
+    LEADER as "leader": "Leader", "",
+        "the leader that the server has recently heard from",
         |of| match of.leader {
             Some(leader) => Value::Text(leader.to_string()),
             None => Value::Word("none"),
         };
-    ELECTIONS_STARTED: "Elections started", "", "elections started by this server since startup",
+    ELECTIONS_STARTED as "elections_started_total": "Elections started", "",
+        "elections started by this server since startup",
         |of| Value::Number(of.elections_started);
-    ELECTIONS_WON: "Elections won", "", "elections won by this server since startup",
+    ELECTIONS_WON as "elections_won_total": "Elections won", "",
+        "elections won by this server since startup",
         |of| Value::Number(of.elections_won);
-    LEADERS_SEEN: "Leaders seen", "", "leaders seen by this server since startup, one per term",
+    LEADERS_SEEN as "leaders_seen_total": "Leaders seen", "",
+        "leaders seen by this server since startup, one per term",
         |of| Value::Number(of.leaders_seen);
-    WITHOUT_LEADER: "Without a leader", "ms", "how long the server has had no leader",
+    WITHOUT_LEADER as "without_a_leader_seconds": "Without a leader", "ms",
+        "how long the server has had no leader",
         |of| of.leaderless_for.map_or(Value::None, Value::Span);
-    LEASE_LEFT: "Lease left", "ms", "time left on the leader's lease, during which it serves reads without contacting a quorum",
+    LEASE_LEFT as "lease_left_seconds": "Lease left", "ms",
+        "time left on the leader's lease, during which it serves reads without contacting a quorum",
         |of| of.lease_left.map_or(Value::None, Value::Span);
 
-    LAST: "Last entry", "", "index of the last log entry, whether or not it is on disk",
+    LAST as "last_entry": "Last entry", "",
+        "index of the last log entry, whether or not it is on disk",
         |of| Value::Number(of.last.0);
-    STORED: "Stored", "", "index of the last log entry fsynced to disk",
+    STORED as "stored": "Stored", "",
+        "index of the last log entry fsynced to disk",
         |of| Value::Number(of.durable.0);
-    COMMITTED: "Committed", "", "index of the last log entry known to be committed",
+    COMMITTED as "committed": "Committed", "",
+        "index of the last log entry known to be committed",
         |of| Value::Number(of.commit.0);
-    APPLIED: "Applied", "", "index of the last log entry applied to the cache",
+    APPLIED as "applied": "Applied", "",
+        "index of the last log entry applied to the cache",
         |of| Value::Number(of.applied.0);
-    NOT_APPLIED: "Not applied yet", "entries", "committed entries that are not applied yet",
+    NOT_APPLIED as "not_applied_yet_entries": "Not applied yet", "entries",
+        "committed entries that are not applied yet",
         |of| Value::Number(of.apply_lag);
-    LOG_ENTRIES: "Entries in the log", "entries", "log entries not yet compacted into a snapshot",
+    LOG_ENTRIES as "entries_in_the_log": "Entries in the log", "entries",
+        "log entries not yet compacted into a snapshot",
         |of| Value::Number(of.log_entries);
-    LOG_BYTES: "Log in memory", "bytes", "size of the log entries held in memory",
+    LOG_BYTES as "log_in_memory_bytes": "Log in memory", "bytes",
+        "size of the log entries held in memory",
         |of| Value::Number(of.log_bytes);
-    UNCOMMITTED: "Not committed yet", "bytes", "size of the leader's uncommitted entries",
+    UNCOMMITTED as "not_committed_yet_bytes": "Not committed yet", "bytes",
+        "size of the leader's uncommitted entries",
         |of| Value::maybe(of.uncommitted_bytes);
-    PROPOSALS: "Writes waiting", "", "writes waiting to be committed and applied",
+    PROPOSALS as "writes_waiting": "Writes waiting", "",
+        "writes waiting to be committed and applied",
         |of| Value::maybe(of.uncommitted_bytes.map(|_| of.proposals));
-    READS: "Reads waiting", "", "reads waiting to be confirmed and served",
+    READS as "reads_waiting": "Reads waiting", "",
+        "reads waiting to be confirmed and served",
         |of| Value::Number(of.reads);
-    RECEIVING: "Snapshot received", "bytes", "bytes of the leader's snapshot received so far",
+    RECEIVING as "snapshot_received_bytes": "Snapshot received", "bytes",
+        "bytes of the leader's snapshot received so far",
         |of| Value::part(of.receiving);
 
-    CACHE_KEYS: "Keys", "", "number of keys in the cache",
+    CACHE_KEYS as "keys": "Keys", "",
+        "number of keys in the cache",
         |of| Value::Number(of.cache_keys);
-    CACHE_BYTES: "Cache size", "bytes", "total size of all keys and values",
+    CACHE_BYTES as "cache_size_bytes": "Cache size", "bytes",
+        "total size of all keys and values",
         |of| Value::Number(of.cache_bytes);
-    SESSIONS: "Sessions", "", "client sessions, which cache replies to deduplicate retries",
+    SESSIONS as "sessions": "Sessions", "",
+        "client sessions, which cache replies to deduplicate retries",
         |of| Value::Number(of.sessions);
 
-    WAL_BYTES: "Write-ahead log", "bytes", "total size of the write-ahead log's files",
+    WAL_BYTES as "write_ahead_log_bytes": "Write-ahead log", "bytes",
+        "total size of the write-ahead log's files",
         |of| Value::Number(of.wal_bytes);
-    WAL_SEGMENTS: "Segments", "", "number of files in the write-ahead log",
+    WAL_SEGMENTS as "segments": "Segments", "",
+        "number of files in the write-ahead log",
         |of| Value::Number(of.wal_segments);
-    LOG_WRITES: "Log writes", "", "log writes not yet fsynced to disk",
+    LOG_WRITES as "log_writes": "Log writes", "",
+        "log writes not yet fsynced to disk",
         |of| Value::Number(of.log_writes);
-    LOG_RECORDS: "Records waiting", "", "log records queued behind the write in progress",
+    LOG_RECORDS as "records_waiting": "Records waiting", "",
+        "log records queued behind the write in progress",
         |of| Value::Number(of.log_records);
-    SNAPSHOT_WRITES: "Snapshot writes", "", "snapshot writes not yet fsynced to disk",
+    SNAPSHOT_WRITES as "snapshot_writes": "Snapshot writes", "",
+        "snapshot writes not yet fsynced to disk",
         |of| Value::Number(of.snapshot_writes);
 }
 
-metrics! { FollowerMetrics;
-    MATCHED: "Has stored", "", "index of the last entry that the follower has acknowledged (its match index)",
+metrics! { EXPORTED_PER_FOLLOWER of FollowerMetrics;
+    MATCHED as "follower_has_stored": "Has stored", "",
+        "index of the last entry that the follower has acknowledged (its match index)",
         |of| Value::maybe(of.matched.map(|at| at.0));
-    BEHIND: "Behind", "entries", "the leader's entries that the follower has not acknowledged (its replication lag)",
+    BEHIND as "follower_behind_entries": "Behind", "entries",
+        "the leader's entries that the follower has not acknowledged (its replication lag)",
         |of| Value::maybe(of.lag);
-    HEARD: "Last heard", "ms ago", "time since the leader last heard from the follower",
+    HEARD as "follower_last_heard_seconds": "Last heard", "ms ago",
+        "time since the leader last heard from the follower",
         |of| Value::Span(of.silence);
-    APPENDS: "Appends in flight", "", "appends sent to the follower and not acknowledged yet",
+    APPENDS as "follower_appends_in_flight": "Appends in flight", "",
+        "appends sent to the follower and not acknowledged yet",
         |of| Value::Number(of.inflight_appends);
-    APPEND_BYTES: "Bytes in flight", "bytes", "bytes sent to the follower and not acknowledged yet",
+    APPEND_BYTES as "follower_bytes_in_flight": "Bytes in flight", "bytes",
+        "bytes sent to the follower and not acknowledged yet",
         |of| Value::Number(of.inflight_bytes);
-    CLOCK_RATE: "Clock rate", "ppm", "how much faster the follower's clock runs than the leader's, in parts per million",
+    CLOCK_RATE as "follower_clock_rate": "Clock rate", "ppm",
+        "how much faster the follower's clock runs than the leader's, in parts per million",
         |of| of.clock_rate.map_or(Value::None, |rate| {
             Value::Text(format!("{} to {}", rate.low_ppm, rate.high_ppm))
         });
-    SENDING: "Snapshot", "bytes", "bytes of the snapshot that the follower has received so far",
+    SENDING as "follower_snapshot_bytes": "Snapshot", "bytes",
+        "bytes of the snapshot that the follower has received so far",
         |of| Value::part(of.sending);
 }
 

@@ -10,6 +10,7 @@ mod alerts;
 mod cache_bound;
 mod config;
 mod duplicates;
+mod fallbacks;
 mod health;
 mod impaired;
 pub mod metric;
@@ -24,6 +25,7 @@ pub use alert::{Alert, AlertKey, AlertKind, DiskUsage, QuorumCount, Severity};
 pub use cache_bound::CacheBound;
 pub use config::AlertsConfig;
 pub use duplicates::Duplicates;
+pub use fallbacks::{LeaseObstacle, ReadCounts};
 pub use health::{ClientWrites, Connectivity, Health, HealthReport, StallCause};
 pub use impaired::Impaired;
 pub(crate) use metrics::Waiting;
@@ -32,10 +34,11 @@ pub use monitor::{HostFacts, Monitor};
 pub(crate) use observations::Observations;
 pub use round_trips::{RoundTrips, Times};
 
+use crate::io::Consistency;
 use crate::shared::Shared;
 use flotilla_cache::internal::{RemovalReason, Removed};
 use flotilla_raft::internal::Event;
-use flotilla_raft::{ClockJump, Raft};
+use flotilla_raft::{ClockJump, LeaseRefusal, Raft};
 use flotilla_types::Instant;
 use serde::{Deserialize, Serialize};
 
@@ -43,6 +46,9 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Monitoring {
     observations: Observations,
     key_stats: KeyStats,
+    read_counts: ReadCounts,
+    /// Why a lease read last had to wait for a quorum.
+    lease_refusal: Option<LeaseRefusal>,
 }
 
 /// [`Monitoring`] for a checkpoint, which has these fields in two places.
@@ -63,6 +69,27 @@ pub struct KeyStats {
 impl Monitoring {
     pub(crate) fn record_event(&mut self, now: Instant, event: &Event, raft: &Raft) {
         self.observations.record_event(now, event, raft);
+        match event {
+            Event::LeaseRead { .. } => self.read_counts.lease += 1,
+            Event::LeaseReadRefused { why } => {
+                self.read_counts.lease_fallback += 1;
+                self.lease_refusal = Some(why.clone());
+            }
+            _ => {}
+        }
+    }
+
+    pub(crate) fn count_read_request(&mut self, consistency: Consistency) {
+        match consistency {
+            Consistency::Quorum => self.read_counts.quorum += 1,
+            Consistency::Stale => self.read_counts.stale += 1,
+            // The leader counts it in `record_event`, once its path is known.
+            Consistency::Lease => {}
+        }
+    }
+
+    pub(crate) fn read_counts(&self) -> ReadCounts {
+        self.read_counts
     }
 
     /// Updates the observations at the end of a step.
@@ -110,6 +137,7 @@ impl Monitoring {
         Monitoring {
             observations,
             key_stats,
+            ..Monitoring::default()
         }
     }
 }

@@ -6,6 +6,7 @@ use super::alert::{
     Alert, AlertKind, CERTIFICATE_DAYS, DiskUsage, EVICTION_MINUTES, NEARLY_FULL_PERCENT,
 };
 use super::cache_bound::CacheBound;
+use super::fallbacks::Fallbacks;
 use super::health::{Connectivity, Health};
 use crate::bootstrap::Bootstrap;
 use crate::peer_report::PeerReport;
@@ -41,6 +42,7 @@ pub struct HostFacts {
 pub struct Monitor {
     /// The server's health, which [`Monitor::cluster_alerts`] updates.
     pub health: Health,
+    fallbacks: Fallbacks,
     /// When the start was complete, or last made progress.
     started: Instant,
     /// The committed entries from the disk that are not applied yet. Applying them belongs to the
@@ -164,6 +166,7 @@ impl Monitor {
         let failure = host.renewal_failure.clone();
         alerts.extend(failure.map(|why| Alert::RenewalFailed { why }));
         self.cache_alerts(replica, now, &mut alerts);
+        alerts.extend(self.fallbacks.update(replica, now, &host.connectivity));
 
         self.of_cluster = alerts;
         &self.of_cluster

@@ -6,7 +6,7 @@ use crate::config::Config;
 use crate::disk_stall::STALL;
 use crate::error::StopError;
 use crate::eviction::ModelState;
-use crate::monitoring::{Alert, DiskUsage, Impaired, KeyStats, Metrics, Waiting};
+use crate::monitoring::{Alert, DiskUsage, Impaired, KeyStats, Metrics, ReadCounts, Waiting};
 use crate::snapshots;
 use flotilla_cache::Cache;
 use flotilla_cache::eviction::Shadows;
@@ -240,6 +240,12 @@ impl Replica {
     #[must_use]
     pub fn key_stats(&self) -> KeyStats {
         self.monitoring.key_stats()
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn read_counts(&self) -> ReadCounts {
+        self.monitoring.read_counts()
     }
 
     /// Corrupts a value, for simulations only: see [`Cache::flip_bit`].

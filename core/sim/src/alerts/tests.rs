@@ -1,5 +1,7 @@
 //! Alerts begin and end with the trouble that they report, and change nothing else.
 
+mod fallbacks;
+
 use crate::internal::{Action, Cause, Scenario, SimEventKind, Step, TimedAction};
 use crate::{Node, Place, World};
 use flotilla_replica::internal::{AlertKey, AlertKind};

@@ -292,6 +292,10 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
         };
         scenario.server.model.warm_up = rng.between(10, 100);
         scenario.server.model.reserve_ppm = if asks_model { 400_000 } else { 100_000 };
+        if asks_model && scenario.seed % 5 < 2 {
+            // The model is always late. Its faults are too short to raise an alert.
+            scenario.server.model.deadline = Duration::millis(1);
+        }
     }
 
     // In a fast network, more happens before an election or a lease ends.

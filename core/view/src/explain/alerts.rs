@@ -3,7 +3,7 @@
 use super::{Explanation, count, detail, list, ms, number, rejoin, size, span, story};
 use flotilla_raft::{ClockJump, ClockRate};
 use flotilla_replica::QuorumCount;
-use flotilla_replica::internal::{Alert, AlertKey, AlertKind};
+use flotilla_replica::internal::{Alert, AlertKey, AlertKind, LeaseObstacle};
 use flotilla_types::{Duration, NodeId};
 
 pub(super) fn raised(node: NodeId, alert: &Alert) -> Explanation {
@@ -257,6 +257,18 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
                 span(advised.times(2))
             ),
         ),
+        Alert::WritesShed { lasting } => (
+            format!("{node} has been refusing writes for {}.", span(*lasting)),
+            "Clients write faster than the cluster can keep up with. Fewer or smaller writes would help.".into(),
+        ),
+        Alert::LeaseIneffective { cause, .. } => (
+            format!("Most lease reads at {node} have to wait for a majority."),
+            lease_obstacle(node, *cause),
+        ),
+        Alert::ModelUnavailable { lasting } => (
+            format!("{node} has had to do without the model for {}.", span(*lasting)),
+            "S3-FIFO chooses the keys to evict until the model works again. No write waits.".into(),
+        ),
         // These alerts get only their general description. They never occur in a simulation, whose
         // servers have no addresses or certificates.
         Alert::DuplicateServer { .. }
@@ -266,6 +278,30 @@ pub(crate) fn explain(node: NodeId, alert: &Alert) -> (String, String) {
             format!("{node}: {}.", alert.kind().title()),
             alert.kind().cause(),
         ),
+    }
+}
+
+fn lease_obstacle(node: NodeId, cause: LeaseObstacle) -> String {
+    match cause {
+        LeaseObstacle::Distance {
+            round_trip,
+            lease,
+            advised,
+        } => format!(
+            "The lease lasts {}, and renewing it takes {}. Election timeouts from {} would work.",
+            span(lease),
+            span(round_trip),
+            span(advised)
+        ),
+        LeaseObstacle::LateRenewal => {
+            "The lease ends before a majority has answered the next heartbeat.".into()
+        }
+        LeaseObstacle::FailedTransfer => format!(
+            "{node} gave up its lease for a transfer that failed. The next leader can have one."
+        ),
+        LeaseObstacle::CheckQuorumOff => {
+            "Leases need the setting check_quorum, which is off.".into()
+        }
     }
 }
 

@@ -409,6 +409,10 @@ impl Alerts {
                     && health.acted_at + RAISED_WITHIN < world.now(),
                 "that server is near",
             ),
+            // `fallbacks.rs` checks these in every mode.
+            Alert::WritesShed { .. }
+            | Alert::LeaseIneffective { .. }
+            | Alert::ModelUnavailable { .. } => return None,
             Alert::DiskNearlyFull { .. }
             | Alert::DuplicateServer { .. }
             | Alert::OtherFounding { .. }
