@@ -71,6 +71,15 @@ groups:
         annotations:
           summary: "The p99 fsync latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}."
 
+      # A failover can leave a few writes uncertain, but only once.
+      - alert: FlotillaUncertainWrites
+        expr: rate(flotilla_uncertain_writes_total[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Writes at {{ $labels.instance }} keep failing with UNCERTAIN. Check the network and the disks, or raise request_timeout."
+
       - alert: FlotillaDamagedBytes
         expr: increase(flotilla_checksum_mismatches_total[1h]) > 0
         labels:

@@ -41,7 +41,7 @@ pub async fn next(listener: &TcpListener, who: &str) -> (TcpStream, SocketAddr) 
                 // The usual cause is a lack of open files, so pause until some may be closed.
                 if lock(&WARNED_AT).is_none_or(|at| at.elapsed() >= WARNING_PAUSE) {
                     *lock(&WARNED_AT) = Some(Instant::now());
-                    warn!(%error, "can't accept a connection from {who}");
+                    warn!(%error, event = "accept-failed", "can't accept a connection from {who}");
                 }
                 sleep(PAUSE).await;
             }
@@ -76,6 +76,7 @@ pub fn room_for_clients(wanted: u64, servers: usize) -> u64 {
             limit,
             usable_clients = room,
             maxclients = wanted,
+            event = "file-limit-low",
             "too few file descriptors for `maxclients`: raise `ulimit -n` to {}",
             wanted + reserve
         );

@@ -287,7 +287,10 @@ impl Host {
                 self.peers.remove(&(to, traffic));
                 match traffic {
                     Traffic::Requests => self.connections.on_disconnected(self.core.now(), to),
-                    Traffic::Messages => tracing::info!(peer = %to, "peer connection lost"),
+                    Traffic::Messages => tracing::info!(
+                        peer = %to, event = "peer-disconnected",
+                        "peer connection lost"
+                    ),
                 }
             }
             Event::Accepted {
@@ -330,6 +333,7 @@ impl Host {
             stats.slow_write_logged = Some(now);
             warn!(
                 duration_ms = took.as_micros() / 1_000,
+                event = "slow-disk",
                 "slow disk: a log write is delaying clients"
             );
         }
@@ -389,10 +393,10 @@ impl Host {
             for response in effects.answers.drain(..) {
                 self.deliver(now, response);
             }
+            log::events(&effects.events, self.cluster, self.core.replica());
             for event in effects.events.drain(..) {
                 self.core.stats.count(&event);
                 self.operations.note_event(&event);
-                log::event(&event, self.cluster, self.core.replica());
             }
             for question in effects.questions.drain(..) {
                 self.threads.model.ask(question);

@@ -6,6 +6,7 @@ pub(crate) mod backup;
 pub(crate) mod catch_up;
 pub(crate) mod http;
 pub(crate) mod info;
+pub(crate) mod journal;
 pub(crate) mod limits;
 pub(crate) mod log;
 pub(crate) mod metrics;

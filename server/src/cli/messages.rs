@@ -1,32 +1,84 @@
 //! The form of the log, of warnings and of the error that ends the program.
 
+use crate::operators::journal::with_priority;
 use crate::operators::output::{self, Output};
-use flotilla_types::terminal;
-use std::io::{self, IsTerminal as _, Write as _};
+use flotilla_types::{NodeId, terminal};
+use std::io::{self, IsTerminal as _, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
+use tracing::{Level, Metadata};
 use tracing_subscriber::field::MakeExt as _;
+use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::fmt::format::debug_fn;
 
 static LOGS_JSON: AtomicBool = AtomicBool::new(false);
 
-pub fn start_log(verbose: u8, is_json: bool) {
+/// Completes each formatted log line with its priority and the server's name, and prints it.
+#[derive(Clone, Copy)]
+struct LogWriter {
+    level: Level,
+    /// The value of the field `node`, if it must be added.
+    node: Option<NodeId>,
+}
+
+impl MakeWriter<'_> for LogWriter {
+    type Writer = LogWriter;
+
+    fn make_writer(&self) -> LogWriter {
+        *self
+    }
+
+    fn make_writer_for(&self, line: &Metadata<'_>) -> LogWriter {
+        let has_node = line.fields().field("node").is_some();
+        LogWriter {
+            level: *line.level(),
+            node: if has_node { None } else { self.node },
+        }
+    }
+}
+
+impl Write for LogWriter {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let text = String::from_utf8_lossy(bytes);
+        let line = text.trim_end();
+        let line = match (self.node, line.strip_suffix('}')) {
+            (Some(node), Some(fields)) if LOGS_JSON.load(Ordering::Relaxed) => {
+                format!(r#"{fields},"node":"{node}"}}"#)
+            }
+            (Some(node), _) => format!("{line} node={node}"),
+            (None, _) => line.into(),
+        };
+        print(self.level, line);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+fn print(level: Level, text: String) {
+    // The reader of the output may have closed it.
+    let _ = Output.write_all(with_priority(level, text + "\n").as_bytes());
+}
+
+/// Starts the log. `node` is the server that this process runs, if any.
+pub fn start_log(verbose: u8, is_json: bool, node: Option<NodeId>) {
     let level = match verbose {
-        0 => tracing::Level::INFO,
-        1 => tracing::Level::DEBUG,
-        _ => tracing::Level::TRACE,
+        0 => Level::INFO,
+        1 => Level::DEBUG,
+        _ => Level::TRACE,
     };
     let log = tracing_subscriber::fmt()
         .with_max_level(level)
         .with_target(false)
-        .with_writer(|| Output)
-        // Otherwise the server panics when its log has no reader any more.
-        .log_internal_errors(false);
+        .with_writer(LogWriter { level, node });
     LOGS_JSON.store(is_json, Ordering::Relaxed);
 
     let fields = debug_fn(|line, field, value| {
         let value = terminal::one_line(&format!("{value:?}"));
         match field.name() {
             "message" => write!(line, "{value}"),
+            "event" => write!(line, "event={}", value.trim_matches('"')),
             // Quote a value with spaces, so that a parser finds its end.
             name if value.contains(' ') && !value.starts_with('"') => {
                 write!(line, "{name}={value:?}")
@@ -48,7 +100,10 @@ pub fn start_log(verbose: u8, is_json: bool) {
 /// Prints a warning for a command without a log. It goes to the standard error, so that it doesn't
 /// disturb scripts.
 pub fn warn(text: &str) {
-    let _ = Output.write_all(format!("warning: {}\n", terminal::one_line(text)).as_bytes());
+    print(
+        Level::WARN,
+        format!("warning: {}", terminal::one_line(text)),
+    );
 }
 
 pub fn error(error: &anyhow::Error) {
@@ -61,9 +116,9 @@ pub fn error(error: &anyhow::Error) {
         }
     });
     if LOGS_JSON.load(Ordering::Relaxed) {
-        tracing::error!("{text}")
+        tracing::error!(event = "fatal-error", "{text}")
     } else {
-        drop(Output.write_all(format!("error: {}\n", terminal::message(&text)).as_bytes()))
+        print(Level::ERROR, format!("error: {}", terminal::message(&text)))
     }
     output::drain();
 }

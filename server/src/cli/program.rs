@@ -407,7 +407,7 @@ pub fn main() -> ExitCode {
 
 fn run(command: Command, verbose: u8) -> Result<()> {
     if !matches!(command, Command::Serve { .. }) {
-        start_log(verbose, false);
+        start_log(verbose, false, None);
     }
 
     match command {
@@ -440,7 +440,7 @@ fn run(command: Command, verbose: u8) -> Result<()> {
                 check_output(file, FileKind::ServerRecording)?;
             }
             output::start_queue()?;
-            start_log(verbose, settings.logs_json);
+            start_log(verbose, settings.logs_json, Some(settings.node));
             ignore_hangup()?;
             let stop = stop_on_signal(until_input_closes)?;
             serve::serve(&settings, record.as_deref(), &stop)?;
@@ -538,7 +538,10 @@ fn model(address: SocketAddr) -> Result<()> {
             address,
             error,
         })?;
-        tracing::info!("the model answers at http://{address}/");
+        tracing::info!(
+            event = "model-listening",
+            "the model answers at http://{address}/"
+        );
         model::serve(listener).await;
         Ok(())
     })

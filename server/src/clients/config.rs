@@ -9,6 +9,7 @@ use bytes::Bytes;
 use flotilla_cache::internal::EvictionPolicy;
 use flotilla_cache::{ClusterSettings, Config, DATABASES, NamedSettings, Operation};
 use flotilla_client::Handled;
+use flotilla_redis::internal::setting_value;
 use flotilla_redis::{Error, Value, integer, matches, quoted};
 use flotilla_types::internal::units::rounded_to_zero;
 use flotilla_types::{ConfigError, Level};
@@ -61,7 +62,7 @@ fn set_own(pairs: &[[Bytes; 2]], registry: &Registry) -> Result<(), Error> {
             of_slowlog.push((name, integer(value)?));
         } else {
             let name = quoted(name).to_ascii_lowercase();
-            let value = quoted(value);
+            let value = setting_value(value)?;
             let set = timeouts.set(&name, &value);
             set.map_err(|accepted| Error::new(ConfigError::unread(&name, &value, accepted)))?;
         }
@@ -79,7 +80,7 @@ fn is_asked(patterns: &[Bytes], name: &str) -> bool {
         .any(|pattern| matches(&pattern.to_ascii_lowercase(), name.as_bytes()))
 }
 
-/// Lists this server's values for the settings that tools commonly ask Redis for.
+/// Lists this server's values for `reads` and the settings that tools commonly ask Redis for.
 fn own(registry: &Registry) -> impl Iterator<Item = (&'static str, String)> {
     let all = [
         ("save", String::new()),
@@ -88,6 +89,7 @@ fn own(registry: &Registry) -> impl Iterator<Item = (&'static str, String)> {
         ("databases", DATABASES.to_string()),
         ("bind", registry.address.ip().to_string()),
         ("port", registry.address.port().to_string()),
+        ("reads", registry.read_mode().into()),
         ("maxclients", registry.maxclients.to_string()),
         ("maxmemory-clients", registry.budget.limit().to_string()),
     ];
@@ -127,7 +129,7 @@ fn change(pairs: &[[Bytes; 2]], registry: &Registry, level: Level) -> Result<Ope
     let mut warnings = Vec::new();
     for [name, value] in pairs {
         let name = quoted(name).to_ascii_lowercase();
-        let value = quoted(value);
+        let value = setting_value(value)?;
         let rounding = rounded_to_zero(&value);
         let (name, value) = from_redis(&name, value);
         if let Some(warning) = rounding
@@ -151,10 +153,10 @@ fn change(pairs: &[[Bytes; 2]], registry: &Registry, level: Level) -> Result<Ope
     // Try the changes on the defaults, to refuse invalid ones before they reach the log.
     Config::default().with(&changes)?;
     if let Some(text) = substitution {
-        info!("CONFIG SET: {text}");
+        info!(event = "policy-substituted", "CONFIG SET: {text}");
     }
     for (setting, warning) in warnings {
-        warn!(%setting, "CONFIG SET: the value {warning}");
+        warn!(%setting, event = "setting-rounded", "CONFIG SET: the value {warning}");
     }
     Ok(Operation::Configure(changes))
 }

@@ -183,7 +183,10 @@ impl Connection {
             };
         };
 
-        warn!(client = %address, reason = %why, "client connection closed");
+        warn!(
+            client = %address, reason = %why, event = "client-closed",
+            "client connection closed"
+        );
         // The budget stops counting this connection, so keep only a short rest of its output.
         let unsent = self.output.remaining();
         let is_short = unsent <= READ_BYTES && self.replies.is_empty();
@@ -407,6 +410,7 @@ impl Connection {
                 }
                 Ok(Some(_)) => {
                     warn!(
+                        event = "http-request-refused",
                         "client connection closed: it sent an HTTP request, possibly a \
                          cross-protocol attack from a web page"
                     );

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use flotilla_cache::RedisCommand;
 use flotilla_client::{ConnectionId, ConnectionState};
 use flotilla_redis::{COMMANDS, Command, Error, Outcome, Value, Version, integer, quoted};
+use flotilla_replica::Consistency;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -24,6 +25,7 @@ use tokio::sync::mpsc::UnboundedSender;
 pub struct Registry {
     pub address: SocketAddr,
     pub maxclients: u64,
+    reads: Consistency,
     pub budget: Arc<Budget>,
     pub timeouts: Mutex<Timeouts>,
     pub slowlog: Slowlog,
@@ -164,6 +166,7 @@ impl Registry {
     pub fn new(
         address: SocketAddr,
         maxclients: u64,
+        reads: Consistency,
         budget: Arc<Budget>,
         passwords: Passwords,
         inbox: Inbox,
@@ -172,6 +175,7 @@ impl Registry {
         Arc::new(Registry {
             address,
             maxclients,
+            reads,
             budget,
             passwords,
             slowlog: Slowlog::new(),
@@ -186,6 +190,15 @@ impl Registry {
             monitors: Mutex::default(),
             has_monitors: false.into(),
         })
+    }
+
+    /// Returns the value of the setting `reads`.
+    pub fn read_mode(&self) -> &'static str {
+        match self.reads {
+            Consistency::Quorum => "quorum",
+            Consistency::Lease => "lease",
+            Consistency::Stale => "stale",
+        }
     }
 
     pub fn connections(&self) -> usize {

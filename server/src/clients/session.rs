@@ -69,6 +69,7 @@ impl ConnectionHost for Session {
             caller.closes = true;
             warn!(
                 client = %self.client.address, attempts = MAX_WRONG_PASSWORDS,
+                event = "authentication-failed",
                 "client connection closed: too many wrong passwords"
             );
         }

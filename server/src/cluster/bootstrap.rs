@@ -47,7 +47,7 @@ pub async fn is_new_cluster(
             _ = log.tick() => {
                 let all = Vec::from_iter(bootstrap.missing().map(|node| format!("{node} at {}", network.address(node))));
                 info!(
-                    peers = all.join(", "),
+                    peers = all.join(", "), event = "bootstrap-waiting",
                     "data directory is empty: waiting for peers before bootstrapping"
                 );
                 continue;

@@ -108,7 +108,7 @@ impl Lookup {
         let found = self.address.to_socket_addrs();
         let took = begin.elapsed();
         if took > SLOW_LOOKUP && !self.answers.borrow().was_slow {
-            warn!(address = %self.address, "{}", slow(&self.address, took));
+            warn!(address = %self.address, event = "slow-lookup", "{}", slow(&self.address, took));
         }
         self.answers.send_modify(|answers| {
             answers.was_slow |= took > SLOW_LOOKUP;

@@ -340,7 +340,10 @@ fn is_refusal(error: &io::Error) -> bool {
 
 /// Prints and counts that the connection with `other` ends because of a checksum.
 fn report_corruption(other: impl Display, inbox: &Inbox) {
-    warn!(peer = %other, error = %Damaged, "peer connection closed: data corrupted in transit");
+    warn!(
+        peer = %other, error = %Damaged, event = "checksum-mismatch",
+        "peer connection closed: data corrupted in transit"
+    );
     inbox.send(Event::ChecksumMismatch);
 }
 
@@ -371,7 +374,10 @@ pub(crate) async fn accept(
                     let mut logged = lock(&logged);
                     let (last_reason, logged_at) = &*logged;
                     if *last_reason != why || logged_at.elapsed() > REFUSAL_LOG_PAUSE {
-                        warn!(%address, reason = %why, "incoming peer connection closed");
+                        warn!(
+                            %address, reason = %why, event = "peer-refused",
+                            "incoming peer connection closed"
+                        );
                         *logged = (why, Instant::now());
                     }
                 }

@@ -197,7 +197,10 @@ fn read(mut envelope: Envelope, directory: &Directory, inbox: &Inbox) {
             inbox.send(Event::Complete(envelope));
         }
         Err(error) => {
-            tracing::warn!(%error, "can't send a snapshot; replacing it with a new one");
+            tracing::warn!(
+                %error, event = "snapshot-unreadable",
+                "can't send a snapshot; replacing it with a new one"
+            );
             inbox.send(Event::SnapshotUnreadable(piece.covers.index, error));
         }
     }

@@ -86,7 +86,7 @@ async fn work(url: Option<ModelUrl>, mut requests: mpsc::Receiver<ModelRequest>,
         if why != logged
             && let Some(why) = &why
         {
-            warn!("{why}");
+            warn!(event = "model-request-failed", "{why}");
         }
         logged = why;
         let scores = answer

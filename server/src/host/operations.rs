@@ -211,7 +211,10 @@ impl Host {
     }
 
     pub(super) fn on_connected(&mut self, to: NodeId) {
-        info!(peer = %to, address = %self.operations.network.address(to), "peer connected");
+        info!(
+            peer = %to, address = %self.operations.network.address(to), event = "peer-connected",
+            "peer connected"
+        );
         self.operations.monitor.on_connected(to, self.core.now());
         self.tell(to, &Note::Report(self.report().into()));
     }
@@ -245,7 +248,7 @@ impl Host {
         let last = self.core.replica().raft().log().last().index;
         if from == self.node {
             return warn!(
-                node = %from, address = %report.address,
+                address = %report.address, event = "duplicate-node",
                 "another server has this server's number: give each its own `node`"
             );
         }
@@ -469,6 +472,7 @@ impl Host {
             &self.report(),
             &self.core.stats,
             &self.clients,
+            self.connections.client_writes(),
         )
     }
 }

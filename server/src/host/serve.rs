@@ -129,7 +129,7 @@ pub(crate) fn serve(
 ) -> Result<(), ServeError> {
     Port::all(settings)?;
     for warning in check::warnings(settings) {
-        warn!("{warning}");
+        warn!(event = "configuration-warning", "{warning}");
     }
     serve_in_directory(settings, record, stop).map_err(|error| in_directory(error, settings))
 }
@@ -150,7 +150,7 @@ fn serve_in_directory(
 ) -> Result<(), ServeError> {
     let tls = Tls::open(settings).map_err(ServeError::Tls)?;
     if let Some(Err(why)) = tls.as_ref().map(|tls| tls.serves_own_name()) {
-        warn!("{why}");
+        warn!(event = "certificate-mismatch", "{why}");
     }
     let renewal = Renewal::start(tls.clone(), settings.passwords.clone())?;
 
@@ -161,12 +161,15 @@ fn serve_in_directory(
             None => return Ok(()),
             Some(true) => {
                 info!(
-                    node = %settings.node, cluster = %settings.cluster,
+                    node = %settings.node, cluster = %settings.cluster, event = "bootstrapping",
                     "bootstrapping a new cluster: no server in `servers` has data"
                 );
                 init_directory(settings, &mut disk)?;
             }
-            Some(false) => info!(node = %settings.node, "joining the existing cluster"),
+            Some(false) => info!(
+                node = %settings.node, event = "joining",
+                "joining the existing cluster"
+            ),
         }
     }
 
@@ -188,7 +191,10 @@ fn serve_in_directory(
             End::ShutDown => return Ok(()),
             End::Failed(why) => return Err(ServeError::Stopped(why)),
             End::Superseded(by) => {
-                warn!(node = %settings.node, "restarting as a new incarnation");
+                warn!(
+                    node = %settings.node, event = "restarting",
+                    "restarting as a new incarnation"
+                );
                 execute(&flotilla_storage::supersede(by), &mut disk)?;
             }
             End::OtherFounders(count) => folder::set_founders(&mut disk, count)?,
@@ -294,6 +300,7 @@ async fn run(
     let registry = Registry::new(
         settings.listen,
         accept::room_for_clients(settings.maxclients, servers),
+        settings.reads,
         Budget::new(settings.maxmemory_clients as usize),
         settings.passwords.clone(),
         inbox.clone(),
@@ -324,11 +331,17 @@ async fn run(
         }
     });
     info!(
+        event = "listening",
         "{} of cluster {} serves Redis clients on {}",
-        settings.node, settings.cluster, settings.listen
+        settings.node,
+        settings.cluster,
+        settings.listen
     );
     if let Some(address) = settings.sentinel_listen {
-        info!("{} is a Sentinel on {address}", settings.node);
+        info!(
+            event = "sentinel-listening",
+            "{} is a Sentinel on {address}", settings.node
+        );
     }
     let host = Host::new(
         settings.cluster,
@@ -357,6 +370,7 @@ fn warn_of_ignored(settings: &ServerSettings, replica: &Replica) {
     };
     if level == Level::ONE && (cache.maxmemory > 0 || cache.policy.refuses()) {
         warn!(
+            event = "maxmemory-ignored",
             "at feature level 1, `maxmemory` is ignored, and any key may be evicted: raise the \
              level, then use CONFIG SET"
         );

@@ -36,6 +36,7 @@ impl Host {
         if self.connections.on_standstill(stalled_for) {
             warn!(
                 duration_ms = stalled_for.0 / 1_000,
+                event = "server-stalled",
                 "server stalled: it was paused, blocked or running a long command"
             );
             // Ask the listener to accept all connections that arrived meanwhile.
@@ -82,11 +83,17 @@ impl Host {
         if late_writes > 0 {
             warn!(
                 writes = late_writes,
+                event = "late-writes-rejected",
                 "rejected writes whose clients may have timed out during the stall"
             );
         }
         for (why, count) in cut_off {
-            warn!(count, reason = why.to_string(), "client connections closed");
+            warn!(
+                count,
+                reason = why.to_string(),
+                event = "clients-closed",
+                "client connections closed"
+            );
         }
     }
 }

@@ -83,15 +83,16 @@ pub fn stopped<'r>(
 ) -> String {
     let dir = dir.display();
     let choice = format!(
-        "Then compare the copies with `flotilla inspect`. To keep this server's data, run \
-         `flotilla rescue {dir}`, which bootstraps a new cluster from it. To keep the other \
-         servers' data, start this server with a new `dir`, with all members in `servers`, and \
-         without `init`"
+        "Then compare the copies with `flotilla inspect`.\n\
+         To keep this server's data, run `flotilla rescue {dir}`, which bootstraps a new cluster \
+         from it.\n\
+         To keep the other servers' data, start this server with a new `dir`, with all members in \
+         `servers`, and without `init`"
     );
 
     match error {
         StopError::Disk(_) => format!(
-            "disk error: {error}. Keep all files in {dir}: the cluster may need them. Free up \
+            "disk error: {error}.\nKeep all files in {dir}: the cluster may need them. Free up \
              disk space or repair the disk, and restart the server"
         ),
         StopError::UnknownCommand { .. } => format!("{error}. The data in {dir} is intact"),
@@ -101,13 +102,20 @@ pub fn stopped<'r>(
                 founding,
             );
             format!(
-                "{error}. Here, {}. There, {theirs}. {choice}",
+                "the leader {leader} has the same cluster id but was bootstrapped separately.\n\
+                 Here, {}.\n\
+                 There, {theirs}.\n\
+                 Likely causes: a directory of an earlier cluster, `--bootstrap` or `init` after \
+                 a disk loss on either side, or servers restored from different backups.\n\
+                 This server keeps its data, and can't tell which side is right.\n\
+                 Copy the data directories of all servers before anything else.\n\
+                 {choice}",
                 founding(own)
             )
         }
         StopError::Conflict(_)
         | StopError::SnapshotConflict { .. }
         | StopError::OtherEntries { .. }
-        | StopError::NoMajorityAgrees { .. } => format!("{error}. {choice}"),
+        | StopError::NoMajorityAgrees { .. } => format!("{error}.\n{choice}"),
     }
 }

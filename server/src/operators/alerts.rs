@@ -2,8 +2,9 @@
 
 use super::words::{date, size, span};
 use crate::cluster::note::AlertReport;
-use flotilla_replica::internal::{Alert, AlertKind};
+use flotilla_replica::internal::{Alert, AlertKind, LeaseObstacle};
 use flotilla_replica::{Replica, Severity};
+use flotilla_types::Duration;
 use flotilla_types::words::{count, list};
 use tracing::{error, field, info, warn};
 
@@ -141,10 +142,9 @@ pub fn text(alert: &Alert) -> String {
             advised,
         } => format!(
             "the round trip to {server} takes {} ms, which is too long for raft.election_timeout_max={timeout}. Restart all \
-             servers with raft.election_timeout_min={advised}, raft.election_timeout_max={longest} and \
-             raft.transfer_timeout={longest}",
+             servers with {}",
             round_trip.0 / 1_000,
-            longest = advised.times(2)
+            timeouts(*advised)
         ),
         Alert::DuplicateServer {
             server,
@@ -152,8 +152,59 @@ pub fn text(alert: &Alert) -> String {
         } => {
             format!("two servers run as {server}, at {one} and at {other}: stop one of them")
         }
+        Alert::WritesShed { lasting } => format!(
+            "overload: this server has been refusing writes for {}. Reduce the write rate or the \
+             size of values, or add network, disk or CPU capacity",
+            span(*lasting)
+        ),
+        Alert::LeaseIneffective { cause, .. } => format!(
+            "most lease reads wait for a quorum: {}",
+            lease_advice(*cause)
+        ),
+        Alert::ModelUnavailable { lasting } => format!(
+            "the eviction model has been unusable for {}, so S3-FIFO evicts instead. Check the \
+             service at `model.url`, or raise `model.deadline` if the model is slow",
+            span(*lasting)
+        ),
         #[allow(unreachable_patterns, reason = "an alert needs no line here")]
         other => other.kind().cause(),
+    }
+}
+
+/// Lists the settings that go with a minimum election timeout.
+fn timeouts(shortest: Duration) -> String {
+    let longest = shortest.times(2);
+    format!(
+        "raft.election_timeout_min={shortest}, raft.election_timeout_max={longest} and \
+         raft.transfer_timeout={longest}"
+    )
+}
+
+fn lease_advice(cause: LeaseObstacle) -> String {
+    match cause {
+        LeaseObstacle::Distance {
+            round_trip,
+            lease,
+            advised,
+        } => format!(
+            "the lease of {} ms is too short for a round trip of {} ms. Restart all servers with \
+             {}. Leases are unsafe while the servers' timeouts differ, so use reads=quorum during \
+             a rolling change",
+            lease.0 / 1_000,
+            round_trip.0 / 1_000,
+            timeouts(advised)
+        ),
+        LeaseObstacle::LateRenewal => {
+            "heartbeats are acknowledged too late to renew the lease. Check for saturated links, \
+             slow disks and CPU throttling"
+                .into()
+        }
+        LeaseObstacle::FailedTransfer => {
+            "a failed leadership transfer has ended the lease for this term. Run `flotilla \
+             transfer` to begin a new term"
+                .into()
+        }
+        LeaseObstacle::CheckQuorumOff => "set raft.check_quorum=true on all servers".into(),
     }
 }
 
@@ -177,6 +228,8 @@ fn needs_leadership(kind: AlertKind) -> bool {
             | AlertKind::FollowerBehind
             | AlertKind::ClockBeyondBound
             | AlertKind::WallClockDiffers
+            | AlertKind::LeaseIneffective
+            | AlertKind::ModelUnavailable
     )
 }
 
@@ -191,11 +244,14 @@ pub fn log_changes(replica: &Replica, before: &[Alert], after: &[Alert]) {
     for alert in after.iter().filter(is_new) {
         let name = alert.kind().name();
         let peer = alert.key().follower.map(field::display);
+        let event = "alert-raised";
 
         match alert.kind().severity() {
-            Severity::Warning => warn!(%node, alert = %name, peer, "alert raised: {}", text(alert)),
+            Severity::Warning => {
+                warn!(%node, alert = %name, peer, event, "alert raised: {}", text(alert))
+            }
             Severity::Critical => {
-                error!(%node, alert = %name, peer, "alert raised: {}", text(alert))
+                error!(%node, alert = %name, peer, event, "alert raised: {}", text(alert))
             }
         }
     }
@@ -206,11 +262,15 @@ pub fn log_changes(replica: &Replica, before: &[Alert], after: &[Alert]) {
         let peer = alert.key().follower.map(field::display);
 
         let has_expired = |new: &Alert| new.kind() == AlertKind::CertificateEnded;
-        let outcome = match alert.kind() {
-            AlertKind::CertificateEndsSoon if after.iter().any(has_expired) => "superseded",
-            kind if needs_leadership(kind) && !is_leader => "withdrawn: no longer the leader",
-            _ => "resolved",
+        let (event, outcome) = match alert.kind() {
+            AlertKind::CertificateEndsSoon if after.iter().any(has_expired) => {
+                ("alert-superseded", "superseded")
+            }
+            kind if needs_leadership(kind) && !is_leader => {
+                ("alert-withdrawn", "withdrawn: no longer the leader")
+            }
+            _ => ("alert-resolved", "resolved"),
         };
-        info!(%node, alert = %name, peer, "alert {outcome}");
+        info!(%node, alert = %name, peer, event, "alert {outcome}");
     }
 }

@@ -87,7 +87,7 @@ impl CatchUps {
             if is_behind || follower.sending.is_some() {
                 self.note(now, follower);
             } else if follower.matched.is_some() && self.logged.remove(&follower.node).is_some() {
-                info!(peer = %follower.node, "follower caught up");
+                info!(peer = %follower.node, event = "follower-caught-up", "follower caught up");
             }
         }
     }
@@ -105,7 +105,10 @@ impl CatchUps {
         let is_due = |logged: &Logged| logged.had != had && now.since(logged.at) >= LOG_PAUSE;
         if self.logged.get(&node).is_none_or(is_due) {
             info!(
-                peer = %node, lag = entries, snapshot_received = snapshot.map(|progress| progress.arrived), snapshot_bytes = snapshot.map(|progress| progress.total),
+                peer = %node, lag = entries,
+                snapshot_received = snapshot.map(|progress| progress.arrived),
+                snapshot_bytes = snapshot.map(|progress| progress.total),
+                event = "follower-catching-up",
                 "follower catching up"
             );
             self.logged.insert(node, Logged { at: now, had });

@@ -124,6 +124,7 @@ fn server(info: &mut Info<'_>) {
     info.add("process_id", std::process::id());
     info.add("run_id", &*RUN_ID);
     info.add("tcp_port", info.port.address.port());
+    info.add("read_mode", info.clients.read_mode());
     info.add("server_time_usec", calendar().0);
     info.add("uptime_in_seconds", info.now.0 / 1_000_000);
     info.add("uptime_in_days", info.now.0 / 86_400_000_000);

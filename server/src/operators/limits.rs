@@ -95,17 +95,22 @@ impl LimitsLog {
         }
         let limits = Limits::of(replica.cache());
         if self.logged.as_ref() != Some(&limits) {
-            info!("{limits}");
-            limits.warning().inspect(|warning| warn!("{warning}"));
+            info!(event = "cache-limit", "{limits}");
+            limits
+                .warning()
+                .inspect(|warning| warn!(event = "cache-limit-warning", "{warning}"));
             let name = self.policy_name.as_ref();
             let running = replica.cache().eviction_policy();
             if let Some(text) = name.and_then(|name| policies::substitution(name, running)) {
-                warn!("{text}");
+                warn!(event = "policy-substituted", "{text}");
             }
         }
         if !self.has_evicted && replica.key_stats().evicted > 0 {
             self.has_evicted = true;
-            warn!("eviction started: {limits}. Queues and locks need the policy noeviction");
+            warn!(
+                event = "eviction-started",
+                "eviction started: {limits}. Queues and locks need the policy noeviction"
+            );
         }
         self.logged = Some(limits);
     }

@@ -1,7 +1,7 @@
 //! Logs the core's events, each as a short message with fields.
 //!
 //! The JSON format puts fields beside its own keys, so no field may be named `level`, `timestamp`
-//! or `target`.
+//! or `target`. Every line at `info` or above has an `event` field, whose value never changes.
 
 use super::{advice, recovery};
 use flotilla_client::Event as ClientEvent;
@@ -9,80 +9,140 @@ use flotilla_raft::FollowReason;
 use flotilla_raft::internal::Event as RaftEvent;
 use flotilla_replica::Replica;
 use flotilla_replica::internal::Event;
+use flotilla_storage::Finding;
 use flotilla_types::{ClusterId, Duration, NodeId};
 use tracing::{debug, error, field, info, trace, warn};
 
-/// Logs an event of the replica. `cluster` is the id in this server's settings.
-pub fn event(event: &Event, cluster: ClusterId, replica: &Replica) {
+/// Logs the events of one step. `cluster` is the id in this server's settings.
+pub fn events(events: &[Event], cluster: ClusterId, replica: &Replica) {
+    let is_divergence = |event: &Event| {
+        matches!(
+            event,
+            Event::Diverged { .. } | Event::Recovery(Finding::Diverged)
+        )
+    };
+    for event in events {
+        match event {
+            // A diverged server supersedes itself. Its data is not outdated, and none is kept.
+            Event::Superseded { .. } | Event::Recovery(Finding::Superseded { .. })
+                if events.iter().any(is_divergence) => {}
+            _ => replica_event(event, cluster, replica),
+        }
+    }
+}
+
+fn replica_event(event: &Event, cluster: ClusterId, replica: &Replica) {
     let node = replica.id();
     match event {
         Event::Raft(event) => raft_event(event, replica),
         Event::Recovery(finding) => recovery::log(finding, cluster, node),
         Event::Started { last, commit } => {
-            info!(%node, index = last.index.0, commit = commit.0, "recovery finished");
+            info!(
+                %node, index = last.index.0, commit = commit.0, event = "recovery-finished",
+                "recovery finished"
+            );
         }
         Event::SnapshotTaken { covers, bytes, .. } => {
-            info!(%node, index = covers.index.0, bytes, "snapshot started");
+            info!(
+                %node, index = covers.index.0, bytes, event = "snapshot-started",
+                "snapshot started"
+            );
         }
         Event::RestoreFailed { covers, error } => {
-            error!(%node, index = covers.index.0, %error, "can't read the leader's snapshot");
+            error!(
+                %node, index = covers.index.0, %error, event = "snapshot-restore-failed",
+                "can't read the leader's snapshot"
+            );
         }
-        Event::DiskFailed { error } => error!(%node, %error, "disk I/O failed"),
+        Event::DiskFailed { error } => error!(
+            %node, %error, event = "disk-failed",
+            "disk I/O failed"
+        ),
         Event::MakesWay { work, waited } => warn!(
             %node, waiting_for = work.to_string(), duration_ms = millis(*waited),
+            event = "leader-stalled",
             "giving up leadership: no progress"
         ),
         Event::MakesWayFor { follower, waited } => warn!(
-            %node, peer = %follower, duration_ms = millis(*waited),
+            %node, peer = %follower, duration_ms = millis(*waited), event = "follower-stalled",
             "transferring leadership: a follower is making no progress"
         ),
         Event::EntriesUnreadable(error) => {
-            error!(%node, %error, "can't read log entries; sending a snapshot instead");
+            error!(
+                %node, %error, event = "log-unreadable",
+                "can't read log entries; sending a snapshot instead"
+            );
         }
         Event::Superseded { by } => warn!(
-            %node, incarnation = by.0,
+            %node, incarnation = by.0, event = "superseded",
             "local data is outdated: the cluster requires a newer incarnation of this server"
         ),
         Event::ShutdownStarted { successor } => {
-            info!(%node, successor = successor.map(field::display), "shutting down");
+            info!(
+                %node, successor = successor.map(field::display), event = "shutdown-started",
+                "shutting down"
+            );
         }
-        Event::ShutDown => info!(%node, "shutdown complete: all data is persisted"),
+        Event::ShutDown => info!(
+            %node, event = "shutdown-complete",
+            "shutdown complete: all data is persisted"
+        ),
         Event::LevelReached { level, index } => {
-            info!(%node, feature_level = level.number(), index = index.0, "feature level set");
+            info!(
+                %node, feature_level = level.number(), index = index.0, event = "level-set",
+                "feature level set"
+            );
         }
         Event::ParametersChanged { parameters } => {
             debug!(%node, %parameters, "eviction parameters changed");
         }
         Event::SettingChanged { name, value } => {
-            info!(%node, setting = %format_args!("cache.{name}"), %value, "setting changed");
+            info!(
+                %node, setting = %format_args!("cache.{name}"), %value, event = "setting-changed",
+                "setting changed"
+            );
         }
         Event::SettingDiffers { name, own, used } => warn!(
             %node, setting = %format_args!("cache.{name}"), local = %own, effective = %used,
             advice = "Use CONFIG SET, or restart all voters with the same new value",
+            event = "setting-overridden",
             "local setting overridden by the cluster's value"
         ),
         // The leader retries every few seconds, so later failures are logged ever more rarely.
         Event::ModelPaused { failures, .. } if *failures < 4 || failures.is_power_of_two() => {
-            warn!(%node, failures, "eviction model is late or wrong; falling back to S3-FIFO");
+            warn!(
+                %node, failures, event = "model-paused",
+                "eviction model is late or wrong; falling back to S3-FIFO"
+            );
         }
-        Event::ModelUsableAgain => info!(%node, "eviction model recovered"),
+        Event::ModelUsableAgain => info!(
+            %node, event = "model-recovered",
+            "eviction model recovered"
+        ),
         Event::CalendarsDisagree => warn!(
-            %node, advice = "Synchronize the clocks",
+            %node, advice = "Synchronize the clocks", event = "clock-skew",
             "clock skew: no majority agrees within a second, so keys may expire late"
         ),
         Event::LogTimeAhead { by: Duration::ZERO } => {
-            info!(%node, "cluster time matches the wall clocks again");
+            info!(
+                %node, event = "cluster-time-recovered",
+                "cluster time matches the wall clocks again"
+            );
         }
         Event::LogTimeAhead { by } => warn!(
             %node, skew_ms = millis(*by),
             advice = "Check the clocks: they are wrong, or were ahead. TTLs still count down",
+            event = "cluster-time-ahead",
             "a majority of the wall clocks is behind cluster time"
         ),
         Event::ServerDiffers { server, index } | Event::ContentsDiffer { server, index } => {
-            error!(%node, peer = %server, index = index.0, "a server's state has diverged");
+            error!(
+                %node, peer = %server, index = index.0, event = "peer-diverged",
+                "a server's state has diverged"
+            );
         }
         Event::Diverged { index } => error!(
-            %node, index = index.0,
+            %node, index = index.0, event = "diverged",
             "local state has diverged from the majority; quarantining it and fetching a snapshot"
         ),
         other => trace!("{other:?}"),
@@ -93,40 +153,54 @@ fn raft_event(event: &RaftEvent, replica: &Replica) {
     let node = replica.id();
     match event {
         RaftEvent::BecameLeader { term, votes, .. } => {
-            info!(%node, term = term.0, votes = %joined(votes), "became leader");
+            info!(
+                %node, term = term.0, votes = %joined(votes), event = "became-leader",
+                "became leader"
+            );
         }
         RaftEvent::BecameFollower {
             term,
             why: FollowReason::LeaderOfTerm { leader },
         } => {
-            info!(%node, term = term.0, %leader, "following leader");
+            info!(%node, term = term.0, %leader, event = "became-follower", "following leader");
         }
         RaftEvent::BecameFollower {
             term,
             why: FollowReason::QuorumLost { heard, .. },
         } => warn!(
             %node, term = term.0, reachable = %joined(heard),
-            voters = %joined(&replica.raft().membership().all_voters()),
+            voters = %joined(&replica.raft().membership().all_voters()), event = "quorum-lost",
             "stepping down: lost quorum"
         ),
         RaftEvent::SteppedDown { term, .. } => {
-            warn!(%node, term = term.0, "stepping down: no follower could take over");
+            warn!(
+                %node, term = term.0, event = "stepped-down",
+                "stepping down: no follower could take over"
+            );
         }
-        RaftEvent::SnapshotInstalled { .. } => info!(%node, "installed the leader's snapshot"),
+        RaftEvent::SnapshotInstalled { .. } => info!(
+            %node, event = "snapshot-installed",
+            "installed the leader's snapshot"
+        ),
         RaftEvent::SnapshotDamaged { covers } => warn!(
-            %node, index = covers.index.0,
+            %node, index = covers.index.0, event = "snapshot-corrupt",
             "checksum mismatch in the leader's snapshot; it takes a new one if this repeats"
         ),
         RaftEvent::VoteRestored { address, .. } => {
-            info!(%node, peer = %address.node, "vote restored: peer has caught up");
+            info!(
+                %node, peer = %address.node, event = "vote-restored",
+                "vote restored: peer has caught up"
+            );
         }
         RaftEvent::TooManyVotesOnHold { on_hold, .. } => error!(
             %node, on_hold = %joined(on_hold),
             advice = advice::too_many_votes_on_hold(replica.raft().log()),
+            event = "too-many-votes-on-hold",
             "no leader can be elected: too many servers may have lost data"
         ),
         RaftEvent::MembershipCommitted { membership, .. } if !membership.is_joint() => info!(
             %node, voters = %joined(&membership.voters), learners = %joined(&membership.learners),
+            event = "membership-committed",
             "membership committed"
         ),
         RaftEvent::ClockJumped { jump } => debug!(%node, ?jump, "clock jump or process pause"),
@@ -137,7 +211,10 @@ fn raft_event(event: &RaftEvent, replica: &Replica) {
 pub fn client_event(event: &ClientEvent) {
     match event {
         ClientEvent::SessionOpened(session) => debug!(%session, "session opened"),
-        ClientEvent::SessionExpired(session) => info!(%session, "session expired"),
+        ClientEvent::SessionExpired(session) => info!(
+            %session, event = "session-expired",
+            "session expired"
+        ),
         other => trace!("{other:?}"),
     }
 }

@@ -6,21 +6,12 @@ use super::{alerts, process};
 use crate::clients::registry::Registry;
 use crate::cluster::note::Report;
 use flotilla_redis::COMMANDS;
-use flotilla_replica::internal::AlertKind;
-use flotilla_replica::metric::{
-    ELECTIONS_STARTED, ELECTIONS_WON, GROUPS, LEADERS_SEEN, Metric, OF_FOLLOWER, Value,
-};
+use flotilla_replica::internal::{AlertKind, ClientWrites};
+use flotilla_replica::metric::{EXPORTED, EXPORTED_PER_FOLLOWER, Metric, Value};
 use flotilla_replica::{CacheBound, Replica};
 use flotilla_types::Instant;
 use flotilla_types::words::sentence;
 use std::fmt::{Display, Write as _};
-
-/// The names of the counters in the core's table. Its other metrics are gauges.
-const COUNTERS: [&str; 3] = [
-    ELECTIONS_STARTED.name,
-    ELECTIONS_WON.name,
-    LEADERS_SEEN.name,
-];
 
 #[derive(Default)]
 struct Text(String);
@@ -94,27 +85,17 @@ impl Text {
         self.sample(&format!("{name}_count"), "", count);
     }
 
-    /// Writes a metric of the core's table, with its name and unit in Prometheus's style. A value
-    /// that is a word becomes a label.
-    fn of_table<T>(&mut self, prefix: &str, metric: &Metric<T>, subjects: &[(String, &T)]) {
-        let word = metric.name.to_lowercase().replace([' ', '-'], "_");
-        let unit = match metric.unit {
-            "ms" | "ms ago" => "_seconds",
-            "bytes" if !word.contains("bytes") => "_bytes",
-            "entries" if !word.contains("entries") => "_entries",
-            "" if COUNTERS.contains(&metric.name) => "_total",
-            _ => "",
-        };
-
+    /// Writes a metric of the core's table. A value that is a word becomes a label.
+    fn of_table<T>(&mut self, name: &str, metric: &Metric<T>, subjects: &[(String, &T)]) {
         let samples =
             subjects
                 .iter()
                 .filter_map(|(labels, subject)| match (metric.value)(subject) {
                     Value::Number(number) => Some((labels.clone(), number as f64)),
                     Value::Span(time) => Some((labels.clone(), time.0 as f64 / 1e6)),
-                    Value::Word(text) => Some((format!("{word}=\"{text}\""), 1.0)),
+                    Value::Word(text) => Some((format!("{name}=\"{text}\""), 1.0)),
                     Value::Text(text) if metric.unit.is_empty() => {
-                        Some((format!("{word}=\"{text}\""), 1.0))
+                        Some((format!("{name}=\"{text}\""), 1.0))
                     }
                     // The first number of a string like "5 of 9".
                     Value::Text(text) => {
@@ -124,11 +105,7 @@ impl Text {
                 });
 
         let help = sentence(metric.help);
-        self.family(
-            &format!("{prefix}{word}{unit}"),
-            help.trim_end_matches('.'),
-            samples,
-        );
+        self.family(name, help.trim_end_matches('.'), samples);
     }
 }
 
@@ -145,20 +122,21 @@ pub fn text(
     report: &Report,
     stats: &Stats,
     clients: &Registry,
+    writes: ClientWrites,
 ) -> String {
     let mut text = Text::default();
     let core = replica.metrics(now);
     let keys = replica.key_stats();
-    for metric in GROUPS.iter().flat_map(|(_, metrics)| *metrics) {
-        text.of_table("", metric, &[(String::new(), &core)]);
+    for (name, metric) in EXPORTED {
+        text.of_table(name, metric, &[(String::new(), &core)]);
     }
     let followers = Vec::from_iter(
         core.followers
             .iter()
             .map(|follower| (format!("follower=\"{}\"", follower.node), follower)),
     );
-    for metric in OF_FOLLOWER {
-        text.of_table("follower_", metric, &followers);
+    for (name, metric) in EXPORTED_PER_FOLLOWER {
+        text.of_table(name, metric, &followers);
     }
 
     let alert = |kind: AlertKind| {
@@ -224,7 +202,35 @@ pub fn text(
         &stats.log_syncs,
     );
 
+    let reads = replica.read_counts();
+    let paths = [
+        ("quorum", reads.quorum),
+        ("lease", reads.lease),
+        ("lease_fallback", reads.lease_fallback),
+        ("stale", reads.stale),
+    ];
+    text.family(
+        "read_requests_total",
+        "Read requests outside the log, by `path`. A request may be a batch of commands",
+        paths.map(|(path, count)| (format!("path=\"{path}\""), count)),
+    );
+
     for (name, help, value) in [
+        (
+            "shed_writes_total",
+            "Writes refused because the cluster was overloaded",
+            writes.shed,
+        ),
+        (
+            "uncertain_writes_total",
+            "Writes that failed with an unknown outcome (UNCERTAIN)",
+            writes.uncertain,
+        ),
+        (
+            "model_failures_total",
+            "Requests to the eviction model whose reply was missing, late or invalid",
+            stats.model_unusable,
+        ),
         (
             "error_replies_total",
             "Error replies sent to clients",

@@ -1,13 +1,14 @@
 //! The standard error of the program. A server prints through a queue, because a file or a pipe may
 //! block.
 
+use super::journal::with_priority;
 use super::queue::Queue;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::io::{self, Write};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::{panic, thread};
-use tracing::warn;
+use tracing::{Level, warn};
 
 const MAX_QUEUED_BYTES: usize = 1 << 20;
 
@@ -51,6 +52,7 @@ pub fn start_queue() -> io::Result<()> {
         if trace.status() == BacktraceStatus::Captured {
             text += &trace.to_string();
         }
+        let text = with_priority(Level::ERROR, text);
         queue.push(text.len(), text.into());
         drain();
     }));
@@ -65,6 +67,7 @@ fn print(line: &[u8]) {
     {
         warn!(
             count,
+            event = "log-lines-dropped",
             "log lines dropped: standard error was blocked or too slow"
         );
     }

@@ -189,7 +189,7 @@ impl Recorder {
     fn attempt(&mut self, action: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>) {
         let result = self.file.as_mut().map_or(Ok(()), action);
         if let Err(error) = result {
-            tracing::error!(%error, "recording stopped");
+            tracing::error!(%error, event = "recording-stopped", "recording stopped");
             self.file = None;
         }
     }
@@ -227,7 +227,10 @@ impl QueuedRecorder {
             return;
         };
         if self.queue.is_full() {
-            return tracing::error!("recording stopped: its disk is blocked or too slow");
+            return tracing::error!(
+                event = "recording-stopped",
+                "recording stopped: its disk is blocked or too slow"
+            );
         }
         self.queue.push(frames.capacity(), frames);
         self.frames = Some(Vec::new());
@@ -238,7 +241,10 @@ impl Drop for QueuedRecorder {
     fn drop(&mut self) {
         self.flush();
         if !self.queue.mark().wait() {
-            tracing::error!("recording truncated: its disk is blocked or too slow");
+            tracing::error!(
+                event = "recording-truncated",
+                "recording truncated: its disk is blocked or too slow"
+            );
         }
     }
 }

@@ -331,7 +331,10 @@ impl FlightRecorder {
         if self.gap.is_some() {
             return;
         }
-        warn!(dir = %self.keeper.folder, reason = why.to_string(), "recording has a gap");
+        warn!(
+            dir = %self.keeper.folder, reason = why.to_string(), event = "recording-gap",
+            "recording has a gap"
+        );
         self.gap = Some(Gap {
             retry_at,
             dropped_bytes: 0,
@@ -380,7 +383,11 @@ impl FlightRecorder {
         }
 
         if let Some(Gap { dropped_bytes, .. }) = self.gap.take() {
-            warn!(dropped_bytes, "recording resumed");
+            warn!(
+                dropped_bytes,
+                event = "recording-resumed",
+                "recording resumed"
+            );
             self.number += 1;
         }
         self.number += 1;
@@ -416,7 +423,10 @@ impl Drop for FlightRecorder {
     fn drop(&mut self) {
         self.write(self.clock.now());
         if !self.mark().wait() {
-            warn!("recording truncated: its disk is blocked or too slow");
+            warn!(
+                event = "recording-truncated",
+                "recording truncated: its disk is blocked or too slow"
+            );
         }
     }
 }
@@ -518,7 +528,7 @@ impl Keeper {
                 return Ok(());
             }
             if bytes * self.begin.voters.len() as u64 > MAX_PAGE_BYTES {
-                too_large.call_once(|| warn!("{TOO_LARGE}"));
+                too_large.call_once(|| warn!(event = "checkpoint-too-large", "{TOO_LARGE}"));
             }
 
             self.make_room(state);
@@ -536,9 +546,12 @@ impl Keeper {
         });
 
         if let Err(error) = written {
-            failed.call_once(
-                || warn!(dir = %self.folder, %error, "can't write a checkpoint of the recording"),
-            );
+            failed.call_once(|| {
+                warn!(
+                    dir = %self.folder, %error, event = "checkpoint-failed",
+                    "can't write a checkpoint of the recording"
+                )
+            });
         }
     }
 
@@ -553,6 +566,7 @@ impl Keeper {
         // MiB.
         let enough = log.saturating_add(2 * bytes).div_ceil(32 << 20) * 64;
         warn!(
+            event = "record-size-too-small",
             "the recording can't be opened while the server's files and state need more than half of `record_size`: set record_size={enough}mb"
         );
     }

@@ -30,22 +30,22 @@ pub fn log(finding: &Finding, own_cluster: ClusterId, node: NodeId) {
         | Finding::Ready { .. } => debug!(%node, %case, ?finding, "recovery step"),
 
         Finding::TornTail { file, valid, lost } => info!(
-            %node, %case, %file, offset = valid, bytes = lost,
+            %node, %case, %file, offset = valid, bytes = lost, event = "recovery",
             "discarded an incomplete last write; expected after a crash, no action needed"
         ),
         Finding::SegmentUnfinished { file, bytes } => info!(
-            %node, %case, %file, bytes,
+            %node, %case, %file, bytes, event = "recovery",
             "skipped an incomplete log segment; expected after a crash, no action needed"
         ),
         Finding::SegmentMissing {
             file,
             covered: true,
         } => info!(
-            %node, %case, %file,
+            %node, %case, %file, event = "recovery",
             "skipped a missing log segment that a snapshot covers; no action needed"
         ),
         Finding::SnapshotAhead { covers, last } => info!(
-            %node, %case, snapshot_index = covers.index.0, index = last.index.0,
+            %node, %case, snapshot_index = covers.index.0, index = last.index.0, event = "recovery",
             "snapshot is ahead of the log; continuing from the snapshot, no action needed"
         ),
         Finding::IntactPartKept {
@@ -53,7 +53,7 @@ pub fn log(finding: &Finding, own_cluster: ClusterId, node: NodeId) {
             entries,
             file,
         } => info!(
-            %node, %case, %file, snapshot_index = covers.index.0, entries,
+            %node, %case, %file, snapshot_index = covers.index.0, entries, event = "recovery",
             "started a new log from the intact data"
         ),
 
@@ -70,12 +70,13 @@ pub fn log(finding: &Finding, own_cluster: ClusterId, node: NodeId) {
             };
             warn!(
                 %node, %case, %file, offset, error = fault.to_string(), advice = CHECK_DISK,
+                event = "recovery",
                 "log corruption detected; {action}"
             );
         }
         Finding::TermBehind { found, term } => warn!(
             %node, %case, index = found.index.0, entry_term = found.term.0, term = term.0,
-            advice = CHECK_DISK,
+            advice = CHECK_DISK, event = "recovery",
             "a term record is missing from the log; adopting the highest term on disk"
         ),
         Finding::SnapshotTermBehind {
@@ -87,48 +88,54 @@ pub fn log(finding: &Finding, own_cluster: ClusterId, node: NodeId) {
             held: entry,
         } => warn!(
             %node, %case, snapshot_index = covers.index.0, snapshot_term = covers.term.0,
-            index = entry.index.0, term = entry.term.0, advice = CHECK_DISK,
+            index = entry.index.0, term = entry.term.0, advice = CHECK_DISK, event = "recovery",
             "snapshot conflicts with the log; keeping only the snapshot"
         ),
         Finding::Diverged => warn!(
             %node, %case, advice = "Check this machine's memory. If it is healthy, report a bug",
+            event = "recovery",
             "state diverged from the majority in the last run; quarantining all data"
         ),
 
         Finding::DataMissing { .. } => warn!(
-            %node, %case, advice = EMPTY_DIRECTORY,
+            %node, %case, advice = EMPTY_DIRECTORY, event = "recovery",
             "data directory is empty; starting without a vote"
         ),
         Finding::LogMissing { snapshots } => warn!(
-            %node, %case, snapshots, advice = CHECK_DELETIONS,
+            %node, %case, snapshots, advice = CHECK_DELETIONS, event = "recovery",
             "write-ahead log (wal-*.log) is missing; recovering from a snapshot alone"
         ),
         Finding::SegmentMissing {
             file,
             covered: false,
         } => warn!(
-            %node, %case, %file, advice = CHECK_DELETIONS,
+            %node, %case, %file, advice = CHECK_DELETIONS, event = "recovery",
             "log segment is missing; keeping only the intact part of the log"
         ),
         Finding::SnapshotMissing { covers, file } => warn!(
             %node, %case, %file, index = covers.index.0, advice = CHECK_DELETIONS,
+            event = "recovery",
             "snapshot is missing; falling back to an older snapshot or the log"
         ),
         Finding::Gap { covered, first } => warn!(
             %node, %case, snapshot_index = covered.0, index = first.0, advice = CHECK_DELETIONS,
+            event = "recovery",
             "entries are missing between the snapshot and the log; a leader must resend them"
         ),
         Finding::CommitBeyondLog { commit, last } => warn!(
             %node, %case, commit = commit.0, index = last.0, advice = CHECK_DISK,
+            event = "recovery",
             "committed entries are missing from the log; a leader must resend them"
         ),
         Finding::Superseded { by } => warn!(
             %node, %case, incarnation = by.0,
             advice = "Check whether the disk was restored from an old copy, or ignores fsync",
+            event = "recovery",
             "data directory is outdated; keeping what is left"
         ),
         Finding::NewIncarnation { term, incarnation } => warn!(
             %node, %case, term = term.0, incarnation = incarnation.0, advice = AWAIT_LEADER,
+            event = "recovery",
             "data may be missing; not voting until caught up with a leader"
         ),
 
@@ -137,14 +144,16 @@ pub fn log(finding: &Finding, own_cluster: ClusterId, node: NodeId) {
             advice = format!(
                 "Check `dir` and `cluster`. To use this data, restart with `cluster` {cluster}"
             ),
+            event = "recovery",
             "data directory belongs to another cluster; quarantining its files"
         ),
         Finding::StraySegment { file, found } => warn!(
             %node, %case, %file, owner = found.to_string(), advice = CHECK_COPIES,
+            event = "recovery",
             "log segment belongs to another log; quarantining it"
         ),
         Finding::TakenBack { cluster, files } => warn!(
-            %node, %case, files, mistaken_cluster = %cluster,
+            %node, %case, files, mistaken_cluster = %cluster, event = "recovery",
             "restored files quarantined under a wrong cluster id; no action needed"
         ),
 
@@ -162,20 +171,28 @@ fn log_quarantine(node: NodeId, case: &str, file: &str, moved_to: &str, reason: 
         | AsideReason::EarlierIncarnation
         | AsideReason::SnapshotUnnamed
         | AsideReason::SnapshotUnfinished => {
-            info!(%node, %case, %file, %moved_to, "quarantined a leftover file; no action needed");
+            info!(
+                %node, %case, %file, %moved_to, event = "recovery",
+                "quarantined a leftover file; no action needed"
+            );
         }
         // Another finding has the warning about the cause.
         AsideReason::OtherCluster
         | AsideReason::Stray
         | AsideReason::OldLog
         | AsideReason::DamageCovered
-        | AsideReason::BesideTakenBack => info!(%node, %case, %file, %moved_to, "file quarantined"),
+        | AsideReason::BesideTakenBack => info!(
+            %node, %case, %file, %moved_to, event = "recovery",
+            "file quarantined"
+        ),
         AsideReason::SnapshotForeign { found } => warn!(
             %node, %case, %file, %moved_to, owner = found.to_string(), advice = CHECK_COPIES,
+            event = "recovery",
             "snapshot belongs to another cluster or server; quarantined it"
         ),
         AsideReason::SnapshotDamaged { error } => warn!(
             %node, %case, %file, %moved_to, error = error.to_string(), advice = CHECK_DISK,
+            event = "recovery",
             "snapshot corruption detected; falling back to an older snapshot or the log"
         ),
     }

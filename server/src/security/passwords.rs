@@ -211,7 +211,10 @@ impl Passwords {
                 Ok(new) if new.digests() == *lock(&source.digests) => {}
                 Ok(new) => {
                     *lock(&source.digests) = new.digests();
-                    info!(file = %file.display(), count = new.count, "passwords reloaded");
+                    info!(
+                        file = %file.display(), count = new.count, event = "passwords-reloaded",
+                        "passwords reloaded"
+                    );
                 }
                 Err(why) => failures.push(format!("{}: {why}", file.display())),
             }

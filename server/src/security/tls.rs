@@ -95,7 +95,7 @@ impl Tls {
         }
         let end = date(new.end);
         *lock(&self.in_use) = new.into();
-        info!(%dir, expires = end, "certificates reloaded");
+        info!(%dir, expires = end, event = "certificates-reloaded", "certificates reloaded");
         Ok(())
     }
 

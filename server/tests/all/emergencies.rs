@@ -17,7 +17,9 @@ fn advises(cluster: &Cluster, node: usize, parts: &[&str]) -> Result<()> {
             .try_fold(line, |rest: &str, part| Some(rest.split_once(part)?.1))
             .is_some()
     };
-    ensure!(log.lines().any(has_parts), "no {parts:?} in {log}");
+    // The further lines of a message are indented.
+    let messages = log.replace("\n  ", " | ");
+    ensure!(messages.lines().any(has_parts), "no {parts:?} in {log}");
     for advice in ["remove ", "delete ", "empty th", "run `init`"] {
         ensure!(!log.contains(advice), "{advice} in {log}");
     }
@@ -173,12 +175,14 @@ fn a_second_founding_is_described_beside_the_first() -> Result<()> {
 
     cluster.start(3)?;
     let parts = [
-        "This server keeps its data",
-        "Copy the data directories of all servers before anything else",
         "Here, n1 has bootstrap id",
         "keys: 1,",
         "age: 40 days",
         "keys: 7,",
+        "This server keeps its data",
+        "Copy the data directories of all servers before anything else",
+        "| To keep this server's data",
+        "| To keep the other servers' data",
         "start this server with a new `dir`",
     ];
     advises(&cluster, 1, &parts)?;

@@ -3,8 +3,11 @@
 use crate::common::{ask, fill, operate, servers, three, unstarted, wait_for_status};
 use anyhow::{Result, ensure};
 use flotilla_soak::cluster::{free_ports, wait_for};
+use std::fs::{self, File};
 use std::io::{Read, Write};
 use std::net::TcpStream;
+use std::os::unix::fs::MetadataExt;
+use std::process::Command;
 
 pub fn get(port: u16, path: &str) -> Result<String> {
     let mut socket = TcpStream::connect(("127.0.0.1", port))?;
@@ -81,6 +84,10 @@ fn a_server_without_a_majority_is_alive_and_not_ready_and_says_so_everywhere() -
             .any(|line| line["alert"] == "no-leader" && line["level"] == "ERROR"),
         "{log}"
     );
+    for line in &lines {
+        ensure!(line["node"] == "n1" && line["event"].is_string(), "{line}");
+    }
+    ensure!(lines.iter().any(|line| line["event"] == "alert-resolved"));
     ensure!(!log.contains("NodeId") && !log.contains("@t"), "{log}");
     Ok(())
 }
@@ -160,5 +167,38 @@ fn the_bound_in_force_is_shown_and_a_full_cache_is_reported() -> Result<()> {
     fill(&mut client, 3_000..5_000, &page)?;
     says("has evicted one list or stream without an expiry")?;
     assert_eq!(cluster.log(1)?.matches("eviction started").count(), 1);
+    Ok(())
+}
+
+#[test]
+fn the_read_mode_is_reported_and_reads_are_counted_by_path() -> Result<()> {
+    let port = free_ports(1)[0];
+    let (cluster, _place) = servers(1, &["reads=stale", &format!("http=127.0.0.1:{port}")])?;
+
+    assert_eq!(ask(&cluster, 1, "CONFIG GET reads")?, "reads stale");
+    assert_eq!(cluster.info(1, "read_mode").as_deref(), Some("stale"));
+    ask(&cluster, 1, "GET absent")?;
+    let metrics = get(port, "/metrics")?;
+    ensure!(metrics.contains("{path=\"stale\"} 1\n"), "{metrics}");
+    Ok(())
+}
+
+#[test]
+fn lines_have_priorities_only_if_standard_error_is_the_journal() -> Result<()> {
+    let place = tempfile::tempdir()?;
+    let path = place.path().join("journal");
+    for (inode_offset, start) in [(0, "<3>error: "), (1, "error: ")] {
+        let journal = File::create(&path)?;
+        let stat = journal.metadata()?;
+        let stream = format!("{}:{}", stat.dev(), stat.ino() + inode_offset);
+        Command::new(env!("CARGO_BIN_EXE_flotilla"))
+            .args(["serve", "--set", "reads=never"])
+            .env("JOURNAL_STREAM", stream)
+            .stderr(journal)
+            .status()?;
+
+        let text = fs::read_to_string(&path)?;
+        ensure!(text.starts_with(start), "{text}");
+    }
     Ok(())
 }

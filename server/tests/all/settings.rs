@@ -57,7 +57,9 @@ fn a_new_value_counts_once_all_voters_name_it_and_not_for_the_past() -> Result<(
 #[test]
 fn a_wrong_setting_is_refused_and_changes_nothing() -> Result<()> {
     let (cluster, _place) = three(&[])?;
+    let long = format!("notify-keyspace-events {}x", "E".repeat(128));
     for (line, says) in [
+        (long.as_str(), "at most 128 bytes"),
         ("cache.value_bytes 500 cache.key_bytes 0", "cache.key_bytes"),
         ("cache.value_byte 500", "value_bytes"),
         ("maxmemory-policy allkeys-mru", "volatile-ttl, volatile-lru"),
@@ -170,6 +172,8 @@ fn a_server_with_other_results_takes_the_snapshot_of_the_majority() -> Result<()
     let (cluster, _place) = differing(&[SMALL])?;
     ask(&cluster, 1, "CONFIG SET level 2")?;
     cluster.wait_for_log(3, "local state has diverged")?;
+    cluster.wait_for_log(3, "quarantining all data")?;
+    ensure!(!cluster.log(3)?.contains("is outdated"));
     cluster.wait_for_log(3, "installed the leader's snapshot")?;
     cluster.wait_for_log(3, "file=wal-00000001.log moved_to=")?;
     cluster.wait_until_whole()?;

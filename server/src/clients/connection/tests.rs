@@ -27,7 +27,14 @@ impl Client {
     fn new() -> Client {
         let (inbox, events) = inbox();
         let address = ([127, 0, 0, 1], 7001).into();
-        let registry = Registry::new(address, 1, Budget::new(1 << 30), Default::default(), inbox);
+        let registry = Registry::new(
+            address,
+            1,
+            Default::default(),
+            Budget::new(1 << 30),
+            Default::default(),
+            inbox,
+        );
         let config = Config::for_servers();
         let node = NodeId(1);
         let connections = ConnectionsConfig::new(node, 1, config.cache.clone());

@@ -93,7 +93,10 @@ pub(crate) async fn connect(hello: Hello, network: Arc<Network>, inbox: Inbox) {
         if reports && let Some(what) = what {
             let text = format!("{to} at {} {what}", network.address(to));
             if !logged.contains(&text) {
-                warn!(peer = %to, address = %network.address(to), "peer {what}");
+                warn!(
+                    peer = %to, address = %network.address(to), event = "peer-unreachable",
+                    "peer {what}"
+                );
                 logged.insert(0, text.clone());
                 logged.truncate(REMEMBERED_REASONS);
             }
