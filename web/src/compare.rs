@@ -34,6 +34,7 @@ impl Experiment {
         to_js(&self.0.run(side, seed))
     }
 
+    /// Encodes one run for `Playground.openComparedRun`.
     #[wasm_bindgen(js_name = encodedRun)]
     #[must_use]
     pub fn encoded_run(&self, side: usize, seed: u32) -> String {
@@ -59,16 +60,19 @@ impl Playground {
         to_js(&self.0.compare_subject(incident)?)
     }
 
+    /// Returns the changes that turn the current branch's settings into those of the branch `id`.
     #[wasm_bindgen(js_name = settingsOfBranch, unchecked_return_type = "SettingChange[]")]
     pub fn settings_of_branch(&self, id: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.settings_of_branch(id)?)
     }
 
+    /// Returns the changes that make variant B of an `Experiment` equal to the branch `id`.
     #[wasm_bindgen(js_name = changesToBranch, unchecked_return_type = "SettingChange[]")]
     pub fn changes_to_branch(&self, id: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.changes_to_branch(id)?)
     }
 
+    /// Like `openAsBranch`, but takes the result of `Experiment.encodedRun`.
     #[wasm_bindgen(js_name = openComparedRun)]
     pub fn open_compared_run(&mut self, encoded: &str, name: &str) -> Result<String, JsError> {
         Ok(self.0.open_compared_run(encoded, name)?)

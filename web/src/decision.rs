@@ -7,6 +7,7 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 #[wasm_bindgen]
 impl Playground {
+    /// Returns the Raft rule that decided the event with this ID, if one did.
     #[wasm_bindgen(unchecked_return_type = "DecisionView | undefined")]
     pub fn decision(&self, event: f64) -> Result<JsValue, JsError> {
         to_js(&self.0.decision(event as u64))
@@ -18,6 +19,7 @@ impl Playground {
         to_js(&self.0.evidence(event as u64))
     }
 
+    /// Switches to a new branch that also has this injected bug. Returns the former branch's name.
     #[wasm_bindgen(js_name = branchWithBug)]
     pub fn branch_with_bug(&mut self, bug: &str) -> Result<String, JsError> {
         Ok(self.0.branch_with_bug(bug)?)

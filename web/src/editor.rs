@@ -7,6 +7,8 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 #[wasm_bindgen]
 impl Playground {
+    /// Returns the run as a scenario file for the editor. Unlike `toml`, it treats the story as
+    /// belonging to this run, even if the run has changed.
     #[must_use]
     pub fn text(&self) -> String {
         self.0.text()

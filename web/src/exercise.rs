@@ -7,16 +7,19 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 #[wasm_bindgen]
 impl Playground {
+    /// Returns the open exercise, or null if the run is not one.
     #[wasm_bindgen(unchecked_return_type = "ExerciseView | null")]
     pub fn exercise(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.exercise())
     }
 
+    /// Evaluates the exercise's goals at the current time.
     #[wasm_bindgen(unchecked_return_type = "Expectation[]")]
     pub fn goals(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.goals())
     }
 
+    /// Stores the `answer` field of `answered` as the student's answer.
     #[wasm_bindgen(js_name = answerExercise)]
     pub fn answer_exercise(
         &mut self,
@@ -26,11 +29,13 @@ impl Playground {
         Ok(self.0.answer_exercise(answered)?)
     }
 
+    /// Lists the goals that an exercise made from this run could have.
     #[wasm_bindgen(js_name = exerciseChoices, unchecked_return_type = "ExerciseChoices")]
     pub fn exercise_choices(&self, solution: &[u32]) -> Result<JsValue, JsError> {
         to_js(&self.0.exercise_choices(solution)?)
     }
 
+    /// Turns the run into an exercise with these goals, without the actions in `solution`.
     #[wasm_bindgen(js_name = asExercise, unchecked_return_type = "ExerciseFiles")]
     pub fn as_exercise(
         &self,

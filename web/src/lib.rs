@@ -6,7 +6,8 @@
 //! search random runs.
 //!
 //! Times are microseconds of simulated time. They and other 64-bit numbers cross as `f64`, so that
-//! JavaScript needs no `BigInt`. `examples/cluster.mjs` drives a cluster from Node.js.
+//! JavaScript needs no `BigInt`. `examples/cluster.mjs` drives a cluster from Node.js. The npm
+//! package in `www/library` wraps these bindings in a smaller API for other programs.
 
 use js_sys::JSON;
 use serde::Serialize;

@@ -17,6 +17,15 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 #[wasm_bindgen(typescript_custom_section)]
 const ACTION: &str = "export type Action = AnyAction | ({ client: ClientId } & Operation);";
 
+/// Declares the core's map type, which crosses as a plain object.
+#[wasm_bindgen(typescript_custom_section)]
+const SMALL_MAP: &str = "export type SmallMap<K extends string, V> = Record<K, V>;";
+
+/// Declares `Symbol.dispose`, which the generated classes use, for targets older than `esnext`.
+#[wasm_bindgen(typescript_custom_section)]
+const DISPOSE: &str =
+    "declare global { interface SymbolConstructor { readonly dispose: unique symbol } }";
+
 #[wasm_bindgen(typescript_custom_section)]
 const EVENT_KIND: &str = include_str!("event_kinds.d.ts");
 
@@ -24,11 +33,14 @@ const EVENT_KIND: &str = include_str!("event_kinds.d.ts");
 #[wasm_bindgen]
 pub struct Playground(pub(crate) Session);
 
+/// Splits a line into words, as `redis-cli` does. Throws for an unclosed quote, an unknown command
+/// or a wrong number of arguments.
 #[wasm_bindgen(js_name = commandWords)]
 pub fn command_words(line: &str) -> Result<Vec<String>, JsError> {
     flotilla_core::view::command_words(line).map_err(|text| JsError::new(&text))
 }
 
+/// Tells whether a line has at least one word, and no unclosed quote.
 #[wasm_bindgen(js_name = canSend)]
 #[must_use]
 pub fn can_send(line: &str) -> bool {
@@ -82,21 +94,25 @@ impl Playground {
         Ok(Playground(Session::recorded(open(&file.into())?)))
     }
 
+    /// Appends whole frames to a live recording.
     #[wasm_bindgen(js_name = extendRecording)]
     pub fn extend_recording(&mut self, frames: Vec<u8>) -> Result<(), JsError> {
         Ok(self.0.extend_recording(&frames.into())?)
     }
 
+    /// Describes the open recording. Returns null if the run is a pure simulation.
     #[wasm_bindgen(unchecked_return_type = "RecordingView | null")]
     pub fn recording(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.recording())
     }
 
+    /// Returns the run's name, seed, actions and injected bugs.
     #[wasm_bindgen(unchecked_return_type = "ScenarioView")]
     pub fn scenario(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.scenario())
     }
 
+    /// Returns the place and the timeline marker of each action of `scenario`.
     #[wasm_bindgen(js_name = actionFacts, unchecked_return_type = "ActionFacts[]")]
     pub fn action_facts(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.action_facts())
@@ -144,6 +160,7 @@ impl Playground {
         self.0.run_until(instant(time), u64::from(max_steps))
     }
 
+    /// Like `runUntil`, but is also done as soon as one of the conditions in `stops` is met.
     #[wasm_bindgen(js_name = runUntilStop)]
     pub fn run_until_stop(
         &mut self,
@@ -158,16 +175,19 @@ impl Playground {
             .run_until_stop(instant(time), stops, u64::from(max_steps)))
     }
 
+    /// Handles one action, message or timer. Returns false if none is left.
     #[wasm_bindgen(js_name = stepForward)]
     pub fn step_forward(&mut self) -> bool {
         self.0.step_forward()
     }
 
+    /// Rewinds by one step. Returns false at the start of the run.
     #[wasm_bindgen(js_name = stepBack)]
     pub fn step_back(&mut self) -> bool {
         self.0.step_back()
     }
 
+    /// Moves to `time`, forwards or backwards, but simulates at most `max_steps` new steps.
     pub fn seek(&mut self, time: f64, max_steps: u32) {
         self.make_room();
         self.0.seek(instant(time), u64::from(max_steps));
@@ -181,6 +201,7 @@ impl Playground {
         self.0.go_towards(instant(time), u64::from(max_steps))
     }
 
+    /// Moves to just after a step that was already simulated, or to the start if `number` is 0.
     #[wasm_bindgen(js_name = goToStep)]
     pub fn go_to_step(&mut self, number: f64) {
         self.0.go_to_step(number as u64);
@@ -199,6 +220,7 @@ impl Playground {
         Ok(self.0.seek_next(filter, u64::from(max_steps)))
     }
 
+    /// Like `seekNext`, but searches backwards.
     #[wasm_bindgen(js_name = seekPrevious)]
     pub fn seek_previous(
         &mut self,
@@ -210,22 +232,27 @@ impl Playground {
         Ok(self.0.seek_previous(filter, u64::from(max_steps)))
     }
 
+    /// Simulates until the cluster has a leader and no work left, or for one simulated minute. When
+    /// it is done, `searchResult` says which.
     #[wasm_bindgen(js_name = runUntilIdle)]
     pub fn run_until_idle(&mut self, max_steps: u32) -> bool {
         self.make_room();
         self.0.run_until_idle(u64::from(max_steps))
     }
 
+    /// Returns the result of `seekNext`, `seekPrevious` or `runUntilIdle`, once that is done.
     #[wasm_bindgen(js_name = searchResult, unchecked_return_type = "SearchResult | undefined")]
     pub fn search_result(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.search_result())
     }
 
+    /// Lists the run's alternative histories, including the current one, oldest first.
     #[wasm_bindgen(unchecked_return_type = "BranchView[]")]
     pub fn branches(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.branches())
     }
 
+    /// Switches to another branch. Its history after the branch point must be simulated again.
     #[wasm_bindgen(js_name = switchBranch, unchecked_return_type = "BranchView")]
     pub fn switch_branch(&mut self, id: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.switch_branch(id)?)
@@ -238,6 +265,7 @@ impl Playground {
         self.0.begins_again_for(id)
     }
 
+    /// Opens the text of a scenario file as a new branch. Returns the former branch's name.
     #[wasm_bindgen(js_name = openAsBranch)]
     pub fn open_as_branch(&mut self, text: &str, name: &str) -> Result<String, JsError> {
         Ok(self.0.open_as_branch(text, name)?)
@@ -253,10 +281,12 @@ impl Playground {
         Ok(self.0.delete_branch(id)?)
     }
 
+    /// Compares the current branch with the branch `id`. Returns whether it is done.
     pub fn compare(&mut self, id: u32, max_steps: u32) -> Result<bool, JsError> {
         Ok(self.0.compare(id, u64::from(max_steps))?)
     }
 
+    /// Returns the result of `compare`, once that is done.
     #[wasm_bindgen(js_name = branchComparison, unchecked_return_type = "BranchComparison | undefined")]
     pub fn branch_comparison(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.branch_comparison())
@@ -291,6 +321,8 @@ impl Playground {
         self.0.has_story()
     }
 
+    /// Switches to a new branch without this action, and rewinds to before the change. Returns the
+    /// former branch's name.
     #[wasm_bindgen(js_name = removeAction)]
     pub fn remove_action(&mut self, id: u32) -> Result<String, JsError> {
         Ok(self.0.remove_action(id)?)
@@ -301,21 +333,25 @@ impl Playground {
         Ok(self.0.undo(ids, bugs.as_deref())?)
     }
 
+    /// Like `removeAction`, but reschedules the action. Returns nothing if its time is unchanged.
     #[wasm_bindgen(js_name = moveAction)]
     pub fn move_action(&mut self, id: u32, time: f64) -> Result<Option<String>, JsError> {
         Ok(self.0.move_action(id, instant(time))?)
     }
 
+    /// Returns the metrics as time series, up to the current time.
     #[wasm_bindgen(unchecked_return_type = "SeriesView")]
     pub fn series(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.series())
     }
 
+    /// Returns the newest faults that were simulated, at most `max`, oldest first.
     #[wasm_bindgen(unchecked_return_type = "EventView[]")]
     pub fn faults(&self, max: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.faults(max as usize))
     }
 
+    /// Returns the commands that a client sent without a connection, with their replies.
     #[wasm_bindgen(unchecked_return_type = "PromptView")]
     pub fn prompt(&self, client: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.prompt(client))
@@ -332,23 +368,27 @@ impl Playground {
         Ok(serde_json::to_string(&self.0.connections())?)
     }
 
+    /// Tells whether the scenario starts a simulated application at any time.
     #[wasm_bindgen(js_name = hasApplications)]
     #[must_use]
     pub fn has_applications(&self) -> bool {
         self.0.has_applications()
     }
 
+    /// Tells whether either branch of `compare` has Redis commands after the branch point.
     #[wasm_bindgen(js_name = comparesRedisCommands)]
     #[must_use]
     pub fn compares_redis_commands(&self) -> bool {
         self.0.compares_redis_commands()
     }
 
+    /// Returns the metrics of all servers side by side. It is unrelated to `compare`.
     #[wasm_bindgen(unchecked_return_type = "ComparisonView")]
     pub fn comparison(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.comparison())
     }
 
+    /// Returns the first keys of a server's cache, or none while the server is down.
     #[wasm_bindgen(js_name = cacheRows, unchecked_return_type = "CacheRowView[]")]
     pub fn cache_rows(&self, server: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.cache_rows(server))
@@ -360,27 +400,33 @@ impl Playground {
         to_js(&self.0.policy(server))
     }
 
+    /// Returns the details of a message, if it is in flight.
     #[wasm_bindgen(unchecked_return_type = "MessageDetail | undefined")]
     pub fn message(&self, id: f64) -> Result<JsValue, JsError> {
         to_js(&self.0.message(id as u64))
     }
 
+    /// Explains the event with this ID by at most `max_causes` steps that led to it.
     #[wasm_bindgen(unchecked_return_type = "WhyView | undefined")]
     pub fn why(&self, event: f64, max_causes: u32) -> Result<JsValue, JsError> {
         to_js(&self.0.why(event as u64, max_causes as usize))
     }
 
+    /// Returns the question that `why` answers, such as "Why did n2 commit entry 13?"
     #[must_use]
     pub fn question(&self, event: f64) -> Option<String> {
         self.0.question(event as u64)
     }
 
+    /// Returns the ID of the event in which a leader committed the entry at this index, if that was
+    /// recent.
     #[must_use]
     #[wasm_bindgen(js_name = commitOf)]
     pub fn commit_of(&self, entry: f64) -> Option<f64> {
         self.0.commit_of(entry as u64).map(|event| event as f64)
     }
 
+    /// Returns the sequence diagram of a time range.
     #[wasm_bindgen(unchecked_return_type = "WindowView")]
     pub fn window(
         &mut self,
@@ -390,26 +436,32 @@ impl Playground {
         to_js(&self.0.window(&query))
     }
 
+    /// Exports the events of the steps after `after`, up to `upto`, as JSON Lines. If the result
+    /// has a `next`, pass that as `after` to get the rest.
     #[wasm_bindgen(js_name = traceJsonLines, unchecked_return_type = "ExportView")]
     pub fn trace_json_lines(&self, after: f64, upto: f64) -> Result<JsValue, JsError> {
         to_js(&self.0.trace_json_lines(after as u64, upto as u64))
     }
 
+    /// Returns the events of a step, or none if it was not simulated yet.
     #[wasm_bindgen(js_name = stepEvents, unchecked_return_type = "EventView[]")]
     pub fn step_events(&self, step: f64) -> Result<JsValue, JsError> {
         to_js(&self.0.step_events(step as u64))
     }
 
+    /// Returns the run as a scenario file, including the actions of `act`.
     #[must_use]
     pub fn toml(&self) -> String {
         self.0.toml()
     }
 
+    /// Returns the run as a scenario whose expectations are what holds at its end.
     #[wasm_bindgen(js_name = asTest, unchecked_return_type = "SavedTest")]
     pub fn as_test(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.as_test()?)
     }
 
+    /// Restarts the run with another seed.
     pub fn reseed(&mut self, seed: f64) -> Result<(), JsError> {
         if seed.fract() != 0.0 || seed < 0.0 {
             let reason = format!("seed is {seed}, but must be a whole number from 0");
@@ -418,6 +470,7 @@ impl Playground {
         Ok(self.0.reseed(seed as u64)?)
     }
 
+    /// Returns the scenario's settings, which `configure` changes.
     #[wasm_bindgen(unchecked_return_type = "SettingsTable[]")]
     pub fn settings(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.settings())
@@ -435,16 +488,20 @@ impl Playground {
         to_js(&refused.map(SettingRefusal::from))
     }
 
+    /// Restarts the run with exactly these injected bugs.
     #[wasm_bindgen(js_name = setMutants)]
     pub fn set_mutants(&mut self, names: Vec<String>) -> Result<(), JsError> {
         Ok(self.0.set_mutants(&names)?)
     }
 
+    /// Switches to a new branch with or without the injected bug that skips snapshot validation.
+    /// Returns the former branch's name.
     #[wasm_bindgen(js_name = trustSnapshots)]
     pub fn trust_snapshots(&mut self, trust: bool) -> Result<String, JsError> {
         Ok(self.0.trust_snapshots(trust)?)
     }
 
+    /// Returns the clients' requests and replies up to the current time.
     #[wasm_bindgen(unchecked_return_type = "HistoryView")]
     pub fn history(
         &mut self,
@@ -454,6 +511,7 @@ impl Playground {
         to_js(&self.0.history(&query))
     }
 
+    /// Like `history`, but adds labels for a chart.
     #[wasm_bindgen(js_name = labeledHistory, unchecked_return_type = "LabeledHistory")]
     pub fn labeled_history(
         &mut self,

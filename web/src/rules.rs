@@ -7,11 +7,14 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 #[wasm_bindgen]
 impl Playground {
+    /// Restarts the run with an expression in place of a Raft rule. An empty one restores the rule.
     #[wasm_bindgen(js_name = setRule)]
     pub fn set_rule(&mut self, name: &str, text: &str) -> Result<(), JsError> {
         Ok(self.0.set_rule(name, text)?)
     }
 
+    /// Returns the expression of each rule, in the order of `ruleInfos`. It is empty if the rule is
+    /// not replaced.
     #[wasm_bindgen(unchecked_return_type = "string[]")]
     pub fn rules(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.rules())

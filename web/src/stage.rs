@@ -42,11 +42,14 @@ impl Playground {
         self.stage()
     }
 
+    /// Returns the first keys that an entry in a server's log names.
     #[wasm_bindgen(js_name = entryKeys, unchecked_return_type = "KeyName[]")]
     pub fn entry_keys(&self, server: u32, index: f64) -> Result<JsValue, JsError> {
         to_js(&self.0.entry_keys(server, index as u64))
     }
 
+    /// Finds up to `max` keys that contain `text`, in the cache of `server` or else in the most up-
+    /// to-date one.
     #[wasm_bindgen(js_name = findKeys, unchecked_return_type = "FoundKeys")]
     pub fn find_keys(&self, text: &str, max: u32, server: Option<u32>) -> Result<JsValue, JsError> {
         to_js(&self.0.find_keys(server, text, max as usize))

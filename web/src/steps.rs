@@ -6,6 +6,8 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 #[wasm_bindgen]
 impl Playground {
+    /// Selects the actions whose consequences `lookAhead` explains. If `are_own`, the explanations
+    /// address the user as the one who acted.
     #[wasm_bindgen(js_name = followActions)]
     pub fn follow_actions(&mut self, ids: &[u32], are_own: bool) {
         self.0.follow_actions(ids, are_own);
@@ -36,6 +38,7 @@ impl Playground {
         to_js(&self.0.sequel())
     }
 
+    /// Starts a search for the next or previous explained step, which `seekStep` performs.
     #[wasm_bindgen(js_name = beginStepSearch)]
     pub fn begin_step_search(
         &mut self,
@@ -53,6 +56,7 @@ impl Playground {
         self.0.seek_step(u64::from(max_steps))
     }
 
+    /// Returns the step at which `seekStep` stopped.
     #[wasm_bindgen(js_name = foundStep, unchecked_return_type = "StoryStepView | undefined")]
     pub fn found_step(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.found_step())

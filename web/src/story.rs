@@ -5,6 +5,7 @@ use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
 #[wasm_bindgen]
 impl Playground {
+    /// Returns the scenario's story with the time of each step, by simulating a copy of the run.
     #[wasm_bindgen(unchecked_return_type = "StoryView | undefined")]
     pub fn story(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.story())
@@ -16,6 +17,7 @@ impl Playground {
         self.0.open_what_if()
     }
 
+    /// Switches back to the story's own run. Returns whether the session had to restart for that.
     #[wasm_bindgen(js_name = returnToStory)]
     pub fn return_to_story(&mut self) -> bool {
         self.0.return_to_story()

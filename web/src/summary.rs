@@ -11,11 +11,13 @@ impl Playground {
         self.0.summarize(max_steps.into())
     }
 
+    /// Returns the run's incidents. Call `summarize` first.
     #[wasm_bindgen(unchecked_return_type = "SummaryView")]
     pub fn summary(&mut self) -> Result<JsValue, JsError> {
         to_js(&self.0.summary())
     }
 
+    /// Searches the commands that clients sent. Call `summarize` first.
     #[wasm_bindgen(unchecked_return_type = "SentList")]
     pub fn sent(
         &mut self,
@@ -24,11 +26,13 @@ impl Playground {
         to_js(&self.0.sent(&serde_wasm_bindgen::from_value(query)?))
     }
 
+    /// Returns the most recently applied write of a recording.
     #[wasm_bindgen(js_name = latestWrite, unchecked_return_type = "LatestWrite | undefined")]
     pub fn latest_write(&self) -> Result<JsValue, JsError> {
         to_js(&self.0.latest_write())
     }
 
+    /// Describes what `estimate` simulates. `incident` is an index into the latest summary.
     #[wasm_bindgen(js_name = estimatePlan, unchecked_return_type = "EstimatePlan")]
     pub fn estimate_plan(&self, incident: usize) -> Result<JsValue, JsError> {
         to_js(&self.0.estimate_plan(incident))

@@ -83,8 +83,10 @@ described! {
 #[cfg_attr(feature = "typescript", derive(tsify::Tsify))]
 #[non_exhaustive]
 pub struct Exercise {
+    #[cfg_attr(feature = "typescript", tsify(type = "ExerciseTask"))]
     pub exercise: Task,
     pub questions: Vec<Question>,
+    #[cfg_attr(feature = "typescript", tsify(type = "StudentAnswer"))]
     pub answer: Answer,
 }
 
