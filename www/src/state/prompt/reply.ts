@@ -1,5 +1,7 @@
 /** Replies as `redis-cli` prints them. */
 
+import { parseResp, type RespValue, utf8 } from './resp';
+
 const ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\\\',
   '"': '\\"',
@@ -11,41 +13,37 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 const hex = (byte: string): string => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`;
-const quoted = (bytes: string): string =>
+
+/** Quotes a string that has one character for each byte, in the syntax of `redis-cli`. */
+export const quoted = (bytes: string): string =>
   `"${bytes.replace(/[^ -~]|["\\]/g, (byte) => ESCAPES[byte] ?? hex(byte))}"`;
-const utf8 = (bytes: string): string =>
-  new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
+
+function linesOf(value: RespValue): string[] {
+  switch (value.kind) {
+    case 'status':
+      return [utf8(value.bytes)];
+    case 'error':
+      return [`(error) ${utf8(value.bytes)}`];
+    case 'integer':
+      return [`(integer) ${value.bytes}`];
+    case 'bulk':
+      return [quoted(value.bytes)];
+    case 'nil':
+      return ['(nil)'];
+    case 'array':
+      return value.items.length === 0 ? ['(empty array)'] : numberedLines(value.items);
+  }
+}
+
+function numberedLines(items: RespValue[]): string[] {
+  const width = String(items.length).length;
+  return items.flatMap((item, index) => {
+    const number = `${String(index + 1).padStart(width)}) `;
+    return linesOf(item).map(
+      (line, row) => (row === 0 ? number : ' '.repeat(number.length)) + line,
+    );
+  });
+}
 
 /** Formats one or more RESP2 values. `reply` has a character for each byte. */
-export function replyText(reply: string): string {
-  let offset = 0;
-  /**
-   * Parses the value at `offset`, moves past it, and returns its lines. An array calls this for
-   * each element.
-   */
-  function parseValue(): string[] {
-    const end = reply.indexOf('\r\n', offset);
-    const kind = reply[offset];
-    const text = reply.slice(offset + 1, end);
-    offset = end + 2;
-
-    if (kind === '+') return [utf8(text)];
-    if (kind === '-') return [`(error) ${utf8(text)}`];
-    if (kind === ':') return [`(integer) ${text}`];
-
-    const length = Number(text);
-    if (length < 0) return ['(nil)'];
-    if (kind === '$') {
-      offset += length + 2;
-      return [quoted(reply.slice(end + 2, offset - 2))];
-    }
-    if (length === 0) return ['(empty array)'];
-    return Array.from({ length }, parseValue).flatMap((item, index) => {
-      const number = `${String(index + 1).padStart(text.length)}) `;
-      return item.map((line, row) => (row === 0 ? number : ' '.repeat(number.length)) + line);
-    });
-  }
-  const values: string[][] = [];
-  while (offset < reply.length) values.push(parseValue());
-  return values.flat().join('\n');
-}
+export const replyText = (reply: string): string => parseResp(reply).flatMap(linesOf).join('\n');
