@@ -66,7 +66,7 @@ test.describe('a story', () => {
     await settled(page);
     await page.getByRole('button', { name: 'Share' }).click();
     await page.getByRole('button', { name: 'Copy code' }).click();
-    await expect(page.getByText('Copied', { exact: true })).toBeVisible();
+    await expect(page.getByText(/^Copied\./)).toBeVisible();
     const code = await page.evaluate(() => navigator.clipboard.readText());
     const frame = await article(page, code);
     await expect(frame.getByRole('heading', { level: 1 })).toContainText('reconciled, step 2 of');

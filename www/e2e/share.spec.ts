@@ -30,7 +30,7 @@ async function copyLink(page: Page): Promise<string> {
 
 async function copyCode(page: Page): Promise<void> {
   await page.getByRole('button', { name: 'Copy code' }).click();
-  await expect(page.getByText('Copied', { exact: true })).toBeVisible();
+  await expect(page.getByText(/^Copied.*host the playground first/)).toBeVisible();
 }
 
 async function savedPicture(page: Page): Promise<{ name: string; content: Buffer }> {

@@ -4,7 +4,7 @@
 const CHECK_EVERY = 3_600_000;
 
 /** On these hosts, the same port may serve a new build or another program at any time. */
-const LOOPBACK = ['localhost', '127.0.0.1', '[::1]'];
+export const LOOPBACK = ['localhost', '127.0.0.1', '[::1]'];
 
 export class Offline {
   /** Whether a newer version of the playground is available after a reload. */

@@ -6,6 +6,7 @@ import { errorText } from '../../engine/error-text';
  * pasted text.
  */
 import { getPage } from '../../state/context';
+import { LOOPBACK } from '../../state/offline.svelte';
 import { REPLACED } from '../../state/session/replaced';
 import { copy, save, saveToml, stem } from '../../state/share/files';
 import { frameCode } from '../../state/share/frame';
@@ -43,7 +44,10 @@ async function showResult(row: string, action: () => Promise<string>): Promise<v
 async function embed(): Promise<string> {
   const name = session.shown.scenario?.name ?? '';
   const text = frameCode(scenarios.link(true), name, page.embedsStory ? 'story' : 'run');
-  return (await copy(text)) ? 'Copied' : text;
+  if (!(await copy(text))) return text;
+  return LOOPBACK.includes(location.hostname)
+    ? `Copied. It points to ${location.host}, which only you can open. To publish it, host the playground first and copy the code there.`
+    : 'Copied';
 }
 async function picture(): Promise<string> {
   const shown = findPicture();
