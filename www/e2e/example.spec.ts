@@ -1,6 +1,6 @@
 /**
- * The manual's example for Node.js runs. It gets the page's bindings, which are also for the target
- * `web`.
+ * The bindings' example for Node.js runs. It gets the page's bindings, which are also for the
+ * target `web`.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, writeFileSync } from 'node:fs';

@@ -16,5 +16,8 @@ const setting = (name: string): string =>
 /** The repository's address, which is empty until it is set. */
 export const REPOSITORY = setting('repository');
 
+/** The URL of the published playground, which is on localhost until it is set. */
+export const HOMEPAGE = setting('homepage');
+
 /** How links to the page begin in Markdown, where a relative one would lead nowhere on GitHub. */
-export const PLAYGROUND = [setting('homepage'), 'http://localhost:7878/'];
+export const PLAYGROUND = [HOMEPAGE, 'http://localhost:7878/'];

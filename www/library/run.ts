@@ -1,0 +1,126 @@
+/** Loads the bindings, and tracks the state of one run. Times are in microseconds. */
+import { errorText } from '../src/engine/error-text.js';
+import init, {
+  type Action,
+  type EventKind,
+  type EventView,
+  type Frame,
+  type NodeView,
+  type PageUpdate,
+  Playground,
+} from '../src/wasm/flotilla_web.js';
+import type { ClusterEvent } from './types.js';
+
+const WASM_PATH = '../src/wasm/flotilla_web_bg.wasm';
+/** The most steps to simulate in one call. The core can free memory only between calls. */
+const MAX_STEPS = 10_000;
+
+type ExplainedEvent = Pick<EventView, 'place' | 'kind' | 'weight' | 'caption' | 'reason'>;
+/** A line of `Playground.traceJsonLines`. */
+type TraceLine = ExplainedEvent & { timeUs: number };
+
+let isLoaded = false;
+
+/** Instantiates the WebAssembly module, which all runs share. */
+export async function load(): Promise<void> {
+  if (isLoaded) return;
+  // Node.js can't fetch a file. Unlike an import, `getBuiltinModule` is invisible to bundlers.
+  const fs = globalThis.process?.getBuiltinModule?.('node:fs');
+  try {
+    await init(fs && { module_or_path: fs.readFileSync(new URL(WASM_PATH, import.meta.url)) });
+  } catch (cause) {
+    const advice = 'see "Bundlers" in the README of flotilla-sim';
+    throw new Error(`can't load flotilla_web_bg.wasm (${advice}): ${errorText(cause)}`, { cause });
+  }
+  isLoaded = true;
+}
+
+export class Run {
+  frame: Frame;
+  /** The state of all servers. A frame has only those that changed. */
+  readonly nodes: NodeView[] = [];
+  #playground: Playground | undefined;
+  readonly #events: ClusterEvent[] = [];
+  /** The last step whose events are in `#events`. */
+  #collectedStep = 0;
+
+  constructor(scenario: string) {
+    this.#playground = new Playground(scenario);
+    this.frame = this.#nextFrame();
+  }
+
+  get playground(): Playground {
+    if (!this.#playground) throw new Error('this cluster has been freed');
+    return this.#playground;
+  }
+
+  /** Performs an action. Throws if it is malformed, or if the simulator refuses it. */
+  act(action: Action): void {
+    this.playground.act(action);
+    this.#update();
+
+    const refusal = this.frame.events.find(
+      ({ step, place, kind }) =>
+        step === this.frame.step && place === 'world' && kind === 'refused',
+    );
+    if (refusal) throw new Error(refusal.caption);
+  }
+
+  /** Simulates until `time`, or until the transcript of `client` changes. */
+  runUntil(time: number, client?: number): void {
+    const stops = { message: false, recovery: false, reply: client };
+    while (!this.playground.runUntilStop(time, stops, MAX_STEPS));
+    this.#update();
+  }
+
+  runUntilIdle(): void {
+    while (!this.playground.runUntilIdle(MAX_STEPS));
+    this.#update();
+  }
+
+  /** Returns all events so far. It replays the steps whose events no frame has delivered. */
+  events(): ClusterEvent[] {
+    while (this.#collectedStep < this.frame.step) {
+      const { text, next } = this.playground.traceJsonLines(this.#collectedStep, this.frame.step);
+      for (const line of text.split('\n').filter(Boolean)) {
+        const event: TraceLine = JSON.parse(line);
+        this.#addEvent(event, event.timeUs);
+      }
+      this.#collectedStep = next ?? this.frame.step;
+    }
+    return [...this.#events];
+  }
+
+  free(): void {
+    this.#playground?.free();
+    this.#playground = undefined;
+  }
+
+  /** Reads the next frame, and collects its events if they continue `#events` without a gap. */
+  #update(): void {
+    const wasComplete = this.#collectedStep === this.frame.step;
+    this.frame = this.#nextFrame();
+    if (!wasComplete || this.frame.eventsReplaced) return;
+
+    for (const event of this.frame.events) this.#addEvent(event, event.time);
+    this.#collectedStep = this.frame.step;
+  }
+
+  #addEvent({ place, kind, weight, caption, reason }: ExplainedEvent, time: number): void {
+    if (weight === 'trace') return;
+    this.#events.push({
+      time: time / 1000,
+      place,
+      kind: kind as EventKind,
+      isMajor: weight === 'story',
+      caption,
+      reason,
+    });
+  }
+
+  #nextFrame(): Frame {
+    const { frame }: PageUpdate = JSON.parse(this.playground.update(0));
+    for (const node of frame.nodes) this.nodes[node.id - 1] = node;
+    return frame;
+  }
+}
