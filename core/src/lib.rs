@@ -5,7 +5,9 @@
 //! input and the present time; the replica changes its state and returns effects. So it is the
 //! same program in a browser, in a test and behind a socket, and one seed gives one history.
 //!
-//! Each layer is a crate of its own, listed here from the lowest to the highest.
+//! Each layer is a crate of its own. From the lowest to the highest, they are [`types`], [`raft`],
+//! [`storage`], [`cache`], [`redis`], [`replica`], [`client`], [`sim`], [`check`], [`trace`] and
+//! [`view`].
 
 pub use flotilla_cache as cache;
 pub use flotilla_check as check;

@@ -359,21 +359,35 @@ fn the_manual_and_the_help_name_the_newest_level() {
 }
 
 #[test]
-fn the_example_in_javascript_is_quoted() {
-    let code = include_str!("../../../web/examples/cluster.mjs");
-    let quote = format!("```js\n{code}```\n");
-    check("contribute/host.md", "the script", &quote);
+fn the_javascript_examples_are_quoted() {
+    for (page, file, language) in [
+        ("libraries/javascript.md", "failover.mjs", "js"),
+        ("libraries/drawing.md", "index.html", "html"),
+        ("libraries/drawing.md", "draw.mjs", "js"),
+    ] {
+        let code = read_example(&format!("www/library/examples/{file}"));
+        check(page, file, &format!("```{language}\n{code}```\n"));
+    }
 }
 
 #[test]
-fn the_example_of_a_host_is_quoted() {
-    let code = include_str!("../../../core/replica/examples/three_servers.rs");
-    // The comment above the code says what the document says.
-    let (_, code) = code.split_once("\n\n").expect("code follows the comment");
-    let (code, _) = code.split_once("\n#[test]").expect("a test runs it");
-    check(
-        "contribute/host.md",
-        "the example",
-        &format!("```rust\n{code}```\n"),
-    );
+fn the_rust_examples_are_quoted() {
+    for (page, file) in [
+        ("libraries/rust.md", "core/examples/simulated_cluster.rs"),
+        (
+            "contribute/host.md",
+            "core/replica/examples/three_servers.rs",
+        ),
+    ] {
+        let code = read_example(file);
+        // The comment above the code says what the document says.
+        let (_, code) = code.split_once("\n\n").expect("code follows the comment");
+        let (code, _) = code.split_once("\n#[test]").expect("a test runs it");
+        check(page, "the example", &format!("```rust\n{code}```\n"));
+    }
+}
+
+fn read_example(file: &str) -> String {
+    let path = format!("{}/../{file}", env!("CARGO_MANIFEST_DIR"));
+    std::fs::read_to_string(path).expect("the example is part of the repository")
 }

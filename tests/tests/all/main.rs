@@ -23,6 +23,8 @@ mod released;
 mod rolling_restart;
 mod saved;
 mod scenario_files;
+#[path = "../../../core/examples/simulated_cluster.rs"]
+mod simulated_cluster;
 
 /// A fast allocator, because the exploration mostly copies states.
 #[global_allocator]
