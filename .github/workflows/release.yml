@@ -1,4 +1,4 @@
-name: Release the server and the tools
+name: Release the server, the tools and the npm package
 
 on:
   push:
@@ -34,6 +34,13 @@ jobs:
         with:
           name: page
           path: dist
+          if-no-files-found: error
+      # The npm package has the same build of the core as the page.
+      - run: cargo xtask package --only npm
+      - uses: actions/upload-artifact@v7
+        with:
+          name: npm-package
+          path: target/packaged/flotilla-sim-*.tgz
           if-no-files-found: error
 
   interface:
@@ -107,8 +114,8 @@ jobs:
         with:
           pattern: "*-*"
           merge-multiple: true
-      - run: sha256sum flotilla-*.tar.gz > SHA256SUMS
-      - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes "CHANGELOG.md lists the changes." flotilla-*.tar.gz SHA256SUMS
+      - run: sha256sum flotilla-*.tar.gz flotilla-sim-*.tgz > SHA256SUMS
+      - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes "CHANGELOG.md lists the changes." flotilla-*.tar.gz flotilla-sim-*.tgz SHA256SUMS
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}

@@ -61,7 +61,7 @@ impl Address {
     }
 
     /// Each way in which a file names this address.
-    fn mentions(&self) -> [String; 5] {
+    fn mentions(&self) -> [String; 6] {
         let Address { repository, site } = self;
         let install = |directory, package| {
             if repository.is_empty() {
@@ -77,6 +77,7 @@ impl Address {
             install("tools", "flotilla-tools"),
             install("server", "flotilla"),
             format!("]({site}"),
+            git_dependency(repository),
         ]
     }
 
@@ -88,6 +89,15 @@ impl Address {
         }
         let links = format!("**[Open the playground]({site})** · [Read the manual]({site}docs/)");
         text.replace(&format!("\n{PLACEHOLDER}"), &format!("\n{links}"))
+    }
+}
+
+/// Returns the end of a dependency's line in the manual's manifests.
+pub(crate) fn git_dependency(repository: &str) -> String {
+    if repository.is_empty() {
+        r#"git = "https://github.com/OWNER/NAME" } # placeholder URL"#.into()
+    } else {
+        format!(r#"git = "{repository}" }}"#)
     }
 }
 
@@ -150,6 +160,7 @@ homepage = "http://localhost:7878/"
 <!-- address -->
 cargo install --locked --path server --features page
 cargo install --locked --path tools
+flotilla-core = { git = "https://github.com/OWNER/NAME" } # placeholder URL
 [Home](http://localhost:7878/?home), served at http://localhost:7878/"#;
         let expected = r#"
 repository = "https://example.org/b"
@@ -157,6 +168,7 @@ homepage = "https://example.com/"
 **[Open the playground](https://example.com/)** · [Read the manual](https://example.com/docs/)
 cargo install --locked --git https://example.org/b flotilla --features page
 cargo install --locked --git https://example.org/b flotilla-tools
+flotilla-core = { git = "https://example.org/b" }
 [Home](https://example.com/?home), served at http://localhost:7878/"#;
 
         let first = Address::parse("https://github.com/a/b", None)?;

@@ -90,8 +90,9 @@ Prepare a release:
   interface       Check the public Rust API for breaking changes against each release since 0.2.0,
                   and compile the programs of 0.3.0 against the current core
     --against NAME  Check against this release only
-  package         Package the server with the playground, install it outside the checkout, and test
-                  `flotilla dev` and `flotilla play`
+  package         Build the server's crates and the npm tarball, install them outside the checkout,
+                  and test them and the manual's library examples
+    --only PART     Build and test only this part: server, npm, or git (the Rust git dependency)
   windows         Cross-compile the server and the tools on Linux, and test them under Wine
   address REPOSITORY
                   Set the project's repository URL, such as https://github.com/OWNER/NAME
@@ -296,10 +297,13 @@ fn run() -> Result<()> {
             let only: Option<String> = args.opt_value_from_str("--against")?;
             Box::new(move |sh| interface::run(sh, only.as_deref()))
         }
-        "package" => Box::new(|sh| {
-            require(&[&C_COMPILER, &NODE])?;
-            package::run(sh)
-        }),
+        "package" => {
+            let only: Option<String> = args.opt_value_from_str("--only")?;
+            Box::new(move |sh| {
+                require(&[&C_COMPILER, &NODE])?;
+                package::run(sh, only.as_deref())
+            })
+        }
         "windows" => Box::new(|sh| {
             require(&[&C_COMPILER, &MINGW, &WINE, &MICROMAMBA])?;
             windows::run(sh)
