@@ -71,17 +71,17 @@ test('a scenario with an injected bug reports its violations', async () => {
 });
 
 test('events are explained, and are the same however often they are read', async () => {
-  const cluster = await Cluster.open('story-crash');
+  const cluster = await Cluster.open('behind-a-compacted-log');
   // This has too many events for one frame, so reading them replays the run.
-  cluster.advance(4000);
+  cluster.advance(2500);
   const events = cluster.events();
-  expect(events.find(({ kind }) => kind === 'crashed')).toMatchObject({ time: 1020, place: 'n1' });
+  expect(events.find(({ kind }) => kind === 'crashed')).toMatchObject({ time: 1000, place: 'n2' });
   expect(events.find(({ kind }) => kind === 'leader')?.reason).toContain('vote');
 
-  const polled = await Cluster.open('story-crash');
+  const polled = await Cluster.open('behind-a-compacted-log');
   while (polled.time < cluster.time) {
     polled.events();
-    polled.advance(500);
+    polled.advance(100);
   }
   expect(polled.events()).toEqual(events);
 });
