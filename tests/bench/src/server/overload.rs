@@ -8,6 +8,7 @@ mod load;
 
 use anyhow::{Result, bail, ensure};
 use clap::{Parser, ValueEnum};
+use flotilla_core::types::Rng;
 use flotilla_soak::client::{Client, Reply};
 use flotilla_soak::cluster::{Cluster, PATIENCE, built_server, wait_for};
 use flotilla_soak::mock_system;
@@ -28,7 +29,7 @@ struct Options {
     #[arg(
         long,
         value_delimiter = ',',
-        default_value = "requests,replies,scripts,replies-and-cheap,one-slow-script"
+        default_value = "requests,replies,mixed-jobs,scripts,replies-and-cheap,one-slow-script"
     )]
     loads: Vec<Load>,
     /// How many clients write
@@ -113,11 +114,7 @@ fn measure(options: &Options, load: Load, role: Role, clients: u32) -> Result<Ve
     let relays = start_behind_relays(&mut cluster, dir.path(), disk)?;
     if load.pops() {
         let carried = options.seconds * BITS_PER_SECOND / 8 / VALUE_BYTES as u64;
-        push_jobs(
-            &cluster,
-            &"x".repeat(VALUE_BYTES),
-            2 * carried + u64::from(clients),
-        )?;
+        push_jobs(&cluster, load, 2 * carried + u64::from(clients))?;
     }
 
     let leader = cluster.wait_for_leader()?;
@@ -225,10 +222,14 @@ fn set_links(relays: &[Relay], link: Link) {
     }
 }
 
-fn push_jobs(cluster: &Cluster, job: &str, count: u64) -> Result<()> {
+/// Fills the list until it has `large_jobs` large ones. Each run gets the same sequence of sizes.
+fn push_jobs(cluster: &Cluster, load: Load, mut large_jobs: u64) -> Result<()> {
     let mut client = cluster.client(cluster.wait_for_leader()?)?;
-    for _ in 0..count {
-        let reply = client.ask(&["RPUSH", "jobs", job])?;
+    let mut rng = Rng::new(1);
+    while large_jobs > 0 {
+        let bytes = load.job_bytes(&mut rng);
+        large_jobs -= u64::from(bytes == VALUE_BYTES);
+        let reply = client.ask(&["RPUSH", "jobs", &"x".repeat(bytes)])?;
         ensure!(matches!(reply, Reply::Integer(_)), "RPUSH got {reply:?}");
     }
     cluster.wait_until_whole()

@@ -1,10 +1,12 @@
 //! The loads of `bench overload`: what the clients send, and over which links.
 
 use clap::ValueEnum;
+use flotilla_core::types::Rng;
 use flotilla_soak::relay::Link;
 use std::time::Duration;
 
 pub const VALUE_BYTES: usize = 500_000;
+const SMALL_JOB_BYTES: usize = 100;
 pub const BITS_PER_SECOND: u64 = 20_000_000;
 pub const UNLIMITED: Link = Link {
     bits_per_second: u64::MAX,
@@ -22,6 +24,8 @@ pub enum Load {
     Requests,
     /// LPOP of 500 kB
     Replies,
+    /// LPOP of jobs of which a random fifth have 500 kB, and the others 100 bytes
+    MixedJobs,
     /// EVAL of a long loop
     Scripts,
     /// LPOP of 500 kB, beside as many clients with cheap scripts
@@ -51,7 +55,19 @@ pub struct Group {
 
 impl Load {
     pub fn pops(self) -> bool {
-        matches!(self, Load::Replies | Load::RepliesAndCheap)
+        matches!(
+            self,
+            Load::Replies | Load::MixedJobs | Load::RepliesAndCheap
+        )
+    }
+
+    /// Draws the size of the next job in the list.
+    pub fn job_bytes(self, rng: &mut Rng) -> usize {
+        if self == Load::MixedJobs && rng.below(5) > 0 {
+            SMALL_JOB_BYTES
+        } else {
+            VALUE_BYTES
+        }
     }
 
     pub fn link(self) -> Link {
@@ -62,6 +78,7 @@ impl Load {
         match self {
             Load::Requests
             | Load::Replies
+            | Load::MixedJobs
             | Load::Scripts
             | Load::RepliesAndCheap
             | Load::ScriptsAndCheap => Link {
@@ -82,7 +99,7 @@ impl Load {
 
         match self {
             Load::Requests => vec![Group::of_values(clients, VALUE_BYTES)],
-            Load::Replies => vec![pops],
+            Load::Replies | Load::MixedJobs => vec![pops],
             Load::Scripts => vec![scripts],
             Load::RepliesAndCheap => vec![pops, cheap],
             Load::ScriptsAndCheap => vec![
