@@ -4,7 +4,8 @@ use super::command::{Answer, Sequence, SessionId};
 use super::config::Config;
 use super::query::Found;
 use super::refusal::Refusal;
-use flotilla_types::{LogTime, NumberMap, Set, SmallMap};
+use core::hash::{Hash, Hasher};
+use flotilla_types::{Index, LogTime, NumberMap, Set, SmallMap};
 use serde::{Deserialize, Serialize};
 
 /// The answers that the cache remembers for one client.
@@ -16,7 +17,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Session {
     forgotten: u64,
-    answers: SmallMap<u64, Answer>,
+    answers: SmallMap<u64, Saved>,
     /// Encoded bytes of all answers.
     #[serde(skip)]
     bytes: u64,
@@ -24,6 +25,28 @@ pub struct Session {
     active: LogTime,
     /// The log index of that request. It orders sessions with equal times.
     active_index: u64,
+}
+
+/// A remembered answer. Only the answer is replicated state, so only it is stored and compared.
+#[derive(Clone, Debug, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+struct Saved {
+    answer: Answer,
+    /// The entry that was answered, or `None` if the answer comes from a snapshot.
+    #[serde(skip)]
+    index: Option<Index>,
+}
+
+impl PartialEq for Saved {
+    fn eq(&self, other: &Saved) -> bool {
+        self.answer == other.answer
+    }
+}
+
+impl Hash for Saved {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.answer.hash(state);
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,7 +72,7 @@ impl Session {
     /// Checks a session from a snapshot; `None` if it is impossible.
     pub(super) fn validated(self) -> Option<Session> {
         let next = self.answers.first().map(|(next, _)| *next);
-        let bytes = self.answers.values().map(encoded_size).sum();
+        let bytes = self.all_answers().map(encoded_size).sum();
         let possible = next.is_none_or(|next| next > self.forgotten);
         possible.then_some(Session { bytes, ..self })
     }
@@ -58,7 +81,7 @@ impl Session {
         if sequence.0 == 0 {
             return Lookup::Refused(Refusal::SequenceZero);
         }
-        if let Some(answer) = self.answers.get(&sequence.0) {
+        if let Some(answer) = self.answer(sequence) {
             return Lookup::Duplicate(answer.clone());
         }
         if sequence.0 <= self.forgotten {
@@ -87,7 +110,7 @@ impl Session {
         let below = acknowledged.0.saturating_sub(1);
         if below > self.forgotten {
             self.forgotten = below;
-            self.answers.retain(|sequence, answer| {
+            self.answers.retain(|sequence, Saved { answer, .. }| {
                 let kept = *sequence > below;
                 if !kept {
                     self.bytes -= encoded_size(answer);
@@ -98,19 +121,34 @@ impl Session {
         }
     }
 
+    /// Saves the answer to the session's latest request.
     fn remember(&mut self, sequence: Sequence, answer: Answer) {
         self.bytes += encoded_size(&answer);
-        self.answers.insert(sequence.0, answer);
+        let index = Some(Index(self.active_index));
+        self.answers.insert(sequence.0, Saved { answer, index });
+    }
+
+    fn all_answers(&self) -> impl Iterator<Item = &Answer> {
+        self.answers.values().map(|saved| &saved.answer)
     }
 
     fn memory(&self) -> u64 {
-        SESSION_MEMORY + self.answers.values().map(answer_memory).sum::<u64>()
+        SESSION_MEMORY + self.all_answers().map(answer_memory).sum::<u64>()
     }
 
     /// Returns the answer to a request, as long as it is remembered.
     #[must_use]
     pub fn answer(&self, sequence: Sequence) -> Option<&Answer> {
-        self.answers.get(&sequence.0)
+        Some(&self.answers.get(&sequence.0)?.answer)
+    }
+
+    /// Returns a remembered answer with the index of its entry. Snapshots don't store that index,
+    /// so their answers get an upper bound: the index of the session's latest request.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn indexed_answer(&self, sequence: Sequence) -> Option<(Index, &Answer)> {
+        let Saved { answer, index } = self.answers.get(&sequence.0)?;
+        Some((index.unwrap_or(Index(self.active_index)), answer))
     }
 
     /// Returns the highest request number that was applied.
@@ -252,7 +290,10 @@ impl Sessions {
         let Some(session) = self.open.get_mut(id.0) else {
             return false;
         };
-        let gone = session.answers.remove(&sequence.0);
+        let gone = session
+            .answers
+            .remove(&sequence.0)
+            .map(|saved| saved.answer);
         session.bytes -= gone.as_ref().map_or(0, encoded_size);
         self.memory -= gone.as_ref().map_or(0, answer_memory);
         session.forgotten = session.forgotten.min(sequence.0.saturating_sub(1));
@@ -279,6 +320,10 @@ impl Sessions {
     pub(super) fn is_expired(&self, id: SessionId, time: LogTime, config: &Config) -> bool {
         let session = self.open.get(id.0);
         session.is_none_or(|session| session.active + config.session_timeout <= time)
+    }
+
+    pub(super) fn get(&self, id: SessionId) -> Option<&Session> {
+        self.open.get(id.0)
     }
 
     pub(super) fn has(&self, id: SessionId) -> bool {
@@ -329,7 +374,7 @@ impl Sessions {
         for session in self.open.values() {
             assert_eq!(
                 session.bytes,
-                session.answers.values().map(encoded_size).sum::<u64>()
+                session.all_answers().map(encoded_size).sum::<u64>()
             );
             let window = session.forgotten..=session.forgotten.saturating_add(answers);
             let mut numbers = session.answers.keys();

@@ -623,6 +623,12 @@ impl Cache {
         self.state.sessions.len()
     }
 
+    #[doc(hidden)]
+    #[must_use]
+    pub fn session(&self, id: SessionId) -> Option<&Session> {
+        self.state.sessions.get(id)
+    }
+
     pub fn sessions(&self) -> impl Iterator<Item = (SessionId, &Session)> {
         self.state.sessions.iter()
     }

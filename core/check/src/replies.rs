@@ -81,6 +81,14 @@ fn reply(answered: &Answered) -> Option<(Index, &Answer)> {
     }
 }
 
+/// Returns the last entry in the snapshot of the server that a client goes through.
+fn snapshot_at_server_of(world: &World, client: ClientId) -> Option<Index> {
+    let proxy = world.clients().get(client.0 as usize - 1)?.server();
+    let servers = world.server_of(client).into_iter().chain(proxy);
+    let snapshots = servers.filter_map(|server| world.node(server).replica()?.raft().snapshot());
+    snapshots.map(|snapshot| snapshot.covers.index).max()
+}
+
 impl Replies {
     /// Checks the replies of one step. `record` has the answers of this step already.
     pub(crate) fn observe(&mut self, world: &World, step: &Step, record: &Record) -> Compared {
@@ -106,7 +114,9 @@ impl Replies {
                     if is_command(&answered.operation) =>
                 {
                     let at_send = self.end((client, answered.invoked_at));
-                    let Some(verdict) = at_send.and_then(|at_send| self.judge(answered, at_send))
+                    let snapshot = snapshot_at_server_of(world, client);
+                    let Some(verdict) =
+                        at_send.and_then(|at_send| self.judge(answered, at_send, snapshot))
                     else {
                         continue;
                     };
@@ -142,8 +152,14 @@ impl Replies {
         Some(at_send)
     }
 
-    /// Checks one reply. Returns `None` if the right reply is not known.
-    fn judge(&mut self, answered: &Arc<Answered>, at_send: SendState) -> Option<Result<(), Wrong>> {
+    /// Checks one reply. Returns `None` if the right reply is not known. `snapshot` is the last
+    /// entry that the client's server may have skipped.
+    fn judge(
+        &mut self,
+        answered: &Arc<Answered>,
+        at_send: SendState,
+        snapshot: Option<Index>,
+    ) -> Option<Result<(), Wrong>> {
         let (index, answer) = reply(answered)?;
         if let Some(earlier) = at_send.newest.filter(|(seen, _)| *seen > index) {
             return Some(Err(Wrong::Outdated { index, earlier }));
@@ -151,7 +167,20 @@ impl Replies {
         if self.newest.as_ref().is_none_or(|(seen, _)| *seen < index) {
             self.newest = Some((index, Arc::clone(answered)));
         }
+
         let single = self.single.as_ref()?;
-        single.judge(&answered.operation, at_send.applied, index, answer)
+        let judge_at = |index| single.judge(&answered.operation, at_send.applied, index, answer);
+        let verdict = judge_at(index)?;
+        if verdict.is_err()
+            && let Some(snapshot) = snapshot
+        {
+            // A reply that a follower has found in a snapshot has only an upper bound as its index.
+            for skipped in at_send.applied.next().0..index.min(snapshot.next()).0 {
+                if judge_at(Index(skipped))?.is_ok() {
+                    return Some(Ok(()));
+                }
+            }
+        }
+        Some(verdict)
     }
 }

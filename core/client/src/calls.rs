@@ -99,7 +99,7 @@ pub struct Calls<W> {
     /// See [`LARGE_ANSWER_BYTES`].
     acknowledge_at: Option<Instant>,
     pub(crate) reply_room: ReplyRoom,
-    /// How many writes were answered, including those that the client had given up.
+    /// How many answers to writes have come from either source, including late ones.
     answered_writes: u64,
     /// See [`ClientWrites::shed`].
     shed_writes: u64,
@@ -107,6 +107,8 @@ pub struct Calls<W> {
     uncertain_writes: u64,
     /// See [`Calls::as_in_old_scenarios`].
     is_old_scenario: bool,
+    /// See [`FormerBehavior::OnlyLeaderReplies`].
+    only_leader_replies: bool,
     output: Output,
     events: Vec<Event>,
     answers: Vec<Answered<W>>,
@@ -162,6 +164,7 @@ impl<W> Calls<W> {
             shed_writes: 0,
             uncertain_writes: 0,
             is_old_scenario: false,
+            only_leader_replies: false,
             output: Output::default(),
             events: Vec::new(),
             answers: Vec::new(),
@@ -173,6 +176,7 @@ impl<W> Calls<W> {
     #[must_use]
     pub fn as_in_old_scenarios(mut self) -> Calls<W> {
         self.is_old_scenario = true;
+        self.only_leader_replies = true;
         self
     }
 
@@ -181,6 +185,7 @@ impl<W> Calls<W> {
     #[doc(hidden)]
     #[must_use]
     pub fn as_in_server(mut self, release: Release, has_reliable_links: bool) -> Calls<W> {
+        self.only_leader_replies = release.has(FormerBehavior::OnlyLeaderReplies);
         if !release.has(FormerBehavior::RefusalsEndWrites) {
             self.client.doubt_refusals();
         }
@@ -248,8 +253,8 @@ impl<W> Calls<W> {
     }
 
     /// Learns the level, the limits and the leader from this server's replica, after each of its
-    /// steps. Open requests move to a new leader at once, because the former one may be paused or
-    /// cut off, and never redirect them.
+    /// steps, and completes the forwarded writes that it has applied. Open requests move to a new
+    /// leader at once, because the former one may be paused or cut off, and never redirect them.
     pub fn follow(&mut self, now: Instant, replica: &Replica) {
         self.level = replica.level();
         self.local_replica = Some((replica.id(), replica.applied().index));
@@ -279,16 +284,33 @@ impl<W> Calls<W> {
         }
 
         self.client.set_leader(replica.raft().leader());
+        for response in self.local_answers(replica) {
+            self.answered_writes += 1;
+            self.client.on_local_answer(now, response, &mut self.output);
+            self.take_client_events(now);
+        }
+
         if let Some(leader) = replica.raft().leader()
             && self.leader != Some(leader)
         {
             self.leader = Some(leader);
             self.window
                 .iter_mut()
-                .for_each(WriteWindow::forget_given_up);
+                .for_each(WriteWindow::forget_abandoned);
             self.client.on_leader(now, leader, &mut self.output);
             self.take_client_events(now);
         }
+    }
+
+    /// Returns the answers that [`Calls::follow`] takes from this replica. A leader has none, because
+    /// it replies in the step that applies a write. At level 1, a follower's result may differ from
+    /// the leader's, because each server has its own settings.
+    pub(crate) fn local_answers(&self, replica: &Replica) -> Vec<Response> {
+        let leads = replica.raft().leader() == Some(replica.id());
+        if self.only_leader_replies || leads || replica.cache().level() == Level::ONE {
+            return Vec::new();
+        }
+        self.client.answers_in(replica.cache())
     }
 
     fn max_combined(&self) -> usize {
@@ -359,11 +381,11 @@ impl<W> Calls<W> {
     pub fn on_response(&mut self, now: Instant, from: NodeId, response: Response) {
         self.answered_writes += u64::from(matches!(response.outcome, Outcome::Applied { .. }));
         if let Some(window) = &mut self.window
-            && let Some(call) = window.given_up(response.id)
+            && let Some(call) = window.abandoned(response.id)
         {
             match &response.outcome {
                 Outcome::Applied { answer, .. } => window.on_applied(now, call, answer),
-                _ => window.on_failed(call, None),
+                _ => window.on_failed(call),
             }
         }
 
@@ -413,7 +435,7 @@ impl<W> Calls<W> {
         if self.leader == Some(server) {
             self.window
                 .iter_mut()
-                .for_each(WriteWindow::forget_given_up);
+                .for_each(WriteWindow::forget_abandoned);
         }
         self.client.on_disconnected(now, server, &mut self.output);
         self.take_client_events(now);

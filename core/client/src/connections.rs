@@ -335,6 +335,13 @@ impl<H: ConnectionHost> Connections<H> {
         shared.has_stopped = replica.has_shut_down();
     }
 
+    /// Returns the answers that [`Connections::follow`] would take from this replica's session table.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn local_answers(&self, replica: &Replica) -> Vec<Response> {
+        self.shared.calls.local_answers(replica)
+    }
+
     pub fn on_response(&mut self, now: Instant, from: NodeId, response: Response) {
         if response.outcome == (Outcome::NotLeader { leader: None }) {
             self.end_last_tries();
@@ -548,6 +555,11 @@ impl<H: ConnectionHost> Connections<H> {
                     self.change(id, |connection, shared| {
                         connection.on_answers(answers, index, shared)
                     });
+                }
+                Waiter::Wait(ticket) if is_overloaded => {
+                    self.shared
+                        .waits
+                        .on_refused(*ticket, Error(OVERLOADED.into()));
                 }
                 Waiter::Wait(ticket) => self.shared.waits.on_answer(*ticket, answers, index),
                 Waiter::Subscriber(ticket) => self.shared.subscribers.on_answer(*ticket, &answers),

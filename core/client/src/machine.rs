@@ -1,6 +1,7 @@
 //! The state machine: how a client reacts to calls, answers and time.
 
 mod connected;
+mod local_answers;
 mod nearby;
 mod timeouts;
 

@@ -17,7 +17,7 @@ mod turns;
 use crate::{Answers, Asked, CallError};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Cache, Notice, Operation, Query, RedisCommand, StreamId};
-use flotilla_redis::{Blocking, Value, Version};
+use flotilla_redis::{Blocking, Error, Value, Version};
 use flotilla_types::{Index, Instant, Level, earlier};
 use queues::{Claim, Key, Queues};
 use std::collections::{BTreeMap, BTreeSet};
@@ -341,6 +341,16 @@ impl<W> Waits<W> {
             }
             (Purpose::Exists | Purpose::Attempt(_), _) => self.end(number, answers, index),
         }
+    }
+
+    /// Ends a wait with `error`, because this server has refused to send its attempt.
+    pub(crate) fn on_refused(&mut self, ticket: WaitTicket, error: Error) {
+        if let Purpose::Attempt(Some(claim)) = ticket.purpose {
+            self.defer(Index::ZERO, Due::Release(claim));
+        }
+        // An error is the same in RESP2 and RESP3.
+        let reply = Answer::Reply(Value::from(error).encoded(Version::Resp2));
+        self.end(ticket.number, Ok(vec![reply]), Index::ZERO);
     }
 
     /// Runs deferred actions, wakes the waits that can succeed, and handles timeouts. `cache` has

@@ -147,7 +147,7 @@ pub enum FormerBehavior {
     /// most of them are dropped while writes are rare.
     ReadsWaitForWrites,
     /// A follower completes a forwarded write only when the leader's reply arrives, even if it has
-    /// already applied the write.
+    /// already applied the write. All jobs of the simulated application `large_replies` have 20 kB.
     OnlyLeaderReplies,
 }
 

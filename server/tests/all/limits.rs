@@ -130,7 +130,7 @@ fn a_client_that_is_closed_before_its_reply_is_not_told_that_nothing_happened() 
 }
 
 #[test]
-fn a_reply_that_is_too_large_to_pass_on_names_the_limit() -> Result<()> {
+fn a_reply_that_is_too_large_to_pass_on_names_the_limit_or_comes_from_the_follower() -> Result<()> {
     // On a busy machine, building the reply outlasts the usual election timeout, and the follower
     // could become leader.
     let (cluster, _place) = three(&[
@@ -147,7 +147,13 @@ fn a_reply_that_is_too_large_to_pass_on_names_the_limit() -> Result<()> {
     for command in [&["MULTI"][..], &["INCR", "n"], &mget] {
         client.ask(command)?;
     }
-    ensure_error(client.ask(&["EXEC"])?, "UNCERTAIN", "at most 83886080")?;
+    match client.ask(&["EXEC"])? {
+        // The follower has applied the entry before the leader's error arrived.
+        Reply::Array(replies) => {
+            assert!(matches!(&replies[1], Reply::Array(all) if all.len() == 81))
+        }
+        error => ensure_error(error, "UNCERTAIN", "at most 83886080")?,
+    }
     assert_eq!(client.ask(&["INCR", "n"])?, Reply::Integer(2));
     Ok(())
 }

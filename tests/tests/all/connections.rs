@@ -5,6 +5,7 @@ mod clocks;
 mod cuts;
 mod overload;
 mod pipelines;
+mod reply_sources;
 mod sentinel;
 mod standstill;
 
@@ -51,7 +52,7 @@ fn run_with(actions: &[String], change: impl Fn(&mut Config)) -> Run {
     run_changed(actions, |scenario| change(&mut scenario.server))
 }
 
-fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
+fn scenario(actions: &[String]) -> Scenario {
     let text = format!(
         "{HEADER}\nname = 'n'\nend = '9s'\nnodes = 3\nclients.count = 3
         network = {{ latency = '1ms', client_latency = '1ms' }}\ndisk.sync_latency = '2ms'
@@ -60,6 +61,11 @@ fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
     );
     let mut scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{error}"));
     scenario.server = Config::for_servers();
+    scenario
+}
+
+fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
+    let mut scenario = scenario(actions);
     change(&mut scenario);
 
     let end = scenario.end;

@@ -39,7 +39,7 @@ pub enum Outcome {
 /// How an answer was sent.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Sent {
-    /// The step in which a server sent it; `None` if the client gave up.
+    /// The step in which a server sent it; `None` if no message carried it.
     pub step: Option<u64>,
     /// The time since which that server has led; `None` if it may not lead.
     pub led_since: Option<Instant>,

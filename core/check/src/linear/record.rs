@@ -24,7 +24,7 @@ pub struct Recorded {
     pub call: Arc<Call>,
     /// The answer, and when it arrived.
     pub answer: Option<(EventTime, Arc<Answered>)>,
-    /// The step in which a server sent the answer; `None` if the client gave up.
+    /// The step in which a server sent the answer; `None` if no message carried it.
     pub sent_step: Option<u64>,
     pub status: OperationStatus,
     /// The linearization point in the witness order; `None` if the operation has not taken effect

@@ -12,6 +12,10 @@
 //! one fast reply ends it (CoDel; Nichols and Jacobson, 2012). A queued write is refused once the
 //! rest of its timeout is less than a few standing delays. One slow reply alone leaves it at least
 //! half of its timeout to wait.
+//!
+//! A request is *abandoned* if its client no longer waits for the leader's reply, because it has
+//! given up or has got the answer from its own server. It keeps its room until that reply arrives,
+//! so the replies that are queued at the leader stay bounded.
 
 mod former;
 
@@ -19,13 +23,17 @@ use super::cost::{Costs, Flow};
 use super::lane::{Departure, Lane, Pace};
 use crate::{CallId, Event, RetryReason};
 use flotilla_cache::Answer;
-use flotilla_types::internal::Release;
+use flotilla_types::internal::{FormerBehavior, Release};
 use flotilla_types::{Duration, Instant, SmallMap};
 
 /// The window's first size, which takes a quarter of a second at 1 Mbit/s.
 pub(super) const FIRST_BYTES: u64 = 32 << 10;
 /// The window's smallest size. Only overload shrinks it below its first size.
 const MIN_BYTES: u64 = 8 << 10;
+
+/// The most requests of a lane in flight. The client's own limit doesn't count abandoned ones, and
+/// thousands of tiny ones would fit into the window's bytes.
+const MAX_REQUESTS: usize = 256;
 
 /// An amount of writes, in the two units of the window.
 #[derive(Clone, Copy, Debug, Default)]
@@ -85,8 +93,8 @@ struct Write {
     flows: Vec<Option<Flow>>,
     departure: Departure,
     former: former::Departure,
-    /// The request's number, if the client has given up. Such a write still uses links and disks.
-    given_up: Option<u64>,
+    /// The request's number, if it is abandoned. Such a write still uses links and disks.
+    abandoned: Option<u64>,
 }
 
 impl WriteWindow {
@@ -135,6 +143,7 @@ impl WriteWindow {
         let has_bytes = bytes < self.bytes;
         match (lane, self.in_lane(lane).count()) {
             (_, 0) => true,
+            (_, MAX_REQUESTS..) if !self.release.has(FormerBehavior::OnlyLeaderReplies) => false,
             (Lane::Small, _) => has_bytes,
             (Lane::Large, _) if self.awaits_first_answer => false,
             (Lane::Large, count) => {
@@ -237,7 +246,7 @@ impl WriteWindow {
             flows,
             departure: self.paces[lane as usize].departure(),
             former: self.former.departure(),
-            given_up: None,
+            abandoned: None,
         };
         self.in_flight.insert(call, write);
     }
@@ -331,24 +340,28 @@ impl WriteWindow {
         fitting.min(cautious)
     }
 
-    /// Frees the room of a failed write, unless its `request` is still on its way.
-    pub(super) fn on_failed(&mut self, call: CallId, request: Option<u64>) {
-        match self.in_flight.get_mut(&call) {
-            Some(write) if request.is_some() => write.given_up = request,
-            _ => drop(self.in_flight.remove(&call)),
+    /// Frees the room of a failed write.
+    pub(super) fn on_failed(&mut self, call: CallId) {
+        self.in_flight.remove(&call);
+    }
+
+    /// Keeps a write's room until the leader's reply to `request` arrives.
+    pub(super) fn on_abandoned(&mut self, call: CallId, request: u64) {
+        if let Some(write) = self.in_flight.get_mut(&call) {
+            write.abandoned = Some(request);
         }
     }
 
-    /// The write that was given up, if this is its request.
-    pub(super) fn given_up(&self, request: u64) -> Option<CallId> {
+    /// Returns the abandoned write that has this request number.
+    pub(super) fn abandoned(&self, request: u64) -> Option<CallId> {
         let mut writes = self.in_flight.iter();
-        writes.find_map(|(call, write)| (write.given_up == Some(request)).then_some(*call))
+        writes.find_map(|(call, write)| (write.abandoned == Some(request)).then_some(*call))
     }
 
-    /// Frees the room of the writes that were given up. After a change of the connection or the
-    /// leader, their answers may never come.
-    pub(super) fn forget_given_up(&mut self) {
-        self.in_flight.retain(|_, write| write.given_up.is_none());
+    /// Frees the room of the abandoned writes. After a change of the connection or the leader,
+    /// their answers may never come.
+    pub(super) fn forget_abandoned(&mut self) {
+        self.in_flight.retain(|_, write| write.abandoned.is_none());
     }
 
     /// Frees the room of very old writes, because a leader of an older release may never answer.
@@ -426,6 +439,40 @@ mod tests {
     }
 
     #[test]
+    fn operations_that_the_cluster_has_skipped_do_not_raise_the_limit() {
+        let mut window = after(&[]);
+        let load = Load {
+            bytes: 1,
+            operations: 10,
+        };
+        window.on_sent(Instant::ZERO, CallId(1), Lane::Costly, load, Vec::new());
+
+        // Two operations have taken half of the allowed delay.
+        let answers = Answer::Series(vec![Answer::Advanced; 2]);
+        window.on_applied(Instant(100_000), CallId(1), &answers);
+
+        assert_eq!(window.operation_room(Lane::Costly).limit, 4);
+    }
+
+    #[test]
+    fn a_silent_lane_keeps_its_delay_until_it_has_drained() {
+        let mut window = after(&[900, 900]);
+        let later = Instant(1_400_000);
+        send_plain(&mut window, CallId(1), Lane::Large, 100_000);
+        window.advance(later);
+        assert!(window.is_overloaded(Lane::Large));
+
+        window.on_failed(CallId(1));
+        window.advance(later);
+        assert!(!window.is_overloaded(Lane::Large));
+    }
+
+    #[test]
+    fn tiny_requests_are_limited_by_their_number() {
+        assert_eq!(fill(&mut after(&[]), Lane::Small, 20), 256);
+    }
+
+    #[test]
     fn neither_size_shuts_out_the_other() {
         let mut large_first = after(&[25]);
         let mut small_first = after(&[25]);
@@ -455,13 +502,13 @@ mod tests {
     }
 
     #[test]
-    fn a_write_that_was_given_up_keeps_its_room_while_it_is_on_its_way() {
+    fn a_write_that_was_abandoned_keeps_its_room_while_it_is_on_its_way() {
         let mut window = after(&[]);
         send_plain(&mut window, CallId(1), Lane::Large, 100_000);
-        window.on_failed(CallId(1), Some(7));
+        window.on_abandoned(CallId(1), 7);
         window.forget_unanswered(Instant(3_000_000));
         assert!(!window.has_room(Lane::Large));
-        assert_eq!(window.given_up(7), Some(CallId(1)));
+        assert_eq!(window.abandoned(7), Some(CallId(1)));
         window.forget_unanswered(Instant(4_000_000));
         assert!(window.has_room(Lane::Large));
     }

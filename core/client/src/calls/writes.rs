@@ -225,9 +225,9 @@ impl<W> Calls<W> {
     pub(crate) fn drop_expired_requests(&mut self) {
         self.output.requests.retain(|(_, request)| {
             if let Some(window) = &mut self.window
-                && let Some(call) = window.given_up(request.id)
+                && let Some(call) = window.abandoned(request.id)
             {
-                window.on_failed(call, None);
+                window.on_failed(call);
             }
             self.client.awaits(request.id)
         });
@@ -238,11 +238,15 @@ impl<W> Calls<W> {
             return;
         };
         match *event {
-            Event::Answered {
-                call,
-                result: Ok(Reply::Applied { ref answer, .. }),
-            } => window.on_applied(now, call, answer),
-            Event::Answered { call, .. } => window.on_failed(call, self.client.take_given_up(call)),
+            Event::Answered { call, ref result } => {
+                match (self.client.take_abandoned(call), result) {
+                    (Some(request), _) => window.on_abandoned(call, request),
+                    (None, Ok(Reply::Applied { answer, .. })) => {
+                        window.on_applied(now, call, answer)
+                    }
+                    (None, _) => window.on_failed(call),
+                }
+            }
             Event::Retried { .. } | Event::SessionOpened(_) => window.on_held_up(now, event),
             Event::SessionExpired(_) => {}
         }

@@ -19,8 +19,8 @@ pub(super) struct Connected {
     leader: Option<NodeId>,
     /// The newest write that was given up, and may still be applied.
     uncertain: Option<(SessionId, Sequence)>,
-    /// The requests of writes that were given up on their way, until they are taken.
-    given_up: SmallMap<CallId, u64>,
+    /// The requests of writes that have ended before the leader's reply, until they are taken.
+    abandoned: SmallMap<CallId, u64>,
 }
 
 impl Client {
@@ -86,14 +86,24 @@ impl Client {
         {
             connected.uncertain = connected.uncertain.max(Some((session, sequence)));
             if is_on_its_way {
-                connected.given_up.insert(call, request);
+                connected.abandoned.insert(call, request);
             }
         }
     }
 
-    /// Takes the request number of a write that was given up, if its answer will still come.
-    pub(crate) fn take_given_up(&mut self, call: CallId) -> Option<u64> {
-        self.connected.as_mut()?.given_up.remove(&call)
+    pub(super) fn note_answered_locally(&mut self, request: u64) {
+        let sent = &self.requests[&request];
+        if self.is_on_its_way(sent)
+            && let Some(connected) = &mut self.connected
+            && let Some(call) = sent.purpose.call()
+        {
+            connected.abandoned.insert(call, request);
+        }
+    }
+
+    /// Takes the request number of a write that has ended, if the leader's reply will still come.
+    pub(crate) fn take_abandoned(&mut self, call: CallId) -> Option<u64> {
+        self.connected.as_mut()?.abandoned.remove(&call)
     }
 
     /// Tells whether the next write must wait, so that a write that was given up can't be applied

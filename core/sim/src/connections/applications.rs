@@ -332,7 +332,7 @@ impl Program {
             Application::Commands => others::commands(draw),
             Application::CacheAside => others::cache_aside(draw, memory, replies),
             Application::Bulk => bulk::turn(draw, bulk::large_request),
-            Application::LargeReplies => bulk::turn(draw, bulk::large_reply),
+            Application::LargeReplies => bulk::take_job(draw),
             Application::CostlyScripts => bulk::turn(draw, bulk::costly_script),
             Application::Wakeups => wakeups::turn(draw, replies)?,
             Application::Dialogues if self.has_long_strings => {

@@ -18,7 +18,7 @@ use flotilla_redis::split_line;
 use flotilla_replica::internal::ClientWrites;
 use flotilla_replica::{ClientId, Consistency, PeerReport, Response};
 use flotilla_types::internal::{FormerBehavior, Release};
-use flotilla_types::{Duration, Instant, NodeId, Rng, SmallMap};
+use flotilla_types::{Duration, Instant, NodeId, Rng, SmallMap, SmallSet};
 
 /// [`Connections`] numbers its requests from here on, and a client that asks by itself from 1.
 const FIRST_REQUEST: u64 = 1 << 32;
@@ -52,6 +52,8 @@ pub(crate) struct Served {
     shown: SmallMap<u64, Vec<CallId>>,
     /// The responses that the client has not shown yet.
     responses: Vec<Response>,
+    /// The requests that the server has answered by itself, until the leader's reply arrives.
+    answered_locally: SmallSet<u64>,
 }
 
 /// The server's side of a client's connections. It ends with the server's process.
@@ -146,6 +148,7 @@ impl Served {
             last_program: MAX_CONNECTIONS,
             shown: SmallMap::new(),
             responses: Vec::new(),
+            answered_locally: SmallSet::new(),
         }
     }
 
@@ -169,7 +172,7 @@ impl Served {
     }
 
     pub(super) fn has_open_request(&self, request: u64) -> bool {
-        self.shown.contains_key(&request)
+        self.shown.contains_key(&request) || self.answered_locally.contains(&request)
     }
 
     pub(super) fn state(&self, connection: u32) -> Option<ConnectionState> {
@@ -578,6 +581,10 @@ impl Served {
         let server_time = node.clock().at(now);
         if serving.seen_changes != Some(node.changes()) {
             serving.seen_changes = Some(node.changes());
+            for response in connections.local_answers(replica) {
+                self.answered_locally.insert(response.id);
+                self.responses.push(response);
+            }
             connections.follow(server_time, replica, notices);
         }
         if node.input_queue().is_paused() {
@@ -595,6 +602,7 @@ impl Served {
                 Input::Closed(id) => connections.remove(id),
                 Input::Disconnected(server) => connections.on_disconnected(server_time, server),
                 Input::Response(from, response) => {
+                    self.answered_locally.remove(&response.id);
                     self.responses.push(response.clone());
                     connections.on_response(server_time, from, response);
                 }

@@ -46,7 +46,7 @@ pub enum Application {
     /// Writes small values with its first connection. Its other ones write values of 20 kB, and
     /// wait for each reply.
     Bulk,
-    /// Like `bulk`, but its other connections each take a job of 20 kB with a small request.
+    /// Like `bulk`, but its other connections take jobs of up to 60 kB with small requests.
     LargeReplies,
     /// Like `bulk`, but its other connections run scripts that take each server 25 ms.
     CostlyScripts,

@@ -242,6 +242,12 @@ pub enum Fact {
         reply: String,
         took: Duration,
     },
+    /// The client's server has applied this entry, and answers without the leader's reply.
+    AnswersLocally {
+        client: ClientId,
+        server: NodeId,
+        index: Index,
+    },
     LosesConnection(Asked),
     /// The request's outcome is not known yet, to its client or at all.
     IsOpen {

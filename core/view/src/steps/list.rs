@@ -157,6 +157,12 @@ impl StepList {
                 .of_client(Address::Client(client), moment.step.time)
         };
 
+        for fact in &step.note.details {
+            if let Fact::AnswersLocally { client, index, .. } = *fact {
+                return step.data.add_late_reply(moment.world, client, index);
+            }
+        }
+
         let arrived = match &step.note.headline {
             Fact::Appends { request, .. } => arrival(request.client).filter(|sent| !is_shown(sent)),
             Fact::GetsAnswer { request, .. } => arrival(request.client),

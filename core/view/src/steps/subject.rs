@@ -203,6 +203,11 @@ impl StepSubject {
             | Fact::WasRedirected {
                 client, by: server, ..
             } => self.client(*client).server(*server),
+            Fact::AnswersLocally {
+                client,
+                server,
+                index,
+            } => self.client(*client).server(*server).entry(*index),
             Fact::IsQueued { client, .. } | Fact::GetsSession { client, .. } => {
                 self.client(*client)
             }

@@ -61,6 +61,20 @@ fn every_popped_job_reaches_its_worker() {
 }
 
 #[test]
+fn a_blocking_pop_that_is_shed_names_the_overload() {
+    let copy = ["COPY one next", "LMOVE next jobs LEFT RIGHT"].repeat(30);
+    let mut actions = slow_links();
+    actions.push(send(700, (1, 1), &[&with_value("RPUSH one")]));
+    actions.push(send(750, (1, 1), &copy));
+    actions.extend((1..=30).map(|worker| send(1_500, (2, worker), &["BLPOP jobs 0"])));
+
+    let run = run(&actions);
+    let shed = count(&run, 2, "-CLUSTERDOWN the cluster is overloaded");
+    assert!(shed > 0);
+    assert_eq!(shed + count(&run, 2, "*2"), 30);
+}
+
+#[test]
 fn no_pop_is_uncertain_if_a_full_link_falls_to_a_third_of_its_speed() {
     let actions = [
         "{ at = '1s', do = 'set_link', from = 1, to = 2, bandwidth = '750 kbit/s' },".into(),
@@ -113,6 +127,22 @@ fn a_follower_that_lags_passes_reads_on() {
         matches!(times, [Some(2_500..3_000), Some(..3_100)]),
         "{times:?}"
     );
+}
+
+#[test]
+fn a_follower_that_has_caught_up_answers_reads_again() {
+    let actions = [
+        send(700, (1, 1), &[&(with_value("SET large") + "end")]),
+        "{ at = '1s', do = 'set_link', from = 1, to = 2, bandwidth = '800 kbit/s' },".into(),
+        workload(100, 10_000),
+        "{ at = '1400ms', do = 'stop_workload', client = 1 },".into(),
+        send(2_000, (2, 1), &["GET other"]),
+        send(8_000, (2, 1), &["GET large"]),
+    ];
+
+    // From the leader, the value would take 200 ms.
+    let time = run(&actions).time_of(2, "end");
+    assert!(matches!(time, Some(..8_100)), "{time:?}");
 }
 
 #[test]

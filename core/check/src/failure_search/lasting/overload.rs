@@ -3,8 +3,11 @@
 
 use super::health::are_majority;
 use flotilla_replica::ClientId;
+use flotilla_replica::internal::encoded_size;
 use flotilla_sim::internal::{Action, Cause, SimEventKind, Step};
-use flotilla_sim::{Application, ClientEvent, ConnectionEvent, Node, RetryReason, Traffic, World};
+use flotilla_sim::{
+    Application, ClientEvent, ConnectionEvent, Node, Payload, RetryReason, Traffic, World,
+};
 use flotilla_types::{Duration, Index, Instant, SmallSet};
 
 /// The share of a smaller load's throughput that a larger load must reach.
@@ -35,6 +38,8 @@ struct Load {
     connections: u32,
     /// The number of large or costly writes that succeeded.
     successes: u64,
+    /// The work that they stand for: a job's bytes, or [`Application::BULK_BYTES`] for other writes.
+    work: u64,
     uncertain: u64,
 }
 
@@ -56,9 +61,19 @@ impl Load {
         None
     }
 
+    /// Returns the throughput, in writes of an average size.
     fn per_minute(&self) -> u64 {
-        self.successes * 60_000_000 / self.duration.0
+        self.work * 60_000_000 / self.duration.0 / Application::BULK_BYTES
     }
+}
+
+/// Sums up the replies that have not crossed their links yet.
+fn reply_bytes_in_flight(world: &World) -> u64 {
+    let sizes = world.network().in_flight().map(|sent| match &sent.payload {
+        Payload::Response(response) => encoded_size(response),
+        _ => 0,
+    });
+    sizes.sum()
 }
 
 impl Overload {
@@ -122,16 +137,26 @@ impl Overload {
                     ..
                 },
                 latest,
-            ) => match latest.filter(|load| load.began == now) {
-                Some(load) => load.connections += connections,
-                None => self.loads.push(Load {
-                    application,
-                    began: now,
-                    duration,
-                    connections,
-                    successes: 0,
-                    uncertain: 0,
-                }),
+            ) => match latest {
+                Some(load) if load.began == now => load.connections += connections,
+                earlier => {
+                    // A follower hands out jobs before the leader's replies have arrived. Those take
+                    // up the link during the new load, so they count as its work.
+                    let mut work = 0;
+                    if let Some(earlier) = earlier {
+                        work = reply_bytes_in_flight(world).min(earlier.work);
+                        earlier.work -= work;
+                    }
+                    self.loads.push(Load {
+                        application,
+                        began: now,
+                        duration,
+                        connections,
+                        successes: 0,
+                        work,
+                        uncertain: 0,
+                    });
+                }
             },
             (_, Some(load)) => self.has_fault |= now < load.began + load.duration,
             (_, None) => {}
@@ -164,7 +189,13 @@ impl Overload {
         let is_slow = self.slow.contains(&(client, event.connection));
         // A transaction or a script that succeeds replies with an array.
         let is_success = is_slow && reply.starts_with(b"*") && now <= load.began + load.duration;
-        load.successes += u64::from(is_success);
+        if is_success {
+            load.successes += 1;
+            load.work += match load.application {
+                Application::LargeReplies => reply.len() as u64,
+                _ => Application::BULK_BYTES,
+            };
+        }
         load.uncertain += u64::from(reply.starts_with(b"-UNCERTAIN"));
         if reply.starts_with(b"-CLUSTERDOWN") && !is_slow {
             return Some(format!("a small write of {client} is refused"));

@@ -3,10 +3,11 @@
 
 use super::{Draw, Turn, script, transaction};
 use crate::scenario::Application;
+use flotilla_types::internal::FormerBehavior;
 
 /// Draws the next pipeline. The first connection only appends. For the others, `slow` wraps the
 /// append in a slow write.
-pub(super) fn turn(draw: &mut Draw, slow: fn(String) -> Vec<String>) -> Turn {
+pub(super) fn turn(draw: &mut Draw, slow: impl FnOnce(String) -> Vec<String>) -> Turn {
     let push = format!("RPUSH list:bulk {}", draw.value());
     match draw.index {
         0 => Turn::of([push]),
@@ -19,11 +20,21 @@ pub(super) fn large_request(push: String) -> Vec<String> {
     transaction([format!("SET bulk {value}"), push])
 }
 
-/// Builds a transaction that creates a large string at the server and takes it, so that only the
-/// reply is large.
-pub(super) fn large_reply(push: String) -> Vec<String> {
-    let create = format!("SETRANGE job {} x", Application::BULK_BYTES - 1);
-    transaction([create, "GETDEL job".into(), push])
+/// Draws a pipeline that creates a job at the server and takes it, so that only the reply can be
+/// large. Each job has its own size, so earlier replies don't predict the next one.
+pub(super) fn take_job(draw: &mut Draw) -> Turn {
+    let bytes = if draw.release.has(FormerBehavior::OnlyLeaderReplies) {
+        Application::BULK_BYTES
+    } else if draw.percent(50) {
+        draw.rng.between(1, 200)
+    } else {
+        draw.rng
+            .between(Application::BULK_BYTES, 3 * Application::BULK_BYTES)
+    };
+    let create = format!("SETRANGE job {} x", bytes - 1);
+    turn(draw, |push| {
+        transaction([create, "GETDEL job".into(), push])
+    })
 }
 
 pub(super) fn costly_script(push: String) -> Vec<String> {

@@ -20,7 +20,8 @@ use flotilla_sim::{
     Address, ClientEvent, MessageId, MessageKind, Operation, OperationResult, Payload, RetryReason,
     Traffic,
 };
-use flotilla_types::NodeId;
+use flotilla_types::internal::FormerBehavior;
+use flotilla_types::{Level, NodeId};
 use std::sync::Arc;
 
 /// What is known of a request's attempts. Events don't say which request they are about, so an
@@ -396,7 +397,8 @@ impl Request {
             request: self.label.clone(),
             reply,
             took: moment.step.time.since(self.sent_at),
-        });
+        })
+        .and_all(self.local_answer(moment));
         if tone != Tone::Plain {
             return self.fail(note);
         }
@@ -413,6 +415,28 @@ impl Request {
             self.durability(moment)
         };
         note.and_all(fate).ranked(Rank::Followed).may_end()
+    }
+
+    /// Says that this moment's answer comes from the session table of the client's server, if so.
+    fn local_answer(&self, moment: &Moment) -> Option<Fact> {
+        let client = self.label.client;
+        let proxy = moment.world.clients()[client.0 as usize - 1].server();
+        let server = self.via(moment).or(proxy)?;
+        let replica = moment.replica(server)?;
+        let index = self.log_progress.committed?.index;
+
+        let release = moment.world.current_scenario().release;
+        let can_answer = !release.has(FormerBehavior::OnlyLeaderReplies)
+            && replica.cache().level() > Level::ONE
+            && replica.raft().leader() != Some(server);
+        let number = self.number?;
+        let session = replica.cache().session(number.session)?;
+        let is_first = session.answer(number.sequence).is_some() && !delivers_response(moment);
+        (can_answer && is_first).then_some(Fact::AnswersLocally {
+            client,
+            server,
+            index,
+        })
     }
 
     fn fail(&mut self, note: Note) -> Note {

@@ -8,6 +8,7 @@ use crate::model::{MessageState, StepSubject};
 use crate::steps::Moment;
 use crate::steps::fact::Count;
 use flotilla_raft::{AppendOutcome, Message};
+use flotilla_replica::{ClientId, Outcome};
 use flotilla_sim::internal::SimEventKind;
 use flotilla_sim::{Address, InFlight, MessageId, Payload, World};
 use flotilla_types::{Index, Instant, NodeId, Position};
@@ -98,6 +99,23 @@ impl StepSubject {
             }
         }
         awaited
+    }
+
+    /// Adds the leader's reply for an entry, if it is still on its way to the client's server.
+    pub(in crate::steps) fn add_late_reply(
+        &mut self,
+        world: &World,
+        client: ClientId,
+        entry: Index,
+    ) {
+        for sent in world.network().in_flight() {
+            if let Payload::Response(response) = &sent.payload
+                && response.client == client
+                && matches!(response.outcome, Outcome::Applied { index, .. } if index == entry)
+            {
+                self.add_sent(world, sent);
+            }
+        }
     }
 
     /// Updates the messages for a step that moves to a later moment. Those that have left the

@@ -232,6 +232,10 @@ cases! {
         tamper("'duplicate'", |sent| sent.payload.kind() == MessageKind::Request)) => {};
     a_delayed_answer_comes_too_late(run =
         tamper("'delay', by = '2s'", |sent| sent.payload.kind() == MessageKind::Response)) => {};
+    a_follower_answers_before_the_delayed_answer_of_its_leader(run = idle()) => {
+        let message = run.act(SET).await_message(|sent| sent.payload.kind() == MessageKind::Response);
+        run.also(&format!("'delay', by = '200ms', message = {message}"))
+    };
     a_dropped_vote_request_is_not_needed(run = with_logs("1 / 1 / 1")) => {
         run.act("'time_out', node = 1");
         let message = run.await_message(|sent| is_to_n3(sent, MessageKind::VoteRequest));

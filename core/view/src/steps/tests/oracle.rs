@@ -478,6 +478,20 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             reply,
             took,
         } => scene.is_answered(request, reply, *took),
+        Fact::AnswersLocally {
+            client,
+            server,
+            index,
+        } => {
+            let is_answer = |event: &ClientEvent| matches!(event, ClientEvent::Answered(_));
+            let is_response =
+                |sent: &flotilla_sim::InFlight| matches!(sent.payload, Payload::Response(_));
+            [world.server_of(*client), scene.client(*client).server()].contains(&Some(*server))
+                && !scene.leads(*server)
+                && scene.past.has_applied(*server, *index)
+                && scene.client_events(*client).any(is_answer)
+                && !scene.handled().is_some_and(is_response)
+        }
         Fact::LosesConnection(request) => scene.step.traffic().any(|event| {
             event.client == request.client && matches!(event.traffic, Traffic::Closed(_))
         }),

@@ -375,6 +375,10 @@ impl Fact {
                 reply,
                 took,
             } => requests::answer(request, reply, *took),
+            Fact::AnswersLocally { server, index, .. } => Words::new(
+                format!("{server} has the result of entry {index} in its own cache"),
+                "Every server gets the same result, so a follower need not wait for the leader.",
+            ),
             Fact::LosesConnection(request) => Words::new(
                 format!(
                     "{} loses its connection before the answer to {}",

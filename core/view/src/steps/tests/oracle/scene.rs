@@ -12,7 +12,8 @@ use flotilla_replica::internal::Event;
 use flotilla_replica::{ClientId, Outcome, Replica, RequestBody};
 use flotilla_sim::internal::{Action, AsCommand, Cause, DiskPart, SimEvent, SimEventKind, Step};
 use flotilla_sim::{
-    Address, Client, ClientEvent, InFlight, MessageId, Payload, Place, Traffic, World,
+    Address, Client, ClientEvent, InFlight, MessageId, OperationResult, Payload, Place, Traffic,
+    World,
 };
 use flotilla_types::{Duration, Index, Instant, NodeId, Position, Term};
 use std::collections::{BTreeMap, BTreeSet};
@@ -356,8 +357,18 @@ impl Past {
         self.committed.contains(&entry)
     }
 
-    /// Tells whether a client has got a response that reports the success of this entry.
+    /// Tells whether a client has got the success of this entry, from its own server or in a response.
     pub fn is_confirmed(&self, entry: Position, request: &Asked) -> bool {
+        let is_success = |event: &ClientEvent| {
+            matches!(event, ClientEvent::Answered(answered)
+                if is_command(&answered.operation.to_string(), request)
+                    && matches!(answered.result, OperationResult::Applied { index, .. }
+                        if index == entry.index.0))
+        };
+        if self.client_events(request.client).any(is_success) {
+            return true;
+        }
+
         let asked = self
             .origin(entry, request)
             .map(|(_, id)| (request.client, id));
