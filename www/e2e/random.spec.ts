@@ -100,9 +100,10 @@ async function comesBack(
   await leave();
   // Another panel may have covered the steps before.
   const expected = { ...before, ...(step && { step }) };
+  // A long search reaches runs of minutes, which the page has to simulate again.
   await expect(async () => {
     expect(await locationOf(page, isLinked)).toMatchObject(expected);
-  }).toPass({ timeout: 20_000, intervals: [100] });
+  }).toPass({ timeout: 120_000, intervals: [100] });
   await holdTime(page);
 }
 
@@ -141,6 +142,12 @@ const defectsOf = (page: Page): Promise<string[]> =>
     return [hasEmptyPanel() ? 'an empty panel' : 'no end of work'];
   });
 
+/** Resizes the window, which the browser refuses while the page is presented in full screen. */
+async function resize(page: Page, width: number, height: number): Promise<void> {
+  await page.evaluate(() => document.fullscreenElement && document.exitFullscreen());
+  await page.setViewportSize({ width, height });
+}
+
 /** What leaves the run for a moment, or changes the page around it. */
 const DETOURS: Record<string, (page: Page) => Promise<unknown>> = {
   reload: (page) => comesBack(page, () => page.reload()),
@@ -173,8 +180,8 @@ const DETOURS: Record<string, (page: Page) => Promise<unknown>> = {
       await settled(page);
       await page.goBack();
     }),
-  phone: (page) => page.setViewportSize({ width: 390, height: 780 }),
-  desktop: (page) => page.setViewportSize({ width: 1280, height: 800 }),
+  phone: (page) => resize(page, 390, 780),
+  desktop: (page) => resize(page, 1280, 800),
 };
 /** One action in so many is a detour, and another one is typing. */
 const DETOUR_EVERY = 16;
