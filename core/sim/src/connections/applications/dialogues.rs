@@ -3,6 +3,7 @@
 //! checks what to expect.
 
 use super::{Draw, Memory, Turn, long_strings};
+use flotilla_types::internal::Release;
 
 const DIALOGUES: &str = include_str!("dialogues.txt");
 
@@ -35,9 +36,28 @@ pub(super) fn fixed(draw: &mut Draw) -> String {
 pub(super) fn fixed_or_long(draw: &mut Draw) -> String {
     if draw.percent(20) {
         long_strings::dialogue(draw)
+    } else if draw.release >= Release::V0_8 && draw.percent(10) {
+        outgrown_collection(draw)
     } else {
         fixed(draw)
     }
+}
+
+/// Draws a dialogue in which a collection gets a member that is too long to be packed: first in a
+/// transaction that is rolled back, and then for good.
+fn outgrown_collection(draw: &mut Draw) -> String {
+    let (add, count, reply) = draw.one_of([
+        ("HSET @a # v", "HLEN", 1),
+        ("SADD @a #", "SCARD", 1),
+        ("ZADD @a 1 #", "ZCARD", 1),
+        ("RPUSH @a #", "LLEN", 2),
+    ]);
+    let short = add.replace('#', "m");
+    let long = add.replace('#', &"m".repeat(256));
+    format!(
+        "{short} > 1 | MULTI > OK | {long} > QUEUED | INCR @a > QUEUED | EXEC > EXECABORT | \
+         {count} @a > 1 | {long} > {reply} | {count} @a > 2"
+    )
 }
 
 /// Turns `command > reply | …` into the commands to send. `@` becomes a unique key prefix.
