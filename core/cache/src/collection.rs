@@ -464,8 +464,8 @@ impl Collection {
         }
     }
 
-    /// Lists the items in the order of a snapshot, which is that of [`Trees::items`]. Returns `None`
-    /// unless the collection is packed.
+    /// Lists the items in the order of a snapshot, which is that of [`Trees::items`]. Returns
+    /// `None` unless the collection is packed.
     pub(crate) fn packed_rows(&self) -> Option<Vec<ItemRef<'_>>> {
         match &self.form {
             Form::Packed(_) if self.kind == Kind::SortedSet => Some(self.in_general_order()),
