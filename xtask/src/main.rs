@@ -137,8 +137,8 @@ Benchmark:
     --program PATH  Benchmark another server binary
   bench types     Compare with Redis on large hashes, lists, sets, sorted sets and streams
     --members N     Collection size [default: both 100000 and 1000000]
-  bench trace FILE
-                  Replay a cache trace against real servers and against Redis
+  bench trace [FILE]
+                  Replay a cache trace, or a read-mostly workload, on real servers and Redis
   bench page      Measure the playground in a browser
     --minutes N     How long to track its memory usage [default: 1]
     --only NAME     Run only the benchmarks whose title contains NAME

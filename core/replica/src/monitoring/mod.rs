@@ -59,7 +59,7 @@ pub(crate) type Stored = (Observations, KeyStats);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeyStats {
-    /// The keys found by the Redis commands that this server has answered outside the log.
+    /// The keys found by the Redis commands that this server has answered or proposed.
     pub hits: u64,
     pub misses: u64,
     pub expired: u64,

@@ -23,12 +23,13 @@ const KEY_BYTES: u64 = 200;
 /// How many requests are sent together.
 const PIPELINE: usize = 16;
 
-/// The read-mostly workload reads these objects at random, in a cache that has room for about three
-/// times as many. After each period of reads, a batch writes new objects that nobody reads.
-const HOT_OBJECTS: u64 = 3_000;
+/// Each period of the read-mostly workload begins with a batch of new objects. Its reads then go to
+/// one in `HOT_ONE_IN` objects of the latest `HOT_BATCHES` batches: a third of the cache.
+const HOT_ONE_IN: u64 = 4;
+const HOT_BATCHES: u64 = 3;
 const PERIOD_READS: usize = 16_000;
 const PERIODS: usize = 10;
-const BATCH_WRITES: usize = 4_000;
+const BATCH_WRITES: u64 = 4_000;
 const VALUE_BYTES: u64 = 500;
 const READ_MOSTLY_MEMORY: u64 = 7_500_000;
 
@@ -41,9 +42,13 @@ struct Workload {
 
 fn read_mostly() -> Workload {
     let mut rng = Rng::new(1);
-    let requests = (0..PERIODS * PERIOD_READS).map(|_| Request {
-        object: rng.below(HOT_OBJECTS),
-        size: VALUE_BYTES,
+    let requests = (0..PERIODS * PERIOD_READS).map(|number| {
+        let period = (number / PERIOD_READS) as u64;
+        let batch = period.saturating_sub(rng.below(HOT_BATCHES));
+        Request {
+            object: batch * BATCH_WRITES + rng.below(BATCH_WRITES / HOT_ONE_IN) * HOT_ONE_IN,
+            size: VALUE_BYTES,
+        }
     });
     Workload {
         trace: Trace {
@@ -127,8 +132,9 @@ fn replay(mut client: Client, workload: &Workload, memory: u64, policy: &str) ->
     for (number, requests) in trace.requests.chunks(PIPELINE).enumerate() {
         if workload.has_batches && (number * PIPELINE).is_multiple_of(PERIOD_READS) {
             let value = "x".repeat(VALUE_BYTES as usize);
-            let batch = (0..BATCH_WRITES)
-                .map(|key| ["SET".into(), format!("{number}:{key}"), value.clone()]);
+            let first = (number * PIPELINE / PERIOD_READS) as u64 * BATCH_WRITES;
+            let batch = (first..first + BATCH_WRITES)
+                .map(|object| ["SET".into(), object.to_string(), value.clone()]);
             write(&mut client, &Vec::from_iter(batch))?;
         }
 
