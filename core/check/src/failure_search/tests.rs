@@ -34,10 +34,11 @@ fn the_learned_policy_changes_its_parameters_in_runs_with_and_without_faults() {
 
 #[test]
 fn leaders_flush_reads_in_runs_with_faults() {
-    let runs = (0..100).map(|seed| FaultyRun::in_mode(RunMode::Storm, seed, Mutants::default()));
+    let runs = (0..200).map(|seed| FaultyRun::in_mode(RunMode::Shipped, seed, Mutants::default()));
+    // Runs with the learned policy have an application that fills the cache.
     let mut small = runs.filter(|run| {
         let server = &run.world().current_scenario().server;
-        server.digest.keys_waiting < 10 && server.cache.capacity_bytes < 3_000
+        server.digest.keys_waiting < 10 && server.cache.policy == PolicyKind::Learned
     });
     let is_flush =
         |kind: &SimEventKind| matches!(kind, SimEventKind::Replica(Event::ReadsFlushed { .. }));

@@ -43,7 +43,7 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
     scenario.end = super::FAULTS_BEGIN + super::FAULTS_LAST + super::IDLE_WITHIN;
     if seed % 5 < 2 {
         // These runs read too few keys to fill the usual buffer, and would never flush it.
-        scenario.server.digest.keys_waiting = 4;
+        scenario.server.digest.keys_waiting = 2;
     }
 
     if mode.is_shipped() {
