@@ -302,9 +302,9 @@ impl<W> Calls<W> {
         }
     }
 
-    /// Returns the answers that [`Calls::follow`] takes from this replica. A leader has none, because
-    /// it replies in the step that applies a write. At level 1, a follower's result may differ from
-    /// the leader's, because each server has its own settings.
+    /// Returns the answers that [`Calls::follow`] takes from this replica. A leader has none,
+    /// because it replies in the step that applies a write. At level 1, a follower's result may
+    /// differ from the leader's, because each server has its own settings.
     pub(crate) fn local_answers(&self, replica: &Replica) -> Vec<Response> {
         let leads = replica.raft().leader() == Some(replica.id());
         if self.only_leader_replies || leads || replica.cache().level() == Level::ONE {

@@ -335,7 +335,8 @@ impl<H: ConnectionHost> Connections<H> {
         shared.has_stopped = replica.has_shut_down();
     }
 
-    /// Returns the answers that [`Connections::follow`] would take from this replica's session table.
+    /// Returns the answers that [`Connections::follow`] would take from this replica's session
+    /// table.
     #[doc(hidden)]
     #[must_use]
     pub fn local_answers(&self, replica: &Replica) -> Vec<Response> {

@@ -98,7 +98,8 @@ impl Fallbacks {
         None
     }
 
-    /// Records a fallback that begins now and `lasts` so long. Reports its alert if that is overdue.
+    /// Records a fallback that begins now and `lasts` so long. Reports its alert if that is
+    /// overdue.
     fn on_fallback(
         &mut self,
         world: &World,

@@ -33,8 +33,8 @@ impl Client {
         applied.collect()
     }
 
-    /// Ends a write with a response from [`Client::answers_in`]. Unlike a server's response, it says
-    /// nothing about who leads.
+    /// Ends a write with a response from [`Client::answers_in`]. Unlike a server's response, it
+    /// says nothing about who leads.
     pub(crate) fn on_local_answer(&mut self, now: Instant, response: Response, out: &mut Output) {
         let request = response.id;
         if let Outcome::Applied { index, answer } = response.outcome

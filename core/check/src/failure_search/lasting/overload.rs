@@ -38,7 +38,8 @@ struct Load {
     connections: u32,
     /// The number of large or costly writes that succeeded.
     successes: u64,
-    /// The work that they stand for: a job's bytes, or [`Application::BULK_BYTES`] for other writes.
+    /// The work that they stand for: a job's bytes, or [`Application::BULK_BYTES`] for other
+    /// writes.
     work: u64,
     uncertain: u64,
 }
@@ -140,8 +141,8 @@ impl Overload {
             ) => match latest {
                 Some(load) if load.began == now => load.connections += connections,
                 earlier => {
-                    // A follower hands out jobs before the leader's replies have arrived. Those take
-                    // up the link during the new load, so they count as its work.
+                    // A follower hands out jobs before the leader's replies have arrived. Those
+                    // take up the link during the new load, so they count as its work.
                     let mut work = 0;
                     if let Some(earlier) = earlier {
                         work = reply_bytes_in_flight(world).min(earlier.work);

@@ -357,7 +357,8 @@ impl Past {
         self.committed.contains(&entry)
     }
 
-    /// Tells whether a client has got the success of this entry, from its own server or in a response.
+    /// Tells whether a client has got the success of this entry, from its own server or in a
+    /// response.
     pub fn is_confirmed(&self, entry: Position, request: &Asked) -> bool {
         let is_success = |event: &ClientEvent| {
             matches!(event, ClientEvent::Answered(answered)
