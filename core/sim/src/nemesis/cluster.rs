@@ -235,6 +235,9 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
         let timeout = rng.between(1_000, 4_000);
         scenario.server.cache.session_timeout = Duration::millis(timeout);
         scenario.clients.keep_alive = Duration::millis(timeout / 4);
+        if scenario.seed % 8 == 7 {
+            force_fallbacks(scenario);
+        }
         return;
     }
 
@@ -292,10 +295,6 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
         };
         scenario.server.model.warm_up = rng.between(10, 100);
         scenario.server.model.reserve_ppm = if asks_model { 400_000 } else { 100_000 };
-        if asks_model && scenario.seed % 5 < 2 {
-            // The model is always late. Its faults are too short to raise an alert.
-            scenario.server.model.deadline = Duration::millis(1);
-        }
     }
 
     // In a fast network, more happens before an election or a lease ends.
@@ -335,6 +334,20 @@ fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &m
         scenario.disk.name_survival_ppm = ppm();
     }
     sessions(kinds, scenario, rng);
+}
+
+/// Leaves no time for a lease, or for the model's answer. The alerts about that need a leader that
+/// stays, which is rare in runs with faults.
+fn force_fallbacks(scenario: &mut Scenario) {
+    let server = &mut scenario.server;
+    server.raft.clock_drift_ppm = 500_000;
+    server.raft.clock_jump_bound = Duration::millis(50);
+
+    server.cache.policy = PolicyKind::Learned;
+    server.cache.capacity_bytes = 1_024;
+    server.model.warm_up = 0;
+    server.model.reserve_ppm = 500_000;
+    server.model.deadline = Duration::millis(1);
 }
 
 /// Draws the settings of sessions and keep-alives, and some limits of the cache.
