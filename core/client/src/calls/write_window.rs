@@ -95,6 +95,8 @@ struct Write {
     former: former::Departure,
     /// The request's number, if it is abandoned. Such a write still uses links and disks.
     abandoned: Option<u64>,
+    /// Whether this server has applied the write, so that only the leader's reply is outstanding.
+    is_applied: bool,
 }
 
 impl WriteWindow {
@@ -219,6 +221,7 @@ impl WriteWindow {
         let is_recent = |at| now.since(at) < self.allowed_delay();
         Lane::ALL.iter().any(|lane| self.is_overloaded(*lane))
             || self.answered_at.is_some_and(is_recent)
+            || self.in_flight.values().any(|write| write.is_applied)
     }
 
     fn allowed_delay(&self) -> Duration {
@@ -247,6 +250,7 @@ impl WriteWindow {
             departure: self.paces[lane as usize].departure(),
             former: self.former.departure(),
             abandoned: None,
+            is_applied: false,
         };
         self.in_flight.insert(call, write);
     }
@@ -346,9 +350,10 @@ impl WriteWindow {
     }
 
     /// Keeps a write's room until the leader's reply to `request` arrives.
-    pub(super) fn on_abandoned(&mut self, call: CallId, request: u64) {
+    pub(super) fn on_abandoned(&mut self, call: CallId, request: u64, is_applied: bool) {
         if let Some(write) = self.in_flight.get_mut(&call) {
             write.abandoned = Some(request);
+            write.is_applied = is_applied;
         }
     }
 
@@ -468,6 +473,16 @@ mod tests {
     }
 
     #[test]
+    fn the_slow_reply_to_an_applied_write_counts_as_load() {
+        for is_applied in [false, true] {
+            let mut window = after(&[]);
+            send_plain(&mut window, CallId(1), Lane::Costly, 20);
+            window.on_abandoned(CallId(1), 7, is_applied);
+            assert_eq!(window.is_load_to_blame(Instant(3_000_000)), is_applied);
+        }
+    }
+
+    #[test]
     fn tiny_requests_are_limited_by_their_number() {
         assert_eq!(fill(&mut after(&[]), Lane::Small, 20), 256);
     }
@@ -505,7 +520,7 @@ mod tests {
     fn a_write_that_was_abandoned_keeps_its_room_while_it_is_on_its_way() {
         let mut window = after(&[]);
         send_plain(&mut window, CallId(1), Lane::Large, 100_000);
-        window.on_abandoned(CallId(1), 7);
+        window.on_abandoned(CallId(1), 7, false);
         window.forget_unanswered(Instant(3_000_000));
         assert!(!window.has_room(Lane::Large));
         assert_eq!(window.abandoned(7), Some(CallId(1)));

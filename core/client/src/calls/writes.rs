@@ -240,7 +240,7 @@ impl<W> Calls<W> {
         match *event {
             Event::Answered { call, ref result } => {
                 match (self.client.take_abandoned(call), result) {
-                    (Some(request), _) => window.on_abandoned(call, request),
+                    (Some(request), _) => window.on_abandoned(call, request, result.is_ok()),
                     (None, Ok(Reply::Applied { answer, .. })) => {
                         window.on_applied(now, call, answer)
                     }
