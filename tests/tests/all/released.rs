@@ -146,7 +146,9 @@ fn released_modules_are_deprecated_for_working_code() {
 
         let text = fs::read_to_string(&path).unwrap_or_default();
         let words = String::from_iter(text.split_whitespace());
-        let marked = format!("{DEPRECATED}#[allow(deprecated)]modreleased;");
+        let after = words.split_once(DEPRECATED).unwrap_or_default().1;
+        let note = after.split_once(")]").unwrap_or_default().0;
+        let marked = format!("{DEPRECATED}{note})]#[allow(deprecated)]modreleased;");
         assert_eq!(
             words.contains("modreleased;"),
             words.contains(&marked),
@@ -171,5 +173,5 @@ fn released_modules_are_deprecated_for_working_code() {
     assert_eq!(exceptions, ["record", "tls", "world"]);
 }
 
-const DEPRECATED: &str =
-    r#"#[cfg_attr(all(clippy,not(test)),deprecated="workingcodeusestheopentypes")]"#;
+/// The attribute that deprecates a module, without whitespace and up to its note.
+const DEPRECATED: &str = "#[cfg_attr(all(clippy,not(test)),deprecated=";
