@@ -86,6 +86,7 @@ export type EventKind =
   | "read-confirmed"
   | "read-declined"
   | "read-held"
+  | "reads-flushed"
   | "recording-begins"
   | "recording-ends"
   | "recording-missing"
