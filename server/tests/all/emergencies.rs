@@ -222,7 +222,7 @@ fn a_server_of_another_backup_names_that_cause() -> Result<()> {
     advises(
         &cluster,
         1,
-        &["restored from different backups", "keys: 4,", "keys: 2,"],
+        &["keys: 4,", "keys: 2,", "restored from different backups"],
     )
 }
 

@@ -35,7 +35,7 @@ fn a_server_refuses_a_cluster_that_began_anew_and_keeps_its_data() -> Result<()>
     }
     write(&cluster, 2, "new", 30)?;
     cluster.start(1)?;
-    cluster.wait_for_log(1, "was bootstrapped separately, so the two servers")?;
+    cluster.wait_for_log(1, "was bootstrapped separately")?;
     ensure!(!cluster.process(1)?.wait()?.success());
 
     // What its message says.
