@@ -86,10 +86,16 @@ fn of_raft(moment: &Moment, server: NodeId, raft: &Event, event: &SimEvent) -> O
             jump: ClockJump::Forward { .. },
         }
         | Event::TimersContinued { .. } => Some(Note::of_event(event).ranked(Rank::Minor)),
-        _ => elections::election(moment, server, raft, event)
-            .or_else(|| elections::role(moment, server, raft))
-            .or_else(|| logs::repair(moment, server, raft))
-            .or_else(|| by_weight(moment, event)),
+        _ => {
+            let change = elections::election(moment, server, raft, event)
+                .or_else(|| elections::role(moment, server, raft))
+                .or_else(|| logs::repair(moment, server, raft));
+            match change {
+                // A server that stops in the same step, as on a full disk, doesn't keep the change.
+                Some(note) => moment.replica(server).and(Some(note)),
+                None => by_weight(moment, event),
+            }
+        }
     }
 }
 

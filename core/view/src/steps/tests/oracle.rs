@@ -16,7 +16,7 @@ use flotilla_raft::{AppendRefusal, CampaignReason, FollowReason, Role};
 use flotilla_replica::internal::Event;
 use flotilla_replica::{Outcome, RequestBody};
 use flotilla_sim::internal::{Cause, DiskPart, Observer, Scenario, SimEventKind};
-use flotilla_sim::{Address, ClientEvent, MessageKind, Payload, Traffic, World};
+use flotilla_sim::{Address, ClientEvent, MessageKind, Payload, Place, Traffic, World};
 use flotilla_storage::cases::Outcome as DiskOutcome;
 use flotilla_types::{Duration, Index, Instant, NodeId, Position};
 use scene::{Past, Scene, contents, value};
@@ -61,6 +61,10 @@ pub(super) fn errors(scenario: Arc<Scenario>, claims: &[Claim], span: [Instant; 
         }
         let is_told = |wanted: fn(&Fact) -> bool| due.iter().any(|claim| wanted(&claim.fact));
         for event in &step.events {
+            // A server that stops in this step keeps none of its changes.
+            if matches!(event.place, Place::Node(id) if world.node(id).replica().is_none()) {
+                continue;
+            }
             let SimEventKind::Replica(Event::Raft(event)) = &event.kind else {
                 continue;
             };
@@ -263,10 +267,9 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             let former = scene.former(*server)?;
             let has_cause = match *why {
                 StepDownCause::HigherTerm { from, term } => {
-                    // A leader that is shutting down exits in the step in which it steps down.
                     scene.sender()? == Address::Node(from)
                         && scene.handled_term()? == term
-                        && scene.raft(*server).is_none_or(|raft| raft.term() == term)
+                        && scene.raft(*server)?.term() == term
                 }
                 StepDownCause::NoMajority { waited } => scene.raft_events(*server).any(|event| {
                     matches!(event, RaftEvent::BecameFollower {

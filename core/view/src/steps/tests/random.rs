@@ -175,3 +175,27 @@ fn each_server_counts_a_majority_by_the_members_in_its_own_log() {
     let is_claimed = |fact| visitor.claims.iter().any(|claim| claim.fact == fact);
     assert!(is_claimed(Fact::HasNoLeader) && !is_claimed(Fact::NoneReachesMajority));
 }
+
+#[test]
+fn a_server_that_cannot_store_its_term_starts_no_election() {
+    let text = format!(
+        "{HEADER}\nname = 'x'\nseed = 1121\nend = '4s'\nnodes = 5\nclients.count = 2
+        raft.trailing_entries = 0\ncache.capacity_bytes = 1048576\nactions = [
+        {{ at = '500ms', do = 'write', client = 1, keys = 2, prefix = 'k' }},
+        {{ at = '890ms', do = 'send', client = 2, lines = ['BLPOP jobs 0'] }},
+        {{ at = '926709us', do = 'isolate', node = 3 }},
+        {{ at = '1099366us', do = 'crash', node = 4 }}]"
+    );
+    let mut visitor = Visitor::at(&text, 0);
+
+    visitor
+        .go_to(Instant(1_102_367))
+        .act("'resize_disk', node = 1, bytes = 497")
+        .finish();
+
+    let mut facts = visitor.claims.iter().map(|claim| &claim.fact);
+    assert!(visitor.world().nodes()[0].replica().is_none());
+    assert!(
+        !facts.any(|fact| matches!(fact, Fact::StartsElection { server, .. } if server.0 == 1))
+    );
+}
