@@ -152,6 +152,8 @@ impl Past {
                 (SimEventKind::Delivered { message, .. }, _) => {
                     self.arrivals.insert(step.number, *message);
                 }
+                // A retry runs anew in a new cluster, which has none of the old one's data.
+                (SimEventKind::ClusterRecreated { .. }, _) => self.executed.clear(),
                 (SimEventKind::Replica(Event::Applied { index, taken, .. }), Place::Node(id)) => {
                     let raft = world.node(id).replica().map(Replica::raft);
                     if let Some(raft) = raft.filter(|raft| raft.commit() >= *index)
