@@ -56,9 +56,13 @@ const act = (page: Page, id: string | undefined, draw: number): Promise<string> 
   page.evaluate(
     ([name, number, selector]) => {
       if (name !== undefined) {
+        // Present inside the window, because the browser refuses to resize one in full screen.
+        const root = document.documentElement;
+        root.requestFullscreen = () => Promise.resolve();
         // The command itself would take a seed from the system.
         if (name === 'reseed') void flotilla.reseed(number);
         else flotillaCommands.get(name)?.();
+        Reflect.deleteProperty(root, 'requestFullscreen');
         return name;
       }
       const all = document.querySelectorAll(selector);
@@ -142,12 +146,6 @@ const defectsOf = (page: Page): Promise<string[]> =>
     return [hasEmptyPanel() ? 'an empty panel' : 'no end of work'];
   });
 
-/** Resizes the window, which the browser refuses while the page is presented in full screen. */
-async function resize(page: Page, width: number, height: number): Promise<void> {
-  await page.evaluate(() => document.fullscreenElement && document.exitFullscreen());
-  await page.setViewportSize({ width, height });
-}
-
 /** What leaves the run for a moment, or changes the page around it. */
 const DETOURS: Record<string, (page: Page) => Promise<unknown>> = {
   reload: (page) => comesBack(page, () => page.reload()),
@@ -180,8 +178,8 @@ const DETOURS: Record<string, (page: Page) => Promise<unknown>> = {
       await settled(page);
       await page.goBack();
     }),
-  phone: (page) => resize(page, 390, 780),
-  desktop: (page) => resize(page, 1280, 800),
+  phone: (page) => page.setViewportSize({ width: 390, height: 780 }),
+  desktop: (page) => page.setViewportSize({ width: 1280, height: 800 }),
 };
 /** One action in so many is a detour, and another one is typing. */
 const DETOUR_EVERY = 16;
