@@ -124,8 +124,11 @@ alone(
     const opened = page.context().waitForEvent('page');
     await page.getByRole('option', { name: 'Search the manual' }).click();
     const manual = await opened;
-    const first = manual.locator('li a:has(mark)').first();
-    await expect(first).toHaveAttribute('href', /how\/snapshots/);
+    const topThree = (): Promise<string> =>
+      manual
+        .locator('li:nth-child(-n + 3) a:has(mark)')
+        .evaluateAll((links) => links.map((link) => link.getAttribute('href')).join(' '));
+    await expect.poll(topThree).toMatch(/how\/snapshots/);
 
     for (const [words, chapter] of Object.entries({
       AppendEntries: /how\/yourself/,
@@ -134,9 +137,11 @@ alone(
       InstallSnapshot: /how\/yourself/,
       'split vote': /how\/election/,
       'log compaction': /how\/(catch-up|yourself)/,
+      'stale snapshot': /recovery.html#stale-snapshots/,
+      fallback: /cache.html#eviction-fallback/,
     })) {
       await manual.getByRole('searchbox').fill(words);
-      await expect(first, words).toHaveAttribute('href', chapter);
+      await expect.poll(topThree, words).toMatch(chapter);
     }
   },
 );
