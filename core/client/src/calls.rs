@@ -66,7 +66,7 @@ pub struct Answered<W> {
     pub answers: Answers,
     /// The entry of the writes, or the last one that the reads saw. 0 if there is none.
     pub index: Index,
-    /// The writes were never sent, because the cluster is overloaded.
+    /// The writes were not applied, because the cluster is overloaded.
     pub(crate) is_overloaded: bool,
 }
 

@@ -399,7 +399,12 @@ impl Client {
                 Purpose::Write { .. },
                 Answer::Refused(Refusal::WindowExceeded { .. } | Refusal::AnswersTooLarge { .. }),
             ) => {
-                if !sent.pausing {
+                if self.is_too_late_to_retry(now, sent) {
+                    let not_applied = CallError::DeadlineExceeded {
+                        may_have_been_applied: false,
+                    };
+                    self.finish(now, request, Err(not_applied), out);
+                } else if !sent.pausing {
                     let why = RetryReason::Unacknowledged;
                     self.pause(now, request, from, why, out);
                 }

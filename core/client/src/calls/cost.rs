@@ -9,7 +9,7 @@ use crate::ConnectionId;
 use bytes::Bytes;
 use flotilla_cache::{Answer, Operation};
 use flotilla_redis::{Family, Flag, find};
-use flotilla_types::internal::StableHash;
+use flotilla_types::internal::{FormerBehavior, Release, StableHash};
 use flotilla_types::{Duration, Instant};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,9 +22,14 @@ const COSTLY_FOR: Duration = Duration::secs(60);
 /// The most costs that a server remembers, in about 2 MB. At this number, it forgets them all.
 const MAX_REMEMBERED: usize = 16 << 10;
 
-/// A hash of what decides an operation's cost: its commands, with their scripts or lists.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Kind(u64);
+/// What decides an operation's cost.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Kind {
+    /// A hash of its commands, with their scripts or lists.
+    hash: u64,
+    /// Whether the reply comes from a list, whose next element may go to any connection.
+    uses_list: bool,
+}
 
 impl Kind {
     /// Returns `None` for a plain write: a command with [`Flag::Plain`], or a `SET` without `GET`.
@@ -32,34 +37,43 @@ impl Kind {
         match operation {
             Operation::Batch(all) => {
                 let kinds = all.iter().filter_map(Kind::of);
-                kinds.reduce(|left, right| Kind(StableHash::of(left.0).number(right.0).finish()))
+                kinds.reduce(|left, right| Kind {
+                    hash: StableHash::of(left.hash).number(right.hash).finish(),
+                    uses_list: left.uses_list || right.uses_list,
+                })
             }
             Operation::Redis(command) => Kind::of_command(&command.words),
-            Operation::Read(_) | Operation::Series(_) => Some(Kind(0)),
+            Operation::Read(_) | Operation::Series(_) => Some(Kind::default()),
             // The cache's other typed operations each change one key or setting.
             _ => None,
         }
     }
 
     fn of_command(words: &[Bytes]) -> Option<Kind> {
-        let significant = match words {
+        let family = match words {
             [] => return None,
             [name, _key, _value, options @ ..] if name.eq_ignore_ascii_case(b"SET") => {
                 if !options.iter().any(|word| word.eq_ignore_ascii_case(b"GET")) {
                     return None;
                 }
-                1
+                None
             }
             _ => match find(words) {
                 Ok(row) if row.flags.contains(&Flag::Plain) => return None,
-                Ok(row) if matches!(row.family, Family::Scripting | Family::List) => 2,
-                _ => 1,
+                found => found.ok().map(|row| row.family),
             },
         };
 
+        let significant = match family {
+            Some(Family::Scripting | Family::List) => 2,
+            _ => 1,
+        };
         let words = words.iter().take(significant);
         let hash = words.fold(StableHash::default(), |hash, word| hash.bytes(word));
-        Some(Kind(hash.finish()))
+        Some(Kind {
+            hash: hash.finish(),
+            uses_list: family == Some(Family::List),
+        })
     }
 }
 
@@ -80,6 +94,7 @@ impl Flow {
 /// What replies have shown about the cost of each kind of operation.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Costs {
+    release: Release,
     kinds: BTreeMap<Kind, CheapFor>,
     /// How many connections were added since `kinds` was last emptied.
     added_connections: usize,
@@ -89,7 +104,8 @@ pub(super) struct Costs {
 #[derive(Clone, Debug)]
 enum CheapFor {
     Everyone,
-    /// The kind was costly recently, so each connection is judged by its own latest reply.
+    /// The kind was costly recently, so each connection is judged by its own latest reply. A
+    /// list stays costly for all, because a small element says nothing about the next one.
     Only {
         connections: BTreeSet<Option<ConnectionId>>,
         until: Instant,
@@ -97,6 +113,13 @@ enum CheapFor {
 }
 
 impl Costs {
+    pub(super) fn new(release: Release) -> Costs {
+        Costs {
+            release,
+            ..Costs::default()
+        }
+    }
+
     pub(super) fn lane(&self, flow: Flow) -> Lane {
         match self.kinds.get(&flow.kind) {
             None => Lane::Untried,
@@ -115,7 +138,7 @@ impl Costs {
     /// Learns from the answers to a series. `flows` has an element for each of its operations.
     pub(super) fn learn(&mut self, now: Instant, flows: &[Option<Flow>], answers: &[Answer]) {
         if self.kinds.len() + self.added_connections >= MAX_REMEMBERED {
-            *self = Costs::default();
+            *self = Costs::new(self.release);
         }
 
         for (position, (flow, answer)) in flows.iter().zip(answers).enumerate() {
@@ -138,7 +161,9 @@ impl Costs {
     fn note_cheap(&mut self, now: Instant, flow: Flow) {
         match self.kinds.entry(flow.kind).or_insert(CheapFor::Everyone) {
             CheapFor::Only { connections, until } if now < *until => {
-                self.added_connections += usize::from(connections.insert(flow.connection));
+                if !flow.kind.uses_list || self.release.has(FormerBehavior::OnlyLeaderReplies) {
+                    self.added_connections += usize::from(connections.insert(flow.connection));
+                }
             }
             cheap_for => *cheap_for = CheapFor::Everyone,
         }
@@ -208,6 +233,29 @@ mod tests {
 
             assert_eq!(costs.lane(flow("EVAL one 1 b", 2)), lane);
             assert_eq!(costs.lane(flow("EVAL other 1 a", 1)), Lane::Untried);
+        }
+    }
+
+    #[test]
+    fn one_large_job_makes_its_list_costly_for_all_connections() {
+        let large = "x".repeat(2_000);
+        for (release, lane) in [
+            (Release::NEWEST, Lane::Costly),
+            (Release::V0_7, Lane::Cheap),
+        ] {
+            let mut costs = Costs::new(release);
+            let [first, second] = [1, 2].map(|connection| flow("LPOP jobs", connection));
+            learn(&mut costs, Instant::ZERO, first, &[&large, "+OK"]);
+            learn(&mut costs, Instant::ZERO, second, &["x", "+OK"]);
+            assert_eq!(costs.lane(second), lane);
+
+            learn(
+                &mut costs,
+                Instant::ZERO + COSTLY_FOR,
+                second,
+                &["x", "+OK"],
+            );
+            assert_eq!(costs.lane(first), Lane::Cheap);
         }
     }
 

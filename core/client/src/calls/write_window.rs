@@ -107,7 +107,7 @@ impl WriteWindow {
             max_slow_requests: config.window as usize * 3 / 4,
             bytes: FIRST_BYTES,
             paces: Lane::ALL.map(|lane| Pace::new(lane, config.deadline)),
-            costs: Costs::default(),
+            costs: Costs::new(release),
             shortest_delay: Duration::ZERO,
             awaits_first_answer: true,
             answered_at: None,

@@ -174,28 +174,31 @@ impl<W> Calls<W> {
         })
     }
 
+    /// Fails `count` writes that have run out of time without being applied. They count as shed if
+    /// load, and not a fault, has delayed them.
+    fn refuse(&mut self, now: Instant, waiter: W, count: usize) {
+        let window = self.window.as_ref();
+        let is_overloaded = window.is_some_and(|window| window.is_load_to_blame(now));
+        if is_overloaded {
+            self.shed_writes += count as u64;
+        }
+        self.answers.push(Answered {
+            waiter,
+            answers: Err(NOT_SENT),
+            index: Index::ZERO,
+            is_overloaded,
+        });
+    }
+
     pub(super) fn refuse_late_writes(&mut self, now: Instant) {
         self.change_lanes();
-        let is_overloaded = self
-            .window
-            .as_ref()
-            .is_some_and(|window| window.is_load_to_blame(now));
-
         for lane in Lane::ALL {
             let longest = self.longest_wait(lane);
             let queue = &mut self.writes[lane as usize];
             let is_late = |question: &&Question<Operation, W>| question.since + longest <= now;
             let late = queue.iter().take_while(is_late).count();
-            for question in queue.drain(..late) {
-                if is_overloaded {
-                    self.shed_writes += question.parts.len() as u64;
-                }
-                self.answers.push(Answered {
-                    waiter: question.waiter,
-                    answers: Err(NOT_SENT),
-                    index: Index::ZERO,
-                    is_overloaded,
-                });
+            for question in Vec::from_iter(queue.drain(..late)) {
+                self.refuse(now, question.waiter, question.parts.len());
             }
         }
 
@@ -296,6 +299,13 @@ impl<W> Calls<W> {
         result: CallResult,
     ) {
         let Writers { waiters, is_series } = writers;
+        if result == Err(NOT_SENT) && !self.only_leader_replies {
+            for (count, waiter) in waiters {
+                self.refuse(now, waiter, count);
+            }
+            return;
+        }
+
         let sent = waiters.iter().map(|(count, _)| count).sum::<usize>();
         let is_applied = result.is_ok();
         if result.as_ref().is_err_and(CallError::is_uncertain) {

@@ -73,6 +73,17 @@ impl Client {
         }
     }
 
+    /// Tells whether a write that a full session has turned away should fail now, while it is
+    /// certain that it had no effect. Another copy would probably need as long as the earlier ones,
+    /// and if its answer came after the deadline, a popped element would be lost.
+    pub(super) fn is_too_late_to_retry(&self, now: Instant, sent: &InFlight) -> bool {
+        let round_trip = Duration(now.since(sent.first_sent).0 / sent.attempts);
+        let answered_by = now + self.config.backoff_max + round_trip.times(2);
+        self.is_connected_without(FormerBehavior::OnlyLeaderReplies)
+            && !sent.may_be_applied()
+            && answered_by > sent.since + self.config.deadline
+    }
+
     pub(super) fn note_given_up(&mut self, request: u64, sent: &InFlight) {
         let is_on_its_way = self.is_on_its_way(sent);
         if let Some(connected) = &mut self.connected

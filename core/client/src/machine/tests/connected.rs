@@ -62,6 +62,28 @@ fn a_write_has_failed_for_certain_only_if_each_copy_was_turned_away() {
 }
 
 #[test]
+fn a_write_that_a_full_session_turns_away_is_retried_only_with_time_to_spare() {
+    let full = Answer::Refused(Refusal::AnswersTooLarge { bytes: 9, limit: 5 });
+    let not_applied = Err(CallError::DeadlineExceeded {
+        may_have_been_applied: false,
+    });
+    for (delay, has_other_copy, results) in [
+        (500, false, vec![]),
+        (2_000, false, vec![(2, not_applied)]),
+        (2_000, true, vec![]),
+    ] {
+        let mut bench = connected();
+        let sent = bench.put("a");
+        if has_other_copy {
+            reconnect(&mut bench);
+        }
+        bench.now = bench.now + Duration::millis(delay);
+        bench.applied(&sent[0], full.clone());
+        assert_eq!(bench.results(), results, "{delay} ms");
+    }
+}
+
+#[test]
 fn a_write_goes_on_in_a_new_session_unless_a_copy_may_be_applied() {
     let expired = Answer::Refused(Refusal::SessionExpired { session: S1 });
     let mut bench = connected();
