@@ -1,12 +1,23 @@
 //! Carries out actions: the faults, requests and operator commands that a scenario lists or a user
 //! triggers on the playground. An action that is impossible at its time is refused with an event.
+//!
+//! [`act`] dispatches each action. Submodules implement those on machines, members and election
+//! timers.
+
+mod add_server;
+pub(crate) mod election_timers;
+mod foreign_snapshot;
+pub(crate) mod machine_faults;
+pub(crate) mod machine_setup;
+mod membership;
+mod remap_nodes;
 
 use super::client::Client;
 use super::network::MessageId;
 use super::node::{Node, Status};
 use super::scenario::{Action, Keep, Operation, Workload, sent_value};
-use super::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
 use super::world::World;
+use super::world::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
 use flotilla_cache::Configure;
 use flotilla_raft::MembershipChange;
 use flotilla_replica::internal::Input;

@@ -3,9 +3,9 @@
 //! Sessions, retries and redirects are those of [`flotilla_client::Client`], which real programs
 //! use too. Start with [`Client::on_deadline`] and [`Client::on_response`].
 
+pub(crate) mod display;
 mod protocol;
 mod result;
-pub(crate) mod shown;
 mod workload;
 
 use super::scenario::{Operation, Workload};
@@ -426,7 +426,7 @@ impl Client {
                 flotilla_client::Event::Answered { call, result } => {
                     self.on_answer(now, call, result, out)
                 }
-                other => out.events.extend(shown::event(other)),
+                other => out.events.extend(display::event(other)),
             }
         }
     }

@@ -5,26 +5,26 @@
 //! its links and its pauses, and end with its process. Their requests to the cluster have the
 //! client's name.
 //!
-//! Start with `served.rs` (one client and its server). `applications.rs` decides what to send,
-//! `scripts.rs` stands in for Lua, and `host.rs` for the rest of a real server.
+//! Start with `client_connections.rs` (one client and its server). `applications.rs` decides what
+//! to send, `scripts.rs` stands in for Lua, and `host.rs` for the rest of a real server.
 
 mod applications;
 mod broken;
+mod client_connections;
 mod host;
 mod scripts;
-mod served;
 
 pub(crate) use applications::WAITERS;
 pub(crate) use broken::BrokenConnections;
+pub(crate) use client_connections::Served;
 pub use scripts::CallList;
-pub(crate) use served::Served;
 
 use crate::client::{Behavior, ClientOutput};
 use crate::network::{Address, MessageId, Payload};
 use crate::node::Status;
 use crate::scenario::Action;
-use crate::step::ActionRefusal;
 use crate::world::World;
+use crate::world::step::ActionRefusal;
 use bytes::Bytes;
 use flotilla_cache::Notice;
 use flotilla_client::ConnectionState;

@@ -1,20 +1,22 @@
 //! A simulated disk: what was written, and what would survive a crash.
 //!
-//! `disk/file.rs` has one file, `disk/crash.rs` decides what a crash leaves, and `disk/damage.rs`
-//! changes files without their server.
+//! `file.rs` has one file, `crash.rs` decides what a crash leaves, and `corruption.rs` changes
+//! files without their server. `timing.rs` decides how long writes take.
 
+pub(crate) mod capacity;
+mod corruption;
 mod crash;
-mod damage;
 mod file;
+pub(crate) mod timing;
 
+pub use corruption::{DamageError, DiskImage};
 pub use crash::{
     CrashReport, FileSurvival, LostData, NameChange, Survivors, Unsynced, UnsyncedAppend,
 };
-pub use damage::{DamageError, DiskImage};
 pub use file::PieceState;
 
-use super::capacity::Capacity;
 use bytes::Bytes;
+use capacity::Capacity;
 use file::File;
 use flotilla_storage::{Disk, DiskError, DiskOp, FileInfo, Record, segment_sequence};
 use flotilla_types::{List, SmallMap};

@@ -1,5 +1,7 @@
 //! Compares what a scenario expects with what happened.
 
+pub(crate) mod derive_expectations;
+
 use super::client::{Answers, Client};
 use super::node::Node;
 use super::scenario::Expect;

@@ -7,7 +7,9 @@
 
 mod bandwidth;
 mod delivery;
+pub(crate) mod latency;
 mod limits;
+pub(crate) mod message_kind;
 mod queues;
 mod stalls;
 mod usage;
@@ -17,13 +19,13 @@ pub use limits::{LinkLimits, Route, Sites};
 pub use stalls::STALL_LASTS;
 pub use usage::LinkUsage;
 
-use super::latency::Latency;
 use flotilla_replica::internal::{SLOW_MESSAGE, encoded_size, has_room_behind};
 use flotilla_replica::{ClientId, Envelope, ModelRequest, ModelResponse, Request, Response};
 use flotilla_types::internal::StableHash;
 use flotilla_types::{
     ConfigError, Duration, Instant, NodeId, NumberMap, Rng, Settings, SmallMap, SmallSet, settings,
 };
+use latency::Latency;
 use limits::Limits;
 use queues::{Queues, Traffic, Unsent};
 use serde::{Deserialize, Serialize};

@@ -1,21 +1,32 @@
 //! A simulated machine: its disk and clock last for the whole run, its replica only while it runs.
+//!
+//! `start.rs` boots the replica, and `host.rs` drives it. `input_queue.rs` and `throttle.rs` make
+//! its process pause or slow down.
 
-use super::alerts::{Alerts, RaisedAlert};
-use super::clock::Clock;
-use super::device::Device;
+pub(crate) mod alerts;
+pub(crate) mod clock;
+mod host;
+pub(crate) mod input_queue;
+pub(crate) mod persisted_state;
+pub(crate) mod start;
+pub(crate) mod throttle;
+
+use super::actions::machine_setup::Setup;
 use super::disk::CrashReport;
-use super::input_queue::InputQueue;
-use super::operators::Setup;
+use super::disk::timing::Device;
 use super::scenario::{Keep, Scenario};
-use super::start::LastStart;
-use super::throttle::Throttle;
+use alerts::{Alerts, RaisedAlert};
+use clock::Clock;
 use flotilla_raft::CommittedConflict;
 use flotilla_replica::internal::Inputs;
 use flotilla_replica::{Replica, StartError, StopError};
 use flotilla_storage::{DiskError, Finding};
 use flotilla_types::internal::StableHash;
 use flotilla_types::{Incarnation, Index, Instant, NodeId, Rng};
+use input_queue::InputQueue;
+use start::LastStart;
 use std::sync::Arc;
+use throttle::Throttle;
 
 /// A simulated machine and its server. Cloning is cheap: the replica is shared until it changes.
 #[derive(Clone, Debug)]

@@ -7,14 +7,15 @@
 //! the latest one (`checkpoints.rs`). Reaching a distant moment may then need a long replay, which
 //! [`Timeline::go_towards`] splits into parts.
 
+pub(crate) mod branch;
 mod checkpoints;
 mod times;
 
-use super::branch::{Branch, branch_point};
-use super::recorded::Recording;
+use super::replay::Recording;
 use super::scenario::{Action, Scenario, TimedAction, bounds, check_totals};
-use super::step::{SimEventKind, Step};
 use super::world::World;
+use super::world::step::{SimEventKind, Step};
+use branch::{Branch, branch_point};
 pub use checkpoints::Checkpoints;
 use flotilla_types::{ConfigError, Instant};
 use std::sync::Arc;

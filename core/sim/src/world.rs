@@ -3,7 +3,7 @@
 //! This is a discrete-event simulation: [`World::take_step`] handles the earliest event that is
 //! due. Nothing happens between steps, so skipping simulated time costs nothing. All randomness
 //! comes from the scenario's seed. Each link, disk, client and server has a random stream of its
-//! own.
+//! own. `step.rs` declares the events that a step reports.
 //!
 //! The order of events that are due together is part of the format of scenarios:
 //! 1. Simulated time grows by at least a microsecond with each step, so a time names a step.
@@ -13,24 +13,29 @@
 //!    order of their scheduling, then servers' timers by id, then clients' timers by id, then those
 //!    of their connections.
 
+pub(crate) mod active_faults;
+mod cardinality;
+pub(crate) mod hit_history;
+pub(crate) mod step;
+
+use super::actions::election_timers::Timers;
+use super::actions::machine_faults::SavedDisk;
 use super::client::{Behavior, Client, ClientOutput};
 use super::connections::{ConnectionEvent, Served};
-use super::distinct::DistinctCounter;
-use super::faults::SavedDisk;
-use super::hit_history::{HitCount, HitHistory};
+use super::model_service::{ModelService, ServiceMode};
 use super::network::{Address, MessageId, Network, Payload};
 use super::node::{Node, Status};
-use super::recorded::Playback;
+use super::replay::Playback;
 use super::scenario::{Scenario, TimedAction};
-use super::service::{ModelService, ServiceMode};
-use super::step::{Cause, Place, SimEvent, SimEventKind, Step};
-use super::timers::Timers;
+use cardinality::DistinctCounter;
 use flotilla_cache::Execution;
 use flotilla_replica::{ClientId, DiskQueue, Replica};
 use flotilla_types::internal::{Convertible, FormerBehavior, StableHash};
 use flotilla_types::{ClusterId, Fingerprint, Instant, NodeId, Rng, SmallMap};
+use hit_history::{HitCount, HitHistory};
 use std::hash::Hasher;
 use std::sync::Arc;
+use step::{Cause, Place, SimEvent, SimEventKind, Step};
 
 /// The whole simulated world at one moment. Cloning is cheap, and a clone continues exactly as the
 /// original does.

@@ -6,14 +6,19 @@
 //! that from the traffic alone.
 
 mod bulk;
-mod dialogues;
+mod cache_aside;
+mod consumer_groups;
 mod discovery;
-mod groups;
 mod jobs;
 mod lists;
+mod load;
+mod locks;
 mod long_strings;
 mod notifications;
-mod others;
+mod pubsub;
+mod random_commands;
+mod scans;
+mod scripted_replies;
 mod transfers;
 mod wakeups;
 
@@ -321,24 +326,24 @@ impl Program {
             Application::Lists => lists::turn(draw),
             Application::Transfers => transfers::turn(draw, memory, replies),
             Application::Jobs => jobs::turn(draw),
-            Application::Groups => groups::turn(draw, replies),
+            Application::Groups => consumer_groups::turn(draw, replies),
             Application::Workers => jobs::one_after_the_other(draw),
-            Application::Messages => others::messages(draw, &memory),
+            Application::Messages => pubsub::turn(draw, &memory),
             Application::Notifications => notifications::turn(draw, &memory, replies),
             Application::Discovery => discovery::turn(draw, &memory, self.uses_sentinel_port),
-            Application::Locks => others::locks(draw, memory, replies),
-            Application::Scans => others::scans(draw, &memory, replies),
-            Application::Load => others::load(draw),
-            Application::Commands => others::commands(draw),
-            Application::CacheAside => others::cache_aside(draw, memory, replies),
+            Application::Locks => locks::turn(draw, memory, replies),
+            Application::Scans => scans::turn(draw, &memory, replies),
+            Application::Load => load::turn(draw),
+            Application::Commands => random_commands::turn(draw),
+            Application::CacheAside => cache_aside::turn(draw, memory, replies),
             Application::Bulk => bulk::turn(draw, bulk::large_request),
             Application::LargeReplies => bulk::take_job(draw),
             Application::CostlyScripts => bulk::turn(draw, bulk::costly_script),
             Application::Wakeups => wakeups::turn(draw, replies)?,
             Application::Dialogues if self.has_long_strings => {
-                dialogues::turn(draw, memory, dialogues::fixed_or_long)
+                scripted_replies::turn(draw, memory, scripted_replies::fixed_or_long)
             }
-            Application::Dialogues => dialogues::turn(draw, memory, dialogues::fixed),
+            Application::Dialogues => scripted_replies::turn(draw, memory, scripted_replies::fixed),
         })
     }
 
@@ -354,7 +359,7 @@ impl Program {
                 bulk::audit()
             }
             Application::Jobs => jobs::audit(),
-            Application::Groups => groups::audit(),
+            Application::Groups => consumer_groups::audit(),
             _ => Vec::new(),
         }
     }

@@ -1,8 +1,8 @@
 //! Draws the cluster, its settings, its workload and the kinds of faults from a seed.
 
 use super::mode::{FaultKind, RunMode};
-use super::{commands, pick, requests, shipped};
-use crate::latency::Latency;
+use super::{commands, pick, production, requests};
+use crate::network::latency::Latency;
 use crate::scenario::{Action, Distribution, Expect, ReadPath, Scenario, TimedAction, Workload};
 use flotilla_cache::PolicyKind;
 use flotilla_cache::internal::EvictionPolicy;
@@ -49,8 +49,8 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Dra
     if mode.is_shipped() {
         scenario.expect.leader = true;
         scenario.expect.equal = true;
-        shipped::settings(mode, level, &kinds, &mut scenario, rng);
-        scenario.actions = shipped::applications(mode, &kinds, &scenario, rng);
+        production::settings(mode, level, &kinds, &mut scenario, rng);
+        scenario.actions = production::applications(mode, &kinds, &scenario, rng);
         return Drawn {
             victims: victims(mode, &kinds, voters, rng),
             scenario,

@@ -6,10 +6,10 @@
 //! file its episodes.
 
 mod cluster;
-mod half_broken;
+mod gray_failure;
 mod links;
+mod membership;
 mod minority;
-mod orders;
 mod overload;
 mod safeguards;
 mod throttling;
@@ -157,10 +157,10 @@ impl Episodes {
             Theme::LargeWrites => links::write_large_values(&mut episode),
             Theme::Election => throttling::crash_leader(&mut episode),
             Theme::Leases => throttling::threaten_lease(&mut episode),
-            Theme::Orders => orders::order(&mut episode),
+            Theme::Orders => membership::order(&mut episode),
             Theme::Safeguards => safeguards::exercise_all(&mut episode),
             Theme::Overload => overload::overload(&mut episode),
-            Theme::HalfBroken => half_broken::inject_faults(&mut episode),
+            Theme::HalfBroken => gray_failure::inject_faults(&mut episode),
         }
 
         let repeats = matches!(self.theme, Theme::Wipes | Theme::Leases | Theme::Orders);

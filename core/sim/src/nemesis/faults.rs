@@ -2,11 +2,11 @@
 
 use super::mode::FaultKind;
 use super::operators;
-use super::{in_flight, opportunity, pick, random_subset, requests, restarts, sometimes};
+use super::{in_flight, pick, random_subset, requests, restarts, sometimes, targeted_faults};
 use crate::client::Client;
+use crate::model_service::ServiceMode;
 use crate::node::Node;
 use crate::scenario::{Action, Keep};
-use crate::service::ServiceMode;
 use crate::world::World;
 use flotilla_cache::PolicyKind;
 use flotilla_storage::is_snapshot_file;
@@ -44,12 +44,12 @@ pub(super) fn draw(
             with_undo(Action::Crash { node, keep }, Action::Restart { node })
         }
         FaultKind::CrashVoter => {
-            let node = opportunity::voter(world, rng)?;
+            let node = targeted_faults::voter(world, rng)?;
             let keep = keep(rng);
             with_undo(Action::Crash { node, keep }, Action::Restart { node })
         }
         FaultKind::CrashNewLeader => {
-            let node = opportunity::new_leader(world)?;
+            let node = targeted_faults::new_leader(world)?;
             let keep = keep(rng);
             with_undo(Action::Crash { node, keep }, Action::Restart { node })
         }
@@ -62,7 +62,9 @@ pub(super) fn draw(
             with_undo(Action::ShutDown { node }, Action::Restart { node })
         }
         FaultKind::Partition => partition(servers, rng),
-        FaultKind::PartitionChange if opportunity::is_changing(world) => partition(servers, rng),
+        FaultKind::PartitionChange if targeted_faults::is_changing(world) => {
+            partition(servers, rng)
+        }
         FaultKind::PartitionChange => None,
         FaultKind::OneWay => {
             // Half of the cuts begin at the leader, because a follower that can't hear it starts an
@@ -99,7 +101,7 @@ pub(super) fn draw(
             })
         }
         FaultKind::IsolateOldLeader => {
-            let node = opportunity::outgoing_leader(world)?;
+            let node = targeted_faults::outgoing_leader(world)?;
             // Its messages arrive, but it receives nothing.
             let others = servers.into_iter().filter(|other| *other != node);
             let cuts = others.map(|from| Action::Cut { from, to: node });
@@ -109,13 +111,13 @@ pub(super) fn draw(
             })
         }
         FaultKind::AlternateLeaders => {
-            isolate_instead(opportunity::unreplicated_leader(world), &servers)
+            isolate_instead(targeted_faults::unreplicated_leader(world), &servers)
         }
         FaultKind::IsolateFigure8Leader => {
-            isolate_instead(opportunity::figure_8_leader(world), &servers)
+            isolate_instead(targeted_faults::figure_8_leader(world), &servers)
         }
         FaultKind::RestartVoter => {
-            let (leader, node) = opportunity::sticky_voter(world, rng)?;
+            let (leader, node) = targeted_faults::sticky_voter(world, rng)?;
             let kill = Action::Kill { node };
             let restart = Action::Restart { node };
             let isolate = Action::Isolate { node: leader };
@@ -125,7 +127,7 @@ pub(super) fn draw(
             })
         }
         FaultKind::RestartReader => {
-            let (node, leader, message) = opportunity::answer_to_reader(world)?;
+            let (node, leader, message) = targeted_faults::answer_to_reader(world)?;
             let by = Duration::millis(rng.between(20, 300));
             let delay = Action::Delay { message, by };
             let kill = Action::Kill { node };
@@ -142,8 +144,8 @@ pub(super) fn draw(
         }
         FaultKind::LateAnswer | FaultKind::LateAnswerToOldLeader => {
             let (audible, leader, message) = match kind {
-                FaultKind::LateAnswer => opportunity::append_response(world)?,
-                _ => opportunity::answer_to_old_leader(world)?,
+                FaultKind::LateAnswer => targeted_faults::append_response(world)?,
+                _ => targeted_faults::answer_to_old_leader(world)?,
             };
             let by = Duration::millis(rng.between(10, 300));
             let mut actions = vec![Action::Delay { message, by }];
@@ -180,7 +182,7 @@ pub(super) fn draw(
             message: in_flight(rng, world)?.id,
         }),
         FaultKind::DropSnapshotResponse => without_undo(Action::Drop {
-            message: opportunity::snapshot_response(world)?,
+            message: targeted_faults::snapshot_response(world)?,
         }),
         FaultKind::Delay => without_undo(Action::Delay {
             message: in_flight(rng, world)?.id,
@@ -236,7 +238,7 @@ pub(super) fn draw(
             without_undo(noticed_jump(world, node, rng))
         }
         FaultKind::JumpDuringRead => {
-            let node = opportunity::lease_reader(world)?;
+            let node = targeted_faults::lease_reader(world)?;
             without_undo(noticed_jump(world, node, rng))
         }
         FaultKind::SmallJump => {
@@ -248,17 +250,17 @@ pub(super) fn draw(
             node: pick(rng, &running)?,
         }),
         FaultKind::NewerSnapshot => without_undo(Action::TakeSnapshot {
-            node: opportunity::snapshot_sender(world)?,
+            node: targeted_faults::snapshot_sender(world)?,
         }),
         FaultKind::SnapshotDuringChange => without_undo(Action::TakeSnapshot {
-            node: opportunity::changing_member(world, rng)?,
+            node: targeted_faults::changing_member(world, rng)?,
         }),
         FaultKind::Transfer => without_undo(Action::TransferLeadership {
             to: sometimes(pick(rng, &servers), 700_000, rng),
         }),
         FaultKind::Membership => without_undo(change_members(servers, rng)),
         FaultKind::IsolateDuringChange => {
-            let node = opportunity::changing_leader(world)?;
+            let node = targeted_faults::changing_leader(world)?;
             with_undo(Action::Isolate { node }, Action::Heal {})
         }
         FaultKind::Configure => {
@@ -315,7 +317,7 @@ pub(super) fn draw(
         | FaultKind::OldCopy => operators::draw(kind, world, rng),
         FaultKind::LateSnapshot => {
             // The original arrives late, and its copy on time.
-            let (_, message) = opportunity::last_piece(world)?;
+            let (_, message) = targeted_faults::last_piece(world)?;
             let by = Duration::millis(rng.between(100, 1_500));
             let actions = vec![Action::Duplicate { message }, Action::Delay { message, by }];
             Some(Fault {
@@ -324,7 +326,7 @@ pub(super) fn draw(
             })
         }
         FaultKind::SnapshotDuringTransfer => {
-            let (node, message) = opportunity::last_piece(world)?;
+            let (node, message) = targeted_faults::last_piece(world)?;
             let actions = vec![Action::TakeSnapshot { node }, Action::Deliver { message }];
             Some(Fault {
                 actions,

@@ -1,7 +1,7 @@
 //! Draws the extra requests of a random run. Unlike the workloads, they cover every operation, on a
 //! few keys.
 
-use super::{opportunity, pick};
+use super::{pick, targeted_faults};
 use crate::client::Client;
 use crate::node::Node;
 use crate::scenario::{Action, Operation, ReadPath};
@@ -95,7 +95,7 @@ fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
     // A chosen server may be a leader that was deposed and does not know it, or a follower.
     let node = match rng.below(10) {
         0..=4 => {
-            let leaders = opportunity::leaders(world).map(|(node, ..)| node);
+            let leaders = targeted_faults::leaders(world).map(|(node, ..)| node);
             pick(rng, &leaders.collect::<Vec<_>>())
         }
         5 | 6 => {

@@ -56,11 +56,11 @@ fn cut_off(kind: FaultKind, seed: u64) -> Vec<(NodeId, bool)> {
     let mut all = Vec::new();
     while run.world().now() < run.ends() {
         let known = run.world().current_scenario().actions.len();
-        let before = opportunity::figure_8_leader(run.world());
+        let before = targeted_faults::figure_8_leader(run.world());
         if run.take_step().is_none() {
             break;
         }
-        let after = opportunity::figure_8_leader(run.world());
+        let after = targeted_faults::figure_8_leader(run.world());
         for pair in run.world().current_scenario().actions[known..].windows(2) {
             if let [Action::Heal {}, Action::Isolate { node }] = [&pair[0].action, &pair[1].action]
             {

@@ -2,9 +2,9 @@
 
 use super::queues::Traffic;
 use super::{Address, InFlight, Limits, MessageId, Payload, Route, servers};
-use crate::input_queue::WaitingInput;
+use crate::node::input_queue::WaitingInput;
 use crate::scenario::LinkChange;
-use crate::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
+use crate::world::step::{ActionRefusal, DuplicationReason, LossReason, Place, SimEventKind};
 use crate::world::{Due, World};
 use flotilla_replica::internal::Input;
 use flotilla_types::{Duration, Instant, NodeId};

@@ -1,7 +1,7 @@
 //! The delay, bandwidth and loss of single links, and of the connections between sites.
 
 use super::Bandwidth;
-use crate::latency::Latency;
+use super::latency::Latency;
 use flotilla_types::{NodeId, SmallMap};
 use serde::Serialize;
 

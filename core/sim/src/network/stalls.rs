@@ -6,8 +6,8 @@
 
 use super::{Address, Network, Payload, servers};
 use crate::scenario::Action;
-use crate::step::{Place, SimEventKind};
 use crate::world::World;
+use crate::world::step::{Place, SimEventKind};
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, SmallSet};
 

@@ -2,7 +2,7 @@
 //! connections, so it carries one as a Redis command whose text is the action's TOML row.
 
 use crate::scenario::TimeSpan;
-use crate::scenario::described::table;
+use crate::scenario::schema::table;
 use crate::scenario::value::{self, Value};
 use crate::{
     Application, Keep, MessageId, Operation, ReadPath, ServiceMode, Verb, Workload,

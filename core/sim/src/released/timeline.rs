@@ -1,5 +1,5 @@
-//! Time travel with the steps and scenarios of release 0.3.0. `timeline.rs` and `branch.rs` explain
-//! each function.
+//! Time travel with the steps and scenarios of release 0.3.0. `timeline.rs` and
+//! `timeline/branch.rs` explain each function.
 
 use super::actions::{Action, TimedAction};
 use super::scenario::Scenario;
@@ -241,6 +241,6 @@ impl Branch {
 
     #[must_use]
     pub fn own_actions(&self, other: &Branch) -> Vec<&TimedAction> {
-        crate::branch::lacking(&self.scenario().actions, &other.scenario().actions)
+        crate::timeline::branch::lacking(&self.scenario().actions, &other.scenario().actions)
     }
 }

@@ -1,16 +1,16 @@
 //! The actions of a scenario.
 
+use super::aliases::plain_fields;
 use super::application::Application;
-use super::described::{
+use super::operation::Operation;
+use super::schema::{
     self, Field, FieldError, FieldKind, FieldValue, ReadError, Row, Verb, Written, described, table,
 };
-use super::operation::Operation;
-use super::spelling::plain_fields;
 use super::value::{Table, Value};
 use super::workload::Workload;
 use super::{Delays, TimeSpan};
+use crate::model_service::ServiceMode;
 use crate::network::{Bandwidth, MessageId};
-use crate::service::ServiceMode;
 use flotilla_cache::PolicyKind;
 use flotilla_client::ConnectionsConfig;
 use flotilla_replica::ClientId;
@@ -414,7 +414,7 @@ static VERBS: LazyLock<Vec<Verb>> = LazyLock::new(|| {
 
 impl Serialize for Action {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        described::serialize(&self.written(), serializer)
+        schema::serialize(&self.written(), serializer)
     }
 }
 

@@ -5,9 +5,9 @@
 
 use super::TimeSpan;
 use super::action::{Action, TimedAction};
-use super::described::{FieldError, Row, Written, described, shorten, table};
 use super::model::{Expect, Scenario, bounds};
 use super::parse::ScenarioError;
+use super::schema::{FieldError, Row, Written, described, shorten, table};
 use super::syntax::SyntaxError;
 use super::validate::{check_text, check_totals, servers_after};
 use super::value::{self, Table, Value};
@@ -441,7 +441,7 @@ impl Expect {
     /// Describes all fields of `[expect]`.
     #[must_use]
     pub fn described_fields() -> Vec<super::Field> {
-        let table = super::described::verbs(&["expect"], &[("", Expect::FIELDS)]);
+        let table = super::schema::verbs(&["expect"], &[("", Expect::FIELDS)]);
         table.into_iter().flat_map(|table| table.fields).collect()
     }
 

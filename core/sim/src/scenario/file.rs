@@ -6,9 +6,9 @@ use super::model::Scenario;
 use super::parse::ScenarioError;
 use super::story::Story;
 use super::syntax::SyntaxError;
-use super::{TimedAction, unused, value};
-use crate::step::{Cause, SimEventKind, Step};
+use super::{TimedAction, lints, value};
 use crate::world::World;
+use crate::world::step::{Cause, SimEventKind, Step};
 use core::fmt;
 use core::ops::Range;
 use flotilla_replica::internal::Event;
@@ -139,7 +139,7 @@ impl ScenarioFile {
         self.rows = rows
             .filter_map(|row| self.scenario.read_action(row.clone()).ok())
             .collect();
-        for found in unused::find(&self, fields) {
+        for found in lints::find(&self, fields) {
             let warning = self.warning(&found.path, found.message);
             if found.is_mistake && self.is_strict() {
                 let error = SyntaxError::at(text, warning.span.start, &warning.message);
@@ -250,7 +250,7 @@ impl ScenarioFile {
             .nth(copies)?;
         Some(self.warning(
             &format!("actions.{row}"),
-            format!("{} {what}", unused::name(timed)),
+            format!("{} {what}", lints::name(timed)),
         ))
     }
 }

@@ -1,11 +1,11 @@
 //! The table `[sites]`, and the fields of the actions that change links.
 
 use super::action::Action;
-use super::described::{FieldError, FieldKind, FieldValue, ReadError, Row, shorten};
 use super::model::{Scenario, bounds};
+use super::schema::{FieldError, FieldKind, FieldValue, ReadError, Row, shorten};
 use super::validate::check_text;
 use super::value::Value;
-use crate::latency::Latency;
+use crate::network::latency::Latency;
 use crate::network::{Bandwidth, LinkLimits, Route};
 use flotilla_types::internal::units;
 use flotilla_types::{ConfigError, Duration, NodeId, SettingValue, check_range};

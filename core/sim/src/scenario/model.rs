@@ -1,14 +1,14 @@
 //! A scenario after it was read and checked.
 
 use super::action::{Action, TimedAction};
-use super::described::described;
+use super::schema::described;
 use super::validate::check_text;
-use crate::capacity::Capacity;
 use crate::client::ClientConfig;
-use crate::latency::Latency;
+use crate::disk::capacity::Capacity;
 use crate::log_table::LogTable;
+use crate::model_service::ServiceConfig;
+use crate::network::latency::Latency;
 use crate::network::{NetworkConfig, Sites};
-use crate::service::ServiceConfig;
 use flotilla_replica::CacheOverrides;
 use flotilla_types::internal::Release;
 use flotilla_types::{

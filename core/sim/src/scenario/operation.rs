@@ -1,8 +1,8 @@
 //! The requests of clients, as a scenario writes them.
 
 use super::action::{Action, ReadPath};
-use super::described::{self, FieldKind, FieldValue, ReadError, Row, Written, described, table};
 use super::model::bounds;
+use super::schema::{self, FieldKind, FieldValue, ReadError, Row, Written, described, table};
 use super::validate::check_text;
 use super::value::Value;
 use super::{AsCommand, TimeSpan};
@@ -181,7 +181,7 @@ impl FieldValue for Operation {
 
 impl Serialize for Operation {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        described::serialize(&self.written(), serializer)
+        schema::serialize(&self.written(), serializer)
     }
 }
 

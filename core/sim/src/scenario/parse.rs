@@ -1,9 +1,9 @@
 //! Reads a scenario from text. Sizes are bounded before anything is built from them.
 
 use super::action::{Action, TimedAction};
-use super::described::{FieldError, FieldKind, Row, shorten};
+use super::aliases::{BEYOND_PAPER, given_twice, known_settings, misplaced_field, plain_settings};
 use super::model::{Expect, Scenario, bounds};
-use super::spelling::{BEYOND_PAPER, given_twice, known_settings, misplaced_field, plain_settings};
+use super::schema::{FieldError, FieldKind, Row, shorten};
 use super::syntax::SyntaxError;
 use super::validate::check_totals;
 use super::value::{self, Table, Value};

@@ -1,7 +1,7 @@
 //! The table `[rules]` of a scenario file: a user's expressions that replace rules of Raft.
 
-use super::described::{FieldError, Row};
 use super::model::Scenario;
+use super::schema::{FieldError, Row};
 use flotilla_types::{RuleKind, Rules};
 
 impl Scenario {

@@ -4,9 +4,9 @@
 
 use super::TimeSpan;
 use super::action::TimedAction;
-use super::described::{FieldError, Row, Written, described, shorten};
 use super::model::{Scenario, bounds};
 use super::parse::ScenarioError;
+use super::schema::{FieldError, Row, Written, described, shorten};
 use super::syntax::SyntaxError;
 use super::validate::{check_text, check_totals};
 use super::value::{self, Table, Value};

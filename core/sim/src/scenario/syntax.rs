@@ -1,6 +1,6 @@
 //! An error in a scenario file, with its line and column.
 
-use super::described::FieldError;
+use super::schema::FieldError;
 use core::fmt;
 use flotilla_types::internal::cause_of_syntax_error;
 use toml::de::DeTable;

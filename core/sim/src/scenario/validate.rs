@@ -3,8 +3,8 @@
 
 use super::action::{Action, Keep, TimedAction};
 use super::model::{Scenario, bounds};
-use crate::clock::Clock;
 use crate::network::{Bandwidth, MessageId};
+use crate::node::clock::Clock;
 use flotilla_redis::split_line;
 use flotilla_replica::ClientId;
 use flotilla_types::{ConfigError, Duration, Instant, NodeId, check_range};

@@ -2,8 +2,8 @@
 
 use super::TimeSpan;
 use super::action::ReadPath;
-use super::described::{Row, described};
 use super::model::bounds;
+use super::schema::{Row, described};
 use super::validate::check_text;
 use super::value::Value;
 use flotilla_replica::ClientId;

@@ -1,9 +1,9 @@
 //! Writes a scenario as text: only what differs from the defaults, one line per action.
 
 use super::action::TimedAction;
-use super::described::table;
+use super::aliases::BEYOND_PAPER;
 use super::model::Scenario;
-use super::spelling::BEYOND_PAPER;
+use super::schema::table;
 use flotilla_cache::internal::later_policy;
 use flotilla_types::internal::Release;
 

@@ -1,14 +1,14 @@
 //! One seed gives one run, and no scenario makes the world panic.
 
+mod add_server;
 mod bandwidth;
 mod catch_up;
 mod clocks;
 mod disks;
 mod faults;
-mod growth;
 mod hanging;
 mod links;
-mod orders;
+mod membership;
 mod pauses;
 mod reconciling;
 mod requests;

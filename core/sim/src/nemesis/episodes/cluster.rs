@@ -2,9 +2,9 @@
 //! timeouts of real ones, and its links have real speeds. Only the amounts of data are smaller.
 
 use super::links::Link;
-use super::{FAULTS_END, FIRST_EPISODE, Theme, half_broken};
-use crate::latency::Latency;
-use crate::nemesis::{IDLE_WITHIN, pick, shipped};
+use super::{FAULTS_END, FIRST_EPISODE, Theme, gray_failure};
+use crate::nemesis::{IDLE_WITHIN, pick, production};
+use crate::network::latency::Latency;
 use crate::network::{Bandwidth, LinkLimits, Route};
 use crate::scenario::{Action, Distribution, Gaps, ReadPath, Scenario, TimedAction, Workload};
 use flotilla_replica::ClientId;
@@ -28,11 +28,11 @@ pub(super) fn draw(theme: Theme, seed: u64, level: Level, slow: Link, rng: &mut 
     scenario.expect.leader = true;
     scenario.expect.equal = true;
 
-    shipped::as_real_servers(level, &mut scenario);
+    production::as_real_servers(level, &mut scenario);
     sizes(theme, &mut scenario, rng);
     delays(theme, &mut scenario, rng);
     let links = match theme {
-        Theme::HalfBroken => half_broken::draw_latency(&mut scenario, rng),
+        Theme::HalfBroken => gray_failure::draw_latency(&mut scenario, rng),
         _ => bandwidths(theme, &mut scenario, rng),
     };
 
@@ -65,7 +65,7 @@ pub(super) fn draw(theme: Theme, seed: u64, level: Level, slow: Link, rng: &mut 
     });
     scenario.actions = links.chain(workloads.into_iter().map(start)).collect();
     if theme == Theme::HalfBroken {
-        let writers = (1..=nodes).map(|node| half_broken::writers(NodeId(node), CLIENTS_BEGIN));
+        let writers = (1..=nodes).map(|node| gray_failure::writers(NodeId(node), CLIENTS_BEGIN));
         scenario.actions.extend(writers);
     }
     scenario

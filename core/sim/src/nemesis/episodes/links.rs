@@ -3,8 +3,8 @@
 
 use super::Episode;
 use super::cluster::{LARGE_WRITERS, writes_of};
-use crate::latency::Latency;
 use crate::nemesis::pick;
+use crate::network::latency::Latency;
 use crate::network::{Bandwidth, LinkLimits, Route};
 use crate::scenario::{Action, Scenario, Workload};
 use flotilla_types::{Duration, NodeId, Rng};

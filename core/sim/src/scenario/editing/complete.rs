@@ -1,8 +1,8 @@
 //! Autocompletion for scenario files, from the declarations of actions, fields and settings.
 
 use super::cursor::{Cursor, Expected, Scope, cursor};
-use crate::scenario::described::Declared;
 use crate::scenario::parse::{TABLES, TOP_LEVEL};
+use crate::scenario::schema::Declared;
 use crate::scenario::write::toml_value;
 use crate::scenario::{
     Action, Expect, FieldKind, Operation, Scenario, StoryStage, StoryStep, Verb, bounds, story,

@@ -1,6 +1,6 @@
 //! Finds where the fields, tables and rows of a scenario file are in its text.
 
-use crate::scenario::described::shorten;
+use crate::scenario::schema::shorten;
 use crate::scenario::value::{self, Value};
 use crate::scenario::{Scenario, TimedAction};
 use core::ops::Range;

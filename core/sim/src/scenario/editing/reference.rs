@@ -1,7 +1,7 @@
 //! The fields of a file, for the manual.
 
-use crate::scenario::described::Declared;
 use crate::scenario::parse::TOP_LEVEL;
+use crate::scenario::schema::Declared;
 use crate::scenario::{Answer, Expect, FieldKind, Question, StoryStage, StoryStep, Task};
 use flotilla_types::prose;
 

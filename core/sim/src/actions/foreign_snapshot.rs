@@ -1,0 +1,70 @@
+//! Puts a snapshot of another cluster on the disk of a server.
+
+use crate::disk::SimDisk;
+use crate::scenario::Scenario;
+use crate::world::World;
+use crate::world::step::{Place, SimEventKind};
+use flotilla_storage::{Disk, Identity, open_snapshot, save_snapshot};
+use flotilla_types::{Index, NodeId, Position};
+use std::sync::Arc;
+
+/// How many entries the snapshot is ahead of every server.
+const AHEAD: u64 = 1_000;
+
+const OTHER_CLUSTER: &str = r#"flotilla = 1
+name = "Another cluster"
+end = "2s"
+nodes = 1
+actions = [
+  { at = "500ms", do = "write", client = 1, keys = 5, prefix = "old-" },
+  { at = "1s", do = "take_snapshot", node = 1 },
+]
+"#;
+
+impl World {
+    /// Simulates a short run of another cluster, and copies its snapshot to `node`. The snapshot's
+    /// index is simply raised, because simulating that many entries would slow down every replay.
+    pub(super) fn add_foreign_snapshot(&mut self, node: NodeId) {
+        if self.refuse_if_running(node) {
+            return;
+        }
+
+        let mut scenario = Scenario::parse(OTHER_CLUSTER).expect("it is a valid scenario");
+        // The cluster's id derives from the seed, so the other cluster needs a different seed.
+        scenario.seed = self.current_scenario().seed ^ 1;
+        let end = scenario.end;
+        let mut other = World::of(Arc::new(scenario));
+        while other.step_before(Some(end)).is_some() {}
+
+        let theirs = other.nodes[0].device.disk();
+        let snapshot = theirs.list().into_iter().find_map(|info| {
+            let bytes = theirs.read(&info.name).ok()?;
+            let file = open_snapshot(&info.name, &bytes).ok()?;
+            Some((file.data(&bytes), file))
+        });
+        let (data, file) = snapshot.expect("its server has taken a snapshot");
+
+        // Relabel the snapshot, so that it looks newer than every log here.
+        let last = self.nodes.iter().filter_map(|node| match node.replica() {
+            Some(replica) => Some(replica.raft().log().last().index),
+            None => Some(node.device.stored()?.last().index),
+        });
+        let index = last.max().unwrap_or(Index::ZERO).plus(AHEAD);
+        let covers = Position::new(file.mark.position.term, index);
+        let owner = Identity {
+            node,
+            ..file.identity
+        };
+
+        let mut disk = SimDisk::default();
+        for op in save_snapshot(owner, covers, &data).1 {
+            op.execute(&mut disk).expect("this disk has no limit");
+        }
+        self.node_mut(node).device.disk_mut().add(&disk.image());
+        let cluster = owner.cluster;
+        self.record(
+            Place::Node(node),
+            SimEventKind::ForeignSnapshotAdded { covers, cluster },
+        );
+    }
+}

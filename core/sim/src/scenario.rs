@@ -1,0 +1,71 @@
+//! Scenarios: a run as a readable file with a version.
+//!
+//! A file can come from anywhere, so the parser bounds its length and every number before it uses
+//! them. Each error names the wrong value and what is accepted.
+//!
+//! Start with `model.rs` (what a scenario is). `action.rs`, `operation.rs`, `workload.rs` and
+//! `application.rs` declare what can happen in it, and `validate.rs` checks that it is possible.
+//! `schema.rs` reads these declarations for errors, forms and documents. `parse.rs` reads a file,
+//! `write.rs` writes it, and `setting_paths.rs` finds settings by their paths. `exercise.rs` and
+//! `story.rs` have what a teacher adds, and `editing/` what an editor needs. `aliases.rs`
+//! translates units and other names. `file.rs` opens all of a file, with the warnings of
+//! `lints.rs`.
+
+mod action;
+mod aliases;
+mod application;
+mod as_command;
+mod cache_settings;
+pub mod editing;
+mod exercise;
+mod file;
+mod links;
+mod lints;
+mod model;
+mod operation;
+mod parse;
+mod rules;
+pub(crate) mod schema;
+mod setting_paths;
+mod story;
+mod syntax;
+#[cfg(test)]
+mod tests;
+mod validate;
+pub(crate) mod value;
+mod workload;
+mod write;
+
+/// [`flotilla_types::Duration`] under a name that TypeScript knows as a string, "50ms".
+pub(crate) type TimeSpan = flotilla_types::Duration;
+type Delays = crate::network::latency::Latency;
+
+#[cfg(feature = "typescript")]
+mod typescript {
+    /// A number and its unit, one of us, ms, s, min: "50ms", "1.5s".
+    #[expect(dead_code, reason = "only its TypeScript counts")]
+    #[tsify::declare]
+    pub type TimeSpan = String;
+
+    /// A delay or a range of them: "45ms", "2ms to 8ms".
+    #[expect(dead_code, reason = "only its TypeScript counts")]
+    #[tsify::declare]
+    pub type Delays = String;
+}
+
+pub use action::{Action, DiskPart, Keep, ReadPath, TimedAction};
+pub(crate) use aliases::sent_value;
+pub use application::Application;
+pub use as_command::AsCommand;
+pub(crate) use cache_settings::set_cache_setting;
+pub use exercise::{Answer, Exercise, Question, Task, own_actions};
+pub use file::{ScenarioFile, Warning};
+pub use links::LinkChange;
+pub use model::{DiskConfig, Expect, Scenario, bounds};
+pub use operation::Operation;
+pub use parse::{ScenarioError, VERSION};
+pub use schema::{Field, FieldKind, Verb};
+pub use story::{Story, StoryStage, StoryStep, WhatIf};
+pub use syntax::SyntaxError;
+pub(super) use validate::{MAX_CONNECTIONS, check_totals};
+pub use workload::{Distribution, Gaps, Workload};
