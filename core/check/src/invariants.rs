@@ -1,21 +1,25 @@
 //! The [`Checker`]: it remembers facts about a run and compares new events with them.
 //!
 //! This file dispatches each event: `raft.rs` has Raft's properties, `clients.rs` the answers of
-//! clients, and `restarts.rs` what a server has when it starts.
+//! clients, and `restarts.rs` what a server has when it starts. They call on the other files, each
+//! of which has one subject.
 
+mod acknowledged;
+mod client_replies;
 mod clients;
+mod commit_durability;
+pub(crate) mod leases;
+mod members;
 mod raft;
+pub(crate) mod redis_replies;
+mod resource_limits;
 mod restarts;
 
-use super::answers::Answers;
-use super::bounds;
-use super::checks::{CHECKS, Check};
-use super::failure_search::applications::ScenarioApplications;
-use super::leases::Leases;
-use super::linear::{Contradiction, History, Record, Sent, Watch};
-use super::members::Members;
-use super::replies::Replies;
-use super::restarts::Acknowledged;
+use super::applications::ScenarioApplications;
+use super::invariant_list::{CHECKS, Check};
+use super::linearizability::{Contradiction, History, Record, Sent, Watch};
+use acknowledged::Acknowledged;
+use client_replies::Answers;
 pub(crate) use clients::read_at;
 use clients::{answer, sent_answer};
 use flotilla_cache::Command;
@@ -30,6 +34,9 @@ use flotilla_types::open;
 use flotilla_types::{
     Incarnation, Index, Instant, List, Map, NodeId, NumberMap, Position, SmallMap, SmallSet, Term,
 };
+use leases::Leases;
+use members::Members;
+use redis_replies::Replies;
 use std::sync::Arc;
 
 open! {
@@ -84,7 +91,7 @@ pub struct Checker {
     /// The highest index that each server has acknowledged in a step that its recording lacks.
     unrecorded: SmallMap<NodeId, Index>,
     leases: Leases,
-    bounds: bounds::Bounds,
+    bounds: resource_limits::Bounds,
     history: History,
     watch: Watch,
     /// Histories without a linearization, as many as are kept as violations.

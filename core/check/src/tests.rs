@@ -1,6 +1,6 @@
 //! Scenarios that test the checker as a whole: new clusters, and checks that must fail.
 
-use super::leases::Leases;
+use super::invariants::leases::Leases;
 use crate::internal::{Check, unexpected};
 use crate::{Checker, expectations};
 use flotilla_replica::internal::Event;

@@ -2,6 +2,7 @@
 //! newest level not. The last tests are for what levels 3 and 4 add.
 
 use super::run::{CheckedRun, Verdict};
+use crate::slow_invariants::disk_usage;
 use flotilla_replica::StopError;
 use flotilla_sim::internal::{Scenario, SimEventKind};
 use flotilla_sim::{Failure, Place, Status, World};
@@ -192,9 +193,10 @@ fn under_load(tables: &str, actions: &str) -> (World, bool) {
     while world.next_time().is_some_and(|next| next < scenario.end) {
         world.take_step();
         is_too_large |= world.steps().is_multiple_of(50)
-            && world.nodes().iter().any(|node| {
-                super::folders::too_large(&world, node, super::folders::ENTRY_BYTES).is_some()
-            });
+            && world
+                .nodes()
+                .iter()
+                .any(|node| disk_usage::too_large(&world, node, disk_usage::ENTRY_BYTES).is_some());
     }
     (world, is_too_large)
 }

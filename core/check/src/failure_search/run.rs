@@ -1,26 +1,27 @@
 //! One run with all checks, up to its verdict.
 
-use super::applications::Applications;
-use super::clocks::Clocks;
-use super::contents::Contents;
-use super::departures::Departures;
-use super::disks::Disks;
-use super::expiry::Expiry;
-use super::fallbacks::Fallbacks;
-use super::histories::Histories;
-use super::judged::JudgedTime;
-use super::lasting::{LOOK_EVERY, Lasting};
-use super::late::Late;
-use super::leases::Leases;
-use super::log_time::LogTimes;
-use super::messages::Messages;
-use super::promises::Promises;
-use super::reads::Reads;
-use super::returns::Returns;
-use super::snapshots::Snapshots;
+use super::Coverage;
 use super::verdict::{self, Failure, reasons_not_idle};
-use super::{Coverage, applications, departures, folders};
 use crate::Checker;
+use crate::applications::{self, Applications};
+use crate::liveness::{LOOK_EVERY, Lasting};
+use crate::liveness_coverage::JudgedTime;
+use crate::slow_invariants::clock_jumps::Clocks;
+use crate::slow_invariants::deadlines::Late;
+use crate::slow_invariants::disconnected_clients::{self, Departures};
+use crate::slow_invariants::disk_usage;
+use crate::slow_invariants::expiry::Expiry;
+use crate::slow_invariants::fallback_alerts::Fallbacks;
+use crate::slow_invariants::leases::Leases;
+use crate::slow_invariants::log_time::LogTimes;
+use crate::slow_invariants::majority_data_loss::Histories;
+use crate::slow_invariants::message_durability::Promises;
+use crate::slow_invariants::reads::Reads;
+use crate::slow_invariants::recoverability::Disks;
+use crate::slow_invariants::reference_model::Contents;
+use crate::slow_invariants::rejoin::Returns;
+use crate::slow_invariants::snapshots::Snapshots;
+use crate::slow_invariants::terms_and_votes::Messages;
 use flotilla_replica::internal::Event;
 use flotilla_sim::internal::{Observer, Scenario, SimEventKind, Step};
 use flotilla_sim::{Endurance, FaultyRun, Place, RunMode, World};
@@ -40,7 +41,7 @@ pub struct CheckedRun {
     /// Determines which checks may fail; `None` for a scenario from elsewhere.
     mode: Option<RunMode>,
     checker: Checker,
-    pub(super) applications: Option<Applications>,
+    pub(crate) applications: Option<Applications>,
     clocks: Clocks,
     contents: Contents,
     departures: Departures,
@@ -207,10 +208,10 @@ impl CheckedRun {
             .and_then(|histories| histories.unnoticed(self.world()));
         let mut why = reasons_not_idle(self.world());
         if self.applications.is_some() {
-            why.extend(departures::left_subscriptions(self.world()));
+            why.extend(disconnected_clients::left_subscriptions(self.world()));
         }
         if self.lasting.is_some() {
-            why.extend(folders::half_stored_snapshots(self.world()));
+            why.extend(disk_usage::half_stored_snapshots(self.world()));
         }
 
         let survivable = self.mode.is_none_or(RunMode::is_survivable);
@@ -318,7 +319,7 @@ impl CheckedRun {
         let mut directory = None;
         if is_calm {
             calm = verdict::disturbance(world, step);
-            directory = folders::observe(world, step, folders::ENTRY_BYTES, |_| true);
+            directory = disk_usage::observe(world, step, disk_usage::ENTRY_BYTES, |_| true);
         }
 
         self.clocks.observe(step);

@@ -223,7 +223,7 @@ fn is_justified(world: &World, alert: &Alert) -> bool {
         | Alert::BootstrapUnsafe { .. }
         | Alert::QueueEvicted { .. }
         | Alert::CacheNearlyFull(_) => true,
-        // These outlast their cause, and `fallbacks.rs` checks for how long.
+        // These outlast their cause, and `fallback_alerts.rs` checks for how long.
         Alert::WritesShed { .. }
         | Alert::LeaseIneffective { .. }
         | Alert::ModelUnavailable { .. } => true,

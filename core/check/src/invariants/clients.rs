@@ -2,9 +2,9 @@
 //! order explains all, and Redis commands get the right replies.
 
 use super::{Checker, Failures, MAX_VIOLATIONS};
-use crate::checks::Check;
-use crate::failure_search::applications::ScenarioApplications;
-use crate::linear::{Contradiction, Sent};
+use crate::applications::ScenarioApplications;
+use crate::invariant_list::Check;
+use crate::linearizability::{Contradiction, Sent};
 use flotilla_cache::Answer;
 use flotilla_replica::{ClientId, Outcome, Response};
 use flotilla_sim::internal::{SimEventKind, Step};

@@ -1,9 +1,9 @@
 //! Checks Raft's properties: votes, leaders, logs, commits, what servers apply, members and leases.
 
+use super::commit_durability;
+use super::leases::WrongLease;
 use super::{Checker, Committed, Failures};
-use crate::checks::Check;
-use crate::durable;
-use crate::leases::WrongLease;
+use crate::invariant_list::Check;
 use flotilla_raft::{AppendOutcome, Entry, Fit, InstalledLog, Message, Role};
 use flotilla_replica::Replica;
 use flotilla_sim::internal::{SimEventKind, Step};
@@ -80,7 +80,7 @@ impl Checker {
                     let mut assumed_durable = self.corrupted.clone();
                     let unrecorded = self.unrecorded.iter().filter(|(_, index)| *index >= to);
                     assumed_durable.extend(unrecorded.map(|(node, _)| *node));
-                    let missing = durable::missing(world, node, *to, &assumed_durable);
+                    let missing = commit_durability::missing(world, node, *to, &assumed_durable);
                     let failure = |seen| (Check::CommittedIsDurable, vec![node], seen);
                     failures.extend(missing.map(failure));
                 }

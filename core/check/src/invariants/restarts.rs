@@ -1,7 +1,7 @@
 //! Checks what a server must have when it starts again.
 
 use super::{Checker, Committed, Failures};
-use crate::checks::Check;
+use crate::invariant_list::Check;
 use flotilla_sim::World;
 use flotilla_types::{Index, NodeId};
 

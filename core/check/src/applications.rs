@@ -1,0 +1,248 @@
+//! Checks the applications of a run: simulated Redis clients that use queues, locks and the like.
+//! The checks see only what these clients sent and received. They share no code with the commands,
+//! and even parse the replies themselves.
+//!
+//! `history.rs` turns the traffic into operations. `any_scenario.rs` says what holds outside random
+//! runs. Each other file is one check, which knows its keys by their names. A check's `judge`
+//! handles an operation, and its `look` runs periodically to find what is overdue. A calm run is
+//! one without faults.
+
+mod any_scenario;
+mod consumer_groups;
+mod discovery;
+mod history;
+mod jobs;
+mod lists;
+mod locks;
+mod notifications;
+mod progress;
+mod pubsub;
+mod scans;
+mod scripted_replies;
+#[cfg(test)]
+mod tests;
+mod transfers;
+mod wakeups;
+
+pub(crate) use any_scenario::ScenarioApplications;
+
+use super::liveness_coverage::JudgedTime;
+use discovery::{Discovery, is_sentinel_message};
+use flotilla_replica::ClientId;
+use flotilla_sim::{ConnectionEvent, RunMode, World, all_faults_undone};
+use flotilla_types::{Duration, Instant};
+use history::{Call, History, HistoryEvent, Op, Topic};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The time within which a reply or a wake-up is due in a run without faults.
+const CALM_DEADLINE: Duration = Duration::millis(600);
+
+/// The time within which a wake-up is due after the last fault has ended: servers must start, catch
+/// up, and repeat lost requests.
+const RECOVERY_DEADLINE: Duration = Duration::secs(8);
+
+/// The result of a check. The error describes the violation.
+type CheckResult = Result<(), String>;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Applications {
+    /// Whether the run has no faults.
+    is_calm: bool,
+    pub discovery: Discovery,
+    history: History,
+    dialogues: scripted_replies::Dialogues,
+    lists: lists::Lists,
+    jobs: jobs::Jobs,
+    groups: consumer_groups::Groups,
+    messages: pubsub::Messages,
+    notifications: notifications::Notifications,
+    scans: scans::Scans,
+    next_look: Instant,
+    /// The latest look at which a client was not [served](is_served).
+    faulty_at: BTreeMap<ClientId, Instant>,
+}
+
+fn named(name: &'static str, judged: CheckResult) -> Result<(), (&'static str, String)> {
+    judged.map_err(|seen| (name, seen))
+}
+
+/// Whether all faults are undone, and the client's server is a member. The leader's membership
+/// decides, because a removed server may not know of its removal.
+pub(super) fn is_served(world: &World, client: ClientId) -> bool {
+    let leader = world
+        .leader()
+        .and_then(|leader| world.node(leader).replica());
+    let leader_and_server = leader.zip(world.server_of(client));
+    leader_and_server
+        .is_some_and(|(leader, server)| leader.raft().membership().members().contains(&server))
+        && all_faults_undone(world)
+}
+
+impl Applications {
+    /// Returns the checks for a mode, or `None` if it has no applications.
+    pub(super) fn of(mode: Option<RunMode>) -> Option<Applications> {
+        mode.filter(|mode| {
+            mode.is_shipped() || matches!(mode, RunMode::Overload | RunMode::HalfBroken)
+        })
+        .map(|mode| Applications {
+            is_calm: mode == RunMode::ShippedCalm,
+            ..Applications::default()
+        })
+    }
+
+    /// Checks the traffic of one step. The error has the name of the check that fails, and what it
+    /// saw.
+    pub(super) fn observe<'a>(
+        &mut self,
+        now: Instant,
+        events: impl IntoIterator<Item = &'a ConnectionEvent>,
+        is_served: impl Fn(ClientId) -> bool,
+    ) -> Result<(), (&'static str, String)> {
+        for event in events
+            .into_iter()
+            .filter(|event| !is_sentinel_message(event))
+        {
+            if let Some(judged) = self.dialogues.judge(event, self.is_calm) {
+                named("Dialogues", judged)?;
+                continue;
+            }
+            for history_event in self.history.add(now, event) {
+                self.judge(&history_event)?;
+            }
+        }
+
+        if now < self.next_look {
+            return Ok(());
+        }
+        self.next_look = now + Duration(CALM_DEADLINE.0 / 4);
+
+        if self.is_calm {
+            named(
+                "Sleeping",
+                wakeups::look(&self.history, |_, since| since + CALM_DEADLINE < now),
+            )?;
+            named("Overtaken", progress::look(&self.history, now))?;
+            named("Sleeping", self.jobs.look(&self.history, now))?;
+            named("Sleeping", self.groups.look(&self.history, now))?;
+            named("Numbered messages", self.messages.look(&self.history, now))?;
+            named("Notifications", self.notifications.look(&self.history, now))?;
+        } else {
+            let history = &self.history;
+            let faulty_at = &mut self.faulty_at;
+            for client in BTreeSet::from_iter(history.open.keys().map(|(client, _)| *client)) {
+                if !is_served(client) {
+                    faulty_at.insert(client, now);
+                }
+            }
+            let is_late = |client, since: Instant| {
+                since.max(faulty_at.get(&client).copied().unwrap_or_default()) + RECOVERY_DEADLINE
+                    < now
+            };
+            named("Sleeping", wakeups::look(history, is_late))?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn count_judged_time(&self, world: &World, span: Duration, time: &mut JudgedTime) {
+        if self.discovery.has_clients() {
+            time.count(span, "Discovery", self.discovery.is_judging(world));
+        }
+
+        let history = &self.history;
+        let pending = history.open.values().filter_map(|connection| {
+            let oldest = connection.pending.iter().flatten().next()?;
+            Some(&history[*oldest])
+        });
+        let mut blocked = pending.filter(|op| op.calls.iter().any(Call::blocks));
+        if !self.is_calm {
+            let has_recovered = |op: &Op| {
+                let faulty_at = self.faulty_at.get(&op.client).copied().unwrap_or_default();
+                faulty_at + RECOVERY_DEADLINE < world.now()
+            };
+            if history.of(Topic::Wakeups).next().is_some() {
+                let is_judging = blocked.any(|op| op.topic == Topic::Wakeups && has_recovered(op));
+                time.count(span, "Sleeping", is_judging);
+            }
+            return;
+        }
+
+        // A calm run has no exemptions, so an invariant judges whenever it has a subject.
+        let subscribers = self.messages.subscribers();
+        let listeners = self.notifications.subscribers();
+        let waiting = subscribers + listeners + blocked.clone().count();
+        let others = history.open.len().saturating_sub(waiting);
+        let sleepers = blocked
+            .filter(|op| matches!(op.topic, Topic::Wakeups | Topic::Jobs | Topic::Groups))
+            .count();
+        for (name, subjects) in [
+            ("Overtaken", others),
+            ("Sleeping", sleepers),
+            ("Numbered messages", subscribers),
+            ("Notifications", listeners),
+        ] {
+            if subjects > 0 {
+                time.count(span, name, true);
+            }
+        }
+    }
+
+    fn judge(&mut self, history_event: &HistoryEvent) -> Result<(), (&'static str, String)> {
+        let history = &self.history;
+        let is_calm = self.is_calm;
+        named("Replies", progress::judge(history, history_event, is_calm))?;
+        if let HistoryEvent::Ended(op) = *history_event {
+            match history[op].topic {
+                Topic::Locks => named("Locks", locks::judge(history, &history[op], is_calm))?,
+                Topic::Shares if is_calm => named("Shares", progress::judge_shares(history))?,
+                _ => {}
+            }
+        }
+        self.judge_data(history_event)
+    }
+
+    /// Runs the checks of the data itself. Unless the run is calm, they don't depend on timing.
+    fn judge_data(&mut self, history_event: &HistoryEvent) -> Result<(), (&'static str, String)> {
+        let history = &self.history;
+        let is_calm = self.is_calm;
+        named(
+            "Numbered messages",
+            self.messages.judge(history, history_event, is_calm),
+        )?;
+        named(
+            "Notifications",
+            self.notifications.judge(history, history_event, is_calm),
+        )?;
+
+        match *history_event {
+            HistoryEvent::Sent(op) if history[op].topic == Topic::Lists => {
+                self.lists.on_sent(&history[op])
+            }
+            HistoryEvent::Sent(op) if history[op].topic == Topic::Jobs => {
+                self.jobs.on_sent(&history[op])
+            }
+            HistoryEvent::Sent(op) if history[op].topic == Topic::Groups => {
+                self.groups.on_sent(&history[op])
+            }
+            HistoryEvent::Ended(op) => {
+                let op = &history[op];
+                named("Watch", transfers::judge_watch(history, op))?;
+                match op.topic {
+                    Topic::Lists => named("Appends", self.lists.judge(history, op))?,
+                    Topic::Accounts => named("Total", transfers::judge_total(op))?,
+                    Topic::Jobs => named("Jobs", self.jobs.judge(history, op, is_calm))?,
+                    Topic::Groups => named("Groups", self.groups.judge(history, op, is_calm))?,
+                    Topic::Scans => named("Scans", self.scans.judge(history, op))?,
+                    Topic::Locks
+                    | Topic::Shares
+                    | Topic::Wakeups
+                    | Topic::Flags
+                    | Topic::Messages
+                    | Topic::Notifications
+                    | Topic::Other => {}
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,25 @@
+//! The failure search: a seed determines a random cluster with faults, all checks run at every
+//! event, and after the last fault the cluster must become idle. A failure is a scenario that can
+//! be opened, and [`Shrinking`] makes it small.
+//!
+//! Start with `verdict.rs` (what counts as a failure) and `coverage.rs` (the situations that runs
+//! came across), then read `run.rs`, `shrink.rs` and `impact.rs`. The search adds the invariants of
+//! the modules `slow_invariants`, `liveness` and `applications` to those of the
+//! [`Checker`](crate::Checker).
+
+mod coverage;
+pub(crate) mod impact;
+#[cfg(test)]
+mod level_tests;
+pub(crate) mod run;
+pub(crate) mod shrink;
+#[cfg(test)]
+mod tests;
+pub(crate) mod verdict;
+
+#[allow(deprecated)]
+pub use crate::released::search::{Failure, Shrinking, Verdict};
+pub use coverage::{Coverage, CoverageMark};
+pub use run::CheckedRun;
+pub use shrink::Counts;
+pub use verdict::reasons_not_idle;

@@ -1,0 +1,241 @@
+//! Checks what a server does with a message: it adopts the newest term that it hears of (Raft
+//! paper, figure 2: rules for all servers), and for a while after it heard from a leader, it votes
+//! for no other server (dissertation, section 4.2.3). Leases rely on that.
+
+use flotilla_raft::{CampaignType, Message};
+use flotilla_sim::internal::{SimEventKind, Step};
+use flotilla_sim::{MessageId, Payload, Place, World};
+use flotilla_types::{Duration, Incarnation, Instant, NodeId, SmallMap, SmallSet, Term};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Messages {
+    in_flight: SmallMap<MessageId, Sent>,
+    /// When each server last heard from the leader of its term.
+    heard: SmallMap<NodeId, (Incarnation, Instant)>,
+    /// Servers whose clock was set. They can't know how long ago they heard from a leader.
+    clock_set: SmallSet<NodeId>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Sent {
+    from: NodeId,
+    incarnation: Incarnation,
+    term: Term,
+    purpose: Purpose,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Purpose {
+    FromLeader,
+    /// A request for a vote or pre-vote. It changes no term while the server hears from a leader,
+    /// and one for a pre-vote never does.
+    VoteRequest,
+    /// A request for a vote in a leadership transfer. The leader gave up its lease before.
+    TransferVoteRequest,
+    Other,
+}
+
+impl Purpose {
+    fn of(message: &Message) -> Purpose {
+        match message {
+            Message::AppendRequest(_) | Message::SnapshotRequest(_) => Purpose::FromLeader,
+            Message::VoteRequest(request) if request.campaign == CampaignType::Transfer => {
+                Purpose::TransferVoteRequest
+            }
+            Message::VoteRequest(_) | Message::PreVoteRequest(_) => Purpose::VoteRequest,
+            _ => Purpose::Other,
+        }
+    }
+}
+
+/// Tells whether Raft handles the message in the step in which it arrives. Consensus never sees a
+/// status, and pieces of a snapshot may wait for the disk.
+fn is_handled_at_once(world: &World, message: &Message) -> bool {
+    let may_wait = world.current_scenario().disk.snapshots_in_files
+        && matches!(message, Message::SnapshotRequest(_));
+    !message.is_status() && !may_wait
+}
+
+impl Messages {
+    /// Returns which server is wrong.
+    pub(crate) fn observe(&mut self, world: &World, step: &Step) -> Option<String> {
+        let mut arrived = None;
+        let mut voted = None;
+        for event in &step.events {
+            match (event.place, &event.kind) {
+                (_, SimEventKind::ClusterRecreated { .. }) => {
+                    self.in_flight.clear();
+                    self.heard.clear();
+                }
+                (Place::Node(node), SimEventKind::ClockSet { .. }) => {
+                    self.clock_set.insert(node);
+                }
+                (_, SimEventKind::Sent { message, .. }) => {
+                    let sent = world.network().get(*message).map(|sent| &sent.payload);
+                    if let Some(Payload::Peer(envelope)) = sent
+                        && is_handled_at_once(world, &envelope.message)
+                    {
+                        let sent = Sent {
+                            from: envelope.from,
+                            incarnation: envelope.from_incarnation,
+                            term: envelope.message.term(),
+                            purpose: Purpose::of(&envelope.message),
+                        };
+                        self.in_flight.insert(*message, sent);
+                    }
+                }
+                (_, SimEventKind::MessageDuplicated { message, copy, .. }) => {
+                    let original = self.in_flight.get(message).copied();
+                    self.in_flight
+                        .extend(original.map(|original| (*copy, original)));
+                }
+                (_, SimEventKind::MessageLost { message, .. }) => {
+                    self.in_flight.remove(message);
+                }
+                (Place::Node(node), SimEventKind::Delivered { message, .. }) => {
+                    let sent = self.in_flight.remove(message);
+                    arrived = sent.map(|sent| (node, sent)).or(arrived);
+                }
+                (
+                    _,
+                    SimEventKind::Replica(flotilla_replica::internal::Event::Raft(
+                        flotilla_raft::internal::Event::VoteGranted { candidate, .. }
+                        | flotilla_raft::internal::Event::PreVoteGranted { candidate, .. },
+                    )),
+                ) => voted = Some(*candidate),
+                _ => {}
+            }
+        }
+
+        if world.current_scenario().network.gather > Duration::ZERO {
+            // Of several messages in one step, it is not known which one a vote answers.
+            voted = None;
+        }
+        let (node, sent) = arrived?;
+        let wrong = self.voted_early(world, step.time, node, sent.purpose, voted);
+        wrong.or(self.on_delivered(world, step.time, node, sent))
+    }
+
+    /// Notes when the server heard from its leader, and reports it if it has not adopted the
+    /// message's newer term.
+    fn on_delivered(
+        &mut self,
+        world: &World,
+        now: Instant,
+        node: NodeId,
+        sent: Sent,
+    ) -> Option<String> {
+        let Sent {
+            from, term: heard, ..
+        } = sent;
+        let raft = |node| Some(world.member(node)?.raft());
+        // A server ignores what another one sent before it lost its data.
+        let is_current = raft(from).is_some_and(|sender| sender.incarnation() == sent.incarnation);
+        if !is_current {
+            return None;
+        }
+
+        let receiver = raft(node)?;
+        if sent.purpose == Purpose::FromLeader && receiver.term() == heard {
+            self.heard.insert(node, (receiver.incarnation(), now));
+        }
+        let must_adopt_term = !matches!(
+            sent.purpose,
+            Purpose::VoteRequest | Purpose::TransferVoteRequest
+        );
+        let term = receiver.term();
+        if must_adopt_term && term < heard {
+            return Some(format!(
+                "{node} is in term {term}, and hears of term {heard} from {from}"
+            ));
+        }
+        None
+    }
+
+    fn voted_early(
+        &self,
+        world: &World,
+        now: Instant,
+        node: NodeId,
+        purpose: Purpose,
+        voted: Option<NodeId>,
+    ) -> Option<String> {
+        if purpose != Purpose::VoteRequest {
+            return None;
+        }
+
+        let candidate = voted?;
+        let (incarnation, heard) = self.heard.get(&node)?;
+        let raft = world.node(node).replica()?.raft();
+        let config = &world.current_scenario().server.raft;
+        let comparable = raft.incarnation() == *incarnation && !self.clock_set.contains(&node);
+        // Allow for a clock that is fast by the whole drift bound.
+        let min_wait_micros =
+            config.election_timeout_min.0 * 1_000_000 / (1_000_000 + config.clock_drift_ppm);
+        let ago = now.since(*heard);
+        if comparable && config.check_quorum && ago.0 < min_wait_micros {
+            return Some(format!(
+                "{node} votes for {candidate}, and heard from a leader {ago} before"
+            ));
+        }
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Messages;
+    use flotilla_sim::World;
+    use flotilla_sim::internal::Scenario;
+    use flotilla_types::internal::with_header;
+    use flotilla_types::{Instant, Term};
+    use std::sync::Arc;
+
+    const CUT_OFF: &str = with_header!(
+        "name = \"cut off\"
+        end = \"3s\"
+        nodes = 3
+        actions = [
+            { at = \"1s\", do = \"isolate\", node = 1 },
+            { at = \"2s\", do = \"heal\" },
+        ]"
+    );
+
+    /// What is wrong if `change` spoils what is known after each step.
+    fn observe(change: impl Fn(&mut Messages, Instant)) -> Option<String> {
+        let scenario = Scenario::parse(CUT_OFF).expect("well-formed");
+        let mut world = World::of(Arc::new(scenario));
+        let mut messages = Messages::default();
+        while let Some(step) = world
+            .take_step()
+            .filter(|step| step.time < Instant(3_000_000))
+        {
+            let wrong = messages.observe(&world, &step);
+            if wrong.is_some() {
+                return wrong;
+            }
+            change(&mut messages, step.time);
+        }
+        None
+    }
+
+    #[test]
+    fn a_server_must_adopt_a_newer_term() {
+        assert_eq!(observe(|_, _| {}), None);
+        let later = |messages: &mut Messages, _| {
+            let sent = messages.in_flight.values_mut();
+            sent.for_each(|sent| sent.term = Term(sent.term.0 + 1));
+        };
+        let wrong = observe(later).expect("no server is in that term");
+        assert!(wrong.contains("and hears of term"), "{wrong}");
+    }
+
+    #[test]
+    fn a_server_votes_for_no_other_one_while_it_hears_from_a_leader() {
+        let recent = |messages: &mut Messages, now| {
+            messages.heard.values_mut().for_each(|(_, at)| *at = now);
+        };
+        let wrong = observe(recent).expect("the others elect a new leader");
+        assert!(wrong.contains("and heard from a leader"), "{wrong}");
+    }
+}
